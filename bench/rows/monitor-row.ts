@@ -4,7 +4,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { createInspector, type InspectedNode } from 'coxswain/inspector';
 import { type MonitoredNode, nodeMetrics, prometheusText } from 'coxswain/monitor';
 import { ClosedLoop } from './closed-loop.ts';
@@ -21,7 +21,7 @@ export async function measureMonitor(spec: MonitorSpec): Promise<MonitorResult> 
   await using monitoring = await Monitoring.open(service.nodes);
   const loop = new ClosedLoop(service.act, spec.inFlight);
   const running = loop.run();
-  monitoring.warmUp();
+  await Promise.race([monitoring.warmUp(), running]);
   const measure = async (): Promise<number> => {
     const [cpu, begun] = [process.cpuUsage(), loop.begun];
     await Promise.race([sleep(spec.windowMs), running]);
@@ -63,8 +63,12 @@ class Monitoring implements AsyncDisposable {
     return monitoring;
   }
 
-  warmUp(): void {
-    for (let reading = 0; reading < WARM_READINGS; reading++) this.#metrics();
+  /** All readings in one turn can take longer than an election timeout. */
+  async warmUp(): Promise<void> {
+    for (let reading = 0; reading < WARM_READINGS; reading++) {
+      this.#metrics();
+      await nextTurn();
+    }
   }
 
   async start(): Promise<void> {
