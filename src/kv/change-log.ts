@@ -20,8 +20,10 @@ export class ChangeLog {
    * version.
    */
   readonly #written = new Deque<History>();
-  /** For a revision that is not the last one of its transaction: that last one. */
-  readonly #ends = new Map<number, number>();
+  /** For each of these revisions, the last one of its transaction. */
+  readonly #ends = new Deque<number>();
+  /** The transaction that was read last. All watchers and peers ask for the same one. */
+  #read: Transaction | undefined;
   readonly #hash: StateHash;
   #floor: number;
   #marks: Marks | undefined;
@@ -49,6 +51,7 @@ export class ChangeLog {
 
   /** Computes the marks after `revision` again, because the versions there have changed. */
   markAgain(revision: number): void {
+    this.#read = undefined;
     const marks = this.#marks;
     if (marks === undefined) return;
     marks.cutAfter(revision);
@@ -67,9 +70,8 @@ export class ChangeLog {
     this.#written.push(history);
     this.#marks?.push(version);
     const revision = this.#floor + this.#written.length;
-    if (end === revision) return;
-    this.#ends.set(revision, end);
-    this.#hash.end(1, revision, end);
+    this.#ends.push(end);
+    if (end !== revision) this.#hash.end(1, revision, end);
   }
 
   /** Forgets the first revision, if its whole transaction is at or before `revision`. */
@@ -78,9 +80,9 @@ export class ChangeLog {
     if (first > revision || this.endOf(first) > revision) return undefined;
     const history = this.#written.shift();
     if (history === undefined) return undefined;
-    const end = this.#ends.get(first);
-    if (end !== undefined) this.#hash.end(-1, first, end);
-    this.#ends.delete(first);
+    const end = this.#ends.shift() ?? first;
+    if (end !== first) this.#hash.end(-1, first, end);
+    this.#read = undefined;
     this.#floor = first;
     this.#marks?.shiftUpTo(first);
     return history;
@@ -88,26 +90,31 @@ export class ChangeLog {
 
   /** The last revision of the transaction that wrote `revision`. */
   endOf(revision: number): number {
-    return this.#ends.get(revision) ?? revision;
+    return this.#ends.at(revision - this.#floor - 1) ?? revision;
   }
 
   /** All revisions whose transaction ends at a later one, each with that one. */
   ends(): readonly (readonly [revision: number, end: number])[] {
-    return [...this.#ends];
+    const ends = this.#ends.slice(0, this.#ends.length);
+    const all = ends.map((end, at) => [this.#floor + at + 1, end] as const);
+    return all.filter(([revision, end]) => revision !== end);
   }
 
   /** The first transaction that ends after `revision`. Throws ERR_COMPACTED if it was forgotten. */
   after(revision: number): Transaction | undefined {
     if (revision < this.#floor) throw compacted(revision, this.#floor);
     const end = this.endOf(revision + 1);
+    if (this.#read?.revision === end) return this.#read;
     let first = revision + 1;
-    while (this.#ends.get(first - 1) === end) first--;
+    while (this.endOf(first - 1) === end) first--;
     const versions: Version[] = [];
     for (let at = first; at <= end; at++) {
       const version = this.#versionAt(at);
       if (version !== undefined) versions.push(version);
     }
-    return versions.length === 0 ? undefined : { revision: end, versions };
+    if (versions.length === 0) return undefined;
+    this.#read = { revision: end, versions };
+    return this.#read;
   }
 
   #versionAt(revision: number): Version | undefined {

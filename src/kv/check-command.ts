@@ -17,7 +17,7 @@ const MAX_WRITES = 1024;
  * has read.
  */
 const MAX_SYNC_WRITES = 8192;
-const SYNC_NAMESPACE = '.sync';
+export const SYNC_NAMESPACE = '.sync';
 const MAX_TTL_MS = 366 * 24 * 3600 * 1000;
 /** In one command. */
 const MAX_LEASES = 1024;

@@ -64,7 +64,7 @@ interface Change {
 function changeDots({ hash, histories, log, pins }: KvState, change: Change): void {
   const { since } = change;
   for (const history of histories.values()) {
-    if ((history.latest?.revision ?? 0) <= since) continue;
+    if (history.revision <= since) continue;
     const known = knownAt(history, change);
     for (const version of history.cutAfter(since)) {
       const changed = withNewDots(version, change, known);

@@ -2,32 +2,44 @@
 // at no cost.
 import { Deque } from '../lib/deque.ts';
 import type { Version } from '../versions/index.ts';
+import { type KeptVersion, PackedVersion, unpacked } from './packed-version.ts';
 
 export class History {
-  #latest: Version | undefined;
+  #latest: KeptVersion | undefined;
   /** All versions, once there are two: most keys have one, and many keys take much memory. */
-  #versions: Deque<Version> | undefined;
+  #versions: Deque<KeptVersion> | undefined;
 
   get length(): number {
     return this.#versions?.length ?? (this.#latest === undefined ? 0 : 1);
   }
 
   get latest(): Version | undefined {
-    return this.#latest;
+    return this.#latest && unpacked(this.#latest);
+  }
+
+  /** The revision of the latest version. 0 if there is none. */
+  get revision(): number {
+    return this.#latest?.revision ?? 0;
+  }
+
+  /** The latest version, if it has deleted the key. */
+  get deletion(): Version | undefined {
+    const latest = this.#latest;
+    return latest instanceof PackedVersion || latest?.deleted !== true ? undefined : latest;
   }
 
   get oldest(): Version | undefined {
     return this.#at(0);
   }
 
-  push(version: Version): void {
+  push(version: KeptVersion): void {
     if (this.#latest !== undefined) this.#several().push(version);
     else this.#versions?.push(version);
     this.#latest = version;
   }
 
   get(number: number): Version | undefined {
-    return this.#at(number - (this.oldest?.version ?? 0));
+    return this.#at(this.length - 1 - (this.latest?.version ?? 0) + number);
   }
 
   /** The versions with lower numbers than `before`, the newest first. */
@@ -52,8 +64,11 @@ export class History {
 
   /** Removes and returns the oldest version, if it had been replaced by the time of `revision`. */
   shiftUpTo(revision: number): Version | undefined {
-    const next = this.#at(1);
-    return next !== undefined && next.revision <= revision ? this.#versions?.shift() : undefined;
+    const next = this.#keptAt(1);
+    if (next === undefined || next.revision > revision) return undefined;
+    const { oldest } = this;
+    this.#versions?.drop(1);
+    return oldest;
   }
 
   /** Removes and returns the versions that were written after `revision`. */
@@ -61,7 +76,7 @@ export class History {
     const versions = this.#several();
     const later = versions.cut(this.#countUpTo(revision));
     this.#latest = versions.at(versions.length - 1);
-    return later;
+    return later.map(unpacked);
   }
 
   /**
@@ -69,27 +84,31 @@ export class History {
    * it.
    */
   *replacedUpTo(revision: number): Generator<readonly [Version, number], void, undefined> {
-    for (let place = 0; ; place++) {
-      const [version, next] = [this.#at(place), this.#at(place + 1)];
+    for (let place = 0; place + 1 < this.length; place++) {
+      const [version, next] = [this.#at(place), this.#keptAt(place + 1)];
       if (version === undefined || next === undefined || next.revision > revision) return;
       yield [version, next.revision];
     }
   }
 
-  /** A copy of the list, the latest version last. */
-  all(): readonly Version[] {
-    if (this.#versions !== undefined) return this.#versions.slice(0, this.length);
-    return this.#latest === undefined ? [] : [this.#latest];
+  /** Appends all versions to `list`, the latest one last. */
+  appendTo(list: KeptVersion[]): void {
+    for (let place = 0; place < this.length; place++) list.push(this.#keptAt(place) as KeptVersion);
   }
 
   #at(place: number): Version | undefined {
+    const kept = this.#keptAt(place);
+    return kept && unpacked(kept);
+  }
+
+  #keptAt(place: number): KeptVersion | undefined {
     if (this.#versions !== undefined) return this.#versions.at(place);
     return place === 0 ? this.#latest : undefined;
   }
 
-  #several(): Deque<Version> {
+  #several(): Deque<KeptVersion> {
     if (this.#versions !== undefined) return this.#versions;
-    const versions = new Deque<Version>(2);
+    const versions = new Deque<KeptVersion>(2);
     if (this.#latest !== undefined) versions.push(this.#latest);
     this.#versions = versions;
     return versions;
@@ -100,7 +119,7 @@ export class History {
     let high = this.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#at(middle)?.revision ?? 0) <= revision) low = middle + 1;
+      if ((this.#keptAt(middle)?.revision ?? 0) <= revision) low = middle + 1;
       else high = middle;
     }
     return low;

@@ -7,7 +7,7 @@ import type {
 } from '../contracts/index.ts';
 import { type Checksum, loadChecksum } from '../lib/checksum.ts';
 import type { SiteLog, Version } from '../versions/index.ts';
-import type { Transaction } from './change-log.ts';
+import { compacted, type Transaction } from './change-log.ts';
 import { findFault, findLooseFault } from './check-command.ts';
 import { checkChangeArguments, checkGrantArguments } from './check-options.ts';
 import type { CheckedWrites } from './checked-writes.ts';
@@ -199,11 +199,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   ): Transaction | undefined {
     const { histories, log } = machine.#state;
     if (!watched.isPrefix) {
-      // `after` also throws if `revision` is no longer stored.
-      if (log.after(revision) === undefined) return undefined;
+      if (revision < log.floor) throw compacted(revision, log.floor);
       const version = histories.get(watched.name)?.after(revision);
-      if (version === undefined) return undefined;
-      return only(log.after(version.revision - 1), (each) => each === version);
+      return version && { revision: log.endOf(version.revision), versions: [version] };
     }
     for (let next = log.after(revision); next !== undefined; next = log.after(next.revision)) {
       const found = only(next, (each) => nameOf(each).startsWith(watched.name));

@@ -11,6 +11,7 @@ import type { History } from './history.ts';
 import { type KvState, nameOf } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
 import type { FirstMark } from './marks.ts';
+import { type KeptVersion, unpacked } from './packed-version.ts';
 import type { KvSettings } from './settings.ts';
 import type { StateHash } from './state-hash.ts';
 import type { Forgotten } from './tombstones.ts';
@@ -69,8 +70,9 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
     dueMs: state.leases.nextMs,
     ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
   };
-  const histories = Array.from(state.histories.values(), (history) => history.all());
-  return blocks(head, pins, histories);
+  const versions: KeptVersion[] = [];
+  for (const history of state.histories.values()) history.appendTo(versions);
+  return blocks(head, pins, versions);
 }
 
 function moreOf(state: KvState): More {
@@ -85,15 +87,15 @@ function moreOf(state: KvState): More {
 function* blocks(
   head: Head,
   pins: readonly Pin[],
-  histories: readonly (readonly Version[])[],
+  versions: readonly KeptVersion[],
 ): Generator<Uint8Array, void, undefined> {
   yield block(head);
   yield* inBlocks(pins, ({ version }) => version);
-  yield* inBlocks(allOf<Version>(histories), (version) => version);
+  yield* inBlocks(allUnpacked(versions), (version) => version);
 }
 
-function* allOf<T>(lists: Iterable<Iterable<T>>): Generator<T, void, undefined> {
-  for (const list of lists) yield* list;
+function* allUnpacked(versions: readonly KeptVersion[]): Generator<Version, void, undefined> {
+  for (const version of versions) yield unpacked(version);
 }
 
 function* inBlocks<T>(items: Iterable<T>, versionOf: (item: T) => Version): Generator<Uint8Array> {
@@ -163,8 +165,7 @@ function readSites(state: KvState, { epochs, forgotten, mark }: Sites): void {
   tombstones.forgotten = forgotten;
   if (mark !== undefined) log.markFrom(mark);
   for (const history of histories.values()) {
-    const { latest } = history;
-    if (latest?.deleted === true && latest.revision <= log.floor) tombstones.hold(history);
+    if (history.deletion !== undefined && history.revision <= log.floor) tombstones.hold(history);
   }
 }
 

@@ -11,6 +11,7 @@ import {
   type Version,
 } from '../versions/index.ts';
 import { ChangeLog } from './change-log.ts';
+import { SYNC_NAMESPACE } from './check-command.ts';
 import type { CheckedWrites } from './checked-writes.ts';
 import type { KeyName, Write } from './commands.ts';
 import { contentChecksum } from './content-checksum.ts';
@@ -19,6 +20,7 @@ import { History } from './history.ts';
 import { Leases } from './leases.ts';
 import { LockTable } from './lock-table.ts';
 import { createVersion, type Origin, originOf, type Place, takeVersion } from './new-version.ts';
+import { VersionPacker } from './packed-version.ts';
 import { Pins } from './pins.ts';
 import type { KvSettings } from './settings.ts';
 import { StateHash } from './state-hash.ts';
@@ -65,6 +67,7 @@ export class KvState {
   readonly histories: SortedMap<History> = new SortedMap();
   /** The number of existing keys, by namespace. */
   readonly #sizes = new Map<string, number>();
+  readonly #packer = new VersionPacker();
   revision = 0;
   clock: HybridClock = new HybridClock();
   log: ChangeLog;
@@ -175,7 +178,9 @@ export class KvState {
     if (wasThere === version.deleted) this.#resize(version.namespace, wasThere ? -1 : 1);
     if (latest !== undefined) this.#oldBytes += bytesOf(latest);
     if (latest?.deleted === true) this.tombstones.release(history);
-    history.push(version);
+    // Packing does not pay for a key that changes, nor for the books, which are read all the time.
+    const isPacked = latest === undefined && version.namespace !== SYNC_NAMESPACE;
+    history.push(isPacked ? this.#packer.pack(version) : version);
     this.hash.version(1, version, checksum);
   }
 
@@ -336,10 +341,10 @@ export class KvState {
    */
   #prune(history: History): void {
     const { floor } = this.log;
-    const { latest } = history;
+    const latest = history.deletion;
     // While a version is pinned, the history stays, so that version numbers are not used twice.
     const isGone =
-      latest?.deleted === true && latest.revision <= floor && !this.pins.has(nameOf(latest));
+      latest !== undefined && latest.revision <= floor && !this.pins.has(nameOf(latest));
     this.cut(history, floor, isGone ? 1 : this.settings.keepVersions);
     if (!isGone) return;
     if (this.epochs.cluster !== undefined && !this.tombstones.isForgotten(latest)) {

@@ -136,7 +136,7 @@ function refuseReceived(
   if (version.key !== key || version.namespace !== namespace) {
     return { reason: 'malformed', message: 'a received version is of the key that is written' };
   }
-  const revision = state.histories.get(name)?.latest?.revision ?? 0;
+  const revision = state.histories.get(name)?.revision ?? 0;
   if (revision !== seen) return { reason: 'condition', namespace, key, revision };
   if (revision > 0 || take === 'source') return undefined;
   return { reason: 'missing', namespace, key, revision };

@@ -12,7 +12,7 @@ export interface ClosedEpoch {
 
 /**
  * Reads the state of one member as it is at the call. It returns the versions of the state itself,
- * which must not be changed.
+ * which must not be changed. Two calls may return two objects for the same version.
  */
 export interface SiteLog {
   /** The site with the epoch that is in force. */

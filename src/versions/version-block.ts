@@ -278,7 +278,12 @@ function isAlone(ctx: Vector, dot: Dot): boolean {
 
 function readContext(reader: BlockReader, dot: Dot): Vector {
   const count = reader.count();
-  if (count === 0) return { [dot.site]: dot.revision };
+  if (count === 0) {
+    // A computed name in a literal takes several times as long.
+    const alone: Record<string, number> = {};
+    alone[dot.site] = dot.revision;
+    return alone;
+  }
   const others: [string, number][] = [];
   for (let left = count; left > 0; left--) {
     const { revision, site } = readDot(reader, dot.revision);
