@@ -210,6 +210,14 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return undefined;
   }
 
+  /**
+   * The revision up to which deletions have to be forgotten, so that at most `count` are kept for
+   * other sites. 0 if there are no more than that.
+   */
+  lastDeletionBeyond(count: number): number {
+    return this.#state.tombstones.lastBeyond(count);
+  }
+
   /** Tells the node that answers need not be copied: `query` and `changeAfter` return copies. */
   get returnsCopies(): boolean {
     return true;

@@ -32,6 +32,18 @@ export class Tombstones {
     if (group?.size === 0) this.#groups.delete(number);
   }
 
+  /** The revision of the newest one that is not among the newest `count`. 0 if all of them are. */
+  lastBeyond(count: number): number {
+    let left = count;
+    for (const [, group] of [...this.#groups].sort(([a], [b]) => b - a)) {
+      if (group.size > left) {
+        return Array.from(group, ({ revision }) => revision).sort((a, b) => b - a)[left] ?? 0;
+      }
+      left -= group.size;
+    }
+    return 0;
+  }
+
   isForgotten({ revision, stamp }: Version): boolean {
     const { known, revision: last } = this.forgotten;
     return revision <= last && includes(known, stamp.ctx);

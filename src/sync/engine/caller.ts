@@ -16,6 +16,7 @@ import {
 } from '../stream/index.ts';
 import type { MessageCodec } from './message-codec.ts';
 import type { OwnSite } from './own-site.ts';
+import type { Pace } from './pace.ts';
 import { Peer } from './peer.ts';
 import type { Taker } from './taker.ts';
 
@@ -45,6 +46,7 @@ export class Caller {
   readonly #codec: MessageCodec;
   readonly #peer: Peer;
   readonly #addresses: readonly string[];
+  readonly #pace: Pace | undefined;
   /** The address that answered last. */
   #address = 0;
   #idle = 0;
@@ -53,7 +55,9 @@ export class Caller {
     parts: { site: OwnSite; taker: Taker; carrier: SyncCarrier; codec: MessageCodec },
     peer: Peer,
     addresses: readonly string[],
+    pace: Pace | undefined,
   ) {
+    this.#pace = pace;
     this.#site = parts.site;
     this.#taker = parts.taker;
     this.#carrier = parts.carrier;
@@ -143,7 +147,9 @@ export class Caller {
     let answer: Answer;
     try {
       const timeoutMs = waitMs + ANSWER_MS;
+      this.#pace?.spend(bytes.length);
       const reply = await this.#carrier.ask(peer.site, address, bytes, { timeoutMs, signal });
+      this.#pace?.spend(reply.length);
       tally.bytes += bytes.length + reply.length;
       tally.roundTrips++;
       answer = this.#codec.decodeAnswer(reply);

@@ -32,6 +32,12 @@ export interface SyncPeer {
    * days.
    */
   readonly expiryMs?: number;
+  /**
+   * The most bytes a second, before packing, in the calls that this site makes to the peer and in
+   * their answers. It needs `addresses`. If the peer calls too, set it there as well. At least
+   * 1000. Default: no limit.
+   */
+  readonly maxBytesPerSec?: number;
 }
 
 /** A `RaftNode` with a `KvMachine`, or a `LevelVersionStore`. */
@@ -56,6 +62,16 @@ export interface SyncEngineOptions {
   readonly carrier: SyncCarrier;
   /** The sites to exchange versions with. `addPeer` adds others later. */
   readonly peers?: readonly SyncPeer[];
+  /**
+   * Once so many dead letters from one peer wait, a batch that would add more is refused, and the
+   * exchange with that peer stops until there is room: a count. Default 10 000.
+   */
+  readonly maxDeadLetters?: number;
+  /**
+   * The most deletions to remember for peers that have not taken them: a count. Beyond it, the
+   * oldest are forgotten with a warning, as if the peer had expired. Default 1 000 000.
+   */
+  readonly maxTombstones?: number;
   /** Default: the system's. */
   readonly clock?: Clock;
   /** Default: nothing is logged. */
@@ -98,6 +114,8 @@ const OPTIONS: Rules = {
   receivers: LIST,
   carrier: withMethods('open', 'ask', 'close'),
   peers: LIST,
+  maxDeadLetters: wholeNumber(1),
+  maxTombstones: wholeNumber(1),
   clock: withMethods('now', 'after', 'wallMs', 'soon'),
   logger: withMethods('info', 'warn'),
   random: FUNCTION,
@@ -108,6 +126,7 @@ const PEER: Rules = {
   addresses: ADDRESSES,
   strategies: STRATEGIES,
   expiryMs: wholeNumber(1),
+  maxBytesPerSec: wholeNumber(1000),
 };
 
 /** Throws ERR_INVALID_OPTION. */
@@ -134,4 +153,15 @@ export function checkEngine(options: SyncEngineOptions): void {
 export function checkPeer(call: string, peer: SyncPeer): void {
   checkOptions(call, peer, PEER);
   checkArgument(`${call}: site`, peer.site, SITE);
+  checkArgument(`${call}: maxBytesPerSec`, peer.maxBytesPerSec, {
+    accepted: 'a limit for a peer with addresses; set it at the site that calls',
+    accepts: (value) => value === undefined || (peer.addresses ?? []).length > 0,
+  });
+}
+
+export type SyncLimits = Required<Pick<SyncEngineOptions, 'maxDeadLetters' | 'maxTombstones'>>;
+
+export function limitsOf(options: SyncEngineOptions): SyncLimits {
+  const { maxDeadLetters = 10_000, maxTombstones = 1_000_000 } = options;
+  return { maxDeadLetters, maxTombstones };
 }

@@ -20,12 +20,14 @@ import {
   type Standing,
 } from '../stream/index.ts';
 import type { VersionPlanner } from '../version-planner.ts';
+import type { SyncLimits } from './engine-options.ts';
 import type { Peer } from './peer.ts';
 
 export interface OwnSiteOptions {
   readonly machine: KvMachine;
   readonly proposer: KvProposer;
   readonly planners: readonly VersionPlanner[];
+  readonly limits: SyncLimits;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly checksum: Checksum;
@@ -51,6 +53,9 @@ const RESTORES_MS = 3_600_000;
 
 export class OwnSite {
   readonly books: Books;
+  readonly limits: SyncLimits;
+  readonly logger: Logger;
+  readonly machine: KvMachine;
   readonly planners: ReadonlyMap<string, VersionPlanner>;
   readonly #options: OwnSiteOptions;
   #run: { readonly site: string; readonly id: number } | undefined;
@@ -59,6 +64,9 @@ export class OwnSite {
 
   constructor(options: OwnSiteOptions) {
     this.#options = options;
+    this.limits = options.limits;
+    this.logger = options.logger;
+    this.machine = options.machine;
     this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
     this.books = new Books(options.machine.siteLog, [...this.planners.keys()]);
   }

@@ -16,6 +16,7 @@ import { Caller, type Exchanged, type Tally } from './caller.ts';
 import type { SyncPeer } from './engine-options.ts';
 import type { MessageCodec } from './message-codec.ts';
 import type { OwnSite } from './own-site.ts';
+import { Pace } from './pace.ts';
 import { Peer } from './peer.ts';
 import { StreamDriver } from './stream-driver.ts';
 import type { PlannedVersion, Taker } from './taker.ts';
@@ -92,6 +93,7 @@ export class PeerLink {
   readonly hasAddress: boolean;
   readonly #site: OwnSite;
   readonly #caller: Caller;
+  readonly #pace: Pace | undefined;
   readonly #taker: Taker;
   readonly #drivers: readonly StreamDriver[];
   #isClosed = false;
@@ -99,14 +101,15 @@ export class PeerLink {
   #isRunning = false;
 
   constructor(options: SyncPeer, parts: LinkParts) {
-    const { addresses = [], expiryMs = EXPIRY_MS, site } = options;
+    const { addresses = [], expiryMs = EXPIRY_MS, maxBytesPerSec: rate, site } = options;
     this.peer = new Peer(site);
     this.expiryMs = expiryMs;
     this.#site = parts.site;
     this.#taker = parts.taker;
     const strategies = addresses.length === 0 ? [] : (options.strategies ?? parts.defaults());
     this.hasAddress = addresses.length > 0;
-    this.#caller = new Caller(parts, this.peer, addresses);
+    this.#pace = rate === undefined ? undefined : new Pace(parts.site.clock, rate);
+    this.#caller = new Caller(parts, this.peer, addresses, this.#pace);
     this.#drivers = strategies.map((strategy) => {
       const { batch, direction, waitMs = 0 } = strategy;
       const work = {
@@ -122,12 +125,14 @@ export class PeerLink {
   }
 
   /** Sends one batch, or asks for one. `waitMs`: how long a question may wait for news. */
-  exchange(
+  async exchange(
     direction: Direction,
-    limits: BatchLimits,
+    most: BatchLimits,
     waitMs: number,
     signal: AbortSignal,
   ): Promise<Exchanged> {
+    const limits = this.#pace === undefined ? most : await this.#pace.next(most, signal);
+    if (signal.aborted) return { isMore: true };
     if (direction === 'push') return this.#caller.push(limits, signal);
     return this.#caller.pull(limits, waitMs, signal);
   }

@@ -1,5 +1,6 @@
 // Separates versions that cannot be taken from the others. They are stored as dead letters, so none
 // is lost, and none keeps the others back.
+import { CoxswainError } from '../../errors.ts';
 import { contentChecksum, type Write } from '../../kv/index.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import {
@@ -52,6 +53,23 @@ export function sortOut(
     if (fault !== undefined) letters.set(key, letterOf(key, version, { from, ...fault }));
   }
   return { versions: taken, letters: [...letters.values()] };
+}
+
+/**
+ * Throws ERR_QUEUE_FULL if these writes add letters from a peer that has reached its limit. The
+ * batch that passes the limit is still taken: otherwise a large one could stop the exchange with no
+ * letter to show for it.
+ */
+export function checkRoom(site: OwnSite, from: string, letters: readonly Write[]): void {
+  const isNew = ({ key }: Write) => site.log.latest(BOOKS, key)?.deleted !== false;
+  if (letters.filter(isNew).length <= letters.filter((write) => write.delete).length) return;
+  const { length } = [...site.books.letters()].filter((letter) => letter.from === from);
+  const { maxDeadLetters } = site.limits;
+  if (length < maxDeadLetters) return;
+  const message =
+    `${length} dead letters from ${from} wait at ${site.name}, and maxDeadLetters is ` +
+    `${maxDeadLetters}: retry or drop them, or raise the limit`;
+  throw new CoxswainError('ERR_QUEUE_FULL', message, { outcome: 'not-applied', retryable: true });
 }
 
 type Waiting = Pick<DeadLetter, 'ctx' | 'id'>;

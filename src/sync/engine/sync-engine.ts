@@ -16,7 +16,13 @@ import { Bell } from './bell.ts';
 import { CompareAnswers } from './compare-answers.ts';
 import type { ComparisonParts } from './comparison.ts';
 import { DeadLetters } from './dead-letters.ts';
-import { checkEngine, checkPeer, type SyncEngineOptions, type SyncPeer } from './engine-options.ts';
+import {
+  checkEngine,
+  checkPeer,
+  limitsOf,
+  type SyncEngineOptions,
+  type SyncPeer,
+} from './engine-options.ts';
 import { MessageCodec } from './message-codec.ts';
 import { type EpochEvent, OwnSite } from './own-site.ts';
 import {
@@ -273,6 +279,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     if (signal.aborted) throw closed();
     const site = new OwnSite({
       ...{ machine, proposer, planners: receivers, checksum, random, logger, signal },
+      limits: limitsOf(this.#options),
       clock: this.#clock,
       cluster: () => proposer.status?.().cluster ?? ONLY_CLUSTER,
       onEpoch: (event) => this.#tellHost('epoch', () => this.emit('epoch', event)),

@@ -19,7 +19,7 @@ import {
 import type { Reception, VersionPlanner } from '../version-planner.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
-import { sortOut } from './sort-out.ts';
+import { checkRoom, sortOut } from './sort-out.ts';
 
 const MAX_ATTEMPTS = 10;
 /** The place is stored after so many revisions without news at the latest. */
@@ -67,6 +67,7 @@ export class Taker {
   ): Promise<readonly Reception[]> {
     const site = this.#site;
     const { letters, versions: right } = sortOut(site, from, versions, true);
+    checkRoom(site, from, letters);
     for (let attempt = 1; ; attempt++) {
       const planned = await this.#plan(right, site.books.known());
       const writes = distinct([...more, ...letters, ...planned.writes]);
@@ -129,6 +130,7 @@ export class Taker {
     const site = this.#site;
     const { books, log } = site;
     const sorted = sortOut(site, peer.site, batch.versions, isThorough);
+    checkRoom(site, peer.site, sorted.letters);
     const planned = await this.#plan([...sorted.versions, ...absentIn(batch, log)], books.known());
     // A resolver may have taken its time.
     const { place, revision } = site.placeIn(peer);

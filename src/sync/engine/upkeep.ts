@@ -1,8 +1,7 @@
 // What the asking member does from time to time: it takes dead letters whose time has come, and
 // lets the machine forget deletions that every peer has heard of.
 import type { Cancel, Clock } from '../../contracts/index.ts';
-import { versionFromJson } from '../../versions/index.ts';
-import { BOOKS } from '../stream/index.ts';
+import { takeDueLetters } from './due-letters.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
 import type { Taker } from './taker.ts';
@@ -10,6 +9,9 @@ import type { Taker } from './taker.ts';
 const EVERY_MS = 60_000;
 /** Letters are looked at this often while there are any. */
 const LETTERS_MS = 1000;
+const TOO_MANY =
+  'more than maxTombstones deletions wait for these peers, so the oldest are forgotten; an edit ' +
+  'of such a key there brings it back. Reconnect or remove the peers, or raise maxTombstones';
 
 export interface ExpectedPeer {
   readonly peer: Peer;
@@ -44,7 +46,9 @@ export class Upkeep {
     this.#startedMs = clock.now();
     this.#timers = [
       every(clock, EVERY_MS, () => this.forget().catch(this.#onError)),
-      every(clock, LETTERS_MS, () => this.takeLetters().catch(this.#onError)),
+      every(clock, LETTERS_MS, () =>
+        takeDueLetters(this.#site, this.#taker, this.#onError).catch(this.#onError),
+      ),
     ];
   }
 
@@ -53,31 +57,21 @@ export class Upkeep {
     this.#timers = [];
   }
 
-  async takeLetters(): Promise<void> {
-    const nowMs = this.#site.clock.wallMs();
-    for (const { dueMs, from, id, version } of [...this.#site.books.letters()]) {
-      if (dueMs === undefined || dueMs > nowMs) continue;
-      // It waits until its namespace is replicated again.
-      if (!this.#site.planners.has(versionFromJson(version).namespace)) continue;
-      // A later version may have replaced it while an earlier one was written.
-      if (this.#site.log.latest(BOOKS, id)?.deleted !== false) continue;
-      const gone = { namespace: BOOKS, key: id, delete: true };
-      // One that cannot be taken now must not keep the others back.
-      await this.#taker
-        .takeLoose(from, [versionFromJson(version)], [gone])
-        .catch((error: unknown) => this.#onError(error));
-    }
-  }
-
   /** A deletion may go once every live peer has taken it. Nothing is written if none has moved. */
   async forget(): Promise<void> {
-    const { books, clock, log } = this.#site;
-    let revision = log.revision;
-    for (const { expiryMs, peer } of this.#peers()) {
+    const { books, clock, limits, log, logger, machine } = this.#site;
+    const live = this.#peers().flatMap(({ expiryMs, peer }) => {
       const silentMs = clock.now() - Math.max(peer.heardMs ?? 0, this.#startedMs);
-      if (silentMs < expiryMs) revision = Math.min(revision, peer.acknowledged);
-    }
+      return silentMs < expiryMs ? peer : [];
+    });
+    const { maxTombstones } = limits;
+    const taken = Math.min(log.revision, ...live.map(({ acknowledged }) => acknowledged));
+    const revision = Math.max(taken, machine.lastDeletionBeyond(maxTombstones));
     if (revision <= this.#forgotten || revision === 0) return;
+    if (revision > taken) {
+      const peers = live.filter((peer) => peer.acknowledged < revision).map(({ site }) => site);
+      logger.warn({ peers, maxTombstones, revision }, TOO_MANY);
+    }
     // One command forgets some thousands of deletions, so that it does not delay others.
     const command = { type: 'forget', revision, known: books.known() } as const;
     while (((await this.#site.propose(command)).removed ?? 0) > 0);

@@ -11,6 +11,8 @@ test('a new leader waits for peers that have only talked to other members so far
   const proposed = [];
   const site = {
     clock,
+    limits: {},
+    machine: { lastDeletionBeyond: () => 0 },
     log: { revision: 10 },
     books: { known: () => ({}) },
     propose: async (command) => {

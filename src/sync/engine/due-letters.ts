@@ -1,0 +1,61 @@
+// Takes the dead letters whose time has come. Each command has to look at all letters, so taking
+// them one by one would cost the square of their number.
+import { type Version, versionFromJson } from '../../versions/index.ts';
+import { BOOKS } from '../stream/index.ts';
+import type { OwnSite } from './own-site.ts';
+import type { Taker } from './taker.ts';
+
+const MOST_AT_ONCE = 500;
+
+interface Due {
+  readonly id: string;
+  readonly version: Version;
+}
+
+export async function takeDueLetters(
+  site: OwnSite,
+  taker: Taker,
+  onError: (error: unknown) => void,
+): Promise<void> {
+  const take = async (from: string, letters: readonly Due[]): Promise<void> => {
+    // A later version may have replaced a letter while earlier ones were written.
+    const left = letters.filter(({ id }) => site.log.latest(BOOKS, id)?.deleted === false);
+    if (left.length === 0) return;
+    const versions = left.map(({ version }) => version);
+    const gone = left.map(({ id }) => ({ namespace: BOOKS, key: id, delete: true }));
+    try {
+      await taker.takeLoose(from, versions, gone);
+    } catch (error) {
+      if (left.length === 1) return onError(error);
+      // They may be too long together, and one that cannot be taken must not keep the others back.
+      const half = left.length >>> 1;
+      await take(from, left.slice(0, half));
+      await take(from, left.slice(half));
+    }
+  };
+  for (const [from, groups] of dueGroups(site)) {
+    for (const group of groups) await take(from, [...group.values()]);
+  }
+}
+
+/** Letters that can share a command, by the names of their keys. */
+type Group = Map<string, Due>;
+
+/** The groups for each peer. */
+function dueGroups({ books, clock, planners }: OwnSite): ReadonlyMap<string, readonly Group[]> {
+  const nowMs = clock.wallMs();
+  const due = new Map<string, Group[]>();
+  for (const { dueMs, from, id, version: json } of books.letters()) {
+    if (dueMs === undefined || dueMs > nowMs) continue;
+    const version = versionFromJson(json);
+    // It waits until its namespace is replicated again.
+    if (!planners.has(version.namespace)) continue;
+    const name = `${version.namespace}/${version.key}`;
+    const groups = due.get(from) ?? [];
+    const group = groups.find((each) => each.size < MOST_AT_ONCE && !each.has(name));
+    if (group === undefined) groups.push(new Map([[name, { id, version }]]));
+    else group.set(name, { id, version });
+    due.set(from, groups);
+  }
+  return due;
+}
