@@ -1,5 +1,6 @@
-// Tells everybody who waits that this site has written to a key that it replicates.
+// Tells everybody who waits that this site has written to a key in one of some namespaces.
 import type { Cancel, Clock } from '../../contracts/index.ts';
+import { pause } from '../../host/index.ts';
 import type { KvMachine } from '../../kv/index.ts';
 
 export class Bell {
@@ -26,17 +27,13 @@ export class Bell {
     };
   }
 
-  /** Resolves at the next change, after `ms`, or when `signal` is aborted. */
-  next(ms: number, signal: AbortSignal): Promise<void> {
-    return this.#until(ms, signal, (end) => this.listen(end));
-  }
-
   /** Resolves after `ms`, or when `signal` is aborted, so no timer outlives a closed engine. */
   pause(ms: number, signal: AbortSignal): Promise<void> {
-    return this.#until(ms, signal, () => () => undefined);
+    return pause(this.#clock, ms, signal);
   }
 
-  #until(ms: number, signal: AbortSignal, listen: (end: () => void) => Cancel): Promise<void> {
+  /** Resolves at the next change, after `ms`, or when `signal` is aborted. */
+  next(ms: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const end = () => {
         cancel();
@@ -45,7 +42,7 @@ export class Bell {
         resolve();
       };
       const cancel = this.#clock.after(ms, end);
-      const unlisten = listen(end);
+      const unlisten = this.listen(end);
       signal.addEventListener('abort', end);
       if (signal.aborted) end();
     });

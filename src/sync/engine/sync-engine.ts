@@ -341,8 +341,8 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
       if (this.#isAsking) for (const link of this.#links.values()) link.changed();
     });
     // What another member has taken is known from the books.
-    const books = { name: `${BOOKS}/`, isPrefix: true };
-    const leave = this.#options.machine.onChange(books, () => this.#waits.look());
+    const books = new Bell(this.#options.machine, [BOOKS], this.#clock);
+    const leave = books.listen(() => this.#waits.look());
     return () => {
       silence();
       leave();

@@ -56,3 +56,17 @@ test('an unknown site or a misspelt point is refused', async () => {
   await expect(us.engine.waitFor('ap')).rejects.toMatchObject(refusal);
   await expect(us.engine.waitFor('eu', { send: 3 })).rejects.toMatchObject(refusal);
 });
+
+test('a member sees each write arrive that another member of its site has taken', async () => {
+  const { eu, us } = await start();
+  const { engine } = await world.site('us-b', {
+    machine: us.machine,
+    peers: [{ site: 'eu', addresses: ['eu'], strategies: [] }],
+  });
+  await world.value(engine.tasks.done(engine.tasks.start('eu').id));
+  for (const value of [1, 2, 3]) {
+    const { revision } = await eu.keys().set('a', value);
+    await world.value(engine.waitFor('eu', { taken: revision }));
+    expect(us.get('a')).toBe(value);
+  }
+});
