@@ -37,7 +37,7 @@ const NO_TYPE = 'there is no such type of command';
 /** A write with only these fields deletes the key. Any other field shows that content was meant. */
 const NO_CONTENT: readonly string[] = ['namespace', 'key', 'received', 'by', 'reason', 'labels'];
 /** Clients check commands by the newest version. Where it is not in force, the machine refuses. */
-const NEWEST = 5;
+const NEWEST = 6;
 
 /**
  * Throws ERR_INVALID_OPTION for a command that every member would refuse, whatever its state. The

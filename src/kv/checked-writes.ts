@@ -9,4 +9,6 @@ export interface CheckedWrites {
   readonly names: string[];
   /** For each write, a checked copy of its received version, if it has one. */
   readonly received: (Version | undefined)[];
+  /** The parts of the contents that were put together. */
+  readonly parts?: ReadonlyMap<Uint8Array, readonly Uint8Array[]> | undefined;
 }

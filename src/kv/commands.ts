@@ -78,6 +78,25 @@ export interface TakenVersions {
   readonly seen: readonly number[];
 }
 
+/** The bytes from `from` up to `to` in the content of a stored version. */
+export interface StoredPart extends KeyName {
+  readonly version: number;
+  /** The revision of that version. Unlike its number, it is never used again. */
+  readonly revision: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** `received` is the index of a write, and stands for the content of its received version. */
+export type ContentPart = Uint8Array | StoredPart | { readonly received: number };
+
+/** The content of a write, in up to 16 parts. */
+export interface ComposedContent {
+  /** The index of the write in `writes`. It has no `content` of its own. */
+  readonly write: number;
+  readonly parts: readonly ContentPart[];
+}
+
 export type KvCommand =
   /**
    * A transaction: all writes happen, or none. Each key may occur once. It has at most 1024 writes,
@@ -94,6 +113,16 @@ export type KvCommand =
       /** Why, for the history. */
       readonly reason?: string;
       readonly labels?: Readonly<Record<string, string>>;
+    }
+  /**
+   * A command of the type `write` whose contents refer to bytes that this site already has, up to
+   * 64 MiB of them. It is refused as `missing` if such a version is no longer stored. From machine
+   * version 6 on.
+   */
+  | {
+      readonly type: 'compose';
+      readonly transaction: KvCommand;
+      readonly contents: readonly ComposedContent[];
     }
   /** Grants a lease. It ends after `ttlMs`, unless it is renewed before. */
   | { readonly type: 'grant'; readonly ttlMs: number }

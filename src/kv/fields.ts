@@ -27,6 +27,7 @@ const COMMANDS: {
   >;
 } = {
   write: { type: true, writes: true, conditions: true, by: true, reason: true, labels: true },
+  compose: { type: true, transaction: true, contents: true },
   grant: { type: true, ttlMs: true },
   renew: { type: true, lease: true },
   revoke: { type: true, lease: true },

@@ -1,7 +1,9 @@
 export type { Transaction } from './change-log.ts';
 export { changeSettings } from './change-settings.ts';
 export type {
+  ComposedContent,
   Condition,
+  ContentPart,
   KeyCondition,
   KeyName,
   KvAnswer,
@@ -14,6 +16,7 @@ export type {
   LockState,
   Received,
   RoomCondition,
+  StoredPart,
   TakenVersions,
   Write,
 } from './commands.ts';

@@ -5,6 +5,7 @@ import type {
   SnapshotSource,
   StateMachine,
 } from '../contracts/index.ts';
+import { assert } from '../lib/assert.ts';
 import { type Checksum, loadChecksum } from '../lib/checksum.ts';
 import type { SiteLog, Version } from '../versions/index.ts';
 import { compacted, type Transaction } from './change-log.ts';
@@ -12,6 +13,7 @@ import { findFault, findLooseFault } from './check-command.ts';
 import { checkChangeArguments, checkGrantArguments } from './check-options.ts';
 import type { CheckedWrites } from './checked-writes.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult, Write } from './commands.ts';
+import { composeContents } from './composed-contents.ts';
 import { copyVersion } from './copy-version.ts';
 import { beginEpoch, configureSite } from './epochs.ts';
 import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
@@ -40,7 +42,7 @@ interface Times {
 
 /** A state machine that stores keys with their history. `KvClient` reads and writes them. */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
-  readonly version: number = 5;
+  readonly version: number = 6;
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;
@@ -86,17 +88,20 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   apply(given: KvCommand, context: ApplyContext): KvResult {
     const { index, machineVersion, timeMs, wallMs = timeMs } = context;
-    const opened = openCommand(given, machineVersion, this.#checksum);
+    const composed = composeContents(this.#state, given, machineVersion);
+    if ('reason' in composed) return { ok: false, ...composed };
+    const opened = openCommand(composed.command, machineVersion, this.#checksum);
     if (typeof opened === 'string') return { ok: false, reason: 'invalid', message: opened };
     const { command, own } = opened;
     const isLoose = machineVersion < 2;
     const message = isLoose ? findLooseFault(command) : findFault(command, machineVersion);
     if (message !== undefined) return { ok: false, reason: 'invalid', message };
     const dateMs = isLoose ? timeMs : wallMs;
-    const checked: CheckedWrites = { own, names: [], received: [] };
+    const checked: CheckedWrites = { own, names: [], received: [], parts: composed.parts };
     const refusal = findRefusal(this.#state, command, { dateMs, machineVersion }, checked);
     if (refusal !== undefined) return { ok: false, ...refusal };
     this.#state.begin(context);
+    assert(command.type !== 'compose', 'a valid command has been opened');
     switch (command.type) {
       case 'write':
         return this.#write(command, dateMs, checked);

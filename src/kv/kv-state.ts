@@ -19,7 +19,14 @@ import type { Epochs } from './facts.ts';
 import { History } from './history.ts';
 import { Leases } from './leases.ts';
 import { LockTable } from './lock-table.ts';
-import { createVersion, type Origin, originOf, type Place, takeVersion } from './new-version.ts';
+import {
+  createVersion,
+  type Origin,
+  originOf,
+  type Place,
+  takeVersion,
+  withParts,
+} from './new-version.ts';
 import { VersionPacker } from './packed-version.ts';
 import { Pins } from './pins.ts';
 import type { KvSettings } from './settings.ts';
@@ -35,6 +42,8 @@ interface About {
   readonly name: string;
   /** A checked copy of the received version. It becomes part of the state. */
   readonly received: Version | undefined;
+  /** The parts of the content, if it was put together. */
+  readonly parts: readonly Uint8Array[] | undefined;
   readonly clock: HybridTime;
   /** The revision of the last write of the transaction. */
   readonly end: number;
@@ -143,7 +152,8 @@ export class KvState {
     const end = seen + writes.length;
     const { names, received } = checked;
     const versions = writes.map((write, at) => {
-      const about = { name: names[at] ?? nameOf(write), received: received[at], clock, end };
+      const parts = write.content && checked.parts?.get(write.content);
+      const about = { name: names[at] ?? nameOf(write), received: received[at], parts, clock, end };
       return this.#write(write, origin, about);
     });
     this.compact(end - this.settings.keepRevisions);
@@ -267,7 +277,8 @@ export class KvState {
     return isRight ? nextHybridTime(seen, timeMs) : clock;
   }
 
-  #write(write: Write, origin: Origin, { clock, end, name, received: copy }: About): Version {
+  #write(write: Write, origin: Origin, about: About): Version {
+    const { clock, end, name, parts, received: copy } = about;
     const { received, rollbackTo } = write;
     const history = this.historyOf(name);
     const previous = history.latest;
@@ -288,6 +299,7 @@ export class KvState {
       const checksum = contentChecksum(content, checksumAlgorithm, this.checksum);
       const own = this.machineVersion < 3 ? origin : originOf(write, origin);
       version = createVersion(write, old, place, own, { checksum, checksumAlgorithm });
+      if (parts !== undefined) version = withParts(version, parts);
     }
     this.add(history, version);
     this.log.push(history, version, end);

@@ -1,4 +1,5 @@
 // Creates the next version of a key: from a write at this site, or from a version of another site.
+import { joinBytes } from '../lib/bytes.ts';
 import {
   absorbStamp,
   checkVersion,
@@ -98,6 +99,16 @@ export function takeVersion(
   const taken = { ...kept, version: (previous?.version ?? 0) + 1, revision, stamp };
   const isWider = machineVersion >= 3 && !includes(kept.stamp.ctx, other.stamp.ctx);
   return isWider ? { ...taken, settled: true } : taken;
+}
+
+/** The same version, which keeps only the parts of its content, and joins them for each reader. */
+export function withParts(version: Version, parts: readonly Uint8Array[]): Version {
+  return {
+    ...version,
+    get content(): Uint8Array {
+      return joinBytes(parts);
+    },
+  };
 }
 
 /** Throws ERR_VERSION_RECORD. Before machine version 3, versions have no field `settled`. */

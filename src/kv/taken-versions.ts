@@ -10,6 +10,8 @@ import type { KvCommand, TakenVersions, Write } from './commands.ts';
 
 /** In `TakenVersions.seen`: the version is in the block, but is not taken. */
 const LEFT_OUT = -1;
+/** Roughly what a version takes less in a block than as a write. */
+const SAVED_BYTES = 300;
 /** Contents share memory of this length. One that stays for long keeps no more than that. */
 const SLAB_BYTES = 8 * 1024;
 
@@ -71,14 +73,16 @@ export function closeCommand(
   const { writes } = command;
   const seen: number[] = [];
   let count = 0;
+  let unusedBytes = 0;
   for (const version of versions) {
     const write = writes[count];
     const isTaken = write !== undefined && takesUnchanged(write, version);
     seen.push(isTaken ? (write.received?.seen ?? 0) : LEFT_OUT);
     if (isTaken) count++;
+    else unusedBytes += version.content?.length ?? 0;
   }
   // Versions that are not taken would only make the command longer.
-  if (count * 2 <= versions.length) return command;
+  if (count * 2 <= versions.length || unusedBytes > count * SAVED_BYTES) return command;
   const taken: TakenVersions = { versions: block, seen };
   return { ...command, taken, writes: writes.slice(count) };
 }

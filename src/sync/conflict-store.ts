@@ -21,6 +21,7 @@ import {
 } from '../kv/index.ts';
 import { BOOLEAN, checkOptions } from '../lib/check-arguments.ts';
 import { BaseFinder } from './base-finder.ts';
+import { byReference } from './by-reference.ts';
 import { checkClass, checkKey, checkResolve } from './check-calls.ts';
 import { writesOfPerson } from './decided-writes.ts';
 import {
@@ -84,10 +85,10 @@ export class ConflictStore<V> {
    */
   constructor(options: ConflictStoreOptions<V>) {
     checkClass('ConflictStore', options);
-    this.#options = options;
+    const proposer = byReference(options.proposer);
+    this.#options = { ...options, proposer };
     this.#codec = options.codec ?? jsonValues<V>();
     this.#namespace = conflictsOf(options.namespace);
-    const { proposer } = options;
     const records = { proposer, namespace: this.#namespace, codec: conflictRecords() };
     this.#records = new KvClient(records);
   }
@@ -228,7 +229,7 @@ export class ConflictStore<V> {
   #recordOf(key: string, record: ConflictRecord): Write {
     const { contentType = '', encode } = conflictRecords();
     const whole = encode(record);
-    // The command also holds the version itself, and has to stay below `limits.maxCommandBytes`.
+    // The ancestor may be stored nowhere else, and the command has to fit `limits.maxCommandBytes`.
     const { base, ...sides } = record.conflict;
     const isLong = base !== undefined && whole.length > MOST_WITH_BASE;
     const content = isLong ? encode({ ...record, conflict: sides }) : whole;

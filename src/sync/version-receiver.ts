@@ -12,6 +12,7 @@ import { systemClock } from '../host/index.ts';
 import { DEFAULT_SITE, jsonValues, proposeWrites, type WatchedMachine } from '../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../versions/index.ts';
 import { beginEpochAfter } from './begin-epoch.ts';
+import { byReference } from './by-reference.ts';
 import { checkClass, checkPlan } from './check-calls.ts';
 import { ConflictStore, type ConflictStoreOptions, countNew } from './conflict-store.ts';
 import { decideBatch, mapTogether } from './decide-batch.ts';
@@ -142,7 +143,7 @@ export class VersionReceiver<V> implements VersionPlanner {
 
   /** The command has the author and the labels, which works under every machine version. */
   async #write({ recorded, writes }: Verdict): Promise<void> {
-    const { proposer } = this.#options;
+    const proposer = byReference(this.#options.proposer);
     if (recorded === undefined) {
       await proposeWrites(proposer, { writes });
       return;

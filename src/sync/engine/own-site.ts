@@ -7,6 +7,7 @@ import type { KvCommand, KvMachine, KvProposer, KvResult } from '../../kv/index.
 import { refusalError } from '../../kv/index.ts';
 import type { Checksum } from '../../lib/checksum.ts';
 import { type SiteLog, siteNameOf } from '../../versions/index.ts';
+import { byReference } from '../by-reference.ts';
 import {
   BOOKS,
   Books,
@@ -58,6 +59,7 @@ export class OwnSite {
   readonly machine: KvMachine;
   readonly planners: ReadonlyMap<string, VersionPlanner>;
   readonly #options: OwnSiteOptions;
+  readonly #proposer: KvProposer;
   #run: { readonly site: string; readonly id: number } | undefined;
   #restores: readonly number[] = [];
   #digests: { readonly at: string; readonly digests: Digests } | undefined;
@@ -67,6 +69,9 @@ export class OwnSite {
     this.limits = options.limits;
     this.logger = options.logger;
     this.machine = options.machine;
+    this.#proposer = byReference(options.proposer, {
+      read: async (query) => this.machine.query(query),
+    });
     this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
     this.books = new Books(options.machine.siteLog, [...this.planners.keys()]);
   }
@@ -183,8 +188,8 @@ export class OwnSite {
 
   /** Rejects with the error that fits the refusal. */
   async propose(command: KvCommand): Promise<KvResult & { readonly ok: true }> {
-    const { proposer, signal } = this.#options;
-    const { result } = await proposer.propose(command, { signal });
+    const { signal } = this.#options;
+    const { result } = await this.#proposer.propose(command, { signal });
     if (!result.ok) throw refusalError(result);
     return result;
   }

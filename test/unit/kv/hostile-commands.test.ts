@@ -35,6 +35,11 @@ const commands: readonly object[] = [
     type: 'write',
     writes: [{ ...name, content: bytes, received: { version, take: 'merged', seen: 2 } }],
   },
+  {
+    type: 'compose',
+    transaction: { type: 'write', writes: [{ ...name, key: 'b' }] },
+    contents: [{ write: 0, parts: [bytes, { ...name, version: 1, revision: 1, from: 0, to: 1 }] }],
+  },
   { type: 'grant', ttlMs: 5 },
   { type: 'renew', lease: 1 },
   { type: 'revoke', lease: 1 },

@@ -24,7 +24,7 @@ function stateOf({ machine }: TestMachine): unknown {
   });
 }
 
-test.each([3, 4, 5])(
+test.each([3, 4, 5, 6])(
   'a log gives the same versions whenever machine version %i comes into force',
   async (version) => {
     const logs = fc.tuple(fc.array(step, { maxLength: 40 }), fc.nat(40));

@@ -1,5 +1,6 @@
 // Batches that are too large for one command of the receiver, and the largest transactions.
 import { CoxswainError, msgpack } from 'coxswain';
+import { resolvers } from 'coxswain/conflicts';
 import { type KvCommand, proposeWrites } from 'coxswain/kv';
 import type { SyncProposer } from 'coxswain/sync';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -103,4 +104,87 @@ test('a first copy of large values fits into commands if both sides have the key
   for (const key of namesOf(64)) await write(us, [key], 1000);
   await world.value(us.engine.start());
   await world.agree();
+});
+
+describe('a conflict about long values', () => {
+  const LENGTH = 20_000;
+  const text = 'x'.repeat(LENGTH);
+  const [base, source, target] = [
+    { text, eu: 0, us: 0 },
+    { text, eu: 1, us: 0 },
+    { text, eu: 0, us: 1 },
+  ];
+  const sides = {
+    base: { content: base },
+    source: { content: source },
+    target: { content: target },
+  };
+
+  /** Both sites have changed `a`. The commands of `us` have room for so many values. */
+  async function diverged(values: number, options = {}) {
+    world = new SyncWorld();
+    const eu = await world.site('eu', { peers: [{ site: 'us' }] });
+    const us = await world.site('us', {
+      peers: [{ site: 'eu', addresses: ['eu'], strategies: [] }],
+      proposer: limited({ bytes: values * LENGTH + 5000 }),
+      ...options,
+    });
+    const pull = () => world.value(us.engine.tasks.done(us.engine.tasks.start('eu').id));
+    await eu.keys().set('a', base);
+    await pull();
+    await eu.keys().set('a', source);
+    await us.keys().set('a', target);
+    const [receiver] = us.receivers;
+    const record = async () => (await receiver.conflicts.about('a'))[0];
+    return { eu, us, pull, receiver, record };
+  }
+
+  test.each([
+    ['threeWayJson', 2],
+    ['keepBoth', 2],
+    ['acceptSource', 1],
+    ['acceptTarget', 1],
+    ['manual', 1],
+  ])('that %s decides is a command with %i of them', async (name, values) => {
+    const { pull, record } = await diverged(values, { receiver: { resolver: resolvers[name]() } });
+    await pull();
+    expect((await record()).conflict).toMatchObject(sides);
+  });
+
+  test('is no longer as a command when it is received without an engine', async () => {
+    const { eu, receiver, record, us } = await diverged(2);
+    await receiver.receive(eu.latest('a'));
+    expect(us.get('a')).toEqual({ text, eu: 1, us: 1 });
+    expect((await record()).conflict).toMatchObject(sides);
+  });
+
+  test('is not in the block that carries the rest of its transaction', async () => {
+    const { eu, pull, us } = await diverged(2);
+    const writes = ['b', 'c', 'a'].map((key) => {
+      const content = Buffer.from(JSON.stringify(key === 'a' ? source : 1));
+      return { namespace: 'shop', key, content, contentType: 'application/json' };
+    });
+    await proposeWrites(eu.proposer, { writes });
+    await pull();
+    expect([us.get('a'), us.get('b')]).toEqual([{ text, eu: 1, us: 1 }, 1]);
+  });
+
+  test('can be decided by a person when the key has lost its history', async () => {
+    const { pull, receiver, record, us } = await diverged(2, {
+      receiver: { resolver: resolvers.manual() },
+      settings: { keepRevisions: 3, keepVersions: 1 },
+    });
+    await pull();
+    for (const key of namesOf(5)) await us.keys().set(key, 1);
+    expect(await us.keys().history('a')).toHaveLength(1);
+    await receiver.conflicts.resolve(await record(), { type: 'source', by: 'ada' });
+    expect(us.get('a')).toEqual(source);
+    expect(await record()).toMatchObject({ isOpen: false, conflict: sides });
+  });
+
+  test('is written whole while a member knows no references', async () => {
+    const { pull, record } = await diverged(5, { machineVersion: 5 });
+    await pull();
+    expect((await record()).conflict).toMatchObject(sides);
+  });
 });
