@@ -172,8 +172,8 @@ function faultOfClock(
   { stamp }: Version,
   { dateMs, machineVersion }: Now,
 ): string | undefined {
-  const aheadMs = hybridTimeMs(stamp.hlc) - Math.floor(dateMs);
   if (hybridTimeMs(stamp.hlc) <= dateMs + maxClockAheadMs) return undefined;
+  const aheadMs = hybridTimeMs(stamp.hlc) - Math.floor(dateMs);
   if (machineVersion < 2) {
     return `the clock of a received version is ${aheadMs} ms ahead; accepted: ${maxClockAheadMs}`;
   }

@@ -52,12 +52,13 @@ export function openCommand(
     return 'a taken version has a label that cannot be stored';
   }
   const slabs = new Slabs();
-  const writes = versions.flatMap((version, at): Write | [] => {
-    if (seen[at] === LEFT_OUT) return [];
+  const writes: Write[] = [];
+  for (const [at, version] of versions.entries()) {
+    if (seen[at] === LEFT_OUT) continue;
     const { key, namespace } = version;
     const received = { version: slabs.withOwnContent(version), take: 'source', seen: seen[at] };
-    return { namespace, key, received } as Write;
-  });
+    writes.push({ namespace, key, received } as Write);
+  }
   return { command: { ...rest, writes: [...writes, ...command.writes] }, own: writes.length };
 }
 
@@ -83,7 +84,8 @@ export function closeCommand(
   }
   // Versions that are not taken would only make the command longer.
   if (count * 2 <= versions.length || unusedBytes > count * SAVED_BYTES) return command;
-  const taken: TakenVersions = { versions: block, seen };
+  // Anything behind the block would make the encoder double its memory, which the log then keeps.
+  const taken: TakenVersions = { seen, versions: block };
   return { ...command, taken, writes: writes.slice(count) };
 }
 

@@ -187,9 +187,9 @@ export class Taker {
       }),
     );
     return {
-      writes: plans.flatMap(({ plan }) => plan.writes),
+      writes: joined(plans.map(({ plan }) => plan.writes)),
       conditions: plans.flatMap(({ plan }) => plan.conditions),
-      receptions: plans.flatMap(({ plan }) => plan.receptions),
+      receptions: joined(plans.map(({ plan }) => plan.receptions)),
       renewals: plans.map(({ plan, planner }) => [planner, plan.open] as const),
     };
   }
@@ -202,6 +202,11 @@ export class Taker {
     }
     return isMade;
   }
+}
+
+/** `flat` takes many times as long. */
+function joined<T>(lists: readonly (readonly T[])[]): readonly T[] {
+  return ([] as T[]).concat(...lists);
 }
 
 /** A letter may be replaced and removed by the same command: the first write of each key counts. */
