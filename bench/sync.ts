@@ -1,11 +1,12 @@
 // Measures how one site becomes and stays a copy of another, beside PouchDB doing the same, and
-// beside writing the same keys without a second site.
+// beside writing the same keys without a second site. Tables for more than two sites follow.
 import { createRequire } from 'node:module';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { formatNumber, formatRatio } from './report/numbers.ts';
 import { median, medianRatio } from './report/statistics.ts';
 import type { Cell, Table } from './report/table.ts';
 import type { SyncCost, SyncMedium, SyncResult, SyncSpec, SyncSystem } from './rows/row-types.ts';
+import { syncLayouts } from './sync-layouts.ts';
 
 type Work = Exclude<keyof SyncResult, 'writesInVain'>;
 
@@ -29,7 +30,8 @@ const media: Readonly<Record<SyncMedium, string>> = {
 
 export const sync: Bench = {
   name: 'sync',
-  async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
+  async run(context: BenchContext): Promise<BenchReport> {
+    const { options, progress, runner } = context;
     const { rounds, smoke } = options;
     const load = smoke
       ? { changes: 10, rounds: 2, warmKeys: 20 }
@@ -52,7 +54,8 @@ export const sync: Bench = {
       }
     }
     const tables = rows.map((row) => tableOf(row, load.changes, missing, fewerKeys(rows, row)));
-    return { tables, records: rows };
+    const layouts = await syncLayouts(context, media);
+    return { tables: [...tables, ...layouts.tables], records: [...rows, ...layouts.records] };
   },
 };
 

@@ -3,6 +3,7 @@
 import { measureBalancing } from './balancing-row.ts';
 import { measureCore } from './core-row.ts';
 import { measureIdle } from './idle-row.ts';
+import { measureLayout } from './layout-row.ts';
 import { measureLoad } from './load-row.ts';
 import { measureMonitor } from './monitor-row.ts';
 import { measureReconcile, measureSketchTax } from './reconcile-row.ts';
@@ -34,6 +35,8 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureCore(spec);
     case 'idle':
       return measureIdle(spec);
+    case 'layout':
+      return measureLayout(spec);
     case 'monitor':
       return measureMonitor(spec);
     case 'reconcile':

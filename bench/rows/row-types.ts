@@ -202,6 +202,37 @@ export interface SyncResult {
   readonly writesInVain: number;
 }
 
+export type Layout = 'star' | 'ring' | 'mesh';
+/** `push` also pulls, but seldom. `pull` only pulls, by interval. Neither holds a question open. */
+export type LayoutStrategies = 'default' | 'push' | 'pull';
+
+export interface LayoutSpec {
+  readonly kind: 'layout';
+  readonly medium: SyncMedium;
+  readonly layout: Layout;
+  readonly sites: number;
+  readonly strategies: LayoutStrategies;
+  /** The writes that are made first, and not measured. */
+  readonly warmWrites: number;
+  /** The writes of all sites together. */
+  readonly writes: number;
+  /** How many changes are made one by one. */
+  readonly singles: number;
+  readonly idleMs: number;
+}
+
+export interface LayoutResult {
+  /** How often a write travels from one site to another. */
+  readonly sent: number;
+  /** For each write, all sites together. */
+  readonly bytes: number;
+  readonly cpuUs: number;
+  /** The median time until all sites have one change. */
+  readonly singleMs: number;
+  /** How often the engines wrote while nobody else did. */
+  readonly idleWrites: number;
+}
+
 export interface BalancingSpec {
   readonly kind: 'balancing';
   readonly strategy: Strategy;
@@ -297,6 +328,7 @@ export type RowSpec =
   | OpenSpec
   | CoreSpec
   | IdleSpec
+  | LayoutSpec
   | MonitorSpec
   | ReconcileSpec
   | SketchTaxSpec
@@ -312,6 +344,7 @@ export interface RowResults {
   readonly open: LoadResult;
   readonly core: CoreResult;
   readonly idle: IdleResult;
+  readonly layout: LayoutResult;
   readonly monitor: MonitorResult;
   readonly reconcile: ReconcileResult;
   readonly 'sketch-tax': SketchTaxResult;

@@ -59,7 +59,7 @@ export async function openInMemory(): Promise<Sites> {
 }
 
 /** Applies each command at once, as a cluster of one member does without a log. */
-async function openMachine(name: string): Promise<Pick<Site, 'machine' | 'proposer'>> {
+export async function openMachine(name: string): Promise<Pick<Site, 'machine' | 'proposer'>> {
   const machine = await KvMachine.create({ site: `${name}@1` });
   const random = () => 0;
   let index = 0;

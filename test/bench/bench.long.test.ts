@@ -137,7 +137,7 @@ describe('npm run bench -- --smoke', () => {
   });
 
   it('copies keys to a second site, in memory and on disk, and writes nothing for no news', () => {
-    const tables = tablesOf('sync');
+    const tables = tablesOf('sync').slice(0, 2);
     expect(tables.map(({ title }) => title)).toEqual([
       'sync: 20 keys in memory',
       'sync: 20 keys on disk, through HTTP on loopback',
@@ -152,6 +152,24 @@ describe('npm run bench -- --smoke', () => {
       ]);
       expect(table.notes).toContain('asking for nothing new wrote 0 times');
       expect(table.notes).toContain('a smoke run is without PouchDB');
+    }
+  });
+
+  it('has three and five sites in each layout, and counts a copy for every other site', () => {
+    const tables = tablesOf('sync').slice(2);
+    expect(tables.map(({ title }) => title)).toEqual([
+      'sync: several sites in memory',
+      'sync: several sites on disk, through HTTP on loopback',
+    ]);
+    for (const table of tables) {
+      expect(column(table, 'layout')).toEqual(
+        [3, 5].flatMap((sites) => ['star', 'ring', 'mesh'].map((name) => `${name} of ${sites}`)),
+      );
+      const ideal = column(table, 'ideal').map(Number);
+      expect(ideal).toEqual([2, 2, 2, 4, 4, 4]);
+      for (const [at, sent] of column(table, 'sent').entries()) {
+        expect(Number(sent.replace('▼ ', ''))).toBeGreaterThanOrEqual(Number(ideal[at]));
+      }
     }
   });
 
