@@ -24,6 +24,9 @@ export {
   BusinessMonitor,
   type BusinessMonitorOptions,
 } from './monitors/business-monitor.ts';
+export type { CheckReport, CheckSummary, FollowedCheck } from './monitors/check-record.ts';
+export type { EngineTaskReport, FollowedTask } from './monitors/engine-tasks.ts';
+export { type FollowedChecker, followChecker } from './monitors/follow-checker.ts';
 export { type FollowedEngine, type FollowedPeer, followEngine } from './monitors/follow-engine.ts';
 export { type FollowedStatus, followTables } from './monitors/follow-tables.ts';
 export type { SyncMetrics } from './monitors/peer-record.ts';

@@ -41,6 +41,10 @@ test('the table of readings has all of them', async () => {
   sync.recordStart('one', { peer: 'eu', direction: 'pull' });
   sync.recordProgress('one', { cursor: 1, target: 1 });
   sync.recordSuccess('one');
+  const none = { missing: [], mismatch: [], extra: [], isTruncated: false, repaired: 0 };
+  sync.recordCheck({ site: 'eu', equal: true, ...none });
+  const task = { id: 'task-1', site: 'eu', cursor: 0, from: 0, failures: 0, updatedAt: 0 };
+  sync.followTasks(() => [{ ...task, direction: 'pull', state: 'running' }]);
   const system = new SystemMonitor({ clock, node, folder: '.' });
   await clock.advance(1000);
   await expect.poll(() => system.metrics().disk_usage).toBeDefined();

@@ -182,6 +182,15 @@ const SYNC_RULES: readonly ReadyRule[] = [
     },
     query: 'min by (cluster_name, peer) (coxswain_sync_success_ratio)',
   },
+  {
+    // A check ignores changes that are on their way, so waiting would make it no more certain.
+    rule: {
+      ...{ name: 'sync-differs', metric: 'sync_differs', when: '>', threshold: 0 },
+      severity: 'warning',
+      advice: 'Two sites hold different data: find the cause, then let a checker repair the keys.',
+    },
+    query: 'max by (cluster_name, peer) (coxswain_sync_differs)',
+  },
 ];
 
 function p99(histogram: string): string {

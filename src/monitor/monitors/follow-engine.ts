@@ -2,6 +2,7 @@
 // that direction, whoever asks whom; the monitor of the peer has the other one.
 import type { Cancel } from '../../contracts/index.ts';
 import type { MonitoredNode } from '../member-labels.ts';
+import type { FollowedTask } from './engine-tasks.ts';
 import type { SyncMonitor } from './sync-monitor.ts';
 
 /** What is read of a `SyncPeerStatus`. */
@@ -18,6 +19,7 @@ export interface FollowedPeer {
 
 /** A `SyncEngine`, or what is read of it. */
 export interface FollowedEngine {
+  readonly tasks?: { list(): readonly FollowedTask[] };
   peers(): readonly FollowedPeer[];
   on(event: 'peer', listener: () => void): unknown;
   off(event: 'peer', listener: () => void): unknown;
@@ -33,8 +35,8 @@ interface Seen {
 
 /**
  * Records what the engine takes from each peer; revisions count as records. Only the leader of a
- * cluster asks its peers, so pass the engine's `node` as well, unless it has none. Returns a
- * function that ends this.
+ * cluster asks its peers, so pass the engine's `node` as well, unless it has none. The engine's tasks
+ * are listed on every member. Returns a function that ends this.
  */
 export function followEngine(
   monitor: SyncMonitor,
@@ -42,6 +44,7 @@ export function followEngine(
   node?: MonitoredNode,
 ): Cancel {
   const seen = new Map<string, Seen>();
+  const named = new Set(engine.peers().map(({ site }) => site));
   const leave = (site: string) => {
     seen.delete(site);
     monitor.recordStart(taskOf(site), { peer: site, direction: 'pull' });
@@ -49,7 +52,12 @@ export function followEngine(
   };
   const update = () => {
     const isAsking = node === undefined || node.metrics().role === 'leader';
-    const peers = engine.peers().filter(({ state }) => {
+    const all = engine.peers();
+    const present = new Set(all.map(({ site }) => site));
+    for (const site of present) named.add(site);
+    // No later check would replace the result for a peer that was removed.
+    for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
+    const peers = all.filter(({ state }) => {
       return isAsking && state !== 'paused' && state !== 'stopped';
     });
     const sites = new Set(peers.map(({ site }) => site));
@@ -57,9 +65,11 @@ export function followEngine(
     for (const peer of peers) seen.set(peer.site, record(monitor, peer, seen.get(peer.site)));
   };
   const cancel = monitor.follow(update);
+  const cancelTasks = monitor.followTasks(() => engine.tasks?.list() ?? []);
   engine.on('peer', update);
   return () => {
     cancel();
+    cancelTasks();
     engine.off('peer', update);
     for (const site of [...seen.keys()]) leave(site);
   };

@@ -43,6 +43,41 @@ export const SYNC: readonly MonitorRow[] = [
   row('retry_count', 'sync_retries_total', 'counter', 'Attempts that were repeated'),
   row('records_synced', 'sync_records_total', 'counter', 'Records that were written'),
   row('error_count', 'sync_errors_total', 'counter', 'Records and attempts that failed'),
+  row(
+    'sync_tasks',
+    'sync_tasks',
+    'gauge',
+    'Tasks of the engine that have not ended, by their state',
+  ),
+  row('sync_differs', 'sync_differs', 'gauge', '1 if the last completed check found differences'),
+  row(
+    'sync_differing_keys',
+    'sync_differing_keys',
+    'gauge',
+    'Keys that differed in the last check',
+  ),
+  {
+    ...row(
+      'sync_check_age_ms',
+      'sync_check_age_seconds',
+      'gauge',
+      'Age of the last completed check',
+    ),
+    divisor: 1000,
+  },
+  row('check_count', 'sync_checks_total', 'counter', 'Consistency checks that were completed'),
+  row(
+    'check_failure_count',
+    'sync_check_failures_total',
+    'counter',
+    'Consistency checks that failed',
+  ),
+  row(
+    'keys_repaired',
+    'sync_repaired_keys_total',
+    'counter',
+    'Keys that checks have repaired here',
+  ),
 ];
 
 export const SYSTEM: readonly MonitorRow[] = [

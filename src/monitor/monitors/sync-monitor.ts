@@ -4,7 +4,9 @@ import { systemClock } from '../../host/index.ts';
 import {
   checkArgument,
   checkOptions,
+  FUNCTION,
   type Rules,
+  TEXT,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
@@ -12,6 +14,8 @@ import type { Reading, Readings } from '../alerts/alert-rule.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
 import { momentOf } from '../moment.ts';
+import { CheckRecord, type CheckReport, checkReport, type FollowedCheck } from './check-record.ts';
+import { type EngineTaskReport, EngineTasks, type FollowedTask } from './engine-tasks.ts';
 import { type MonitorPart, metricsOf, readingsOf, SYNC } from './monitor-table.ts';
 import { PeerRecord, type SyncMetrics } from './peer-record.ts';
 import { StreamRecord, type StreamReport, type SyncError } from './stream-record.ts';
@@ -54,8 +58,8 @@ const OPTIONS: Rules = {
 };
 
 /**
- * `followEngine` and `followTables` feed it. For a synchronisation of your own, call the `record…`
- * methods. It only listens: it has no timer, and repeats nothing.
+ * `followEngine`, `followChecker` and `followTables` feed it. For a synchronisation of your own,
+ * call the `record…` methods. It only listens: it has no timer, and repeats nothing.
  */
 export class SyncMonitor implements MetricSource, Readings {
   readonly #clock: Clock;
@@ -66,6 +70,8 @@ export class SyncMonitor implements MetricSource, Readings {
   readonly #peers = new Map<string, PeerRecord>();
   /** By peer and direction. */
   readonly #streams = new Map<string, StreamRecord>();
+  readonly #checks = new Map<string, CheckRecord>();
+  readonly #engineTasks = new EngineTasks();
   readonly #updates = new Set<() => void>();
   #lastSyncTime: number | undefined;
   #errors: readonly SyncError[] = [];
@@ -138,6 +144,30 @@ export class SyncMonitor implements MetricSource, Readings {
     if (outcome === 'completed' && run.errors === 0) this.#lastSyncTime = this.#clock.wallMs();
   }
 
+  /** A consistency check was completed. Throws ERR_INVALID_OPTION. */
+  recordCheck(report: FollowedCheck): void {
+    checkReport('SyncMonitor.recordCheck: report', report);
+    this.#check(report.site).complete(report, momentOf(this.#clock));
+  }
+
+  /** A consistency check has failed. The last result stays. Throws ERR_INVALID_OPTION. */
+  recordCheckFailure(peer: string, error: unknown): void {
+    checkArgument('SyncMonitor.recordCheckFailure: peer', peer, TEXT);
+    this.#check(peer).fail({ ...textOf(error), at: this.#clock.wallMs() });
+  }
+
+  /** Drops the last result for a peer that is no longer checked here, which ends its alert. */
+  forgetCheck(peer: string): void {
+    checkArgument('SyncMonitor.forgetCheck: peer', peer, TEXT);
+    this.#checks.get(peer)?.forget();
+  }
+
+  /** Adds the tasks that `list` returns to `engineTasks()`. `followEngine` calls this. */
+  followTasks(list: () => readonly FollowedTask[]): Cancel {
+    checkArgument('SyncMonitor.followTasks: list', list, FUNCTION);
+    return this.#engineTasks.follow(list);
+  }
+
   /** The wall clock that `oldestAtMs` refers to, in ms since 1970. */
   wallMs(): number {
     return this.#clock.wallMs();
@@ -163,6 +193,19 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#update();
     const moment = momentOf(this.#clock);
     return [...this.#tasks.values()].map((task) => task.report(moment));
+  }
+
+  /** The tasks from `engine.tasks`, the oldest first. Their records count in `streams()`. */
+  engineTasks(): readonly EngineTaskReport[] {
+    return this.#engineTasks.reports();
+  }
+
+  /** The last consistency check with each peer. */
+  checks(): readonly CheckReport[] {
+    this.#update();
+    return [...this.#checks].flatMap(([peer, { failure, last }]) => {
+      return last === undefined && failure === undefined ? [] : [{ peer, last, failure }];
+    });
   }
 
   status(): SyncMonitorStatus {
@@ -191,18 +234,22 @@ export class SyncMonitor implements MetricSource, Readings {
   }
 
   collect(): readonly Metric[] {
-    return metricsOf(SYNC, this.#parts());
+    return metricsOf(
+      SYNC,
+      this.#parts(() => 'sync_tasks'),
+    );
   }
 
   read(): readonly Reading[] {
-    return readingsOf(this.#parts());
+    // A reading has no labels, so the state is part of its name.
+    return readingsOf(this.#parts((state) => `sync_tasks_${state}`));
   }
 
-  #parts(): readonly MonitorPart[] {
+  #parts(keyOfTasks: (state: string) => string): readonly MonitorPart[] {
     this.#update();
     const moment = momentOf(this.#clock);
     const labels = memberLabels(this.#node);
-    return [...this.#peers].map(([peer, record]) => {
+    const peers = [...this.#peers].map(([peer, record]) => {
       const isStalled = record.isKnown
         ? Number(record.isStalled(this.#stallMs, moment))
         : undefined;
@@ -212,6 +259,17 @@ export class SyncMonitor implements MetricSource, Readings {
       };
       return { of: peer, labels: { ...labels, peer }, values, isOver: !record.isKnown };
     });
+    const checks = [...this.#checks].map(([peer, record]) => {
+      const values = record.values(moment);
+      return { of: peer, labels: { ...labels, peer }, values, isOver: record.last === undefined };
+    });
+    return [...peers, ...checks, ...this.#engineTasks.parts(labels, keyOfTasks)];
+  }
+
+  #check(peer: string): CheckRecord {
+    const record = this.#checks.get(peer) ?? new CheckRecord();
+    this.#checks.set(peer, record);
+    return record;
   }
 
   #update(): void {

@@ -60,6 +60,16 @@ const cases: readonly RulesTest[] = [
     }),
   },
   {
+    name: 'sync-differs fires with the first check that finds a difference, until one finds none',
+    interval: '15s',
+    input_series: [series('sync_differs', b, '0x3', '1x7', '0x20')],
+    alert_rule_test: expecting('sync-differs', {
+      '45s': undefined,
+      '1m': { peer: 'b' },
+      '6m': undefined,
+    }),
+  },
+  {
     name: 'leader-changes does not fire for a restart of all three members, one by one',
     interval: '15s',
     input_series: [
