@@ -148,6 +148,8 @@ export interface Report {
   /** Those that need attention come first. Undefined if there are none. */
   readonly sites?: Part<StreamSample> | undefined;
   readonly databases?: Part<StreamSample> | undefined;
+  /** Checks and tasks, for the tab of the sites. Earlier releases send none, and ignore them. */
+  readonly cards?: Part<CardSample> | undefined;
   /** The open ones, the latest first. */
   readonly conflicts?: Part<ConflictSample> | undefined;
   readonly alerts?: AlertsSample | undefined;
@@ -180,6 +182,19 @@ export interface StreamSample {
   readonly refused: number;
   /** The latest first. */
   readonly errors: readonly ErrorSample[];
+}
+
+/** A consistency check or a task, in the words that the page shows. */
+export interface CardSample {
+  readonly level: 'good' | 'warn' | 'bad' | 'unknown';
+  readonly title: string;
+  readonly text: string;
+  readonly todo?: string | undefined;
+  /** From 0 to 1. */
+  readonly done?: number | undefined;
+  readonly facts: readonly (readonly [name: string, text: string])[];
+  /** The time since the check, or since the task changed its state. */
+  readonly ageMs: number;
 }
 
 export interface ErrorSample {

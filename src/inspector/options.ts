@@ -21,7 +21,8 @@ export interface InspectedNode extends Pick<EventEmitter<NodeEvents>, 'on' | 'of
 }
 
 /** The part of a `SyncMonitor` that the inspector reads. */
-export type InspectedSync = Pick<SyncMonitor, 'streams'>;
+export type InspectedSync = Pick<SyncMonitor, 'streams'> &
+  Partial<Pick<SyncMonitor, 'checks' | 'engineTasks'>>;
 /** The part of a `ConflictStore` that the inspector reads. */
 export type InspectedConflicts = Pick<ConflictStore<unknown>, 'list'>;
 /** The part of an `AlertManager` that the inspector reads. */
@@ -61,7 +62,8 @@ export interface InspectorOptions {
   readonly members?: Readonly<Record<string, string>>;
   /**
    * A monitor of what is replicated. The page then has a tab for the sites that it follows, and one
-   * for the databases, with the messages of their last errors.
+   * for the databases, with the messages of their last errors. The tab for sites also shows tasks
+   * and consistency checks, with the names of some keys that differ.
    */
   readonly sync?: InspectedSync | undefined;
   /**

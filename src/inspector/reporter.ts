@@ -1,6 +1,7 @@
 // Tells the open pages about sites, databases and alerts. While no page is open, nothing is read.
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { alertSamples } from './alert-sample.ts';
+import { cardSamples } from './card-sample.ts';
 import { ConflictReader } from './conflict-reader.ts';
 import type { Report } from './messages.ts';
 import type { InspectedSync, InspectorOptions } from './options.ts';
@@ -39,7 +40,7 @@ export class Reporter {
     publish({
       ...(sync &&
         attempt(
-          () => read(sync),
+          () => read(sync, clock.wallMs()),
           (error) => ({ sites: failed(error) }),
         )),
       conflicts: this.#conflicts?.read(),
@@ -65,9 +66,13 @@ export class Reporter {
   }
 }
 
-function read(sync: InspectedSync): Pick<Report, 'sites' | 'databases'> {
+function read(sync: InspectedSync, wallMs: number): Pick<Report, 'sites' | 'databases' | 'cards'> {
   const streams = sync.streams();
-  return { sites: streamSamples(streams, 'site'), databases: streamSamples(streams, 'database') };
+  return {
+    sites: streamSamples(streams, 'site'),
+    databases: streamSamples(streams, 'database'),
+    cards: cardSamples(sync.checks?.() ?? [], sync.engineTasks?.() ?? [], wallMs),
+  };
 }
 
 /** What the host has passed may throw. That must not end its process, and the page says it. */

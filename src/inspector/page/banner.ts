@@ -14,8 +14,8 @@ export function banner(
   { level, text, title, todo }: Verdict,
   role: 'status' | 'heading' = 'status',
 ): TemplateResult {
-  return html`<section class=${`verdict ${level}`}>
-    <svg viewBox="0 0 20 20" aria-hidden="true"><path d=${ICONS[level]}></path></svg>
+  return html`<section class="verdict ${level}">
+    <svg viewBox="0 0 20 20" aria-hidden="true"><path d=${ICONS[level]} /></svg>
     <div><strong role=${role}>${title}</strong><p>${text}</p>
       ${todo ? html`<p class="todo">${todo}</p>` : ''}</div></section>`;
 }

@@ -48,22 +48,31 @@ export function charts(parts: ChartsParts): TemplateResult {
   const perSecond = (value: number): string => `${count(value)} / s`;
   const all: readonly Chart[] = [
     {
-      ...{ title: 'Committed entries', now: perSecond(latest(rate) ?? 0), about: '' },
-      ...{ lines: [rate], show: perSecond, least: 10 },
+      title: 'Committed entries',
+      now: perSecond(latest(rate) ?? 0),
+      about: '',
+      lines: [rate],
+      show: perSecond,
+      least: 10,
     },
     {
-      ...{ title: 'Time to commit', now: duration(latest(p99)) },
+      title: 'Time to commit',
+      now: duration(latest(p99)),
       about: `99 of 100; half within ${duration(latest(p50))}`,
-      ...{ lines: [p99, p50], show: duration, least: 4 },
+      lines: [p99, p50],
+      show: duration,
+      least: 4,
     },
     {
       title: 'Furthest behind',
       now: known.length === 0 ? '?' : amount(most, 'entry', 'entries'),
       about: last?.id ?? '',
-      ...{ lines: [furthestBehind(histories)], show: count, least: 10 },
+      lines: [furthestBehind(histories)],
+      show: count,
+      least: 10,
     },
   ];
-  return html`<section class="charts" aria-label=${`The last ${span(parts.spanMs)}`}>
+  return html`<section class="charts" aria-label="The last ${span(parts.spanMs)}">
     ${all.map((chart) => draw(chart, parts))}</section>`;
 }
 
@@ -80,9 +89,9 @@ function draw(chart: Chart, { happened, spanMs, view }: ChartsParts): TemplateRe
     <svg viewBox="0 0 ${WIDE} ${HIGH}" preserveAspectRatio="none"
         role="img" aria-label="${title}: ${now}">
       ${[most, most / 2].map(
-        (value) => svg`<line class="grid" x1="0" x2=${WIDE} y1=${y(value)} y2=${y(value)}></line>`,
+        (value) => svg`<line class="grid" x1="0" x2=${WIDE} y1=${y(value)} y2=${y(value)} />`,
       )}
-      ${changes.map((at) => svg`<line class="change" x1=${at} x2=${at} y1="0" y2=${HIGH}></line>`)}
+      ${changes.map((at) => svg`<line class="change" x1=${at} x2=${at} y1="0" y2=${HIGH} />`)}
       ${shown.map((line, at) => pathsOf(line, x, y, at === 0))}
     </svg><span class="most">${show(most)}</span></figure>`;
 }
@@ -106,8 +115,8 @@ function pathsOf(
       const line = run.map(([at, value]) => `${x(at).toFixed(1)} ${y(value).toFixed(1)}`).join('L');
       const ends = [run[0], run.at(-1)].map((point) => x(point?.[0] ?? 0).toFixed(1));
       const area = `M${ends[0]} ${HIGH}L${line}L${ends[1]} ${HIGH}Z`;
-      return svg`${isMain ? svg`<path class="area" d=${area}></path>` : ''}
-        <path class=${isMain ? 'line' : 'line second'} d=${`M${line}`}></path>`;
+      return svg`${isMain ? svg`<path class="area" d=${area} />` : ''}
+        <path class=${isMain ? 'line' : 'line second'} d="M${line}" />`;
     });
 }
 

@@ -79,7 +79,8 @@ function judgeWriting(view: ClusterView): Verdict {
   };
   if (inState('silent').includes(view.leader ?? '')) {
     return {
-      ...{ level: 'warn', title: `${view.leader}, the leader, is silent` },
+      level: 'warn',
+      title: `${view.leader}, the leader, is silent`,
       text: 'If it has ended, the others elect another one after the election timeout.',
     };
   }

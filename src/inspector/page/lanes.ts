@@ -61,9 +61,9 @@ function row(
   const isLeader = id === leading?.member;
   const isMissed = silentMs !== undefined && silentMs > (leading?.electionTimeoutMs ?? 0);
   const silence = silentMs === undefined ? '?' : silentMs < 300 ? '< 0.3 s' : span(silentMs);
-  return html`<tr class=${`${isHeard ? '' : 'unheard'} ${chosen.id === id ? 'chosen' : ''}`}
+  return html`<tr class="${isHeard ? '' : 'unheard'} ${chosen.id === id ? 'chosen' : ''}"
       @click=${() => chosen.choose(id)}>
-    <th scope="row"><b>${id}</b> <span class=${`state ${state}`}>${stateText(state)}</span></th>
+    <th scope="row"><b>${id}</b> <span class="state ${state}">${stateText(state)}</span></th>
     <td class="ribbon">${ribbon}</td>
     <td class="end">${end}</td>
     <td class="n">${isLeader ? '–' : behind === undefined ? '?' : count(behind)}</td>
@@ -80,12 +80,12 @@ function past(
   const x = (atMs: number): number => WIDE * Math.max(0, 1 - (nowMs - atMs) / spanMs);
   const pieces = piecesOf(moments).filter(({ untilMs }) => x(untilMs) > 0);
   return html`<svg class="past" viewBox="0 0 ${WIDE} ${HIGH}" preserveAspectRatio="none"
-      role="img" aria-label=${`The roles of ${id} in the last ${span(spanMs)}`}>
-    <line class="base" x1="0" x2=${WIDE} y1=${HIGH / 2} y2=${HIGH / 2}></line>
+      role="img" aria-label="The roles of ${id} in the last ${span(spanMs)}">
+    <line class="base" x1="0" x2=${WIDE} y1=${HIGH / 2} y2=${HIGH / 2} />
     ${pieces.map(({ fromMs, role, term, untilMs }) => {
       const width = Math.max(1.5, x(untilMs) - x(fromMs));
       const high = HEIGHTS[role];
-      return svg`<rect class=${`${role} ${hue(term)}`} x=${x(fromMs)} width=${width}
+      return svg`<rect class="${role} ${hue(term)}" x=${x(fromMs)} width=${width}
           y=${(HIGH - high) / 2} height=${high} rx="2"><title>${role} in term ${term}</title></rect>
         ${
           role === 'leader' && width > 44
@@ -109,8 +109,8 @@ function tail(
   const cells: TemplateResult[] = [];
   for (let index = from; index <= Math.min(last, until); index++) {
     const look = index > commit ? 'open' : index > applied ? 'unapplied' : 'done';
-    cells.push(svg`<rect class=${`${look} ${hue(termOf(index))}`} x=${(index - from) * CELL + 0.75}
-      y="8" width=${CELL - 1.5} height="18" rx="1.5"></rect>`);
+    cells.push(svg`<rect class="${look} ${hue(termOf(index))}" x=${(index - from) * CELL + 0.75}
+      y="8" width=${CELL - 1.5} height="18" rx="1.5" />`);
   }
   const label = `The log ends at entry ${last} and is committed up to ${commit}`;
   const far = `◂ ${count(until - last)} entries behind`;

@@ -53,7 +53,9 @@ class Page {
   #connect(url: string, members: readonly string[]): void {
     const connection = new Connection(
       {
-        ...{ url, model: this.#model, token: () => this.#settings.token },
+        url,
+        model: this.#model,
+        token: () => this.#settings.token,
         onHello: (hello) => this.#greet(url, hello),
         onNews: () => {
           if (!document.hidden) this.#draw();
@@ -205,7 +207,7 @@ function tabBar(tabs: readonly Tab[], chosen: Tab | undefined, mark: string): Te
   const cluster = { title: 'Cluster', alarms: mark };
   return html`<nav>${[cluster, ...tabs].map(({ alarms, title }) => {
     const isChosen = title === (chosen ?? cluster).title;
-    return html`<a href=${`#tab=${title}`} aria-current=${isChosen ? 'page' : 'false'}>${title}
+    return html`<a href="#tab=${title}" aria-current=${isChosen ? 'page' : 'false'}>${title}
       ${alarms ? html`<b>${alarms}</b>` : ''}</a>`;
   })}</nav>`;
 }

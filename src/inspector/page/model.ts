@@ -37,7 +37,7 @@ interface Source {
   sinceMs: number;
 }
 
-const NOTHING: Known = { sample: undefined, heardMs: Number.NEGATIVE_INFINITY, moments: [] };
+const NOTHING: Known = { sample: undefined, heardMs: -Infinity, moments: [] };
 
 export class Model {
   readonly #known = new Map<string, Known>();
@@ -143,7 +143,7 @@ export class Model {
 
 /** Those before the first one of `next`. A process that was started again knows fewer. */
 function older<T extends { readonly atMs: number }>(all: readonly T[], next: readonly T[]): T[] {
-  const untilMs = (next[0]?.atMs ?? Number.POSITIVE_INFINITY) - JITTER_MS;
+  const untilMs = (next[0]?.atMs ?? Infinity) - JITTER_MS;
   return all.filter(({ atMs }) => atMs < untilMs);
 }
 

@@ -34,7 +34,7 @@ export function ring(
   const hasLinks = leading !== undefined && flights === undefined;
   const links = hasLinks ? members.map((each) => linkOf(view, each, dot)) : flights;
   return html`<svg class="ring" viewBox="0 0 ${SIZE} ${SIZE}" role="group" aria-label="Members">
-    <circle class="orbit" cx=${MIDDLE} cy=${MIDDLE} r=${RADIUS}></circle>
+    <circle class="orbit" cx=${MIDDLE} cy=${MIDDLE} r=${RADIUS} />
     ${links}${members.map((each) => dotOf(view, each, dot, chosen))}
     ${
       leader === undefined
@@ -62,7 +62,7 @@ function linkOf(
   const [bx, by] = part(length - dot - 7);
   const isDead = member.silentMs > leading.electionTimeoutMs;
   const look = isDead ? 'link dead' : `link live ${hue(term)}`;
-  return svg`<line class=${look} x1=${ax} y1=${ay} x2=${bx} y2=${by}></line>`;
+  return svg`<line class=${look} x1=${ax} y1=${ay} x2=${bx} y2=${by} />`;
 }
 
 function dotOf(
@@ -82,14 +82,14 @@ function dotOf(
     event.preventDefault();
     chosen.choose(id);
   };
-  return svg`<g class=${`${look} ${chosen.id === id ? 'chosen' : ''} ${hasGone ? 'gone' : ''}`}
-      transform=${`translate(${x} ${y})`} role="button" tabindex="0"
-      aria-pressed=${chosen.id === id} aria-label=${`${id}: ${stateText(state)}`}
+  return svg`<g class="${look} ${chosen.id === id ? 'chosen' : ''} ${hasGone ? 'gone' : ''}"
+      transform="translate(${x} ${y})" role="button" tabindex="0"
+      aria-pressed=${chosen.id === id} aria-label="${id}: ${stateText(state)}"
       @click=${() => chosen.choose(id)} @keydown=${press}>
     <title>${`${id}: ${stateText(state)}`}</title>
-    ${state === 'leader' ? svg`<circle class="halo" r=${dot + 6}></circle>` : ''}
-    <circle class="body" r=${dot}></circle>
+    ${state === 'leader' ? svg`<circle class="halo" r=${dot + 6} />` : ''}
+    <circle class="body" r=${dot} />
     <text class=${letters.length > 2 ? 'id long' : 'id'} dy="0.36em">${name}</text>
-    ${hasGone ? svg`<path class="cross" d="M-9-9 9 9M9-9-9 9"></path>` : ''}
+    ${hasGone ? svg`<path class="cross" d="M-9-9 9 9M9-9-9 9" />` : ''}
   </g>`;
 }

@@ -5,11 +5,12 @@ const TOKEN = 'coxswain-inspector-token';
 const THEME = 'coxswain-inspector-theme';
 
 export class Settings {
-  #isLong = false;
+  /** The page shows a quarter of an hour instead of two minutes. */
+  isLong = false;
 
   constructor() {
-    const theme = recall(localStorage, THEME);
-    if (theme !== '') document.documentElement.dataset['theme'] = theme;
+    const theme = localStorage.getItem(THEME);
+    if (theme) document.documentElement.dataset['theme'] = theme;
   }
 
   get chosen(): string | undefined {
@@ -26,18 +27,13 @@ export class Settings {
     history.replaceState(undefined, '', location.pathname + location.search + next);
   };
 
-  /** The page shows a quarter of an hour instead of two minutes. */
-  get isLong(): boolean {
-    return this.#isLong;
-  }
-
   toggleSpan(): void {
-    this.#isLong = !this.#isLong;
+    this.isLong = !this.isLong;
   }
 
   /** It is forgotten when the tab is closed. */
   get token(): string {
-    return recall(sessionStorage, TOKEN);
+    return sessionStorage.getItem(TOKEN) ?? '';
   }
 
   set token(token: string) {
@@ -56,8 +52,4 @@ export class Settings {
 
 function fromHash(name: string): string | undefined {
   return new URLSearchParams(location.hash.slice(1)).get(name) ?? undefined;
-}
-
-function recall(storage: Storage, key: string): string {
-  return storage.getItem(key) ?? '';
 }

@@ -1,6 +1,6 @@
-// The tabs for sites and for databases: a card for each stream, and the open conflicts.
+// The tabs for sites and databases: a card for each stream, check and task, and the open conflicts.
 import { html, type TemplateResult } from 'lit-html';
-import type { ConflictSample, Part, StreamSample } from '../messages.ts';
+import type { CardSample, ConflictSample, Part, StreamSample } from '../messages.ts';
 import { banner } from './banner.ts';
 import { facts } from './detail.ts';
 import { feed } from './feed.ts';
@@ -8,22 +8,34 @@ import { count, span } from './format.ts';
 import { judgeStream } from './stream-verdict.ts';
 import { rest, table } from './table.ts';
 
-export function streamCards(streams: readonly StreamSample[]): TemplateResult {
-  return html`<section class="cards">${streams.map(card)}</section>`;
+interface Card extends Omit<CardSample, 'ageMs'> {
+  readonly errors?: StreamSample['errors'];
 }
 
-function card(stream: StreamSample): TemplateResult {
-  const { done, errors, perSecond, records, refused } = stream;
+export function streamCard(stream: StreamSample): Card {
+  return {
+    ...stream,
+    ...judgeStream(stream),
+    facts: [
+      ['Written', count(stream.records)],
+      ['Per second', count(stream.perSecond)],
+      ['Refused', count(stream.refused)],
+    ],
+  };
+}
+
+export function datedCard(sample: CardSample): Card {
+  return { ...sample, facts: [...sample.facts, ['When', `${span(sample.ageMs)} ago`]] };
+}
+
+export function card(shown: Card): TemplateResult {
+  const { done, errors = [] } = shown;
   const stories = errors.map(({ atMs, message, record }) => {
     return { atMs, who: record, text: message, tone: 'bad' };
   });
-  return html`<article>${banner(judgeStream(stream), 'heading')}
-    ${done === undefined ? '' : html`<progress value=${done} aria-label="Progress"></progress>`}
-    ${facts([
-      ['Written', count(records)],
-      ['Per second', count(perSecond)],
-      ['Refused', count(refused)],
-    ])}${stories.length === 0 ? '' : feed(stories, 'Last errors')}</article>`;
+  return html`<article>${banner(shown, 'heading')}${
+    done === undefined ? '' : html`<progress value=${done} aria-label="Progress"></progress>`
+  }${facts(shown.facts)}${stories.length === 0 ? '' : feed(stories, 'Last errors')}</article>`;
 }
 
 export function conflictTable(conflicts: Part<ConflictSample>): TemplateResult {

@@ -5,8 +5,7 @@ import { alertsPage } from './alerts-page.ts';
 import { banner } from './banner.ts';
 import { span } from './format.ts';
 import { type Heard, OLD_MS, streamsOf, witnesses } from './reports.ts';
-import { judgeStream } from './stream-verdict.ts';
-import { conflictTable, streamCards } from './streams-page.ts';
+import { card, conflictTable, datedCard, streamCard } from './streams-page.ts';
 import { rest } from './table.ts';
 
 export interface Tab {
@@ -34,13 +33,20 @@ function streamTab(
 ): readonly Tab[] {
   const watching = witnesses(all, kind);
   const parts = watching.flatMap(({ report }) => report[kind] ?? []);
-  const streams = streamsOf(parts);
-  const ill = streams.filter((stream) => /bad|warn/.test(judgeStream(stream).level));
+  // Each process has its own tasks and checks.
+  const working = kind === 'sites' ? witnesses(all, 'cards') : [];
+  const work = working.flatMap(({ report }) => report.cards ?? []);
+  const cards = [
+    ...streamsOf(parts).map(streamCard),
+    ...work.flatMap(({ shown }) => shown).map(datedCard),
+  ];
+  const ill = cards.filter(({ level }) => /bad|warn/.test(level));
   // All members of a cluster have the same conflicts.
   const deciding = kind === 'sites' ? witnesses(all, 'conflicts').slice(0, 1) : [];
   const conflicts = deciding.flatMap(({ report }) => report.conflicts ?? []);
-  const body = html`${streamCards(streams)}${rest(parts)}${conflicts.map(conflictTable)}`;
-  return tab([...watching, ...deciding], title, ill.length + sizeOf(conflicts), body);
+  const body = html`<section class="cards">${cards.map(card)}</section>
+    ${rest([...parts, ...work])}${conflicts.map(conflictTable)}`;
+  return tab([...watching, ...working, ...deciding], title, ill.length + sizeOf(conflicts), body);
 }
 
 function tab(

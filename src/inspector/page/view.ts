@@ -104,7 +104,7 @@ export function viewOf(heard: Heard, nowMs: number): ClusterView {
     canCommit: chief?.health.canCommit ?? isLed,
     blockedSinceMs: moments.reduce((latest, { atMs, canCommit }) => {
       return canCommit ? Math.max(latest, atMs) : latest;
-    }, Number.NEGATIVE_INFINITY),
+    }, -Infinity),
   };
 }
 

@@ -1,6 +1,12 @@
 // What the page is told about sites, databases and alerts, and how much it may ever be.
 import { resolvers } from 'coxswain/conflicts';
-import { AlertManager, type AlertRule, followEngine, SyncMonitor } from 'coxswain/monitor';
+import {
+  AlertManager,
+  type AlertRule,
+  type FollowedTask,
+  followEngine,
+  SyncMonitor,
+} from 'coxswain/monitor';
 import type { ConflictStore, StoredConflict } from 'coxswain/sync';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -97,6 +103,51 @@ describe('a report for the page', () => {
     expect(last?.conflicts?.shown[0]?.openForMs).toBeLessThan(clock.wallMs() - 298);
     expect(last?.alerts?.active).toMatchObject({ shown: { length: 50 }, more: 3550 });
     expect(Buffer.byteLength(JSON.stringify(last))).toBeLessThan(256 * 1024);
+  });
+
+  test('has a failed task before newer ones, and only the last three that have ended', () => {
+    const sync = new SyncMonitor({ clock });
+    const about = { site: 'us', direction: 'push', from: 0, cursor: 1, target: 4 } as const;
+    const task = (state: FollowedTask['state'], updatedAt: number): FollowedTask => {
+      return { ...about, id: `task-${updatedAt}`, state, updatedAt, failures: 0 };
+    };
+    const tasks: FollowedTask[] = [{ ...task('failed', 0), reason: 'x'.repeat(5000) }];
+    sync.followTasks(() => tasks);
+    for (let at = 1; at <= 50; at++) tasks.push(task('completed', at));
+    const reporter = watch({ sync });
+    reporter.tell();
+    expect(reports[0]?.cards?.shown).toMatchObject([
+      { title: 'task-0: failed', level: 'bad', done: 0.25, todo: `${'x'.repeat(200)}…` },
+      ...[50, 49, 48].map((at) => ({ title: `task-${at}: completed` })),
+    ]);
+    for (let at = 51; at <= 100; at++) tasks.push(task('running', at));
+    reporter.tell();
+    expect(reports[1]?.cards).toMatchObject({ shown: { length: 20 }, more: 34 });
+    expect(reports[1]?.cards?.shown[0]?.title).toBe('task-0: failed');
+  });
+
+  const tea = [{ namespace: 'shop', key: 'tea' }];
+  test.each([
+    ['keys are equal', 'good', { equal: true }, false],
+    ['cannot be checked', 'warn', { equal: true }, true],
+    ['1 key differs', 'bad', { missing: tea }, true],
+    ['1 key repaired', 'warn', { missing: tea, repaired: 1 }, false],
+    ['2 keys differ', 'bad', { missing: tea, extra: tea, repaired: 1 }, false],
+    ['too many keys differ', 'bad', { isTruncated: true }, false],
+  ])('has the card "%s" for a check, as %s', (title, level, found, failsLater) => {
+    const sync = new SyncMonitor({ clock });
+    const none = { missing: [], mismatch: [], extra: [], isTruncated: false, repaired: 0 };
+    sync.recordCheck({ site: 'us', equal: false, ...none, ...found });
+    if (failsLater) sync.recordCheckFailure('us', new Error('no answer'));
+    watch({ sync }).tell();
+    const [card] = reports[0]?.cards?.shown ?? [];
+    expect(card).toMatchObject({ title: `us: ${title}`, level });
+    expect(card?.todo === 'The last check failed: no answer').toBe(failsLater);
+  });
+
+  test('accepts a monitor that only has streams', () => {
+    watch({ sync: { streams: () => [] } }).tell();
+    expect(reports).toEqual([{}]);
   });
 
   test('begins with what needs attention', () => {

@@ -107,6 +107,23 @@ test.each(['Sites', 'Databases', 'Alerts'])(
   },
 );
 
+test('the tab for sites shows a check and a task on a telephone, with markup as text', async () => {
+  const sync = new SyncMonitor();
+  const missing = [{ namespace: 'shop', key: MARKUP + 'x'.repeat(500) }];
+  const none = { mismatch: [], extra: [], isTruncated: false, repaired: 0 };
+  sync.recordCheck({ site: 'us', equal: false, missing, ...none });
+  const task = { id: 'task-1', site: 'us', from: 0, cursor: 1, target: 4, failures: 9 };
+  sync.followTasks(() => [
+    { ...task, direction: 'pull', state: 'failed', reason: MARKUP, updatedAt: 0 },
+  ]);
+  const tab = await browser.open(`${await serve({ sync })}#tab=Sites`, { width: 390, height: 800 });
+  await says(tab, /Sites 2 us: 1 key differs.*onerror.*task-1: failed.*onerror.*25 %/);
+  expect(await tab.read(`document.querySelector('progress').value`)).toBe(0.25);
+  expect(await tab.read(`document.querySelectorAll('img').length`)).toBe(0);
+  expect(await tab.read('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
+  expect(tab.complaints).toEqual([]);
+});
+
 test('a tab says so when its process has ended', async () => {
   const url = await serve(everything());
   const tab = await browser.open(`${url}#tab=Databases`, DESK);

@@ -34,6 +34,13 @@ describe('the tabs of the page', () => {
     expect(titles({ sites: part(stream()), alerts })).toEqual(['Sites 0', 'Alerts 3']);
   });
 
+  test('count the checks and tasks of every process, on the tab for sites only', () => {
+    const card = { level: 'bad', title: 'task-1: failed', text: '', facts: [], ageMs: 0 } as const;
+    const report = { cards: part(card), databases: part(stream()) };
+    expect(titles(report)).toEqual(['Sites 1', 'Databases 0']);
+    expect(tabsOf([0, 1].map((ageMs) => ({ report, ageMs })))[0]?.alarms).toBe(2);
+  });
+
   test('count an alert of a process that has ended only if no other process has alerts', () => {
     const report = { alerts: { active: part(alert), recent: part(), rules: part() } } as Report;
     const calm = { alerts: { active: part(), recent: part(), rules: part() } } as Report;
