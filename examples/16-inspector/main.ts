@@ -6,10 +6,12 @@ import { createInspector } from 'coxswain/inspector';
 import {
   AlertManager,
   alertRules,
+  followChecker,
   followEngine,
   followTables,
   SyncMonitor,
 } from 'coxswain/monitor';
+import { ConsistencyChecker } from 'coxswain/sync';
 import { ConfigMachine } from '../01-memory-cluster/config-machine.ts';
 import { Output, wantsColour } from '../01-memory-cluster/output.ts';
 import { Sites } from './sites.ts';
@@ -34,6 +36,8 @@ await using sites = await Sites.open();
 await using tables = await Tables.open();
 const sync = new SyncMonitor();
 followEngine(sync, sites.eu.engine);
+await using checker = new ConsistencyChecker({ engine: sites.eu.engine, checkIntervalMs: 3000 });
+followChecker(sync, checker);
 if (tables !== undefined) followTables(sync, 'reporting', tables.sync);
 await using alerts = new AlertManager({
   // The ready-made rule waits for minutes, so that nobody is woken for a short break.
@@ -76,7 +80,8 @@ out.title('The inspector', 'Five members in this process, and clients that write
 out.say(`Open http://127.0.0.1:${port}/ in a browser.`);
 out.say('Stop the leader, then two more members, and read what the page says.');
 out.say('Sites: the line between eu and us breaks after 15 seconds. Watch the lag, the alert,');
-out.say('and the conflict that both have made of one key meanwhile.');
+out.say('and the conflict that both have made of one key meanwhile. A task and the');
+out.say('consistency checks fail, too, and succeed when the line is back.');
 if (tables === undefined) {
   out.say('There is no tab for databases: node:sqlite needs Node.js 22.13 or later.');
 }

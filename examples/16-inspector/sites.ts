@@ -96,6 +96,8 @@ export class Sites implements AsyncDisposable {
   async #quarrel(): Promise<void> {
     const { eu } = this;
     const us = this.#us;
+    // The engine needs no tasks to stay current. A task tells when an exchange is complete.
+    eu.engine.tasks.start('us');
     for (let price = 4; ; price++) {
       await eu.keys.set('tea', { price, stock: 10, name: 'Assam' });
       await this.#pause(CONNECTED_MS);
@@ -103,9 +105,11 @@ export class Sites implements AsyncDisposable {
       us.server.closeAllConnections();
       await eu.keys.set('tea', { price: price + 1, stock: 10, name: 'Assam' });
       await us.keys.set('tea', { price, stock: 7, name: 'Assam' });
+      eu.engine.tasks.start('us', { direction: 'push', maxRetries: 4 });
       await this.#pause(BROKEN_MS);
       us.isReachable = true;
       eu.engine.resume();
+      for (const { id } of eu.engine.tasks.list({ state: 'failed' })) eu.engine.tasks.retry(id);
       await this.#pause(UNDECIDED_MS);
       for await (const conflict of eu.receiver.conflicts.list({ isOpen: true })) {
         await eu.receiver.conflicts.resolve(conflict, { type: 'source', by: 'anna' });

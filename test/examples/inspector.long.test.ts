@@ -23,7 +23,11 @@ test('the page shows a cluster, a site and alerts, and a member can be stopped t
     const { body } = await fetch(`${url}events`);
     for await (const { data, name } of readEvents(body as ReadableStream<Uint8Array>)) {
       if (name !== 'report') continue;
-      const { alerts, sites }: Report = JSON.parse(data);
+      const { alerts, cards, sites }: Report = JSON.parse(data);
+      const titles = cards?.shown.map(({ title }) => title).join() ?? '';
+      // Waits for the first check, whatever its result is.
+      if (!titles.includes('us: ')) continue;
+      expect(titles).toMatch(/task-\d+: /);
       expect(sites?.shown).toMatchObject([{ peer: 'us' }]);
       expect(alerts?.rules.shown.map((rule) => rule.name)).toContain('sync-lag');
       break;
