@@ -3,7 +3,7 @@
 import type { BenchContext, BenchReport } from './bench.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
-import type { Cell, Table } from './report/table.ts';
+import type { Table } from './report/table.ts';
 import type { LayoutResult, LayoutSpec, SyncMedium } from './rows/row-types.ts';
 
 type Shape = Pick<LayoutSpec, 'layout' | 'sites' | 'strategies'>;
@@ -64,7 +64,7 @@ export async function syncLayouts(
   return { tables, records: rows };
 }
 
-function cellsOf({ results, spec: { layout, sites, strategies } }: Row): readonly Cell[] {
+function cellsOf({ results, spec: { layout, sites, strategies } }: Row): Table['rows'][number] {
   const middle = (name: keyof LayoutResult) => median(results.map((result) => result[name]));
   const sent = middle('sent');
   const text = sent.toFixed(1);
