@@ -81,7 +81,7 @@ out.say(`Open http://127.0.0.1:${port}/ in a browser.`);
 out.say('Stop the leader, then two more members, and read what the page says.');
 out.say('Sites: the line between eu and us breaks after 15 seconds. Watch the lag, the alert,');
 out.say('and the conflict that both have made of one key meanwhile. A task and the');
-out.say('consistency checks fail, too, and succeed when the line is back.');
+out.say('consistency checks fail, too. Then that key differs until the conflict is decided.');
 if (tables === undefined) {
   out.say('There is no tab for databases: node:sqlite needs Node.js 22.13 or later.');
 }

@@ -39,7 +39,7 @@ function taskCard(task: EngineTaskReport, wallMs: number): CardSample {
   return {
     level: LEVELS[state],
     title: `${shortName(id)}: ${state}`,
-    text: `A ${direction === 'pull' ? 'pull from' : 'push to'} ${shortName(peer)}.`,
+    text: `A ${direction === 'pull' ? 'pull from' : 'push to'} the site ${shortName(peer)}.`,
     todo: reason && short(reason),
     done: hasEnded(task) ? undefined : done,
     facts: [
@@ -84,7 +84,7 @@ function differenceOf(last: CheckSummary): Words {
     const todo = 'The next check shows whether the sites are equal now.';
     return { level: 'warn', title: `${found} repaired`, text, todo };
   }
-  const todo = "Find the cause, then check with repair: 'resolve' at both sites.";
+  const todo = "Decide open conflicts. For other keys, check with repair: 'resolve' at both sites.";
   return { level: 'bad', title: `${found} ${count === 1 ? 'differs' : 'differ'}`, text, todo };
 }
 

@@ -187,7 +187,7 @@ const SYNC_RULES: readonly ReadyRule[] = [
     rule: {
       ...{ name: 'sync-differs', metric: 'sync_differs', when: '>', threshold: 0 },
       severity: 'warning',
-      advice: 'Two sites hold different data: find the cause, then let a checker repair the keys.',
+      advice: 'Two sites differ: decide open conflicts, and let a checker repair the other keys.',
     },
     query: 'max by (cluster_name, peer) (coxswain_sync_differs)',
   },

@@ -35,8 +35,8 @@ interface Seen {
 
 /**
  * Records what the engine takes from each peer; revisions count as records. Only the leader of a
- * cluster asks its peers, so pass the engine's `node` as well, unless it has none. The engine's tasks
- * are listed on every member. Returns a function that ends this.
+ * cluster asks its peers, so pass the engine's `node` as well, unless it has none. The engine's
+ * tasks are listed on every member. Returns a function that ends this.
  */
 export function followEngine(
   monitor: SyncMonitor,
