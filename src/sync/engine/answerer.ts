@@ -6,9 +6,11 @@ import {
   type Answer,
   type Batch,
   collect,
+  hasNews,
   isComparing,
   isNothing,
   type Question,
+  withLaterKnowledge,
 } from '../stream/index.ts';
 import type { Bell } from './bell.ts';
 import type { CompareAnswers } from './compare-answers.ts';
@@ -66,6 +68,8 @@ export class Answerer {
     const { standing } = question;
     site.hear(peer, standing);
     peer.owesMarks = question.wantsMarks === true;
+    // `onCall` may begin a push, which must not send what this question is about to get.
+    if (question.type === 'pull' && question.waitMs > 0) peer.polledMs = site.clock.now();
     onCall(peer);
     let batch: Batch | undefined;
     if (await site.meets(peer, standing)) {
@@ -87,15 +91,20 @@ export class Answerer {
     const { bell, site } = this.#parts;
     const { clock } = site;
     const untilMs = clock.now() + Math.min(waitMs, MOST_WAIT_MS);
-    let batch = collect(site.books, standing, limits);
-    while (isNothing(batch) && !signal.aborted && clock.now() < untilMs) {
+    while (!signal.aborted && clock.now() < untilMs && !hasNews(site.books, standing)) {
       await this.#wait(peer, async () => {
         await bell.next(untilMs - clock.now(), signal);
         const leftMs = peer.answeredMs + GATHER_MS - clock.now();
         if (leftMs > 0) await bell.pause(leftMs, signal);
       });
-      batch = collect(site.books, standing, limits);
     }
+    // If the peer has the news already, the batch is empty, and only moves its place.
+    const batch = collect(
+      site.books,
+      withLaterKnowledge(site.log, standing, peer.standing),
+      limits,
+    );
+    if (waitMs > 0 || batch.isMore) peer.polledMs = clock.now();
     if (!isNothing(batch)) peer.answeredMs = clock.now();
     return batch;
   }

@@ -2,6 +2,7 @@
 // batches, and end in the same places.
 import type { SyncCarrier } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
 import { siteNameOf } from '../../versions/index.ts';
 import {
   type Answer,
@@ -35,6 +36,10 @@ export interface Tally {
 const ANSWER_MS = 30_000;
 /** How often in a row a peer may answer without any progress. */
 const MOST_IDLE = 8;
+
+/** How long a peer that keeps asking may take for its next question, before it is pushed to. */
+const NEXT_POLL_MS = 1000;
+const LOOK_MS = 50;
 
 const MORE: Exchanged = { isMore: true };
 const DONE: Exchanged = { isMore: false };
@@ -114,10 +119,16 @@ export class Caller {
     const known = peer.standing;
     if (known === undefined || peer.owesMarks || peer.wantsMarks) return this.#meet(signal);
     if (!(await this.#site.meets(peer, known))) return this.#again();
+    const { clock } = this.#site;
+    // The peer is taking an answer, and its next question gets what a push would send as well.
+    if (peer.waiting === 0 && clock.now() < peer.polledMs + NEXT_POLL_MS) {
+      await pause(clock, LOOK_MS, signal);
+      return MORE;
+    }
     const standing = peer.standing ?? known;
-    const batch = collect(this.#site.books, standing, limits);
     // A peer that waits here for changes is answered, which takes the same batch to it.
-    if (isNothing(batch) || peer.waiting > 0) {
+    const batch = peer.waiting > 0 ? undefined : collect(this.#site.books, standing, limits);
+    if (batch === undefined || isNothing(batch)) {
       peer.checked = this.#site.log.revision;
       return DONE;
     }

@@ -13,6 +13,7 @@ import {
   Books,
   type Digests,
   digestsBehind,
+  isOvertaken,
   type Place,
   recognise,
   restoredAt,
@@ -146,8 +147,9 @@ export class OwnSite {
   hear(peer: Peer, standing: Standing): void {
     const { held, wallMs } = standing;
     const { clock } = this.#options;
-    peer.standing = standing;
     peer.heardMs = clock.now();
+    if (isOvertaken(standing, peer.standing)) return;
+    peer.standing = standing;
     peer.clockOffsetMs = wallMs - Math.floor(clock.wallMs());
     peer.checked = 0;
     if (held?.scan === undefined) peer.acknowledged = revisionAfter(this.log, held) ?? 0;

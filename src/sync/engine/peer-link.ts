@@ -5,8 +5,7 @@ import {
   type Answer,
   type BatchLimits,
   type Comparing,
-  collect,
-  isNothing,
+  hasNews,
   type Lag,
   recognise,
   revisionAfter,
@@ -83,7 +82,6 @@ export interface LinkParts {
 
 type Direction = SyncStrategy['direction'];
 
-const ONE: BatchLimits = { maxKeys: 1, maxBytes: 1 };
 const EXPIRY_MS = 30 * 86_400_000;
 
 export class PeerLink {
@@ -186,7 +184,7 @@ export class PeerLink {
     const held = revisionAfter(log, standing.held) ?? 0;
     if (standing.held?.scan === undefined && held >= revision) return true;
     // The peer may have it from others.
-    return isNothing(collect(this.#site.books, standing, ONE));
+    return !hasNews(this.#site.books, standing);
   }
 
   /** Begins to ask. Only one member of a cluster does. */
@@ -259,7 +257,7 @@ export class PeerLink {
     const { hasMore, standing } = this.peer;
     if (hasMore || standing === undefined || !this.#taken().isWhole) return 'syncing';
     // Many revisions of this site mean nothing to the peer: it has them from elsewhere.
-    return isNothing(collect(this.#site.books, standing, ONE)) ? 'current' : 'syncing';
+    return hasNews(this.#site.books, standing) ? 'syncing' : 'current';
   }
 
   #taken(): { readonly revision: number; readonly isWhole: boolean } {

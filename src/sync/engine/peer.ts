@@ -33,6 +33,8 @@ export class Peer {
   movedMs = 0;
   /** When a question of the peer was last answered with news. */
   answeredMs: number = Number.NEGATIVE_INFINITY;
+  /** When the peer was last seen to ask one question right after another. */
+  polledMs: number = Number.NEGATIVE_INFINITY;
   /** The number of its questions that wait here for a change. */
   waiting = 0;
   /** Batches from one peer are taken one after another. */

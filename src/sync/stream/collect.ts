@@ -77,6 +77,11 @@ export function isNothing({ isMore, next, page, versions }: Batch): boolean {
   return !isMore && versions.length === 0 && page === undefined && next.scan === undefined;
 }
 
+/** Is there anything to send to a peer that stands like this? */
+export function hasNews(books: Books, standing: Standing): boolean {
+  return !isNothing(collect(books, standing, { maxKeys: 1, maxBytes: 1 }));
+}
+
 function cursorAt(log: SiteLog, revision: number): Cursor {
   return { site: log.site, revision, mark: log.markAt(revision) ?? 0 };
 }

@@ -1,6 +1,6 @@
 export { absentIn } from './absent.ts';
 export { Books } from './books.ts';
-export { collect, isNothing, revisionAfter } from './collect.ts';
+export { collect, hasNews, isNothing, revisionAfter } from './collect.ts';
 export { isComparing, isWholeComparing } from './comparing.ts';
 export {
   contextOf,
@@ -46,6 +46,7 @@ export {
   type SketchPlan,
 } from './sketch-plan.ts';
 export { SketchedKeys } from './sketched-keys.ts';
+export { isOvertaken, withLaterKnowledge } from './standings.ts';
 export type { Lag, SyncStrategy } from './strategy.ts';
 export {
   isEnded,

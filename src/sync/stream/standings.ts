@@ -1,0 +1,28 @@
+// Compares two things that a peer has said about itself. Questions and answers travel on several
+// connections, and overtake each other. Within one run, a site never loses what it had.
+import type { SiteLog } from '../../versions/index.ts';
+import type { Standing } from './messages.ts';
+import { recognise } from './recognise.ts';
+
+/** True if `heard` tells nothing, because the peer has said `known` later. */
+export function isOvertaken(heard: Standing, known: Standing | undefined): boolean {
+  return heard.marks === undefined && known !== undefined && isLater(known, heard);
+}
+
+/**
+ * The standing of a question, with what the peer has come to know while the question waited.
+ * Otherwise each write of the peer would be news to it, and be sent back.
+ */
+export function withLaterKnowledge(
+  log: SiteLog,
+  asked: Standing,
+  latest: Standing | undefined,
+): Standing {
+  if (latest === undefined || !isLater(latest, asked)) return asked;
+  // What the peer knows of a history that this site has lost says nothing about the present one.
+  return recognise(log, latest).type === 'recognised' ? { ...asked, known: latest.known } : asked;
+}
+
+function isLater(one: Standing, other: Standing): boolean {
+  return one.run !== undefined && one.run === other.run && one.revision > other.revision;
+}
