@@ -1,5 +1,5 @@
 // Measures how one site becomes and stays a copy of another, beside PouchDB doing the same, and
-// beside writing the same keys without a second site. Tables for more than two sites follow.
+// beside writing the same keys without a second site. Without `--keys`, more sites follow.
 import { createRequire } from 'node:module';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { formatNumber, formatRatio } from './report/numbers.ts';
@@ -54,6 +54,7 @@ export const sync: Bench = {
       }
     }
     const tables = rows.map((row) => tableOf(row, load.changes, missing, fewerKeys(rows, row)));
+    if (options.keys !== undefined) return { tables, records: rows };
     const layouts = await syncLayouts(context, media);
     return { tables: [...tables, ...layouts.tables], records: [...rows, ...layouts.records] };
   },
