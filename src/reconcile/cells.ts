@@ -1,12 +1,12 @@
 // Cells of a sketch. A cell is the sum of all elements that are in it, so elements can be added and
 // removed in any order, and the difference of two sketches is the sketch of the difference.
 
-/** What a cell adds up of an element: its two hashes in four words, and a check of them. */
+/** The parts of an element that a cell adds up. See `ElementHash`. */
 export interface Item {
-  readonly keyLow: number;
-  readonly keyHigh: number;
-  readonly versionLow: number;
-  readonly versionHigh: number;
+  readonly weightLow: number;
+  readonly weightHigh: number;
+  readonly productLow: number;
+  readonly productHigh: number;
   readonly check: number;
 }
 
@@ -30,23 +30,34 @@ export class Cells {
   }
 
   /** Adds up single bits, so adding an item again removes it. Only the number has a sign. */
-  change(at: number, item: Item, sign: 1 | -1): void {
+  change(at: number, item: Item, count: number): void {
     const words = this.#words;
     const first = at * WORDS;
     // `?? 0` is for the compiler: every cell exists.
-    words[first] = (words[first] ?? 0) ^ item.keyLow;
-    words[first + 1] = (words[first + 1] ?? 0) ^ item.keyHigh;
-    words[first + 2] = (words[first + 2] ?? 0) ^ item.versionLow;
-    words[first + 3] = (words[first + 3] ?? 0) ^ item.versionHigh;
+    words[first] = (words[first] ?? 0) ^ item.weightLow;
+    words[first + 1] = (words[first + 1] ?? 0) ^ item.weightHigh;
+    words[first + 2] = (words[first + 2] ?? 0) ^ item.productLow;
+    words[first + 3] = (words[first + 3] ?? 0) ^ item.productHigh;
     words[first + 4] = (words[first + 4] ?? 0) ^ item.check;
-    words[first + COUNT] = (words[first + COUNT] ?? 0) + sign;
+    words[first + COUNT] = (words[first + COUNT] ?? 0) + count;
   }
 
   /** The sum of all items in a cell. It is that of one item if there is only one. */
   sumAt(at: number): Item {
-    const [keyLow = 0, keyHigh = 0, versionLow = 0, versionHigh = 0, check = 0] =
-      this.#words.subarray(at * WORDS, at * WORDS + COUNT);
-    return { keyLow, keyHigh, versionLow, versionHigh, check };
+    const words = this.#words;
+    const first = at * WORDS;
+    return {
+      weightLow: words[first] ?? 0,
+      weightHigh: words[first + 1] ?? 0,
+      productLow: words[first + 2] ?? 0,
+      productHigh: words[first + 3] ?? 0,
+      check: words[first + 4] ?? 0,
+    };
+  }
+
+  /** One of the 64 bits of the weight in a cell. */
+  weightBitAt(at: number, bit: number): number {
+    return ((this.#words[at * WORDS + (bit >> 5)] ?? 0) >> (bit & 31)) & 1;
   }
 
   /** Between -128 and 127, which is all that a message tells. */
@@ -54,13 +65,12 @@ export class Cells {
     return ((this.#words[at * WORDS + COUNT] ?? 0) << 24) >> 24;
   }
 
-  isEmptyAt(at: number): boolean {
-    const words = this.#words.subarray(at * WORDS, at * WORDS + COUNT);
-    return this.countAt(at) === 0 && words.every((word) => word === 0);
+  isEmpty(): boolean {
+    return this.#words.every((word, at) => (at % WORDS === COUNT ? word & 0xff : word) === 0);
   }
 
-  copy(): Cells {
-    return new Cells(this.length, this.#words.slice());
+  copyFrom(other: Cells): void {
+    this.#words.set(other.#words);
   }
 
   /** Adds all elements of other cells. */

@@ -4,5 +4,5 @@ export {
   RatelessSketch,
   type RatelessSketchOptions,
   type SketchDifference,
-  type SketchElement,
 } from './rateless-sketch.ts';
+export { SUMMARY_BYTES } from './summary.ts';

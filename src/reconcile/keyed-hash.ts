@@ -1,6 +1,7 @@
 // HalfSipHash-1-3 with 64 bits of output (Aumasson and Bernstein, "SipHash: a fast short-input
 // PRF"). For a hash without a key, everybody can find inputs with equal hashes. For this one, only
 // somebody who knows the key can. It works on 32 bits at a time, which JavaScript does fast.
+import { checkArgument } from '../lib/check-arguments.ts';
 import { Halves } from './halves.ts';
 
 /** Room for the words of most keys. Longer texts take more. */
@@ -22,8 +23,12 @@ export class KeyedHash {
   #words = new Int32Array(FIRST_WORDS);
   #count = 0;
 
-  /** The lower 64 bits of `key` count. */
+  /** The lower 64 bits of `key` count. Throws ERR_INVALID_OPTION. */
   constructor(key: bigint) {
+    checkArgument('KeyedHash: key', key, {
+      accepted: 'a bigint',
+      accepts: (value) => typeof value === 'bigint',
+    });
     this.#halves.whole = key;
     this.#keyHigh = this.#halves.high;
     this.#keyLow = this.#halves.low;

@@ -1,11 +1,10 @@
 // A sketch of a set, from which somebody with a similar set finds the differences. It is a Rateless
 // Invertible Bloom Lookup Table: Yang, Gilad and Alizadeh, "Practical Rateless Set Reconciliation"
 // (SIGCOMM 2024). The cells of a set are one endless sequence, of which as many are sent as the
-// other side needs: about 1.4 for each element that differs, however many elements are the same.
+// other side needs: about 1.4 for each key that differs, however many keys are the same.
 import { checkArgument, checkOptions, type Rule, wholeNumber } from '../lib/check-arguments.ts';
-import { CELL_BYTES, Cells, type Item } from './cells.ts';
+import { CELL_BYTES, Cells } from './cells.ts';
 import { ElementHash } from './element-hash.ts';
-import { Halves } from './halves.ts';
 import { peel } from './peel.ts';
 import { estimateOf, SUMMARY_BYTES, summaryOf } from './summary.ts';
 
@@ -22,18 +21,15 @@ export interface RatelessSketchOptions {
   readonly size?: number;
 }
 
-/** A key and its version, as the hashes by which they were added. */
-export interface SketchElement {
-  readonly key: bigint;
-  readonly version: bigint;
-}
-
 /** Not `ok`: more cells are needed, or those that were given are damaged. */
 export type SketchDifference =
   | {
       readonly ok: true;
-      readonly localOnly: readonly SketchElement[];
-      readonly remoteOnly: readonly SketchElement[];
+      /** The keys that only the local set has. */
+      readonly localOnly: readonly bigint[];
+      readonly remoteOnly: readonly bigint[];
+      /** The keys that both sets have, with different versions. */
+      readonly changed: readonly bigint[];
     }
   | { readonly ok: false };
 
@@ -44,15 +40,17 @@ const HASH: Rule = {
   accepted: 'a bigint from 0 to 2^64 - 1',
   accepts: (value) => typeof value === 'bigint' && BigInt.asUintN(64, value) === value,
 };
+const SKETCH: Rule = {
+  accepted: 'a RatelessSketch',
+  accepts: (value) => value instanceof RatelessSketch,
+};
 const RULES = { seed: HASH, size: wholeNumber(1, MOST_SIZE) };
 
 export class RatelessSketch {
   readonly size: number;
   readonly #seed: bigint;
-  #cells: Cells;
+  readonly #cells: Cells;
   readonly #hash: ElementHash;
-  readonly #key = new Halves();
-  readonly #version = new Halves();
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: RatelessSketchOptions) {
@@ -66,8 +64,8 @@ export class RatelessSketch {
   }
 
   /**
-   * Adds a key with its version, each as a hash of 64 bits. The set must not have this element
-   * already. To replace a version, remove the old one.
+   * Adds a key with its version, each as a hash of 64 bits. The set must not have this key
+   * already: use `replace` for a new version.
    */
   add(key: bigint, version: bigint): void {
     this.#change('add', key, version, 1);
@@ -76,6 +74,12 @@ export class RatelessSketch {
   /** Removes an element, which must be in the set. */
   remove(key: bigint, version: bigint): void {
     this.#change('remove', key, version, -1);
+  }
+
+  /** Gives a key another version, at about half the cost of `remove` and `add`. */
+  replace(key: bigint, before: bigint, version: bigint): void {
+    if (!HASH.accepts(before)) checkArgument('replace: before', before, HASH);
+    this.#change('replace', key, version, 0, before);
   }
 
   /**
@@ -89,7 +93,7 @@ export class RatelessSketch {
   }
 
   /**
-   * 36 bytes that tell another sketch whether the sets are equal, and roughly how much they differ.
+   * 54 bytes that tell another sketch whether the sets are equal, and roughly how much they differ.
    */
   summary(): Uint8Array {
     return summaryOf(this.#cells);
@@ -97,9 +101,10 @@ export class RatelessSketch {
 
   /**
    * Returns 0 if the set that `summary` comes from is equal, and otherwise roughly the number of
-   * elements that only one of the two sets has. Both sketches need the same seed and size.
+   * keys that differ. Both sketches need the same seed and size.
    */
   static estimate(local: RatelessSketch, summary: Uint8Array): number {
+    checkArgument('estimate: local', local, SKETCH);
     checkArgument('estimate: summary', summary, {
       accepted: `${SUMMARY_BYTES} bytes`,
       accepts: (value) => value instanceof Uint8Array && value.length === SUMMARY_BYTES,
@@ -108,11 +113,12 @@ export class RatelessSketch {
   }
 
   /**
-   * Finds the elements that only one of two sets has. `remote` has the first cells of the other
+   * Finds the keys in which two sets differ. `remote` has the first cells of the other
    * one, which needs the same seed. Throws ERR_INVALID_OPTION if they are no whole cells, or more
    * than `local` has.
    */
   static decode(local: RatelessSketch, remote: Uint8Array): SketchDifference {
+    checkArgument('decode: local', local, SKETCH);
     checkArgument('decode: remote', remote, {
       accepted: `${CELL_BYTES} bytes for each cell, and up to ${local.size} cells`,
       accepts: (value) =>
@@ -123,21 +129,19 @@ export class RatelessSketch {
     if (remote.length === 0) return { ok: false };
     const peeled = peel(local.#cells.without(remote), local.#hash);
     if (peeled === undefined) return { ok: false };
-    const { local: own, remote: theirs } = peeled;
-    const elementOf = ({ keyHigh, keyLow, versionHigh, versionLow }: Item): SketchElement => ({
-      key: local.#key.join(keyLow, keyHigh),
-      version: local.#key.join(versionLow, versionHigh),
-    });
-    return { ok: true, localOnly: own.map(elementOf), remoteOnly: theirs.map(elementOf) };
+    const keysWith = (count: number) =>
+      [...peeled.keys()].filter((key) => peeled.get(key) === count);
+    return { ok: true, localOnly: keysWith(1), remoteOnly: keysWith(-1), changed: keysWith(0) };
   }
 
   /**
-   * The sketch of all elements of several sets, which must not share any. The sketches need the
+   * The sketch of all keys of several sets, which must not share any. The sketches need the
    * same seed and size. With one sketch, it returns a copy.
    */
   static union(first: RatelessSketch, ...others: readonly RatelessSketch[]): RatelessSketch {
+    for (const sketch of [first, ...others]) checkArgument('union', sketch, SKETCH);
     const union = new RatelessSketch({ seed: first.#seed, size: first.size });
-    union.#cells = first.#cells.copy();
+    union.#cells.copyFrom(first.#cells);
     for (const sketch of others) {
       checkArgument('union', sketch, {
         accepted: 'sketches with the same seed and size',
@@ -148,14 +152,11 @@ export class RatelessSketch {
     return union;
   }
 
-  #change(call: string, key: bigint, version: bigint, sign: 1 | -1): void {
+  #change(call: string, key: bigint, version: bigint, count: number, before?: bigint): void {
     if (!HASH.accepts(key)) checkArgument(`${call}: key`, key, HASH);
     if (!HASH.accepts(version)) checkArgument(`${call}: version`, version, HASH);
-    this.#key.whole = key;
-    this.#version.whole = version;
-    const [first, second] = [this.#key, this.#version];
-    const hash = this.#hash.set(first.low, first.high, second.low, second.high);
+    const hash = this.#hash.set(key, version, before);
     const { walk } = hash;
-    for (let at = walk.at; at < this.size; at = walk.next()) this.#cells.change(at, hash, sign);
+    for (let at = walk.at; at < this.size; at = walk.next()) this.#cells.change(at, hash, count);
   }
 }

@@ -1,65 +1,74 @@
-// What one side sends first: whether the sets are equal, and if not, how many cells to answer with.
-// Asking for cells again and again would take a round trip each time, and sending many at once
-// would cost the most where little differs.
+// The first message of a comparison tells whether the sets are equal, and if not, how many cells to
+// answer with. Asking for cells again and again would take a round trip each time, and sending many
+// at once would cost the most where little differs.
 import type { Cells } from './cells.ts';
 
-/** A digest of the whole set, then one bit for each of 224 cells. */
-export const SUMMARY_BYTES = 36;
-const DIGEST_BYTES = 8;
-const SAMPLES = (SUMMARY_BYTES - DIGEST_BYTES) * 8;
-/** Estimates are this far apart. */
-const STEP = 1.2;
+/** The weight of the first cell, which is a digest of the set, and one bit each from 368 others. */
+export const SUMMARY_BYTES = 54;
+const DIGEST_BITS = 64;
+const BITS = SUMMARY_BYTES * 8;
+/** The search for an estimate ends when its bounds are this close. */
+const PRECISION = 1.01;
 
 export function summaryOf(cells: Cells): Uint8Array {
+  return bitsOf(cells, sampledCells(cells.length));
+}
+
+/** Returns 0 for equal sets, 1 if one key differs, and otherwise roughly how many keys do. */
+export function estimateOf(cells: Cells, theirs: Uint8Array): number {
+  const sampled = sampledCells(cells.length);
+  const differing = bitsOf(cells, sampled).map((byte, at) => byte ^ (theirs[at] ?? 0));
+  if (differing.every((byte) => byte === 0)) return 0;
+  // A single key has the same weight in all its cells, so only bits of that weight can differ.
+  const isOne = differing.every((byte, at) => {
+    return (byte & ~(differing[at % (DIGEST_BITS / 8)] ?? 0)) === 0;
+  });
+  if (isOne) return 1;
+  const rates = sampled.map((at) => Math.log1p(2 / at));
+  let [least, most] = [2, Math.max(2, cells.length)];
+  while (most > least * PRECISION) {
+    const middle = Math.sqrt(least * most);
+    if (slopeAt(middle, rates, differing) > 0) least = middle;
+    else most = middle;
+  }
+  return Math.round(most);
+}
+
+/**
+ * The slope of the log-likelihood that `count` keys make these bits differ, and no others. A bit
+ * can only differ if its cell has one of the keys, and then does so in half of all cases.
+ */
+function slopeAt(count: number, rates: readonly number[], differing: Uint8Array): number {
+  let slope = 0;
+  for (let bit = DIGEST_BITS; bit < BITS; bit++) {
+    const rate = rates[bit] ?? 0;
+    const empty = Math.exp(-rate * count);
+    const differs = (((differing[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1;
+    slope += (rate * empty) / (differs ? 1 - empty : -1 - empty);
+  }
+  return slope;
+}
+
+function bitsOf(cells: Cells, sampled: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(SUMMARY_BYTES);
-  const view = new DataView(bytes.buffer);
-  const { check, keyHigh, versionLow } = cells.sumAt(0);
-  view.setInt32(0, check);
-  // The keys cancel each other if only versions differ. With the versions alone, a set in which
-  // all elements have the same version would have no digest.
-  view.setInt32(4, ((keyHigh << 7) | (keyHigh >>> 25)) ^ versionLow);
-  for (const [sample, at] of sampledCells(cells.length).entries()) {
-    const byte = DIGEST_BYTES + (sample >> 3);
-    bytes[byte] = (bytes[byte] ?? 0) | ((cells.sumAt(at).check & 1) << (sample & 7));
+  for (let bit = 0; bit < BITS; bit++) {
+    const value = cells.weightBitAt(sampled[bit] ?? 0, bit % DIGEST_BITS);
+    bytes[bit >> 3] = (bytes[bit >> 3] ?? 0) | (value << (bit & 7));
   }
   return bytes;
 }
 
 /**
- * The number of elements in the difference for which it is most likely that these bits differ, and
- * no others. A bit can only differ if its cell has an element of the difference, and then does so
- * in half of all cases.
- */
-export function estimateOf(cells: Cells, theirs: Uint8Array): number {
-  const own = summaryOf(cells);
-  if (own.every((byte, at) => byte === theirs[at])) return 0;
-  const differs = (sample: number): boolean => {
-    const byte = DIGEST_BYTES + (sample >> 3);
-    return ((((own[byte] ?? 0) ^ (theirs[byte] ?? 0)) >> (sample & 7)) & 1) === 1;
-  };
-  const samples = sampledCells(cells.length).map((at, sample) => ({
-    at,
-    differs: differs(sample),
-  }));
-  let best = { count: 1, likelihood: Number.NEGATIVE_INFINITY };
-  for (let count = 1; count <= cells.length; count = Math.ceil(count * STEP)) {
-    let likelihood = 0;
-    for (const { at, differs } of samples) {
-      const isEmpty = (at / (at + 2)) ** count;
-      likelihood += Math.log(differs ? 1 - isEmpty : 1 + isEmpty);
-    }
-    if (likelihood > best.likelihood) best = { count, likelihood };
-  }
-  return best.count;
-}
-
-/**
- * All of the first cells, and then fewer and fewer, so that each order of magnitude is seen by
- * enough of them.
+ * The cell for each bit: all of the first cells, and then fewer and fewer, so that each order of
+ * magnitude is seen by enough of them. Both sides must choose the same cells, so this avoids powers
+ * and logarithms, which JavaScript engines round differently.
  */
 function sampledCells(length: number): readonly number[] {
-  const last = length - 1;
-  return Array.from({ length: SAMPLES }, (_, sample) => {
-    return Math.min(last, Math.max(sample + 1, Math.floor(last ** (sample / (SAMPLES - 1)))));
-  });
+  const sampled = new Array<number>(DIGEST_BITS).fill(0);
+  // With steps of at / density, the samples end near the last cell.
+  const density = 530 / Math.max(1, 32 - Math.clz32(length - 1) - 5);
+  for (let at = 1; sampled.length < BITS; at += Math.max(1, at / density)) {
+    sampled.push(length === 1 ? 0 : 1 + (Math.floor(at - 1) % (length - 1)));
+  }
+  return sampled;
 }

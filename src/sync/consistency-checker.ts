@@ -60,7 +60,7 @@ export interface ConsistencyEvents {
 /** The most keys in one question. */
 const KEYS_AT_ONCE = 1000;
 const MOST = 80_000;
-/** Cells for each key: two elements, as both versions differ, and 1.5 cells for each. */
+/** Cells for each key: 1.5 to find it, and as many for a change that is on its way. */
 const CELLS = 3;
 
 const ENGINE: Rule = {

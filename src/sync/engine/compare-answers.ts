@@ -104,16 +104,21 @@ export class CompareAnswers {
       if (name !== undefined) add(name.namespace, name.key);
     }
     for (const [namespace, keys] of names) for (const key of keys) add(namespace, key);
+    // A block leaves out what each key shares with the one before.
+    found.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
     return encodeVersions(found, checksum);
   }
 }
 
 /**
- * About 1.4 cells are needed for each element, and a few more if there are few. An estimate may be
- * a third too low, and another round trip costs more than some cells.
+ * About 1.4 cells are needed for each key, and more if there are few. An estimate may be a quarter
+ * too low, and another round trip costs more than some cells. Up to some hundred keys, this many
+ * are enough in about 95 % of all checks. A single key is in the first cell, and the second one
+ * confirms it.
  */
 function cellsFor(differing: number, { size }: RatelessSketch): number {
-  return Math.min(size, Math.ceil(1.9 * differing) + 2);
+  const cells = differing === 1 ? 2 : 1.7 * differing + 4 * Math.sqrt(differing);
+  return Math.min(size, Math.ceil(cells));
 }
 
 /** What a report shows. The contents would be most of the answer. */

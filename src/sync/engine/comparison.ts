@@ -2,7 +2,12 @@
 // then both sites say what they have and know of these, because some differences are on their way.
 import { CoxswainError } from '../../errors.ts';
 import { ByteWriter, joinBytes } from '../../lib/bytes.ts';
-import { CELL_BYTES, RatelessSketch, type SketchElement } from '../../reconcile/index.ts';
+import {
+  CELL_BYTES,
+  RatelessSketch,
+  type SketchDifference,
+  SUMMARY_BYTES,
+} from '../../reconcile/index.ts';
 import { readVersions } from '../../versions/index.ts';
 import {
   type Answer,
@@ -50,7 +55,9 @@ export interface Suspects {
 
 /** How often to begin again because something has changed between two questions. */
 const MAX_ATTEMPTS = 5;
-const SUMMARY_BYTES = 40;
+/** Half as many cells again would hardly help where there were only a few. */
+const MORE_CELLS = 8;
+const PLAN_ID_BYTES = 4;
 
 export class Comparison {
   readonly tally: Tally = { bytes: 0, roundTrips: 0 };
@@ -151,10 +158,10 @@ export class Comparison {
       const decoded = RatelessSketch.decode(own, cells);
       // The names of keys are found by the hashes of the present plan.
       if (planId !== this.#parts.sketches.planId) return 'changed';
-      if (decoded.ok) return this.#named(decoded.localOnly, decoded.remoteOnly, planId);
+      if (decoded.ok) return this.#named(decoded, planId);
       const from = cells.length / CELL_BYTES;
       if (from >= own.size) return this.#tooMany(first.standing, own.size);
-      const to = Math.min(own.size, Math.ceil(from * 1.5));
+      const to = Math.min(own.size, Math.ceil(from * 1.5) + MORE_CELLS);
       const next = await this.#ask({ type: 'cells', sketch: first.sketch, from, to });
       cells = next.cells && joinBytes([cells, next.cells]);
     }
@@ -184,16 +191,12 @@ export class Comparison {
   }
 
   #named(
-    local: readonly SketchElement[],
-    remote: readonly SketchElement[],
+    { changed, localOnly, remoteOnly }: SketchDifference & { readonly ok: true },
     planId: number,
   ): Suspects {
-    const hashes = new Set(remote.map(({ key }) => key));
     // A key that is gone since then has changed, and the next comparison looks at it.
-    const names = local.flatMap(({ key }) => {
-      return hashes.has(key) ? [] : (this.#parts.sketches.nameOf(key) ?? []);
-    });
-    return { names, hashes: [...hashes], planId };
+    const names = localOnly.flatMap((key) => this.#parts.sketches.nameOf(key) ?? []);
+    return { names, hashes: [...changed, ...remoteOnly], planId };
   }
 
   async #ask(question: Comparing): Promise<Answer> {
@@ -214,7 +217,7 @@ export class Comparison {
 }
 
 function summaryOf(planId: number, sketch: RatelessSketch): Uint8Array {
-  const writer = new ByteWriter(new Uint8Array(SUMMARY_BYTES));
+  const writer = new ByteWriter(new Uint8Array(PLAN_ID_BYTES + SUMMARY_BYTES));
   writer.u32(planId);
   writer.bytes(sketch.summary());
   return writer.block();

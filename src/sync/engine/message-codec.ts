@@ -7,18 +7,13 @@ import { isPlainObject } from '../../lib/check-arguments.ts';
 import type { Checksum } from '../../lib/checksum.ts';
 import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
 import { readVersions, type Version, VersionEncoder } from '../../versions/index.ts';
-import {
-  type Answer,
-  type Batch,
-  isComparing,
-  isWholeComparing,
-  type Question,
-} from '../stream/index.ts';
+import { type Answer, type Batch, isWholeComparing, type Question } from '../stream/index.ts';
+import { fromComparingForm, toComparingForm } from './comparing-form.ts';
 
 const FORMAT = 1;
 /**
- * Questions about differences. Releases that do not know them refuse the format, which tells more
- * than an unknown type would.
+ * Questions about differences, and their answers. Releases that do not know them refuse the format,
+ * which tells more than an unknown type would.
  */
 const COMPARING_FORMAT = 2;
 /** format u8 · checksum u64. */
@@ -44,8 +39,9 @@ export class MessageCodec {
 
   encode(message: Question | Answer): Uint8Array {
     if (!('batch' in message) || message.batch === undefined) {
-      const format = 'type' in message && isComparing(message) ? COMPARING_FORMAT : FORMAT;
-      return this.#withHeader(format, this.#writer.write(message));
+      const list = toComparingForm(message);
+      const format = list === undefined ? FORMAT : COMPARING_FORMAT;
+      return this.#withHeader(format, this.#writer.write(list ?? message));
     }
     const { batch, ...rest } = message;
     const { block: _block, versions, ...about } = batch;
@@ -96,6 +92,8 @@ export class MessageCodec {
     let message: unknown;
     try {
       message = this.#isWhole(bytes) ? this.#reader.read(bytes.subarray(HEADER_BYTES)) : undefined;
+      if (format === COMPARING_FORMAT && message !== undefined)
+        message = fromComparingForm(message);
     } catch (cause) {
       throw frameError(`a message from another site is damaged: ${(cause as Error).message}`);
     }

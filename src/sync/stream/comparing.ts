@@ -1,8 +1,8 @@
 // Tells questions about differences from others, and checks their form.
+import { SUMMARY_BYTES } from '../../reconcile/index.ts';
 import type { Answer, Comparing, Question } from './messages.ts';
 
-/** The id of a plan, and a summary. */
-const SUMMARY_BYTES = 40;
+const PLAN_ID_BYTES = 4;
 const HASH_BYTES = 8;
 
 export function isComparing(question: Question): question is Question & Comparing {
@@ -15,7 +15,7 @@ export function isWholeComparing(message: Answer): boolean {
   switch (question.type) {
     case 'compare': {
       const { summary } = question;
-      return summary instanceof Uint8Array && summary.length === SUMMARY_BYTES;
+      return summary instanceof Uint8Array && summary.length === PLAN_ID_BYTES + SUMMARY_BYTES;
     }
     case 'cells':
       return [question.sketch, question.from, question.to].every(isCount);

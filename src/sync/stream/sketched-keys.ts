@@ -99,9 +99,10 @@ export class SketchedKeys {
     const hash = this.#after(this.#namespaceHash).text(key).value();
     const version = this.#after(this.#siteHash).number(revision).text(checksum).value();
     const before = deleted ? this.#table.delete(hash) : this.#table.set(hash, key, version);
-    if (before === version && !deleted) return;
-    if (before !== undefined) this.#sketch.remove(hash, before);
-    if (!deleted) this.#sketch.add(hash, version);
+    if (before === undefined) {
+      if (!deleted) this.#sketch.add(hash, version);
+    } else if (deleted) this.#sketch.remove(hash, before);
+    else if (before !== version) this.#sketch.replace(hash, before, version);
   }
 
   #hashed(text: string): HashedText {

@@ -1,4 +1,4 @@
-import { RatelessSketch } from 'coxswain/reconcile';
+import { KeyedHash, RatelessSketch } from 'coxswain/reconcile';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { check } from '../../support/versions/runs.ts';
@@ -12,17 +12,13 @@ const element = fc.record({
   key: fc.oneof(fc.bigInt({ min: 0n, max: 20n }), hash),
   version: fc.oneof(fc.bigInt({ min: 0n, max: 2n }), hash),
 });
-const textOf = ({ key, version }) => `${key} ${version}`;
-const set = fc.uniqueArray(element, { selector: textOf, maxLength: 60 });
+const keyOf = ({ key }) => key;
+const set = fc.uniqueArray(element, { selector: keyOf, maxLength: 60 });
 
 function sketchOf(elements, options = {}) {
   const sketch = new RatelessSketch({ seed: SEED, ...options });
   for (const { key, version } of elements) sketch.add(key, version);
   return sketch;
-}
-
-function textsOf(elements) {
-  return elements.map(textOf).sort();
 }
 
 /** All cells. */
@@ -32,9 +28,16 @@ function hexOf(sketch) {
 
 /** What a comparison of the two lists finds. */
 function naiveDifference(local, remote) {
-  const [own, theirs] = [new Set(local.map(textOf)), new Set(remote.map(textOf))];
-  const localOnly = textsOf(local.filter((each) => !theirs.has(textOf(each))));
-  return { localOnly, remoteOnly: textsOf(remote.filter((each) => !own.has(textOf(each)))) };
+  const [own, theirs] = [local, remote].map((elements) => {
+    return new Map(elements.map(({ key, version }) => [key, version]));
+  });
+  const keys = [...new Set([...own.keys(), ...theirs.keys()])].sort();
+  const differing = keys.filter((key) => own.get(key) !== theirs.get(key));
+  return {
+    localOnly: differing.filter((key) => !theirs.has(key)),
+    remoteOnly: differing.filter((key) => !own.has(key)),
+    changed: differing.filter((key) => own.has(key) && theirs.has(key)),
+  };
 }
 
 /** Asks for one cell more until it can decode. */
@@ -42,8 +45,9 @@ function decodeCellByCell(local, remote) {
   for (let cells = 1; cells <= remote.size; cells++) {
     const found = RatelessSketch.decode(local, remote.cells(0, cells));
     if (!found.ok) continue;
-    const { localOnly, remoteOnly } = found;
-    return { localOnly: textsOf(localOnly), remoteOnly: textsOf(remoteOnly), cells };
+    const lists = [found.changed, found.localOnly, found.remoteOnly];
+    const [changed, localOnly, remoteOnly] = lists.map((keys) => [...keys].sort());
+    return { changed, localOnly, remoteOnly, cells };
   }
   throw new Error('the sketch has too few cells');
 }
@@ -58,8 +62,8 @@ describe('RatelessSketch', () => {
 
   it('is the same after any order of additions and removals', () => {
     check(fc.tuple(set, set), ([stays, leaves]) => {
-      const names = new Set(stays.map(textOf));
-      const removed = leaves.filter((each) => !names.has(textOf(each)));
+      const names = new Set(stays.map(keyOf));
+      const removed = leaves.filter((each) => !names.has(keyOf(each)));
       const sketch = sketchOf([...removed, ...[...stays].reverse()], { size: 100 });
       for (const { key, version } of removed) sketch.remove(key, version);
       expect(hexOf(sketch)).toBe(hexOf(sketchOf(stays, { size: 100 })));
@@ -73,6 +77,22 @@ describe('RatelessSketch', () => {
     const { cells, localOnly } = decodeCellByCell(sketch, sketchOf(many.slice(500)));
     expect(localOnly).toHaveLength(500);
     expect(cells).toBeLessThan(1000);
+  });
+
+  it('counts a key with another version as one difference, and finds it in one cell', () => {
+    check(fc.tuple(hash, hash), ([key, version]) => {
+      const [a, b] = [version, version ^ 1n].map((version) => sketchOf([{ key, version }]));
+      expect(RatelessSketch.estimate(a, b.summary())).toBe(1);
+      expect(decodeCellByCell(a, b)).toMatchObject({ changed: [key], cells: 1 });
+    });
+  });
+
+  it('replaces a version as if the key had been added with the new one', () => {
+    check(fc.tuple(element, hash), ([{ key, version }, next]) => {
+      const sketch = sketchOf([{ key, version }], { size: 100 });
+      sketch.replace(key, version, next);
+      expect(hexOf(sketch)).toBe(hexOf(sketchOf([{ key, version: next }], { size: 100 })));
+    });
   });
 
   it('continues a sequence of cells where the last part ended', () => {
@@ -98,8 +118,8 @@ describe('the summary of a sketch', () => {
   it('tells equal sets from sets that differ', () => {
     check(fc.tuple(set, set), ([local, remote]) => {
       const estimate = RatelessSketch.estimate(sketchOf(local), sketchOf(remote).summary());
-      const { localOnly, remoteOnly } = naiveDifference(local, remote);
-      expect(estimate === 0).toBe(localOnly.length + remoteOnly.length === 0);
+      const differing = Object.values(naiveDifference(local, remote)).flat();
+      expect(estimate === 0).toBe(differing.length === 0);
     });
   });
 
@@ -194,6 +214,11 @@ describe('bad input of a RatelessSketch', () => {
     ['a range that ends before it begins', () => sketch.cells(5, 4), 'cells: to'],
     ['half a cell', () => RatelessSketch.decode(sketch, new Uint8Array(10)), 'decode: remote'],
     ['a cell as a summary', () => RatelessSketch.estimate(sketch, new Uint8Array(21)), 'summary'],
+    ['no version to replace', () => sketch.replace(1n, undefined, 1n), 'replace: before'],
+    ['no sketch to decode with', () => RatelessSketch.decode({}, sketch.cells(0, 1)), 'local'],
+    ['no sketch to estimate with', () => RatelessSketch.estimate({}, sketch.summary()), 'local'],
+    ['a union of nothing', () => RatelessSketch.union(), 'union'],
+    ['a number as the key of a hash', () => new KeyedHash(1), 'KeyedHash: key'],
     ['a text as cells', () => RatelessSketch.decode(sketch, 'cells'), 'decode: remote'],
     [
       'sketches of two sizes',

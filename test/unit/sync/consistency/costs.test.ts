@@ -33,8 +33,8 @@ async function costOf(differences, prefix = 'user') {
   let headers = 0;
   world.lines.onQuestion = ({ bytes }) => {
     if (bytes[0] !== 2) return bytes;
-    const { standing, wantsMarks } = codec.decodeQuestion(bytes);
-    headers += codec.encode({ type: 'meet', standing, wantsMarks }).length;
+    const { standing } = codec.decodeQuestion(bytes);
+    headers += codec.encode({ standing }).length;
     return bytes;
   };
   world.lines.onAnswer = ({ bytes }) => {
@@ -57,10 +57,10 @@ it('equal sites find out in one round trip and 64 bytes', async () => {
 });
 
 it.each([
-  ['one lost key', 1, 'lost', 310],
-  ['one changed key', 1, 'user', 600],
+  ['one lost key', 1, 'lost', 256],
+  ['one changed key', 1, 'user', 256],
   ['100 lost keys', 100, 'lost', 10_000],
-  ['100 changed keys', 100, 'user', 12_500],
+  ['100 changed keys', 100, 'user', 10_000],
 ])('%s cost two round trips and few bytes', async (_title, differences, prefix, most) => {
   const { bytes, roundTrips } = await costOf(differences, prefix);
   expect(roundTrips).toBe(2);
