@@ -14,7 +14,13 @@ import {
   withMethods,
 } from '../lib/check-arguments.ts';
 import { type ConsistencyReport, ReportBuilder } from './consistency-report.ts';
-import { Comparison, repairKey, type Suspects, SyncEngine } from './engine/index.ts';
+import {
+  type ComparedKey,
+  Comparison,
+  repairKey,
+  type Suspects,
+  SyncEngine,
+} from './engine/index.ts';
 
 export interface ConsistencyCheckerOptions {
   /** The engine of this site. It has to run. */
@@ -57,7 +63,7 @@ export interface ConsistencyEvents {
   failed: (site: string, error: CoxswainError) => void;
 }
 
-/** The most keys in one question. */
+/** The most hashes, and the most names, that a peer accepts in one question. */
 const KEYS_AT_ONCE = 1000;
 const MOST = 80_000;
 /** Cells for each key: 1.5 to find it, and as many for a change that is on its way. */
@@ -109,7 +115,7 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
    * cannot compare, and as other questions to a peer do.
    */
   check(site: string, options: CheckOptions = {}): Promise<ConsistencyReport> {
-    const result = this.#last.then(() => this.#check(site, options));
+    const result = this.#last.then(() => this.#check(site, options)).catch(throwTyped);
     this.#last = result.catch(() => undefined);
     return result;
   }
@@ -131,16 +137,12 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
     this.#closing.signal.throwIfAborted();
     const link = SyncEngine.checkedLink(engine, 'check', site);
     const signal = AbortSignal.any([link.signal, this.#closing.signal]);
-    const startMs = this.#clock.now();
-    const comparison = new Comparison(link, signal, ({ bytes }) => {
-      return this.#keepRate(startMs, bytes, signal);
-    });
+    const comparison = new Comparison(link, signal, (bytes) => this.#keepRate(bytes, signal));
     link.sketches.makeRoom(maxInconsistencies * CELLS);
-    const suspects = await comparison.suspects();
     const found = new ReportBuilder(site, maxInconsistencies);
-    if (suspects === undefined) found.isTruncated = true;
-    for (const some of partsOf(suspects)) {
-      if (!found.isTruncated) found.add(await comparison.look(some));
+    for await (const keys of suspectedKeys(comparison)) {
+      found.add(keys);
+      if (found.isTruncated) break;
     }
     let repaired = 0;
     if (repair === 'resolve' && options.dryRun !== true && !found.isTruncated) {
@@ -160,12 +162,11 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
     }
   }
 
-  /** A check must not take the line from the changes. */
-  async #keepRate(startMs: number, bytes: number, signal: AbortSignal): Promise<void> {
+  /** A check must not take the line from the changes, so time spent waiting earns it no bytes. */
+  async #keepRate(bytes: number, signal: AbortSignal): Promise<void> {
     const { maxBytesPerSec } = this.#options;
-    if (maxBytesPerSec === undefined) return;
-    const leftMs = startMs + (bytes * 1000) / maxBytesPerSec - this.#clock.now();
-    if (leftMs > 0) await pause(this.#clock, leftMs, signal);
+    if (maxBytesPerSec === undefined || bytes === 0) return;
+    await pause(this.#clock, (bytes * 1000) / maxBytesPerSec, signal);
   }
 
   #wait(): void {
@@ -186,15 +187,27 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
   }
 }
 
-function* partsOf(suspects: Suspects | undefined): Generator<Suspects, void, undefined> {
-  if (suspects === undefined) return;
+/** Yields both sides of the keys that may differ, one answer at a time. */
+async function* suspectedKeys(
+  comparison: Comparison,
+): AsyncGenerator<readonly ComparedKey[], void, undefined> {
+  const suspects = await comparison.suspects();
+  if (suspects === undefined) yield* comparison.ranges();
+  else for (const some of partsOf(suspects)) yield await comparison.look(some);
+}
+
+function* partsOf(suspects: Suspects): Generator<Suspects, void, undefined> {
   const { hashes, names } = suspects;
-  for (let at = 0; at < hashes.length; at += KEYS_AT_ONCE) {
-    yield { ...suspects, hashes: hashes.slice(at, at + KEYS_AT_ONCE), names: [] };
+  for (let at = 0; at < Math.max(hashes.length, names.length); at += KEYS_AT_ONCE) {
+    const end = at + KEYS_AT_ONCE;
+    yield { ...suspects, hashes: hashes.slice(at, end), names: names.slice(at, end) };
   }
-  for (let at = 0; at < names.length; at += KEYS_AT_ONCE) {
-    yield { hashes: [], names: names.slice(at, at + KEYS_AT_ONCE) };
-  }
+}
+
+/** An engine that is closed aborts its signal without a reason. */
+function throwTyped(cause: unknown): never {
+  if (!(cause instanceof DOMException) || cause.name !== 'AbortError') throw cause;
+  throw new CoxswainError('ERR_CLOSED', 'the SyncEngine was closed during a check', { cause });
 }
 
 function closed(): CoxswainError {

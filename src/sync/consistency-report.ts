@@ -35,8 +35,8 @@ export interface ConsistencyReport {
   /** Keys that only this site has. */
   readonly extra: readonly AbsentKey[];
   /**
-   * True if more than `maxInconsistencies` keys differ. The lists are not complete then, and may be
-   * empty. So many differences have another cause than single lost writes: find it first.
+   * True if more than `maxInconsistencies` keys differ. The lists are not complete then. So many
+   * differences have another cause than single lost writes: find it first.
    */
   readonly isTruncated: boolean;
   /** The number of keys of this site that were written. */
@@ -59,12 +59,16 @@ export class ReportBuilder {
     this.#most = most;
   }
 
+  get #count(): number {
+    return this.#missing.length + this.#mismatch.length + this.#extra.length;
+  }
+
   add(keys: readonly ComparedKey[]): void {
     for (const compared of keys) {
       const { here, there } = compared;
       const judgement = judgeKey(here, there);
       if (judgement === 'same') continue;
-      if (this.keys().length === this.#most) {
+      if (this.#count === this.#most) {
         this.isTruncated = true;
         return;
       }
@@ -83,7 +87,7 @@ export class ReportBuilder {
   report(about: Pick<ConsistencyReport, 'bytes' | 'repaired' | 'roundTrips'>): ConsistencyReport {
     return {
       site: this.#site,
-      equal: this.keys().length === 0 && !this.isTruncated,
+      equal: this.#count === 0 && !this.isTruncated,
       ...{ missing: this.#missing, mismatch: this.#mismatch, extra: this.#extra },
       isTruncated: this.isTruncated,
       ...about,

@@ -5,15 +5,18 @@ import { encodeVersions, type Version } from '../../versions/index.ts';
 import {
   type Compare,
   type Compared,
+  type Digests,
   decodePlan,
   encodePlan,
   type Find,
   type MoreCells,
   type Question,
+  readPage,
+  type Scan,
 } from '../stream/index.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
-import type { Sketches, TakenSketch } from './sketches.ts';
+import type { Sketches } from './sketches.ts';
 
 /** The first cells of a sketch have to be followed by cells of the same one. */
 interface Given {
@@ -24,6 +27,8 @@ interface Given {
 const ID_BYTES = 4;
 /** A proxy may not wait much longer. */
 const MOST_MS = 20_000;
+/** Contents are not sent, so their bytes do not count. */
+const RANGE_LIMITS = { maxKeys: 1024, maxBytes: Number.POSITIVE_INFINITY };
 const NO_CONTENT = new Uint8Array(0);
 
 export class CompareAnswers {
@@ -46,9 +51,14 @@ export class CompareAnswers {
       const { planId } = question;
       if (planId === undefined) return () => ({ found: this.#find(question) });
       // Another member may have answered before. This one finds hashes only once it has a sketch.
-      const taken = await this.#take(question, signal);
-      return () => (taken?.planId === planId ? { found: this.#find(question) } : {});
+      const shared = this.#site.books.sharedOf(question.standing.namespaces);
+      const isCurrent = await this.#sketches.catchUp(shared, MOST_MS, signal);
+      return () => {
+        const knowsHashes = isCurrent === true && this.#sketches.planId === planId;
+        return knowsHashes ? { found: this.#find(question) } : {};
+      };
     }
+    if (question.type === 'range') return () => this.#range(question, question.digests);
     if (question.type === 'cells') return () => this.#more(peer, question);
     if (question.type !== 'compare') return () => ({});
     const answer = await this.#compare(peer, question, signal);
@@ -64,7 +74,8 @@ export class CompareAnswers {
     if (plan !== undefined) sketches.agreeOn(decodePlan(plan));
     const planId = new ByteReader(summary).u32();
     if (planId !== sketches.planId) return { plan: encodePlan(sketches.plan) };
-    const taken = await this.#take({ standing }, signal);
+    const shared = this.#site.books.sharedOf(standing.namespaces);
+    const taken = await sketches.take(shared, MOST_MS, signal);
     if (taken === undefined) return { isReading: true };
     // Another site may have brought another plan meanwhile.
     if (taken.planId !== planId) return { plan: encodePlan(sketches.plan) };
@@ -76,12 +87,11 @@ export class CompareAnswers {
     return { cells: sketch.cells(0, cellsFor(differing, sketch)), sketch: given.id };
   }
 
-  #take(
-    { standing }: Pick<Question, 'standing'>,
-    signal: AbortSignal,
-  ): Promise<TakenSketch | undefined> {
-    const shared = this.#site.books.sharedOf(standing.namespaces);
-    return this.#sketches.take(shared, MOST_MS, signal);
+  #range(scan: Scan, digests: Digests): Compared {
+    const { checksum, log, planners } = this.#site;
+    if (!planners.has(scan.namespace)) return {};
+    const { same, upTo, versions } = readPage(log, scan, RANGE_LIMITS, digests);
+    return { found: encodeVersions(versions.map(withoutContent), checksum), same, upTo };
   }
 
   /** Without cells, the peer has to begin again: another member may have answered it before. */

@@ -20,7 +20,8 @@ const FORMS: readonly Form[] = [
   { fixed: ['isReading', true], fields: [] },
   { fields: ['plan'] },
   { fields: ['cells', 'sketch'] },
-  { fields: ['found'] },
+  { fields: ['found', 'same', 'upTo'] },
+  { fixed: ['type', 'range'], fields: ['namespace', 'behind', 'digests'] },
 ];
 
 /** Returns undefined for a message that compares nothing. */
@@ -46,4 +47,18 @@ export function fromComparingForm(list: unknown): object {
   if (form.fixed !== undefined) message[form.fixed[0]] = form.fixed[1];
   for (const [at, name] of form.fields.entries()) message[name] = values[at] ?? undefined;
   return message;
+}
+
+/** Checks the types of the fields about differences, in an answer that may be anything. */
+export function isWholeCompared({ cells, found, plan, same, sketch, upTo }: Answer): boolean {
+  return (
+    [cells, found, plan].every((bytes) => bytes === undefined || bytes instanceof Uint8Array) &&
+    (cells === undefined || Number.isSafeInteger(sketch)) &&
+    (upTo === undefined || typeof upTo === 'string') &&
+    (same === undefined || (Array.isArray(same) && same.every(isRun)))
+  );
+}
+
+function isRun(value: unknown): boolean {
+  return Array.isArray(value) && typeof value[0] === 'string' && typeof value[1] === 'string';
 }

@@ -1,48 +1,43 @@
 // Compares the keys of this site with those of one peer. Sketches tell which keys may differ, and
 // then both sites say what they have and know of these, because some differences are on their way.
+// If the sketches do not decode, the sites compare digests of all their keys, range by range.
 import { CoxswainError } from '../../errors.ts';
-import { ByteWriter, joinBytes } from '../../lib/bytes.ts';
+import { ByteWriter, frameError, joinBytes } from '../../lib/bytes.ts';
 import {
   CELL_BYTES,
   RatelessSketch,
   type SketchDifference,
   SUMMARY_BYTES,
 } from '../../reconcile/index.ts';
-import { readVersions } from '../../versions/index.ts';
 import {
   type Answer,
   type Comparing,
   decodePlan,
+  digestsBehind,
   encodePlan,
   type Find,
-  type KeyView,
-  type Reach,
-  revisionAfter,
+  type Scan,
   type Standing,
 } from '../stream/index.ts';
 import type { Tally } from './caller.ts';
+import {
+  type ComparedKey,
+  comparedKeys,
+  type KeyName,
+  lagBetween,
+  ownKeysIn,
+} from './compared-keys.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
 import type { Sketches, TakenSketch } from './sketches.ts';
+
+export type { ComparedKey };
 
 export interface ComparisonParts {
   readonly site: OwnSite;
   readonly sketches: Sketches;
   readonly peer: Peer;
   readonly ask: (question: Comparing, tally: Tally, signal: AbortSignal) => Promise<Answer>;
-}
-
-/** A key as both sites have it. */
-export interface ComparedKey {
-  readonly namespace: string;
-  readonly key: string;
-  readonly here: KeyView;
-  readonly there: KeyView;
-}
-
-export interface KeyName {
-  readonly namespace: string;
-  readonly key: string;
 }
 
 /** Keys that may differ. Only the other site knows the names of those in `hashes`. */
@@ -55,6 +50,8 @@ export interface Suspects {
 
 /** How often to begin again because something has changed between two questions. */
 const MAX_ATTEMPTS = 5;
+/** How often a peer may answer that it still reads its keys, which it does after 20 s each. */
+const MAX_READINGS = 30;
 /** Half as many cells again would hardly help where there were only a few. */
 const MORE_CELLS = 8;
 const PLAN_ID_BYTES = 4;
@@ -63,23 +60,24 @@ export class Comparison {
   readonly tally: Tally = { bytes: 0, roundTrips: 0 };
   readonly #parts: ComparisonParts;
   readonly #signal: AbortSignal;
-  /** Is called after each answer, to keep within a rate. */
-  readonly #pause: (tally: Tally) => Promise<void>;
+  /** Is called with the bytes of each question and its answer, to keep within a rate. */
+  readonly #pause: (bytes: number) => Promise<void>;
 
   constructor(
     parts: ComparisonParts,
     signal: AbortSignal,
-    pause: (tally: Tally) => Promise<void> = async () => undefined,
+    pause: (bytes: number) => Promise<void> = async () => undefined,
   ) {
     this.#parts = parts;
     this.#signal = signal;
     this.#pause = pause;
   }
 
-  /** Undefined if more keys differ than a sketch can tell. */
+  /** Undefined if more keys differ than a sketch can tell. Then `ranges` finds them. */
   async suspects(): Promise<Suspects | undefined> {
     const { sketches } = this.#parts;
     let sendsPlan = false;
+    let readings = 0;
     for (let attempt = 0; attempt < MAX_ATTEMPTS; ) {
       const shared = this.#shared();
       const taken = await sketches.take(shared, Number.POSITIVE_INFINITY, this.#signal);
@@ -88,7 +86,10 @@ export class Comparison {
       const plan = sendsPlan ? { plan: encodePlan(sketches.plan) } : {};
       const summary = summaryOf(planId, own);
       const answer = await this.#ask({ type: 'compare', summary, ...plan });
-      if (answer.isReading === true) continue;
+      if (answer.isReading === true) {
+        this.#checkReadings(++readings);
+        continue;
+      }
       attempt++;
       if (answer.plan !== undefined) {
         sketches.agreeOn(decodePlan(answer.plan));
@@ -110,7 +111,7 @@ export class Comparison {
     { hashes, names, planId }: Suspects,
     isWhole = false,
   ): Promise<readonly ComparedKey[]> {
-    const { peer, site } = this.#parts;
+    const { site } = this.#parts;
     const writer = new ByteWriter(new Uint8Array(hashes.length * 8));
     for (const hash of hashes) writer.u64(hash);
     const grouped = site.books.namespaces.flatMap((namespace) => {
@@ -125,16 +126,35 @@ export class Comparison {
     };
     const { found, standing } = await this.#ask(question);
     if (found === undefined) throw this.#changed();
-    // Nothing may be awaited from here on: what this site has and knows must be from one moment.
-    const versions = readVersions(found, site.checksum);
-    const theirs = new Map(versions.map((version) => [nameOf(version), version]));
-    const keys = new Map([...names, ...versions].map((each) => [nameOf(each), each]));
-    const [here, there] = [reachHere(site, peer, standing), reachThere(site, standing)];
-    return [...keys].map(([name, { key, namespace }]) => ({
-      ...{ namespace, key },
-      here: { version: site.log.latest(namespace, key), reach: here },
-      there: { version: theirs.get(name), reach: there },
-    }));
+    return comparedKeys(this.#parts, standing, found, names);
+  }
+
+  /**
+   * Walks through all keys as a first copy does, about a thousand in each round trip, and yields
+   * both sides of the runs whose digests differ.
+   */
+  async *ranges(): AsyncGenerator<readonly ComparedKey[], void, undefined> {
+    const { peer, site } = this.#parts;
+    for (const namespace of this.#shared()) {
+      for (let behind: string | undefined = ''; behind !== undefined; ) {
+        const scan: Scan = { namespace, behind };
+        const digests = digestsBehind(site.log, scan);
+        const answer = await this.#ask({ type: 'range', ...scan, digests });
+        const { found, same, standing, upTo } = answer;
+        if (found === undefined) throw this.#changed();
+        if (same === undefined || (upTo !== undefined && upTo <= behind)) {
+          throw frameError(`${peer.site} has not answered with the range that was asked for`);
+        }
+        yield comparedKeys(this.#parts, standing, found, ownKeysIn(site, scan, answer));
+        behind = upTo;
+      }
+    }
+  }
+
+  #checkReadings(readings: number): void {
+    if (readings < MAX_READINGS) return;
+    const message = `${this.#parts.peer.site} is still reading its keys: check again later`;
+    throw new CoxswainError('ERR_CONDITION', message, { retryable: true });
   }
 
   #changed(): CoxswainError {
@@ -153,19 +173,26 @@ export class Comparison {
     { planId, sketch: own }: TakenSketch,
     first: Answer,
   ): Promise<Suspects | 'changed' | undefined> {
-    let { cells } = first;
-    while (cells !== undefined && first.sketch !== undefined) {
+    if (first.cells === undefined || first.sketch === undefined) return 'changed';
+    let cells = this.#checkedCells(first.cells, 1, own.size);
+    for (;;) {
       const decoded = RatelessSketch.decode(own, cells);
-      // The names of keys are found by the hashes of the present plan.
-      if (planId !== this.#parts.sketches.planId) return 'changed';
       if (decoded.ok) return this.#named(decoded, planId);
       const from = cells.length / CELL_BYTES;
-      if (from >= own.size) return this.#tooMany(first.standing, own.size);
+      if (from === own.size) return this.#tooMany(first.standing, own.size);
       const to = Math.min(own.size, Math.ceil(from * 1.5) + MORE_CELLS);
       const next = await this.#ask({ type: 'cells', sketch: first.sketch, from, to });
-      cells = next.cells && joinBytes([cells, next.cells]);
+      // Each member numbers its own sketches, so another one may have a sketch with the same id.
+      if (next.cells === undefined || next.standing.run !== first.standing.run) return 'changed';
+      cells = joinBytes([cells, this.#checkedCells(next.cells, to - from, to - from)]);
     }
-    return 'changed';
+  }
+
+  #checkedCells(cells: Uint8Array, least: number, most: number): Uint8Array {
+    const count = cells.length / CELL_BYTES;
+    if (Number.isInteger(count) && count >= least && count <= most) return cells;
+    const sent = `${this.#parts.peer.site} has sent ${cells.length} bytes of cells`;
+    throw frameError(`${sent}; accepted: ${least} to ${most} cells, each ${CELL_BYTES} bytes long`);
   }
 
   /**
@@ -183,35 +210,39 @@ export class Comparison {
   /** Many changes that are on their way look like many differences. */
   #tooMany(standing: Standing, size: number): undefined {
     const { peer, site } = this.#parts;
-    const [here, there] = [reachHere(site, peer, standing), reachThere(site, standing)];
-    const lag = site.log.revision - there.revision + standing.revision - here.revision;
+    const lag = lagBetween(this.#parts, standing);
     if (lag < size / 4) return undefined;
     const message = `${lag} changes are on their way between ${site.name} and ${peer.site}`;
     throw new CoxswainError('ERR_CONDITION', `${message}: compare later`, { retryable: true });
   }
 
-  #named(
+  async #named(
     { changed, localOnly, remoteOnly }: SketchDifference & { readonly ok: true },
     planId: number,
-  ): Suspects {
+  ): Promise<Suspects | 'changed'> {
+    const { sketches } = this.#parts;
+    // The sketches may have begun again since they were taken, and would then lack names.
+    await sketches.catchUp(this.#shared(), Number.POSITIVE_INFINITY, this.#signal);
+    if (planId !== sketches.planId) return 'changed';
     // A key that is gone since then has changed, and the next comparison looks at it.
-    const names = localOnly.flatMap((key) => this.#parts.sketches.nameOf(key) ?? []);
+    const names = localOnly.flatMap((key) => sketches.nameOf(key) ?? []);
     return { names, hashes: [...changed, ...remoteOnly], planId };
   }
 
   async #ask(question: Comparing): Promise<Answer> {
     const { ask, peer } = this.#parts;
-    const before = this.tally.roundTrips;
+    const { bytes, roundTrips } = this.tally;
     try {
       return await ask(question, this.tally, this.#signal);
     } catch (error) {
       const { code } = error as Partial<CoxswainError>;
-      const isOlder = code === 'ERR_VERSION_UNSUPPORTED' && this.tally.roundTrips === before;
+      const isOlder = code === 'ERR_VERSION_UNSUPPORTED' && this.tally.roundTrips === roundTrips;
       if (!isOlder) throw error;
       const message = `${peer.site} runs a release that cannot compare keys: upgrade that site`;
       throw new CoxswainError(code, message, { cause: error });
     } finally {
-      await this.#pause(this.tally);
+      await this.#pause(this.tally.bytes - bytes);
+      this.#signal.throwIfAborted();
     }
   }
 }
@@ -221,24 +252,4 @@ function summaryOf(planId: number, sketch: RatelessSketch): Uint8Array {
   writer.u32(planId);
   writer.bytes(sketch.summary());
   return writer.block();
-}
-
-function reachHere(site: OwnSite, peer: Peer, standing: Standing): Reach {
-  const { books } = site;
-  const held = site.placeIn(peer).place;
-  const isWhole = held?.scan === undefined && held?.cursor.site === standing.site;
-  return {
-    known: books.isSameSet(standing.namespaces) ? books.known() : {},
-    held,
-    revision: isWhole ? held.cursor.revision : 0,
-  };
-}
-
-function reachThere({ books, log }: OwnSite, { held, known, namespaces }: Standing): Reach {
-  const revision = held?.scan === undefined ? (revisionAfter(log, held) ?? 0) : 0;
-  return { known: books.isSameSet(namespaces) ? known : {}, held, revision };
-}
-
-function nameOf({ key, namespace }: KeyName): string {
-  return `${namespace}/${key}`;
 }

@@ -8,7 +8,7 @@ import type { Checksum } from '../../lib/checksum.ts';
 import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
 import { readVersions, type Version, VersionEncoder } from '../../versions/index.ts';
 import { type Answer, type Batch, isWholeComparing, type Question } from '../stream/index.ts';
-import { fromComparingForm, toComparingForm } from './comparing-form.ts';
+import { fromComparingForm, isWholeCompared, toComparingForm } from './comparing-form.ts';
 
 const FORMAT = 1;
 /**
@@ -79,7 +79,9 @@ export class MessageCodec {
   }
 
   decodeAnswer(bytes: Uint8Array): Answer {
-    return this.#decode(bytes);
+    const answer = this.#decode(bytes);
+    if (isWholeCompared(answer)) return answer;
+    throw frameError('an answer about differences from another site is damaged');
   }
 
   #decode(bytes: Uint8Array): Answer {

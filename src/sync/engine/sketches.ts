@@ -68,11 +68,32 @@ export class Sketches {
    * that takes longer than `mostMs`, which only the first time does. Call it again then. Rejects
    * when `signal` is aborted.
    */
-  async take(
+  take(
     namespaces: readonly string[],
     mostMs: number,
     signal: AbortSignal,
   ): Promise<TakenSketch | undefined> {
+    return this.#whenCurrent(namespaces, mostMs, signal, (keys) => {
+      const [first = new RatelessSketch(this.plan), ...others] = keys.map((each) => each.sketch);
+      return { sketch: RatelessSketch.union(first, ...others), planId: this.planId };
+    });
+  }
+
+  /** Like `take`, but copies no sketch. After it has returned true, `nameOf` knows all keys. */
+  catchUp(
+    namespaces: readonly string[],
+    mostMs: number,
+    signal: AbortSignal,
+  ): Promise<true | undefined> {
+    return this.#whenCurrent(namespaces, mostMs, signal, () => true);
+  }
+
+  async #whenCurrent<T>(
+    namespaces: readonly string[],
+    mostMs: number,
+    signal: AbortSignal,
+    read: (keys: readonly SketchedKeys[]) => T,
+  ): Promise<T | undefined> {
     const untilMs = this.#clock.now() + mostMs;
     for (;;) {
       signal.throwIfAborted();
@@ -80,10 +101,7 @@ export class Sketches {
       // All of them have to be up to date at the same moment.
       const keys = namespaces.map((namespace) => this.#keysOf(namespace));
       const areDone = keys.map((each) => each.advance(SLICE));
-      if (areDone.every((isDone) => isDone)) {
-        const [first = new RatelessSketch(this.plan), ...others] = keys.map((each) => each.sketch);
-        return { sketch: RatelessSketch.union(first, ...others), planId: this.planId };
-      }
+      if (areDone.every((isDone) => isDone)) return read(keys);
       if (this.#clock.now() >= untilMs) return undefined;
       await this.#pause(PAUSE_MS, signal);
     }

@@ -5,8 +5,10 @@ import type { Place } from './places.ts';
 
 /** What a site has had of the other one's writes, at the moment when its key was read. */
 export interface Reach {
-  /** Empty if the sites replicate different namespaces: vectors mean nothing between these. */
+  /** The writes that it knows. It only forgets a deletion if this covers it. */
   readonly known: Vector;
+  /** False if the sites replicate different namespaces: then `known` proves no arrival. */
+  readonly isSameSet: boolean;
   /** Its place in the log of the other site. */
   readonly held: Place | undefined;
   /** Up to this revision of that log it has taken everything. */
@@ -30,12 +32,12 @@ export type KeyJudgement = 'same' | 'missing' | 'mismatch' | 'extra';
 export type Deletion = 'yes' | 'no' | 'unknown';
 
 /** Has this version come to the site that `reach` is about? */
-function hasReached({ held, known, revision }: Reach, version: Version): boolean {
+function hasReached({ held, isSameSet, known, revision }: Reach, version: Version): boolean {
   const { namespace, settled, stamp } = version;
   const isPassed = version.revision <= revision && held?.namespaces.includes(namespace) === true;
   if (isPassed) return true;
   // A decision about a conflict has no dot of its own, so knowing the dot is not enough.
-  return settled !== true && covers(known, stamp.dot);
+  return isSameSet && settled !== true && covers(known, stamp.dot);
 }
 
 export function judgeKey(here: KeyView, there: KeyView): KeyJudgement {

@@ -124,12 +124,18 @@ export interface Find {
   /** The plan by which the hashes were made, if there are any. */
   readonly planId?: number;
   readonly names?: readonly (readonly [namespace: string, keys: readonly string[]])[];
-  /** Asks for the contents as well. */
+  /** Asks for the content as well, which is only allowed for a single key. */
   readonly isWhole?: true;
 }
 
+/** Asks for the next keys, apart from the runs of which the sender has the same digest. */
+interface Range extends Scan {
+  readonly type: 'range';
+  readonly digests: Digests;
+}
+
 /** Earlier releases do not know these questions. */
-export type Comparing = Compare | MoreCells | Find;
+export type Comparing = Compare | MoreCells | Find | Range;
 
 export type Asked = Meet | Pull | Push | Comparing;
 
@@ -150,6 +156,9 @@ export interface Compared {
   readonly sketch?: number;
   /** A block of versions: the latest one of each key, which may be a deletion. */
   readonly found?: Uint8Array;
+  /** An answer to `Range` has these two fields of a `Page`. */
+  readonly same?: Page['same'];
+  readonly upTo?: Page['upTo'];
 }
 
 export interface Answer extends Compared {

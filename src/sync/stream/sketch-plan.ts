@@ -35,8 +35,8 @@ export function idOfPlan({ seed, size }: SketchPlan): number {
   return new KeyedHash(seed).word(size).end().low >>> 0;
 }
 
-/** Whichever sites meet in whichever order, all end with the same plan. */
+/** Whichever sites meet in whichever order, all end with the same plan. A tie returns `a`. */
 export function commonPlan(a: SketchPlan, b: SketchPlan): SketchPlan {
   if (a.size !== b.size) return a.size > b.size ? a : b;
-  return a.seed < b.seed ? a : b;
+  return a.seed <= b.seed ? a : b;
 }
