@@ -7,6 +7,7 @@ import { formatNumber } from './report/numbers.ts';
 import { median, percentile } from './report/statistics.ts';
 import type { Table } from './report/table.ts';
 import type {
+  ReconcileCase,
   ReconcileCost,
   ReconcileResult,
   SketchTaxResult,
@@ -26,18 +27,20 @@ export const reconcile: Bench = {
     const load = smoke
       ? { keys: 20, writes: 5, pairs: 1 }
       : { keys: 20_000, writes: 5000, pairs: 8 };
-    const differences = smoke ? [0, 1] : DIFFERENCES;
     const { negentropy, missing } = findNegentropy(options.negentropy);
     const tables: Table[] = [];
     const records: object[] = [];
     for (const keys of options.keys ?? (smoke ? [20] : KEYS)) {
+      const cases = casesFor(keys, smoke);
       const results: ReconcileResult[] = [];
       for (let round = 0; round < rounds; round++) {
         progress(`reconcile, round ${round + 1}: ${keys} keys`);
-        results.push(await runner.measure({ kind: 'reconcile', keys, differences, negentropy }));
+        const spec = { kind: 'reconcile', keys, cases, seed: round, negentropy } as const;
+        results.push(await runner.measure(spec));
       }
-      tables.push(tableOf(keys, differences, results, missing));
-      records.push({ keys, results });
+      tables.push(tableOf(keys, cases, results, missing));
+      if (negentropy !== undefined) tables.push(negentropyTableOf(keys, cases, results));
+      records.push({ keys, cases, results });
     }
     const taxes = new Map<SyncMedium, SketchTaxResult>();
     for (const medium of media) {
@@ -48,6 +51,14 @@ export const reconcile: Bench = {
     return { tables, records: [...records, ...taxes] };
   },
 };
+
+function casesFor(keys: number, smoke: boolean): readonly ReconcileCase[] {
+  return DIFFERENCES.filter((differences) => differences <= keys).flatMap((differences) => {
+    const checks = differences > 100 ? 3 : 50;
+    const lost: ReconcileCase = { damage: 'lost', differences, checks: smoke ? 1 : checks };
+    return differences === 0 ? [lost] : [lost, { ...lost, damage: 'changed' }];
+  });
+}
 
 function findNegentropy(path: string | undefined): {
   readonly negentropy: string | undefined;
@@ -66,35 +77,59 @@ function findNegentropy(path: string | undefined): {
 
 function tableOf(
   keys: number,
-  differences: readonly number[],
+  cases: readonly ReconcileCase[],
   results: readonly ReconcileResult[],
   missing: readonly string[],
 ): Table {
-  const columns = ['bytes', 'round trips', 'cpu ms'];
   return {
-    title: `reconcile: ${keys} keys, of which one site has lost some`,
-    columns: ['lost', ...columns, ...columns.map((name) => `negentropy ${name}`)],
-    rows: differences.map((count, at) => [
-      String(count),
-      ...cellsOf(results.map(({ coxswain }) => coxswain[at])),
-      ...cellsOf(results.map(({ negentropy }) => negentropy[at])),
-    ]),
+    title: `reconcile: ${keys} keys`,
+    columns: [
+      ...['differences', 'checks', 'bytes', 'p90 bytes', 'headers', 'round trips', '% in ≤ 2'],
+      ...['cpu ms', 'p90 cpu ms', 'ms'],
+    ],
+    rows: cases.map((each, at) => {
+      const costs = results.flatMap(({ coxswain }) => coxswain[at] ?? []);
+      const quick = costs.filter(({ roundTrips }) => roundTrips <= 2);
+      return [
+        ...[nameOf(each), String(costs.length)],
+        ...[cellOf(costs, 'bytes'), cellOf(costs, 'bytes', 0.9), cellOf(costs, 'headerBytes')],
+        ...[cellOf(costs, 'roundTrips'), ((100 * quick.length) / costs.length).toFixed(0)],
+        ...[cellOf(costs, 'cpuMs'), cellOf(costs, 'cpuMs', 0.9), cellOf(costs, 'ms')],
+      ];
+    }),
     notes: [
-      'cpu: both sites together. The sketches exist, and so does the sorted list of negentropy',
-      'bytes: those of coxswain have the versions of the lost keys, those of negentropy only ids',
+      'medians of checks in which other keys differ each time',
+      'bytes: with the names and versions of the keys, without the headers that all messages have',
+      'cpu: both sites together, in all threads. The sketches exist',
       ...missing,
     ],
   };
 }
 
-function cellsOf(costs: readonly (ReconcileCost | undefined)[]): readonly string[] {
-  const known = costs.filter((cost) => cost !== undefined);
-  const values = [
-    known.map(({ bytes }) => bytes),
-    known.map(({ roundTrips }) => roundTrips),
-    known.map(({ cpuMs }) => cpuMs),
-  ];
-  return values.map((each) => formatNumber(median(each)));
+function negentropyTableOf(
+  keys: number,
+  cases: readonly ReconcileCase[],
+  results: readonly ReconcileResult[],
+): Table {
+  const fields = ['bytes', 'roundTrips', 'cpuMs', 'ms'] as const;
+  return {
+    title: `reconcile: ${keys} keys, by negentropy`,
+    columns: ['differences', 'checks', 'bytes', 'round trips', 'cpu ms', 'ms'],
+    rows: cases.map((each, at) => {
+      const costs = results.flatMap(({ negentropy }) => negentropy[at] ?? []);
+      return [nameOf(each), String(costs.length), ...fields.map((field) => cellOf(costs, field))];
+    }),
+    notes: ['it finds only ids. Its sorted lists exist, and keep no fingerprints between checks'],
+  };
+}
+
+function nameOf({ damage, differences }: ReconcileCase): string {
+  return differences === 0 ? 'none' : `${differences} ${damage}`;
+}
+
+function cellOf(costs: readonly ReconcileCost[], field: keyof ReconcileCost, share = 0.5): string {
+  const values = costs.map((cost) => cost[field]);
+  return formatNumber(percentile(values, share));
 }
 
 function taxTableOf(taxes: ReadonlyMap<SyncMedium, SketchTaxResult>): Table {

@@ -1,6 +1,8 @@
 // Two sites for the reconcile bench: the second one follows the first, and can be made to lose keys
 // on the way.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { msgpack } from 'coxswain';
+import type { SyncCarrier } from 'coxswain/carriers';
 import type { Write } from 'coxswain/kv';
 import {
   ConsistencyChecker,
@@ -9,7 +11,7 @@ import {
   SyncEngine,
   VersionReceiver,
 } from 'coxswain/sync';
-import type { SyncMedium } from './row-types.ts';
+import type { ReconcileCost, SyncMedium } from './row-types.ts';
 import { openInMemory, openOnDisk, type Site, type Sites } from './sync-sites.ts';
 
 const NAMESPACE = 'bench';
@@ -18,6 +20,11 @@ const LOOK_MS = 5;
 const AT_ONCE = 1000;
 /** The default of `maxInconsistencies`. */
 const DEFAULT_MOST = 1000;
+/** The first byte of the messages that compare. */
+const COMPARING_FORMAT = 2;
+/** The format and the checksum. */
+const PREFIX_BYTES = 9;
+const codec = msgpack<unknown>();
 
 /** A receiver with a bug: while `isLossy`, nothing arrives, and the engine does not notice. */
 class LossyReceiver extends VersionReceiver<unknown> {
@@ -34,6 +41,8 @@ export class ComparedSites {
   readonly #target: SyncEngine;
   readonly #receiver: LossyReceiver;
   #checker: ConsistencyChecker;
+  /** The questions and answers of the last check. */
+  #messages: Uint8Array[] = [];
 
   static async open(medium: SyncMedium): Promise<ComparedSites> {
     const sites = new ComparedSites(await (medium === 'memory' ? openInMemory() : openOnDisk()));
@@ -46,7 +55,7 @@ export class ComparedSites {
     this.#sites = sites;
     this.#receiver = receiverOf(target);
     this.#source = engineOf(source, receiverOf(source));
-    this.#target = engineOf(target, this.#receiver);
+    this.#target = engineOf({ ...target, carrier: this.#watched(target.carrier) }, this.#receiver);
     this.#checker = new ConsistencyChecker({ engine: this.#target });
   }
 
@@ -59,6 +68,19 @@ export class ComparedSites {
     });
   }
 
+  #watched(carrier: SyncCarrier): SyncCarrier {
+    return {
+      supports: carrier.supports,
+      open: (...given) => carrier.open(...given),
+      close: () => carrier.close(),
+      ask: async (site, address, question, options) => {
+        const answer = await carrier.ask(site, address, question, options);
+        if (question[0] === COMPARING_FORMAT) this.#messages.push(question, answer);
+        return answer;
+      },
+    };
+  }
+
   async #connect(): Promise<void> {
     const { address, source, target } = this.#sites;
     this.#source.addPeer({ site: target.name });
@@ -69,13 +91,25 @@ export class ComparedSites {
   }
 
   /** Writes the keys with these numbers, so many in a transaction, and waits for the other site. */
-  async write(from: number, to: number, atOnce: number = AT_ONCE): Promise<void> {
+  write(keys: readonly number[], atOnce: number = AT_ONCE): Promise<void> {
+    return this.#change(keys, atOnce, { content: CONTENT });
+  }
+
+  delete(keys: readonly number[]): Promise<void> {
+    return this.#change(keys, AT_ONCE, { delete: true });
+  }
+
+  async #change(
+    keys: readonly number[],
+    atOnce: number,
+    change: Pick<Write, 'content' | 'delete'>,
+  ): Promise<void> {
     const { proposer } = this.#sites.source;
     const proposed: Promise<unknown>[] = [];
-    for (let at = from; at < to; at += atOnce) {
-      const writes = Array.from({ length: Math.min(atOnce, to - at) }, (_, offset): Write => {
-        const key = `key ${String(at + offset).padStart(9, '0')}`;
-        return { namespace: NAMESPACE, key, content: CONTENT };
+    for (let at = 0; at < keys.length; at += atOnce) {
+      const writes = keys.slice(at, at + atOnce).map((number): Write => {
+        const key = `key ${String(number).padStart(9, '0')}`;
+        return { namespace: NAMESPACE, key, ...change };
       });
       proposed.push(proposer.propose({ type: 'write', writes }));
     }
@@ -83,15 +117,23 @@ export class ComparedSites {
     await this.#caughtUp();
   }
 
-  /** Writes keys that never arrive at the other site. */
-  async lose(from: number, to: number): Promise<void> {
+  /** Writes keys, each in its own transaction, that never arrive at the other site. */
+  async lose(keys: readonly number[]): Promise<void> {
     this.#receiver.isLossy = true;
-    await this.write(from, to);
+    await this.write(keys, 1);
     this.#receiver.isLossy = false;
   }
 
-  check(): Promise<ConsistencyReport> {
-    return this.#checker.check(this.#sites.source.name);
+  async check(): Promise<{ readonly report: ConsistencyReport; readonly cost: ReconcileCost }> {
+    this.#messages = [];
+    const startMs = performance.now();
+    const start = process.cpuUsage();
+    const report = await this.#checker.check(this.#sites.source.name);
+    const { system, user } = process.cpuUsage(start);
+    const [ms, cpuMs] = [performance.now() - startMs, (system + user) / 1000];
+    const headerBytes = this.#messages.reduce((sum, message) => sum + headerBytesOf(message), 0);
+    const { bytes, roundTrips } = report;
+    return { report, cost: { bytes: bytes - headerBytes, headerBytes, roundTrips, cpuMs, ms } };
   }
 
   async close(): Promise<void> {
@@ -110,6 +152,13 @@ export class ComparedSites {
       await sleep(LOOK_MS);
     }
   }
+}
+
+/** The length of a message that has the same standing, and says nothing else. */
+function headerBytesOf(message: Uint8Array): number {
+  if (message[0] !== COMPARING_FORMAT) return message.length;
+  const [header] = codec.decode(message.subarray(PREFIX_BYTES)) as readonly unknown[];
+  return PREFIX_BYTES + codec.encode(header).length;
 }
 
 function receiverOf({ machine, proposer }: Site): LossyReceiver {

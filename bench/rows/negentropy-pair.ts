@@ -24,22 +24,48 @@ interface Party {
   ): Promise<[next: Uint8Array | null, have: unknown[], need: unknown[]]>;
 }
 
-export function loadNegentropy(checkout: string): Reference {
-  return createRequire(import.meta.url)(resolve(join(checkout, 'js', 'Negentropy.js')));
+/** A version of a key. */
+interface Element {
+  readonly key: number;
+  readonly id: Buffer;
 }
 
-/** The first `keys` of always the same elements. */
-export function setOf({ NegentropyStorageVector }: Reference, keys: number): Storage {
-  const set = new NegentropyStorageVector();
-  for (let at = 0; at < keys; at++) {
-    // All have the same time, as keys have no order in which they were written.
-    set.insert(0, createHash('sha256').update(String(at)).digest());
+export class NegentropyPair {
+  readonly #reference: Reference;
+  /** They are sorted once, so that each set is sealed fast. */
+  readonly #elements: readonly Element[];
+  readonly #target: Storage;
+
+  constructor(checkout: string, keys: readonly number[]) {
+    this.#reference = createRequire(import.meta.url)(
+      resolve(join(checkout, 'js', 'Negentropy.js')),
+    );
+    this.#elements = keys.map((key) => elementOf(key, 1)).sort((a, b) => a.id.compare(b.id));
+    this.#target = this.#setOf(this.#elements);
   }
-  set.seal();
-  return set;
+
+  /** Compares the first keys with a set in which these keys were written since. */
+  check(written: readonly number[]): Promise<ReconcileCost> {
+    const replaced = new Set(written);
+    const kept = this.#elements.filter(({ key }) => !replaced.has(key));
+    const source = this.#setOf([...kept, ...written.map((key) => elementOf(key, 2))]);
+    return measure(this.#reference, source, this.#target, written.length);
+  }
+
+  #setOf(elements: readonly Element[]): Storage {
+    const set = new this.#reference.NegentropyStorageVector();
+    // All have the same time, as keys have no order in which they were written.
+    for (const { id } of elements) set.insert(0, id);
+    set.seal();
+    return set;
+  }
 }
 
-export async function measureNegentropy(
+function elementOf(key: number, version: number): Element {
+  return { key, id: createHash('sha256').update(`${key} ${version}`).digest() };
+}
+
+async function measure(
   { Negentropy }: Reference,
   source: Storage,
   target: Storage,
@@ -63,5 +89,5 @@ export async function measureNegentropy(
   const { system, user } = process.cpuUsage(start);
   if (found !== differences) throw new Error(`negentropy found ${found} of ${differences}`);
   const cpuMs = (system + user) / 1000;
-  return { bytes, roundTrips, cpuMs, ms: performance.now() - startMs };
+  return { bytes, headerBytes: 0, roundTrips, cpuMs, ms: performance.now() - startMs };
 }

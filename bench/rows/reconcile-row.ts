@@ -1,9 +1,11 @@
 // One row of the reconcile bench: comparing two sites with more and more differences, or writing
 // with and without sketches that follow.
+import { createPrng, nextInteger, type Prng } from '../../src/lib/prng.ts';
 import { collectGarbage } from './collect-garbage.ts';
 import { ComparedSites } from './compared-sites.ts';
-import { loadNegentropy, measureNegentropy, setOf } from './negentropy-pair.ts';
+import { NegentropyPair } from './negentropy-pair.ts';
 import type {
+  ReconcileCase,
   ReconcileCost,
   ReconcileResult,
   ReconcileSpec,
@@ -11,53 +13,95 @@ import type {
   SketchTaxSpec,
 } from './row-types.ts';
 
-/** The first checks run code that is not optimised. */
-const WARM = 5;
+/** The first checks make the sketches, and run code that is not optimised. */
+const WARM = 2;
+/** With more keys, one check by negentropy takes many seconds, so each round has only one. */
+const FEW_KEYS = 100_000;
+/** The numbers of the first keys are this far apart, so that lost keys lie between them. */
+const GAP = 100;
 
 export async function measureReconcile(spec: ReconcileSpec): Promise<ReconcileResult> {
-  const { differences, keys, negentropy } = spec;
-  const coxswain: ReconcileCost[] = [];
+  return { coxswain: await measureSites(spec), negentropy: await measureNegentropy(spec) };
+}
+
+async function measureSites({ cases, keys, seed }: ReconcileSpec): Promise<ReconcileCost[][]> {
+  const prng = createPrng(seed);
   const sites = await ComparedSites.open('memory');
-  await sites.write(0, keys);
-  let lost = 0;
-  for (const count of differences) {
-    await sites.lose(keys + lost, keys + count);
-    lost = count;
-    sites.expect(count);
-    for (let left = WARM; left > 0; left--) await sites.check();
-    collectGarbage();
-    const startMs = performance.now();
-    const start = process.cpuUsage();
-    const { bytes, missing, roundTrips } = await sites.check();
-    const { system, user } = process.cpuUsage(start);
-    if (missing.length !== count) throw new Error(`${missing.length} of ${count} were found`);
-    const cpuMs = (system + user) / 1000;
-    coxswain.push({ bytes, roundTrips, cpuMs, ms: performance.now() - startMs });
+  await sites.write(firstKeys(keys));
+  const lost = new Set<number>();
+  const costs: ReconcileCost[][] = [];
+  for (const each of cases) {
+    sites.expect(each.differences);
+    const samples: ReconcileCost[] = [];
+    // No collection is forced here: its sweeping would go on in other threads, and be counted.
+    for (let left = WARM + each.checks; left > 0; left--) {
+      const damaged = chooseKeys(prng, keys, each, lost);
+      await sites.lose(damaged);
+      const { cost, report } = await sites.check();
+      const { length } = each.damage === 'lost' ? report.missing : report.mismatch;
+      if (length !== damaged.length) throw new Error(`${length} of ${damaged.length} were found`);
+      samples.push(cost);
+      await (each.damage === 'lost' ? sites.delete(damaged) : sites.write(damaged));
+    }
+    costs.push(samples.slice(WARM));
   }
   await sites.close();
-  if (negentropy === undefined) return { coxswain, negentropy: [] };
-  const reference = loadNegentropy(negentropy);
-  const target = setOf(reference, keys);
-  const theirs: ReconcileCost[] = [];
-  for (const count of differences) {
-    theirs.push(await measureNegentropy(reference, setOf(reference, keys + count), target, count));
+  return costs;
+}
+
+async function measureNegentropy(spec: ReconcileSpec): Promise<ReconcileCost[][]> {
+  const { cases, keys, negentropy, seed } = spec;
+  if (negentropy === undefined) return [];
+  // Otherwise negentropy would pay for collecting the two sites.
+  collectGarbage();
+  const prng = createPrng(seed);
+  const pair = new NegentropyPair(negentropy, firstKeys(keys));
+  const costs: ReconcileCost[][] = [];
+  for (const each of cases) {
+    const samples: ReconcileCost[] = [];
+    for (let left = Math.min(each.checks, keys > FEW_KEYS ? 1 : 3); left > 0; left--) {
+      samples.push(await pair.check(chooseKeys(prng, keys, each, new Set())));
+    }
+    costs.push(samples);
   }
-  return { coxswain, negentropy: theirs };
+  return costs;
+}
+
+function firstKeys(count: number): readonly number[] {
+  return Array.from({ length: count }, (_, at) => at * GAP);
+}
+
+/** Chooses keys from all over the key space. `lost` collects those that are no longer new. */
+function chooseKeys(
+  prng: Prng,
+  keys: number,
+  { damage, differences }: ReconcileCase,
+  lost: Set<number>,
+): readonly number[] {
+  const chosen = new Set<number>();
+  while (chosen.size < differences) {
+    const offset = damage === 'lost' ? nextInteger(prng, 1, GAP) : 0;
+    const key = nextInteger(prng, 0, keys) * GAP + offset;
+    if (!lost.has(key)) chosen.add(key);
+    if (damage === 'lost') lost.add(key);
+  }
+  return [...chosen];
 }
 
 /** Writes in turn to sites with sketches and to others without, and compares the windows. */
 export async function measureSketchTax(spec: SketchTaxSpec): Promise<SketchTaxResult> {
   const { keys, medium, pairs, writes } = spec;
   const [off, on] = [await ComparedSites.open(medium), await ComparedSites.open(medium)];
-  for (const sites of [off, on]) await sites.write(0, keys);
+  for (const sites of [off, on]) await sites.write(firstKeys(keys));
   await on.check();
+  const written = firstKeys(writes);
   const offUs: number[] = [];
   const onUs: number[] = [];
   const measure = async (sites: ComparedSites): Promise<number> => {
     // Otherwise one window would clean up after the one before it.
     collectGarbage();
     const start = process.cpuUsage();
-    await sites.write(0, writes, 1);
+    await sites.write(written, 1);
     const { system, user } = process.cpuUsage(start);
     return (system + user) / writes;
   };

@@ -280,29 +280,41 @@ export interface MonitorResult {
   readonly onUs: readonly number[];
 }
 
+export interface ReconcileCase {
+  /** `lost`: one site lacks the keys. `changed`: it has older versions of them. */
+  readonly damage: 'lost' | 'changed';
+  readonly differences: number;
+  /** How many checks are measured, each with other keys. */
+  readonly checks: number;
+}
+
 export interface ReconcileSpec {
   readonly kind: 'reconcile';
   readonly keys: number;
-  /** How many keys only one site has, in ascending order. */
-  readonly differences: readonly number[];
+  /** In ascending order of their differences. */
+  readonly cases: readonly ReconcileCase[];
+  /** Chooses the keys that differ. */
+  readonly seed: number;
   /** The path of a checkout of negentropy. */
   readonly negentropy: string | undefined;
 }
 
 /** What it costs two sites to find their differences. */
 export interface ReconcileCost {
+  /** Without the headers. */
   readonly bytes: number;
+  readonly headerBytes: number;
   readonly roundTrips: number;
   /** The processor time of both sites. */
   readonly cpuMs: number;
   readonly ms: number;
 }
 
-/** One for each number of differences. */
+/** For each case, the costs of its checks. */
 export interface ReconcileResult {
-  readonly coxswain: readonly ReconcileCost[];
+  readonly coxswain: readonly (readonly ReconcileCost[])[];
   /** Empty without negentropy. */
-  readonly negentropy: readonly ReconcileCost[];
+  readonly negentropy: readonly (readonly ReconcileCost[])[];
 }
 
 export interface SketchTaxSpec {
