@@ -174,11 +174,7 @@ export class KvState {
 
   /** The history of a key. Creates one if there is none. */
   historyOf(name: string): History {
-    const known = this.histories.get(name);
-    if (known !== undefined) return known;
-    const history = new History();
-    this.histories.set(name, history);
-    return history;
+    return this.histories.getOrAdd(name, () => new History());
   }
 
   /** Adds the next version of a key. `checksum` is explained at `StateHash.version`. */

@@ -15,30 +15,45 @@ export interface Run<V> {
   readonly first: number;
 }
 
-export class SortedMap<V> {
-  readonly #values = new Map<string, V>();
+export class SortedMap<V extends NonNullable<unknown>> {
+  /**
+   * Finds keys faster than the blocks do. Those in a long ascending run, such as a copy,
+   * are only added when somebody looks for them: a large Map is slow to grow.
+   */
+  readonly #index = new Map<string, V>();
+  #size = 0;
+  /** How many keys in a row were added at the end. */
+  #appended = 0;
   /** Sorted, and none of them is empty. */
   readonly #blocks: Block<V>[] = [];
   /** No key is greater. Copies arrive in ascending order, and this spares a lookup for each key. */
   #most = '';
 
   get(key: string): V | undefined {
-    return key > this.#most ? undefined : this.#values.get(key);
+    if (key > this.#most) return undefined;
+    const known = this.#index.get(key);
+    if (known !== undefined || this.#index.size === this.#size) return known;
+    const { keys, values } = this.#blocks[this.#blockOf(key)] as Block<V>;
+    const place = placeOf(keys, key);
+    const own = keys[place];
+    if (own !== key) return undefined;
+    this.#index.set(own, values[place] as V);
+    return values[place];
   }
 
-  set(key: string, value: V): void {
-    const before = this.#values.size;
-    this.#values.set(key, value);
-    if (this.#values.size > before) {
-      this.#insert(key, value);
-      return;
-    }
-    const { keys, values } = this.#blocks[this.#blockOf(key)] as Block<V>;
-    values[placeOf(keys, key)] = value;
+  /** Returns the value of a key. If there is none, it adds the one that `create` returns. */
+  getOrAdd(key: string, create: () => V): V {
+    const known = this.get(key);
+    if (known !== undefined) return known;
+    const value = create();
+    this.#insert(key, value);
+    return value;
   }
 
   delete(key: string): void {
-    if (!this.#values.delete(key)) return;
+    if (this.get(key) === undefined) return;
+    this.#index.delete(key);
+    this.#size--;
     const at = this.#blockOf(key);
     const { keys, values } = this.#blocks[at] as Block<V>;
     const place = placeOf(keys, key);
@@ -47,9 +62,9 @@ export class SortedMap<V> {
     if (keys.length === 0) this.#blocks.splice(at, 1);
   }
 
-  /** The values, in no particular order. */
-  values(): IterableIterator<V> {
-    return this.#values.values();
+  /** The values, in the order of their keys. No key may be added or deleted meanwhile. */
+  *values(): Generator<V, void, undefined> {
+    for (const { values } of this.#blocks) yield* values;
   }
 
   /**
@@ -74,7 +89,10 @@ export class SortedMap<V> {
 
   #insert(key: string, value: V): void {
     const isLast = key > this.#most;
+    this.#size++;
     if (isLast) this.#most = key;
+    this.#appended = isLast ? this.#appended + 1 : 0;
+    if (this.#appended <= BLOCK_KEYS) this.#index.set(key, value);
     const at = isLast ? Math.max(0, this.#blocks.length - 1) : this.#blockOf(key);
     const block = this.#blocks[at];
     if (block === undefined) {

@@ -19,8 +19,8 @@ test.each([
   const [map, model] = [new SortedMap<number>(), new Map<string, number>()];
   const sorted = Array.from({ length: KEYS }, (_, at) => keyOf(at)).sort();
   const set = (key: string, value: number) => {
-    map.set(key, value);
-    model.set(key, value);
+    if (!model.has(key)) model.set(key, value);
+    expect(map.getOrAdd(key, () => value)).toBe(model.get(key));
   };
   for (let at = 0; at < KEYS; at++) set(sorted[(at * step) % KEYS] ?? '', at);
   for (let at = 0; deleted > 0 && at < KEYS; at += deleted) {
@@ -28,7 +28,7 @@ test.each([
     map.delete(key);
     model.delete(key);
   }
-  // Values that are written again, and keys that come back.
+  // Keys that exist, and keys that come back.
   for (let at = 0; at < KEYS; at += 5) set(sorted[at] ?? '', -at);
   const expected = [...model].sort(([a], [b]) => (a < b ? -1 : 1));
   for (const from of ['', '2', sorted[511], sorted[512], sorted[KEYS - 1], '9']) {
@@ -36,5 +36,5 @@ test.each([
     expect([...map.entriesFrom(from ?? '')], `from '${from}'`).toEqual(rest);
   }
   expect(sorted.map((key) => map.get(key))).toEqual(sorted.map((key) => model.get(key)));
-  expect([...map.values()].sort()).toEqual([...model.values()].sort());
+  expect([...map.values()]).toEqual(expected.map(([, value]) => value));
 });
