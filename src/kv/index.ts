@@ -43,7 +43,7 @@ export {
   type WrittenTransaction,
 } from './propose-writes.ts';
 export { DEFAULT_SITE, type KvSettings } from './settings.ts';
-export { closeCommand } from './taken-versions.ts';
+export { closeCommand, receivedWrite } from './taken-versions.ts';
 export {
   byteValues,
   decodeAmongOthers,

@@ -4,6 +4,7 @@
 //
 // The row is a Latin-1 string. A Uint8Array takes 100 bytes for itself, and either has memory
 // outside the heap or keeps its neighbours alive. Rows are never stored or sent.
+import type { Mutable } from '../lib/short-lived.ts';
 import type { Dot, Stamp, Version } from '../versions/index.ts';
 
 /** Longer contents are not packed: each read would copy them once more, to save little. */
@@ -16,8 +17,6 @@ const BLOCK_BYTES = 8 * 1024;
 /** The number of recent traits that a version is compared with. */
 const RECENT_TRAITS = 8;
 const NO_PARENTS: readonly Dot[] = [];
-
-type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
 /** The fields that many versions have in common. They share one object. */
 interface Traits

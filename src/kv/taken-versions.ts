@@ -5,8 +5,9 @@
 // Results must be equal on every member, whatever its release, so these texts must not change, and
 // blocks of a newer format need a new machine version.
 import type { Checksum } from '../lib/checksum.ts';
+import { shortLived } from '../lib/short-lived.ts';
 import { readVersions, type Version } from '../versions/index.ts';
-import type { KvCommand, TakenVersions, Write } from './commands.ts';
+import type { KvCommand, Received, TakenVersions, Write } from './commands.ts';
 
 /** In `TakenVersions.seen`: the version is in the block, but is not taken. */
 const LEFT_OUT = -1;
@@ -55,9 +56,7 @@ export function openCommand(
   const writes: Write[] = [];
   for (const [at, version] of versions.entries()) {
     if (seen[at] === LEFT_OUT) continue;
-    const { key, namespace } = version;
-    const received = { version: slabs.withOwnContent(version), take: 'source', seen: seen[at] };
-    writes.push({ namespace, key, received } as Write);
+    writes.push(receivedWrite(slabs.withOwnContent(version), 'source', seen[at]));
   }
   return { command: { ...rest, writes: [...writes, ...command.writes] }, own: writes.length };
 }
@@ -87,6 +86,19 @@ export function closeCommand(
   // Anything behind the block would make the encoder double its memory, which the log then keeps.
   const taken: TakenVersions = { seen, versions: block };
   return { ...command, taken, writes: writes.slice(count) };
+}
+
+/** The write that carries out a decision about a version from another site. */
+export function receivedWrite(version: Version, take: Received['take'], seen: number): Write {
+  const received = shortLived<Received>();
+  received.version = version;
+  received.take = take;
+  received.seen = seen;
+  const write = shortLived<Write>();
+  write.namespace = version.namespace;
+  write.key = version.key;
+  write.received = received;
+  return write;
 }
 
 function takesUnchanged(write: Write, version: Version): boolean {

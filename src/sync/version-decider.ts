@@ -17,6 +17,7 @@ import {
   decodeVersion,
   KvClient,
   type KvProposer,
+  receivedWrite,
   type ValueCodec,
   type Write,
 } from '../kv/index.ts';
@@ -235,6 +236,5 @@ function taken(version: Version, local: Version | undefined, take: Side): Outcom
 }
 
 export function writeOfReceived(version: Version, local: Version | undefined, take: Side): Write {
-  const { key, namespace } = version;
-  return { namespace, key, received: { version, take, seen: local?.revision ?? 0 } };
+  return receivedWrite(version, take, local?.revision ?? 0);
 }

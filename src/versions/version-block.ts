@@ -3,6 +3,7 @@
 
 import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
+import { shortLived } from '../lib/short-lived.ts';
 import { BlockReader, hexOf } from './block-reader.ts';
 import { BlockWriter, digitAt } from './block-writer.ts';
 import { checkVersion } from './check-version.ts';
@@ -184,21 +185,20 @@ function readRow(reader: BlockReader, before: Before): Version {
   before.key = key;
   before.createdAt = createdAt;
   before.revision = revision;
-  const row: { -readonly [Field in keyof Version]: Version[Field] } = {
-    key,
-    namespace,
-    version,
-    revision,
-    content,
-    deleted,
-    checksum,
-    checksumAlgorithm: isLong ? 'sha256' : 'xxh64',
-    kind,
-    parents,
-    createdAt,
-    createdBy,
-    stamp: { dot, ctx, hlc },
-  };
+  const row = shortLived<Version>();
+  row.key = key;
+  row.namespace = namespace;
+  row.version = version;
+  row.revision = revision;
+  row.content = content;
+  row.deleted = deleted;
+  row.checksum = checksum;
+  row.checksumAlgorithm = isLong ? 'sha256' : 'xxh64';
+  row.kind = kind;
+  row.parents = parents;
+  row.createdAt = createdAt;
+  row.createdBy = createdBy;
+  row.stamp = { dot, ctx, hlc };
   // Spreading optional fields would take as long as the rest.
   if (contentType !== undefined) row.contentType = contentType;
   return more === 0 ? row : { ...row, ...readMore(reader, more) };
