@@ -2,7 +2,6 @@
 // and pins. It depends only on the commands and their times.
 import type { ApplyContext } from '../contracts/index.ts';
 import type { Checksum } from '../lib/checksum.ts';
-import { SortedMap } from '../lib/sorted-map.ts';
 import {
   HybridClock,
   type HybridTime,
@@ -30,6 +29,7 @@ import {
 import { VersionPacker } from './packed-version.ts';
 import { Pins } from './pins.ts';
 import type { KvSettings } from './settings.ts';
+import { SortedMap } from './sorted-map.ts';
 import { StateHash } from './state-hash.ts';
 import { type Forgotten, Tombstones } from './tombstones.ts';
 
