@@ -45,7 +45,7 @@ export function composeContents(
     const write = isComposed(composed) ? writes[composed.write] : undefined;
     if (typeof write !== 'object' || write === null || 'content' in write) {
       return invalid(
-        `each content names a 'write' without one, and has up to ${MAX_PARTS} 'parts'`,
+        `each of 'contents' names a 'write' that has no content, and up to ${MAX_PARTS} 'parts'`,
       );
     }
     const found = finder.find(composed.parts);

@@ -20,6 +20,7 @@ import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
 import { readState, writeState } from './kv-snapshot.ts';
 import { KvState, nameOf } from './kv-state.ts';
 import type { Origin } from './new-version.ts';
+import { ownContent } from './packed-version.ts';
 import { prune } from './prune.ts';
 import { answer } from './queries.ts';
 import { findRefusal } from './refusals.ts';
@@ -282,7 +283,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   #pin({ tag, version: number, ...key }: PinCommand): void {
     const version = this.#state.versionOf(nameOf(key), number);
-    if (version !== undefined) this.#state.pins.put(nameOf(key), { tag, version });
+    if (version === undefined) return;
+    const own = { ...version, content: ownContent(version) };
+    this.#state.pins.put(nameOf(key), { tag, version: own });
   }
 
   #commit(writes: readonly Write[], origin: Origin, checked: CheckedWrites): readonly Version[] {

@@ -12,6 +12,7 @@ import { type KvState, nameOf } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
 import type { FirstMark } from './marks.ts';
 import { type KeptVersion, unpacked } from './packed-version.ts';
+import { lengthOf } from './parted-version.ts';
 import type { KvSettings } from './settings.ts';
 import type { StateHash } from './state-hash.ts';
 import type { Forgotten } from './tombstones.ts';
@@ -103,7 +104,7 @@ function* inBlocks<T>(items: Iterable<T>, versionOf: (item: T) => Version): Gene
   let bytes = 0;
   for (const item of items) {
     some.push(item);
-    bytes += VERSION_BYTES + (versionOf(item).content?.length ?? 0);
+    bytes += VERSION_BYTES + (lengthOf(versionOf(item)) ?? 0);
     if (bytes < BLOCK_BYTES) continue;
     yield block(some);
     some = [];

@@ -18,15 +18,9 @@ import type { Epochs } from './facts.ts';
 import { History } from './history.ts';
 import { Leases } from './leases.ts';
 import { LockTable } from './lock-table.ts';
-import {
-  createVersion,
-  type Origin,
-  originOf,
-  type Place,
-  takeVersion,
-  withParts,
-} from './new-version.ts';
+import { createVersion, type Origin, originOf, type Place, takeVersion } from './new-version.ts';
 import { VersionPacker } from './packed-version.ts';
+import { lengthOf, withParts } from './parted-version.ts';
 import { Pins } from './pins.ts';
 import type { KvSettings } from './settings.ts';
 import { SortedMap } from './sorted-map.ts';
@@ -368,8 +362,8 @@ export class KvState {
 /**
  * Roughly the memory that a version takes: its content, its fields and its place in the history.
  */
-function bytesOf({ content }: Version): number {
-  return (content?.length ?? 0) + VERSION_BYTES;
+function bytesOf(version: Version): number {
+  return (lengthOf(version) ?? 0) + VERSION_BYTES;
 }
 
 function digestOf(text: string, checksum: Checksum): string {

@@ -1,5 +1,4 @@
 // Creates the next version of a key: from a write at this site, or from a version of another site.
-import { joinBytes } from '../lib/bytes.ts';
 import {
   absorbStamp,
   checkVersion,
@@ -9,6 +8,7 @@ import {
   type Version,
 } from '../versions/index.ts';
 import type { Received, Write } from './commands.ts';
+import { ownContent } from './packed-version.ts';
 
 /** Who wrote a version, when and why, for the history. */
 export interface Origin {
@@ -48,7 +48,7 @@ export function createVersion(
   { by, labels, reason, timeMs }: Origin,
   checksum: Pick<Version, 'checksum' | 'checksumAlgorithm'>,
 ): Version {
-  const content = old === undefined ? write.content : old.content;
+  const content = old === undefined ? write.content : ownContent(old);
   const contentType = old === undefined ? write.contentType : old.contentType;
   const deleted = content === undefined;
   const seen = previous === undefined ? [] : [previous.stamp];
@@ -96,19 +96,10 @@ export function takeVersion(
     return own;
   }
   const stamp = absorbStamp(kept.stamp, other.stamp);
-  const taken = { ...kept, version: (previous?.version ?? 0) + 1, revision, stamp };
+  const content = take === 'target' ? ownContent(kept) : kept.content;
+  const taken = { ...kept, content, version: (previous?.version ?? 0) + 1, revision, stamp };
   const isWider = machineVersion >= 3 && !includes(kept.stamp.ctx, other.stamp.ctx);
   return isWider ? { ...taken, settled: true } : taken;
-}
-
-/** The same version, which keeps only the parts of its content, and joins them for each reader. */
-export function withParts(version: Version, parts: readonly Uint8Array[]): Version {
-  return {
-    ...version,
-    get content(): Uint8Array {
-      return joinBytes(parts);
-    },
-  };
 }
 
 /** Throws ERR_VERSION_RECORD. Before machine version 3, versions have no field `settled`. */

@@ -53,6 +53,13 @@ export function unpacked(kept: KeptVersion): Version {
   return kept instanceof PackedVersion ? kept.traits.packer.unpack(kept) : kept;
 }
 
+/** For a content that goes back into the state: as it was unpacked, it would keep a whole block. */
+export function ownContent({ content }: Version): Uint8Array | undefined {
+  const isShared = content !== undefined && content.length <= MOST_CONTENT_BYTES;
+  // The method of a Buffer would copy nothing.
+  return isShared ? Uint8Array.prototype.slice.call(content) : content;
+}
+
 export class VersionPacker {
   readonly #row = Buffer.alloc(CHECKSUM_AT + MOST_CHECKSUM_BYTES + MOST_CONTENT_BYTES);
   readonly #rowNumbers = new DataView(this.#row.buffer, this.#row.byteOffset);

@@ -1,8 +1,9 @@
 // Removes versions that a retention policy does not keep. Earlier states that included them can no
 // longer be read.
-import { countRetained } from '../versions/index.ts';
+import { countRetained, type Version } from '../versions/index.ts';
 import type { KvCommand } from './commands.ts';
 import type { KvState } from './kv-state.ts';
+import { lengthOf } from './parted-version.ts';
 
 /** The most keys for one command, so that it does not delay others. */
 const MAX_KEYS = 1000;
@@ -53,8 +54,8 @@ export function prune(state: KvState, command: PruneCommand, timeMs: number): Pr
   return isMore && last !== undefined ? { removed, after: last } : { removed };
 }
 
-function* sized(versions: Iterable<{ createdAt: number; content: Uint8Array | undefined }>) {
-  for (const { content, createdAt } of versions) {
-    yield { createdAt, bytes: content?.length ?? 0 };
+function* sized(versions: Iterable<Version>) {
+  for (const version of versions) {
+    yield { createdAt: version.createdAt, bytes: lengthOf(version) ?? 0 };
   }
 }

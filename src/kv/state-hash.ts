@@ -4,6 +4,7 @@ import type { Version } from '../versions/index.ts';
 import type { Claim, Lease, Pin } from './facts.ts';
 import { LooseHash } from './loose-hash.ts';
 import { Mixer } from './mixer.ts';
+import { lengthOf } from './parted-version.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
 const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -93,13 +94,13 @@ export class StateHash {
   /** Includes every field. If one were missing here, a difference in it would go unnoticed. */
   #mixVersion(kind: number, version: Version): void {
     const mixer = this.#mixer;
-    const { content, labels, parents, stamp } = version;
+    const { labels, parents, stamp } = version;
     mixer.begin(kind);
     mixer.text(version.key);
     mixer.text(version.namespace);
     mixer.number(version.version);
     mixer.number(version.revision);
-    mixer.number(content?.length ?? -1);
+    mixer.number(lengthOf(version) ?? -1);
     mixer.number((version.deleted ? 1 : 0) + (version.settled ? 2 : 0));
     mixer.text(version.checksum);
     mixer.text(version.checksumAlgorithm);
