@@ -29,7 +29,7 @@ interface Placed {
   readonly to: number;
 }
 
-/** Like `proposer`. What is stored is the same. `reader` looks up what can be referred to. */
+/** Like `proposer`. It stores the same bytes. `reader` looks up what can be referred to. */
 export function byReference(
   proposer: KvProposer,
   reader: Pick<KvProposer, 'read'> = proposer,
@@ -123,7 +123,7 @@ function valuesIn(record: Uint8Array): readonly Placed[] {
   return values;
 }
 
-/** None if the bytes are no record: the planner of a host may have records of its own. */
+/** None if the bytes are not a record: the planner of a host may have records of its own. */
 function sidesIn(record: Uint8Array): readonly Version[] {
   try {
     const { conflict }: ConflictRecord = conflictRecords().decode(record);

@@ -162,7 +162,7 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
     }
   }
 
-  /** A check must not take the line from the changes, so time spent waiting earns it no bytes. */
+  /** A check must leave bandwidth for replication, so time spent waiting earns it no bytes. */
   async #keepRate(bytes: number, signal: AbortSignal): Promise<void> {
     const { maxBytesPerSec } = this.#options;
     if (maxBytesPerSec === undefined || bytes === 0) return;

@@ -35,7 +35,7 @@ export interface CheckSummary {
   readonly mismatch: number;
   /** The number of keys that only this site has. */
   readonly extra: number;
-  /** True if too many keys differ to list them. The numbers are too low then, and may be 0. */
+  /** True if too many keys differ to list them. The numbers are too low then. */
   readonly isTruncated: boolean;
   /** The number of keys that the check wrote at this site. */
   readonly repaired: number;

@@ -91,6 +91,7 @@ export class Caller {
     // What the question says must not move the streams.
     const peer = Object.assign(new Peer(this.#peer.site), this.#peer);
     for (let asked = 0; asked < MOST_IDLE; asked++) {
+      await this.#pace?.wait(signal);
       const pull = { type: 'pull', limits, waitMs: 0 } as const;
       const { batch, wantsMarks } = await this.#ask(pull, 0, signal, undefined, peer);
       peer.owesMarks = wantsMarks === true;
@@ -105,6 +106,7 @@ export class Caller {
   /** Asks about the differences between the keys here and there. */
   async compare(asked: Comparing, tally: Tally, signal: AbortSignal): Promise<Answer> {
     for (;;) {
+      await this.#pace?.wait(signal);
       const answer = await this.#ask(asked, 0, signal, tally);
       if (await this.#settles(answer)) {
         this.#idle = 0;
@@ -116,15 +118,10 @@ export class Caller {
 
   async push(limits: BatchLimits, signal: AbortSignal): Promise<Exchanged> {
     const peer = this.#peer;
+    if (await this.#movesByItself(signal)) return MORE;
     const known = peer.standing;
     if (known === undefined || peer.owesMarks || peer.wantsMarks) return this.#meet(signal);
     if (!(await this.#site.meets(peer, known))) return this.#again();
-    const { clock } = this.#site;
-    // The peer is taking an answer, and its next question gets what a push would send as well.
-    if (peer.waiting === 0 && clock.now() < peer.polledMs + NEXT_POLL_MS) {
-      await pause(clock, LOOK_MS, signal);
-      return MORE;
-    }
     const standing = peer.standing ?? known;
     // A peer that waits here for changes is answered, which takes the same batch to it.
     const batch = peer.waiting > 0 ? undefined : collect(this.#site.books, standing, limits);
@@ -137,6 +134,20 @@ export class Caller {
     if (!isSamePlace(answer.standing.held, batch.next)) return this.#again();
     this.#moved();
     return batch.isMore ? MORE : DONE;
+  }
+
+  /**
+   * Waits while the peer takes an answer, since its next question gets what a push would send.
+   * Returns true if the peer has moved on meanwhile, or the push was cancelled.
+   */
+  async #movesByItself(signal: AbortSignal): Promise<boolean> {
+    const [peer, { clock }] = [this.#peer, this.#site];
+    const before = peer.standing?.held;
+    while (peer.waiting === 0 && clock.now() < peer.polledMs + NEXT_POLL_MS) {
+      await pause(clock, LOOK_MS, signal);
+      if (signal.aborted || !isSamePlace(before, peer.standing?.held)) return true;
+    }
+    return false;
   }
 
   async #meet(signal: AbortSignal): Promise<Exchanged> {

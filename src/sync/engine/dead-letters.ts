@@ -60,8 +60,7 @@ export class DeadLetters {
       const message = `deadLetters.retry: '${id}' still cannot be taken: ${fault?.message}`;
       throw new CoxswainError('ERR_VERSION_RECORD', message, { outcome: 'not-applied' });
     }
-    const gone = { namespace: BOOKS, key: id, delete: true };
-    const [reception] = await taker.takeLoose(letter.from, [version], [gone]);
+    const [reception] = await taker.takeLoose(letter.from, [version], [id]);
     return reception ?? { type: 'known' };
   }
 

@@ -1,11 +1,20 @@
 // Takes the dead letters whose time has come. Each command has to look at all letters, so taking
 // them one by one would cost the square of their number.
+import type { CoxswainError, ErrorCode } from '../../errors.ts';
 import { type Version, versionFromJson } from '../../versions/index.ts';
 import { BOOKS } from '../stream/index.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Taker } from './taker.ts';
 
 const MOST_AT_ONCE = 500;
+/** Errors that some of the letters may have caused. After any other, the rest would fail, too. */
+const OF_LETTERS: readonly (ErrorCode | undefined)[] = [
+  'ERR_COMMAND_TOO_LARGE',
+  'ERR_CONDITION',
+  'ERR_INVALID_OPTION',
+  'ERR_QUEUE_FULL',
+  'ERR_VERSION_RECORD',
+];
 
 interface Due {
   readonly id: string;
@@ -22,10 +31,14 @@ export async function takeDueLetters(
     const left = letters.filter(({ id }) => site.log.latest(BOOKS, id)?.deleted === false);
     if (left.length === 0) return;
     const versions = left.map(({ version }) => version);
-    const gone = left.map(({ id }) => ({ namespace: BOOKS, key: id, delete: true }));
     try {
-      await taker.takeLoose(from, versions, gone);
+      await taker.takeLoose(
+        from,
+        versions,
+        left.map(({ id }) => id),
+      );
     } catch (error) {
+      if (!OF_LETTERS.includes((error as Partial<CoxswainError>).code)) throw error;
       if (left.length === 1) return onError(error);
       // They may be too long together, and one that cannot be taken must not keep the others back.
       const half = left.length >>> 1;

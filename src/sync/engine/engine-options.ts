@@ -33,9 +33,9 @@ export interface SyncPeer {
    */
   readonly expiryMs?: number;
   /**
-   * The most bytes a second, before packing, in the calls that this site makes to the peer and in
-   * their answers. It needs `addresses`. If the peer calls too, set it there as well. At least
-   * 1000. Default: no limit.
+   * The most bytes per second, before compression, in the calls that this site makes to the peer
+   * and in their answers. It needs `addresses`. If the peer calls too, set it there as well. At
+   * least 1000. Default: no limit.
    */
   readonly maxBytesPerSec?: number;
 }
@@ -63,8 +63,8 @@ export interface SyncEngineOptions {
   /** The sites to exchange versions with. `addPeer` adds others later. */
   readonly peers?: readonly SyncPeer[];
   /**
-   * Once so many dead letters from one peer wait, a batch that would add more is refused, and the
-   * exchange with that peer stops until there is room: a count. Default 10 000.
+   * The most dead letters from one peer: a count. At the limit, a batch that would add more is
+   * refused, and the exchange with that peer stops until there is room. Default 10 000.
    */
   readonly maxDeadLetters?: number;
   /**

@@ -19,10 +19,15 @@ export class Pace {
     this.#paidMs = Math.max(this.#paidMs, this.#clock.now()) + (1000 * bytes) / this.#bytesPerSec;
   }
 
-  /** Waits until the next exchange may begin, and limits it to the bytes of one second. */
-  async next({ maxBytes, maxKeys }: BatchLimits, signal: AbortSignal): Promise<BatchLimits> {
+  /** Resolves when the next question may be asked, or when `signal` is aborted. */
+  async wait(signal: AbortSignal): Promise<void> {
     const leftMs = this.#paidMs - this.#clock.now();
     if (leftMs > 0) await pause(this.#clock, leftMs, signal);
+  }
+
+  /** Waits for the next batch, and limits it to the bytes of one second. */
+  async next({ maxBytes, maxKeys }: BatchLimits, signal: AbortSignal): Promise<BatchLimits> {
+    await this.wait(signal);
     return { maxKeys, maxBytes: Math.min(maxBytes, this.#bytesPerSec) };
   }
 }

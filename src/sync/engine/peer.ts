@@ -27,7 +27,7 @@ export class Peer {
   acknowledged = 0;
   /** Up to this revision there is nothing that the peer lacks, although it has not taken it. */
   checked = 0;
-  /** The last batch from the peer was not all that it had. */
+  /** The last batch from the peer was not all that it had, or could not be taken. */
   hasMore = false;
   /** When the last batch went either way, by the clock of this process. */
   movedMs = 0;

@@ -19,7 +19,7 @@ import {
 import type { Reception, VersionPlanner } from '../version-planner.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
-import { checkRoom, sortOut } from './sort-out.ts';
+import { checkRoom, type Sorted, sortOut } from './sort-out.ts';
 
 const MAX_ATTEMPTS = 10;
 /** The place is stored after so many revisions without news at the latest. */
@@ -53,24 +53,34 @@ export class Taker {
    * Earlier releases do not say for which run they have made a batch.
    */
   take(peer: Peer, batch: Batch, run: number = this.#site.run): Promise<boolean> {
-    return peer.inTurn(() => this.#take(peer, batch, run));
+    return peer.inTurn(() =>
+      this.#take(peer, batch, run).catch((error: unknown) => {
+        peer.hasMore = true;
+        throw error;
+      }),
+    );
   }
 
   /**
    * Takes versions that belong to no stream: from a program that is not a site, or dead letters
-   * whose time has come. `more` is written with them.
+   * whose time has come. `ids` has the letter of each version, which goes if that is taken.
    */
   async takeLoose(
     from: string,
     versions: readonly Version[],
-    more: readonly Write[] = [],
+    ids: readonly string[] = [],
   ): Promise<readonly Reception[]> {
     const site = this.#site;
     const { letters, versions: right } = sortOut(site, from, versions, true);
     checkRoom(site, from, letters);
+    // A version may still be too early: the clock was set back, or `maxClockAheadMs` was lowered.
+    const taken = new Set<Version | undefined>(right);
+    const gone = ids
+      .filter((_, at) => taken.has(versions[at]))
+      .map((key) => ({ namespace: BOOKS, key, delete: true }));
     for (let attempt = 1; ; attempt++) {
       const planned = await this.#plan(right, site.books.known());
-      const writes = distinct([...more, ...letters, ...planned.writes]);
+      const writes = distinct([...gone, ...letters, ...planned.writes]);
       if (writes.length === 0) return planned.receptions;
       const { conditions } = planned;
       try {
@@ -113,8 +123,10 @@ export class Taker {
         if (attempt > 1) return false;
         continue;
       }
+      const sorted = sortOut(this.#site, peer.site, batch.versions, isThorough);
+      checkRoom(this.#site, peer.site, sorted.letters);
       try {
-        return await this.#write(peer, batch, run, isThorough);
+        return await this.#write(peer, batch, run, sorted);
       } catch (error) {
         const { code } = error as { code?: ErrorCode };
         if (attempt === MAX_ATTEMPTS) throw error;
@@ -126,11 +138,9 @@ export class Taker {
     }
   }
 
-  async #write(peer: Peer, batch: Batch, run: number, isThorough: boolean): Promise<boolean> {
+  async #write(peer: Peer, batch: Batch, run: number, sorted: Sorted): Promise<boolean> {
     const site = this.#site;
     const { books, log } = site;
-    const sorted = sortOut(site, peer.site, batch.versions, isThorough);
-    checkRoom(site, peer.site, sorted.letters);
     const planned = await this.#plan([...sorted.versions, ...absentIn(batch, log)], books.known());
     // A resolver may have taken its time.
     const { place, revision } = site.placeIn(peer);

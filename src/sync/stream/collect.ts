@@ -77,7 +77,7 @@ export function isNothing({ isMore, next, page, versions }: Batch): boolean {
   return !isMore && versions.length === 0 && page === undefined && next.scan === undefined;
 }
 
-/** Is there anything to send to a peer that stands like this? */
+/** Is there anything to send to a peer with this standing? */
 export function hasNews(books: Books, standing: Standing): boolean {
   return !isNothing(collect(books, standing, { maxKeys: 1, maxBytes: 1 }));
 }

@@ -10,7 +10,7 @@ export function isOvertaken(heard: Standing, known: Standing | undefined): boole
 }
 
 /**
- * The standing of a question, with what the peer has come to know while the question waited.
+ * The standing of a question, with what the peer has learned while the question waited.
  * Otherwise each write of the peer would be news to it, and be sent back.
  */
 export function withLaterKnowledge(
@@ -19,7 +19,7 @@ export function withLaterKnowledge(
   latest: Standing | undefined,
 ): Standing {
   if (latest === undefined || !isLater(latest, asked)) return asked;
-  // What the peer knows of a history that this site has lost says nothing about the present one.
+  // The peer's knowledge of a history that this site has lost says nothing about the present one.
   return recognise(log, latest).type === 'recognised' ? { ...asked, known: latest.known } : asked;
 }
 

@@ -1,4 +1,5 @@
 // What one peer may cost a site: dead letters, remembered deletions, and bytes on the line.
+import { CoxswainError } from 'coxswain';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -105,4 +106,48 @@ test('over maxTombstones the oldest deletions go, and their keys do not come bac
   world.lines.heal();
   await world.agree();
   expect(keys.filter((key) => us.get(key) !== undefined)).toEqual([]);
+});
+
+test('a site at maxDeadLetters never calls itself current, also if both sites call', async () => {
+  const eu = await world.site('eu', { peers: ['us'] });
+  const us = await world.site('us', { peers: ['eu'], engine: { maxDeadLetters: 1 } });
+  eu.skewMs = 900_000;
+  await eu.keys().set('a', 1);
+  await world.clock.until(() => us.status().deadLetters === 1);
+  let removals = 0;
+  us.receivers[0].makeRoom = async () => ++removals < 0;
+  await eu.keys().set('b', 1);
+  for (let second = 0; second < 60; second++) {
+    await world.clock.advance(1000);
+    expect(us.status().state).not.toBe('current');
+  }
+  expect(removals, 'attempts to remove resolved conflicts').toBe(0);
+});
+
+test('a site without a leader does not try its due letters one by one', async () => {
+  const eu = await world.site('eu', { peers: ['us'] });
+  const us = await world.site('us', { peers: ['eu'] });
+  eu.skewMs = 70_000;
+  for (const key of namesOf(50)) await eu.keys().set(key, 1);
+  await world.clock.until(() => us.status().deadLetters === 50);
+  let proposals = 0;
+  us.proposer.propose = async () => {
+    proposals++;
+    throw new CoxswainError('ERR_NO_LEADER', 'an election', { retryable: true });
+  };
+  await world.clock.until(() => proposals > 0, 60_000, 100);
+  expect(proposals).toBe(1);
+});
+
+test('dry runs keep to the maxBytesPerSec of their peer', async () => {
+  const eu = await world.site('eu', { peers: [{ site: 'us' }] });
+  const peer = { site: 'eu', addresses: ['eu'], strategies: [], maxBytesPerSec: 1000 };
+  const us = await world.site('us', { peers: [peer] });
+  await eu.keys().set('a', 'x'.repeat(20_000));
+  await world.value(us.engine.dryRun('eu'));
+  const { length } = world.lines.asked;
+  const second = us.engine.dryRun('eu');
+  await world.clock.advance(15_000);
+  expect(world.lines.asked).toHaveLength(length);
+  await world.value(second);
 });

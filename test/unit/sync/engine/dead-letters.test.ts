@@ -115,3 +115,11 @@ test('an unknown letter, or a decision without an author, is refused', async () 
   await expect(deadLetters.retry('letter x')).rejects.toMatchObject(refusal);
   await expect(deadLetters.drop(letter().id, { reason: 'x' })).rejects.toMatchObject(refusal);
 });
+
+test('a letter that is still too early when it is due stays, and is taken later', async () => {
+  await us.proposer.propose({ type: 'configure', settings: { maxClockAheadMs: 5000 } });
+  await world.clock.advance(560_000);
+  expect([us.status().deadLetters, us.get('a')]).toEqual([1, 'old']);
+  await world.clock.advance(40_000);
+  expect([us.status().deadLetters, us.get('a')]).toEqual([0, 'early']);
+});
