@@ -14,7 +14,8 @@ const json = (body) => ({ method: 'POST', body, headers: { 'content-type': 'appl
 async function expectAnswers(address, path = '/sync') {
   const eu = await openCarrier('eu');
   const mounted = address + path;
-  const long = randomBytes(3 * MIB);
+  // A question that begins with a brace is sent as JSON, which body parsers limit to 100 kB.
+  const long = randomBytes(3 * MIB).fill(1, 0, 1);
   const [signal, timeoutMs] = [new AbortController().signal, 50_000];
   expect(long.equals(await eu.ask('us', mounted, long, { signal, timeoutMs }))).toBe(true);
   for (const question of ['\u0001short', '\u0001packed'.repeat(1000), '{"type":"meet"}']) {
