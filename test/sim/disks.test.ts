@@ -26,7 +26,7 @@ test(`${SEEDS} seeds of whole nodes lose nothing that was acknowledged, and reco
 
 test('a disk that confirms before it has stored is found in a few seeds', async () => {
   const found: number[] = [];
-  for (let seed = 1; seed <= CANARY_SEEDS; seed++) {
+  for (let seed = 1; seed <= CANARY_SEEDS && found.length === 0; seed++) {
     const { broken } = await simulateNodes({ plan: drawNodesPlan(seed, true) });
     if (broken !== undefined) found.push(seed);
   }
