@@ -85,6 +85,7 @@ function tableOf(
     ['sets', 'a set, without a second site'],
     ['copy', 'first copy, a key'],
     ['tail', `${changes} changes, each`],
+    ['backlog', 'as many, written before'],
     ['single', 'one change alone'],
     ['nothing', 'nothing new, a question'],
   ];

@@ -72,6 +72,12 @@ class EnginePair implements SyncPair {
     this.#target.pause();
   }
 
+  catchUp(): Promise<void> {
+    this.#target.removePeer(this.#sites.source.name);
+    this.#ask(new PullStrategy());
+    return this.caughtUp();
+  }
+
   /** PouchDB also copies in one direction only. */
   #ask(strategy: PullStrategy): void {
     const { address, source } = this.#sites;

@@ -105,6 +105,10 @@ class PouchPair implements SyncPair {
     }
   }
 
+  async catchUp(): Promise<void> {
+    await this.#source.replicate.to(this.#target, OPTIONS);
+  }
+
   bytes(): number {
     return 0;
   }

@@ -195,6 +195,8 @@ export interface SyncResult {
   readonly copy: SyncCost;
   /** Many changes, from writing them until the second database has them. */
   readonly tail: SyncCost;
+  /** For each change that was written before. Writing it is not counted. */
+  readonly backlog: SyncCost;
   /** One change, in the same way. */
   readonly single: SyncCost;
   readonly nothing: SyncCost;

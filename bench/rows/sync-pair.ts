@@ -14,6 +14,8 @@ export interface SyncPair {
   caughtUp(): Promise<void>;
   /** Asks so often for changes although there are none, in place of what `connect` has begun. */
   askInVain(rounds: number): Promise<void>;
+  /** Fetches what was written since `askInVain` has ended. */
+  catchUp(): Promise<void>;
   /** The bytes that have gone from one database to the other and back. 0 if there are none. */
   bytes(): number;
   /** The number of writes to both databases. 0 if it is not known. */

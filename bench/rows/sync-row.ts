@@ -40,14 +40,23 @@ async function measurePair(spec: SyncSpec): Promise<SyncResult> {
       await pair.caughtUp();
     });
     const single = await changeOneByOne(pair, keys, rounds);
-    for (const doc of changed.slice(rounds)) {
-      if (!(await pair.has(doc))) throw new Error(`the copy lacks ${doc.key}`);
-    }
+    await checkCopied(pair, changed.slice(rounds));
     const before = pair.writes();
     const nothing = await costOf(pair, rounds, () => pair.askInVain(rounds));
-    return { sets, copy, tail, single, nothing, writesInVain: pair.writes() - before };
+    const writesInVain = pair.writes() - before;
+    const waiting = docsFrom(keys, changes, 3);
+    await write(pair, waiting, FILL_BATCH);
+    const backlog = await costOf(pair, changes, () => pair.catchUp());
+    await checkCopied(pair, waiting);
+    return { sets, copy, tail, backlog, single, nothing, writesInVain };
   } finally {
     await pair.close();
+  }
+}
+
+async function checkCopied(pair: SyncPair, docs: readonly SyncDoc[]): Promise<void> {
+  for (const doc of docs) {
+    if (!(await pair.has(doc))) throw new Error(`the copy lacks ${doc.key}`);
   }
 }
 

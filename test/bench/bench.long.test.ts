@@ -147,6 +147,7 @@ describe('npm run bench -- --smoke', () => {
         'a set, without a second site',
         'first copy, a key',
         '10 changes, each',
+        'as many, written before',
         'one change alone',
         'nothing new, a question',
       ]);
