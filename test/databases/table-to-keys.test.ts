@@ -1,4 +1,5 @@
 // A table that fills replicated keys: whatever happens on the way, both are equal in the end.
+import { CoxswainError } from 'coxswain';
 import { fromPg, KvSink, syncTables, tableMap } from 'coxswain/databases';
 import { KvClient, type KvProposer } from 'coxswain/kv';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -106,15 +107,15 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
   test('loses and repeats nothing when connections and answers are lost', async () => {
     const { map, same } = await numbers('shaky');
     const faults = { count: 0, rate: 0 };
-    let lost = 0;
+    let [written, lost] = [0, 0];
     // Every fifth write takes effect, but nobody hears of it.
     const proposer: KvProposer = {
       read: (query, options) => keys.proposer.read(query, options),
       propose: async (command, options) => {
         const answer = await keys.proposer.propose(command, options);
-        if (Math.random() < 0.8) return answer;
+        if (written++ % 5 > 0) return answer;
         lost++;
-        throw new Error('the answer was lost');
+        throw new CoxswainError('ERR_TIMEOUT', 'the answer was lost', { outcome: 'unknown' });
       },
     };
     const run = () => {
