@@ -73,8 +73,8 @@ export const KV: readonly Mutant[] = [
     edits: [
       {
         file: 'src/kv/kv-state.ts',
-        find: '=== true && latest.revision <= floor &&',
-        replace: '=== true &&',
+        find: '!== undefined && latest.revision <= floor &&',
+        replace: '!== undefined &&',
       },
     ],
   },
