@@ -63,7 +63,7 @@ export class Taker {
 
   /**
    * Takes versions that belong to no stream: from a program that is not a site, or dead letters
-   * whose time has come. `ids` has the letter of each version, which goes if that is taken.
+   * whose time has come. `ids` names their letters. A letter is deleted once its version is taken.
    */
   async takeLoose(
     from: string,
