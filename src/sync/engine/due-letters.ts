@@ -21,9 +21,11 @@ interface Due {
   readonly version: Version;
 }
 
+/** `refused` names the letters to leave out. Those that are refused now are added to it. */
 export async function takeDueLetters(
   site: OwnSite,
   taker: Taker,
+  refused: Set<string>,
   onError: (error: unknown) => void,
 ): Promise<void> {
   const take = async (from: string, letters: readonly Due[]): Promise<void> => {
@@ -39,14 +41,17 @@ export async function takeDueLetters(
       );
     } catch (error) {
       if (!OF_LETTERS.includes((error as Partial<CoxswainError>).code)) throw error;
-      if (left.length === 1) return onError(error);
+      if (left.length === 1) {
+        for (const { id } of left) refused.add(id);
+        return onError(error);
+      }
       // They may be too long together, and one that cannot be taken must not keep the others back.
       const half = left.length >>> 1;
       await take(from, left.slice(0, half));
       await take(from, left.slice(half));
     }
   };
-  for (const [from, groups] of dueGroups(site)) {
+  for (const [from, groups] of dueGroups(site, refused)) {
     for (const group of groups) await take(from, [...group.values()]);
   }
 }
@@ -55,11 +60,14 @@ export async function takeDueLetters(
 type Group = Map<string, Due>;
 
 /** The groups for each peer. */
-function dueGroups({ books, clock, planners }: OwnSite): ReadonlyMap<string, readonly Group[]> {
+function dueGroups(
+  { books, clock, planners }: OwnSite,
+  refused: ReadonlySet<string>,
+): ReadonlyMap<string, readonly Group[]> {
   const nowMs = clock.wallMs();
   const due = new Map<string, Group[]>();
   for (const { dueMs, from, id, version: json } of books.letters()) {
-    if (dueMs === undefined || dueMs > nowMs) continue;
+    if (dueMs === undefined || dueMs > nowMs || refused.has(id)) continue;
     const version = versionFromJson(json);
     // It waits until its namespace is replicated again.
     if (!planners.has(version.namespace)) continue;

@@ -1,6 +1,6 @@
 // Carries out what `step` decides for one stream: asks, waits, and reports what has happened.
 import type { Cancel, Clock } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import {
   createStream,
   type Lag,
@@ -25,6 +25,9 @@ export interface StreamWork {
 
 /** Errors after which the same question has no better answer soon. */
 const FINAL: readonly unknown[] = ['ERR_PEER_REFUSED', 'ERR_VERSION_UNSUPPORTED'];
+
+/** A smaller batch may fit: into a command, the conflict store, or the dead letters. */
+const NO_ROOM: readonly ErrorCode[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_QUEUE_FULL'];
 
 export class StreamDriver {
   readonly strategy: SyncStrategy;
@@ -105,9 +108,10 @@ export class StreamDriver {
         ? error
         : new CoxswainError('ERR_TRANSPORT', (error as Error).message, { cause: error });
     const lag = this.#work.lag();
-    if (known.code === 'ERR_COMMAND_TOO_LARGE' && this.#maxKeys > 1) {
+    if (NO_ROOM.includes(known.code) && this.#maxKeys > 1) {
       this.#maxKeys = Math.ceil(this.#maxKeys / 2);
-      return { type: 'answered', isMore: true, lag };
+      // A receiver that is only full for now gets its pause as well.
+      if (!known.retryable) return { type: 'answered', isMore: true, lag };
     }
     this.error = known;
     const isFinal = FINAL.includes(known.code) || known.code === 'ERR_COMMAND_TOO_LARGE';

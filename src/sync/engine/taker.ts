@@ -1,6 +1,6 @@
 // Takes a batch from a peer: the versions, what was decided about them, and the place behind the
 // batch are one command. So a crash, an election or a repeated message cannot part them.
-import type { ErrorCode } from '../../errors.ts';
+import type { CoxswainError, ErrorCode } from '../../errors.ts';
 import { type Condition, closeCommand, type Write } from '../../kv/index.ts';
 import type { Vector, Version } from '../../versions/index.ts';
 import {
@@ -88,9 +88,7 @@ export class Taker {
         for (const [planner, open] of planned.renewals) await planner.renew(open);
         return planned.receptions;
       } catch (error) {
-        const isMoved = (error as { code?: ErrorCode }).code === 'ERR_CONDITION';
-        if (!isMoved || attempt === MAX_ATTEMPTS) throw error;
-        await site.refresh();
+        if (attempt === MAX_ATTEMPTS || !(await this.#mends(error, right))) throw error;
       }
     }
   }
@@ -132,8 +130,7 @@ export class Taker {
         if (attempt === MAX_ATTEMPTS) throw error;
         // One of the versions is damaged. The others are taken.
         if (code === 'ERR_VERSION_RECORD' && !isThorough) isThorough = true;
-        else if (code === 'ERR_CONDITION') await this.#site.refresh();
-        else if (code !== 'ERR_QUEUE_FULL' || !(await this.#makeRoom(batch))) throw error;
+        else if (!(await this.#mends(error, batch.versions))) throw error;
       }
     }
   }
@@ -204,7 +201,16 @@ export class Taker {
     };
   }
 
-  async #makeRoom({ versions }: Batch): Promise<boolean> {
+  /** Removes the cause of a refusal. Returns false if another attempt would fail as well. */
+  async #mends(error: unknown, versions: readonly Version[]): Promise<boolean> {
+    const { code, retryable } = error as Partial<CoxswainError>;
+    if (code === 'ERR_QUEUE_FULL') return retryable === true && this.#makeRoom(versions);
+    if (code !== 'ERR_CONDITION') return false;
+    await this.#site.refresh();
+    return true;
+  }
+
+  async #makeRoom(versions: readonly Version[]): Promise<boolean> {
     const namespaces = new Set(versions.map(({ namespace }) => namespace));
     let isMade = false;
     for (const namespace of namespaces) {

@@ -44,10 +44,13 @@ export class Upkeep {
   start(): void {
     const { clock } = this.#site;
     this.#startedMs = clock.now();
+    // Each attempt costs an entry in the log, so a letter that was refused waits for a while.
+    const refused = new Set<string>();
     this.#timers = [
+      every(clock, EVERY_MS, async () => refused.clear()),
       every(clock, EVERY_MS, () => this.forget().catch(this.#onError)),
       every(clock, LETTERS_MS, () =>
-        takeDueLetters(this.#site, this.#taker, this.#onError).catch(this.#onError),
+        takeDueLetters(this.#site, this.#taker, refused, this.#onError).catch(this.#onError),
       ),
     ];
   }
