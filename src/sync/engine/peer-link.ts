@@ -255,7 +255,9 @@ export class PeerLink {
     if (this.#errors().some(({ code }) => code === 'ERR_PEER_REFUSED')) return 'refused';
     if (phases.includes('resting')) return 'resting';
     const { hasMore, standing } = this.peer;
-    if (hasMore || standing === undefined || !this.#taken().isWhole) return 'syncing';
+    if (standing === undefined || !this.#taken().isWhole) return 'syncing';
+    // Another member of this site may have taken the rest.
+    if (hasMore && !this.hasAll('pull', standing.revision)) return 'syncing';
     // Many revisions of this site mean nothing to the peer: it has them from elsewhere.
     return hasNews(this.#site.books, standing) ? 'syncing' : 'current';
   }

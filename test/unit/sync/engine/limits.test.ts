@@ -77,6 +77,22 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
   });
 });
 
+test('a member that has refused a batch is current once another member has taken it', async () => {
+  world = new SyncWorld();
+  const peers = [{ site: 'eu', addresses: ['eu'], strategies: [] }];
+  const eu = await world.site('eu', { peers: ['us'] });
+  const us = await world.site('us', { peers, proposer: limited({ bytes: 5000 }) });
+  await eu.keys().set('first', 1);
+  await world.agree();
+  await write(eu, ['long'], 10_000);
+  await world.clock.until(() => eu.status().state === 'resting');
+  expect(us.status().state).toBe('syncing');
+  const { engine } = await world.site('us-b', { machine: us.machine, peers });
+  eu.engine.pause();
+  await world.value(engine.tasks.done(engine.tasks.start('eu').id));
+  expect(us.status().state).toBe('current');
+});
+
 test('a transaction of 1024 keys that are all in conflict is taken whole', async () => {
   world = new SyncWorld();
   const eu = await world.site('eu', { peers: ['us'] });
