@@ -24,6 +24,8 @@ import type { Taker } from './taker.ts';
 export interface Exchanged {
   /** True if there is more to ask or to send at once. */
   readonly isMore: boolean;
+  /** The number of versions in the batch, if the receiver has taken one. */
+  readonly versions?: number;
 }
 
 /** What questions and their answers have cost so far. */
@@ -80,7 +82,7 @@ export class Caller {
     const isTaken = await this.#taker.take(this.#peer, batch, run);
     if (!isTaken || isStuck(before, batch)) return this.#again();
     this.#moved();
-    return batch.isMore ? MORE : DONE;
+    return { isMore: batch.isMore, versions: batch.versions.length };
   }
 
   /**
@@ -133,7 +135,7 @@ export class Caller {
     if (!(await this.#settles(answer))) return this.#again();
     if (!isSamePlace(answer.standing.held, batch.next)) return this.#again();
     this.#moved();
-    return batch.isMore ? MORE : DONE;
+    return { isMore: batch.isMore, versions: batch.versions.length };
   }
 
   /**

@@ -26,6 +26,11 @@ export interface SyncTask {
   readonly from: number;
   /** Where the sender stood when the task began. Undefined until the peer has said so. */
   readonly target?: number | undefined;
+  /**
+   * The number of versions that this task has delivered. It also grows during a first copy, while
+   * `cursor` is still 0.
+   */
+  readonly versions: number;
   /** The number of attempts that have failed. */
   readonly failures: number;
   /** The last failure, until an attempt succeeds. */
@@ -59,6 +64,7 @@ export class TaskRun {
   #state: SyncTaskState = 'pending';
   #target: number | undefined;
   #isDone = false;
+  #versions = 0;
   #failures = 0;
   #error: CoxswainError | undefined;
   /** The last failure before the task was begun again. It says nothing about the new attempts. */
@@ -78,6 +84,7 @@ export class TaskRun {
       exchange: async (maxKeys, signal) => {
         const limits = { maxKeys, maxBytes: batch.maxBytes };
         const exchanged = await link.exchange(direction, limits, 0, signal);
+        this.#versions += exchanged.versions ?? 0;
         this.#target ??= link.endOf(direction);
         this.#isDone = link.hasAll(direction, this.#target);
         return this.#isDone ? { isMore: false } : exchanged;
@@ -134,6 +141,7 @@ export class TaskRun {
       cursor: this.#parts.link.cursorOf(direction),
       from: this.#from,
       target: this.#target,
+      versions: this.#versions,
       failures: this.#failures,
       reason: this.#error?.message,
       createdAt: this.#createdAt,

@@ -35,6 +35,19 @@ test('a peer without strategies is asked only while a task runs', async () => {
   expect([world.lines.asked.length, us.get('later')]).toEqual([asked, undefined]);
 });
 
+test.each(['pull', 'push'])('a %s shows progress during the first copy', async (direction) => {
+  const { eu, tasks, us } = await start();
+  const sender = direction === 'pull' ? eu : us;
+  for (let at = 0; at < 25; at++) await sender.keys().set(`key ${at}`, at);
+  const seen = new Set<number>();
+  world.lines.onQuestion = async ({ bytes }) => {
+    for (const { versions } of tasks.list()) seen.add(versions);
+    return bytes;
+  };
+  const done = await world.value(tasks.done(tasks.start('eu', { direction, batchSize: 10 }).id));
+  expect([...seen.add(done.versions)]).toEqual([0, 10, 20, 25]);
+});
+
 test('a task ends although the sender goes on writing', async () => {
   const { eu, tasks, us } = await start();
   await eu.keys().set('first', 1);
