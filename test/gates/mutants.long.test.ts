@@ -1,8 +1,8 @@
 // The corpus of planted bugs: each still applies, and the tool tells the caught from the survivors.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CATALOG } from '../../tools/mutants/catalog/index.ts';
 import { Copy } from '../../tools/mutants/copy.ts';
 import { hunt } from '../../tools/mutants/hunt.ts';
@@ -115,6 +115,25 @@ describe('a hunt', () => {
     });
     expect(isCaught(trial, 60)).toBe(false);
     copy.remove();
+  });
+
+  it('counts a failing test only if it passes without the planted bug', async () => {
+    const copy = new Copy();
+    onTestFinished(() => copy.remove());
+    const folder = join(copy.root, 'test/unit/services');
+    rmSync(folder, { recursive: true });
+    mkdirSync(folder);
+    const file = 'src/services/one.ts';
+    writeFileSync(join(copy.root, file), 'export const one = 1;');
+    const tryExpecting = (value: number) => {
+      const text = `import { expect, test } from 'vitest'; import { one } from '../../../${file}';
+        test('it is one', () => expect(one).toBe(${value}));`;
+      writeFileSync(join(folder, 'one.test.ts'), text);
+      const mutant = { ...BASE, edits: [{ file, find: '1', replace: '2' }] };
+      return tryMutant(copy, mutant, { ...SIM, layers: ['services'] });
+    };
+    expect((await tryExpecting(1)).verdicts).toMatchObject([{ caught: true, rule: 'it is one' }]);
+    await expect(tryExpecting(3)).rejects.toThrow('fails without a planted bug: it is one');
   });
 
   it('runs of the layers those that run the mutated code, the core ones first', () => {

@@ -1,10 +1,10 @@
 // Plants one bug after another, and runs the layers of tests on each until one fails.
 import { Copy } from './copy.ts';
-import { type Layer, layersFor } from './layers.ts';
+import { layersFor } from './layers.ts';
 import type { Mutant } from './mutant.ts';
 import type { Wanted } from './options.ts';
 import { printMatrix, printTable, progressLine } from './table.ts';
-import { checkBaseline, isCaught, type Trial, tryMutant } from './trial.ts';
+import { isCaught, type Trial, tryMutant } from './trial.ts';
 
 /** Returns the exit code: 0 when every bug was caught. */
 export async function hunt(wanted: Wanted): Promise<number> {
@@ -18,16 +18,9 @@ export async function hunt(wanted: Wanted): Promise<number> {
   const copy = new Copy();
   const remove = () => copy.remove();
   process.once('exit', remove);
-  /** Layers that were checked to pass without a planted bug. */
-  const proven = new Set<Layer>();
   const trials: Trial[] = [];
   for (const mutant of mutants) {
     const trial = await tryMutant(copy, mutant, wanted);
-    for (const { caught, layer } of trial.verdicts) {
-      if (!caught || proven.has(layer)) continue;
-      await checkBaseline(copy, layer, wanted.huntSeconds);
-      proven.add(layer);
-    }
     trials.push(trial);
     console.error(progressLine(trial, budgetSeconds, trials.length, mutants.length));
   }

@@ -29,6 +29,8 @@ export interface Verdict {
   readonly rule: string;
   /** The seed of the simulator that broke a rule. */
   readonly seed?: number;
+  /** The file of the test that failed. */
+  readonly file?: string;
 }
 
 /** How many seconds the workers search. The tests take as long as they take. */
@@ -107,15 +109,22 @@ export async function runLayer(
     case 'services':
       return runTests(layer, root, ['test/unit/services']);
     case 'sites':
-      return runSites(layer, root);
+      return runSites(root, 1, SITES_SEEDS);
     default:
       return layer satisfies never;
   }
 }
 
-/** Does this seed of the simulator break a rule? */
-export async function runSeed(root: string, seed: number): Promise<Verdict> {
-  return runWorker('sim', root, 'hunt-worker.ts', [0, seed]);
+/** Runs the seed or the file that has failed. After a crash or a hang, that is the whole layer. */
+export async function runAgain(
+  { file, layer, seed }: Verdict,
+  root: string,
+  huntSeconds: number,
+): Promise<Verdict> {
+  if (file !== undefined) return runTests(layer, root, [file]);
+  if (seed === undefined) return runLayer(layer, root, huntSeconds);
+  if (layer === 'sites') return runSites(root, seed, 1);
+  return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
 }
 
 async function runWorker(
@@ -133,12 +142,13 @@ async function runWorker(
   return said?.seed === undefined ? verdict : { ...verdict, seed: said.seed };
 }
 
-async function runSites(layer: Layer, root: string): Promise<Verdict> {
-  const seeds = ['--seeds', String(SITES_SEEDS), '--from', '1', '--failures', '1'];
+async function runSites(root: string, from: number, count: number): Promise<Verdict> {
+  const seeds = ['--seeds', String(count), '--from', String(from), '--failures', '1'];
   const args = ['--import', 'tsx', 'tools/sim-sites/main.ts', ...seeds];
-  const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
-  const failure = outcome.output.split('\n').find((line) => line.startsWith('seed '));
-  return verdictOf(layer, outcome, failure?.split(':')[0] ?? '', failure ?? lastLine(outcome));
+  const outcome = await runNode(args, root, LIMIT_SECONDS.sites * 1000);
+  const [failure, seed] = /^seed (\d+):.*/m.exec(outcome.output) ?? [];
+  if (failure === undefined) return verdictOf('sites', outcome, '', lastLine(outcome));
+  return { ...verdictOf('sites', outcome, `seed ${seed}`, failure), seed: Number(seed) };
 }
 
 async function runTests(layer: Layer, root: string, folders: readonly string[]): Promise<Verdict> {
@@ -150,7 +160,9 @@ async function runTests(layer: Layer, root: string, folders: readonly string[]):
     ...['--reporter=json', `--outputFile=${report}`],
   ];
   const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
-  return verdictOf(layer, outcome, '', failedTest(report) ?? lastLine(outcome));
+  const failed = failedTest(report);
+  if (failed === undefined) return verdictOf(layer, outcome, '', lastLine(outcome));
+  return { ...verdictOf(layer, outcome, '', failed.title), file: failed.file };
 }
 
 function verdictOf(layer: Layer, outcome: Outcome, effort: string, rule: string): Verdict {
@@ -175,22 +187,25 @@ function workerSaid(output: string): Said | undefined {
 
 interface Report {
   readonly testResults: readonly {
+    readonly name: string;
     readonly message: string;
     readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
   }[];
 }
 
-function failedTest(path: string): string | undefined {
+function failedTest(path: string): { readonly file: string; readonly title: string } | undefined {
   let report: Report;
   try {
     report = JSON.parse(readFileSync(path, 'utf8'));
   } catch {
     return undefined;
   }
-  const tests = report.testResults.flatMap(({ assertionResults }) => assertionResults);
-  const failed = tests.find(({ status }) => status === 'failed')?.fullName;
-  const broken = report.testResults.find(({ message }) => message !== '')?.message;
-  return failed ?? broken?.split('\n')[0];
+  for (const { assertionResults, name } of report.testResults) {
+    const failed = assertionResults.find(({ status }) => status === 'failed');
+    if (failed !== undefined) return { file: name, title: failed.fullName };
+  }
+  const broken = report.testResults.find(({ message }) => message !== '');
+  return broken && { file: broken.name, title: broken.message.split('\n')[0] ?? '' };
 }
 
 /** The last line that a crashed process has printed. */

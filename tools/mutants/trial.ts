@@ -1,6 +1,6 @@
 // Plants one bug, and runs one layer after another until one fails.
 import type { Copy } from './copy.ts';
-import { type Layer, layersFor, runLayer, runSeed, type Verdict } from './layers.ts';
+import { layersFor, runAgain, runLayer, type Verdict } from './layers.ts';
 import type { Mutant } from './mutant.ts';
 import type { Wanted } from './options.ts';
 
@@ -13,13 +13,6 @@ export interface Trial {
   readonly verdicts: readonly Verdict[];
   /** Why the bug could not be planted. */
   readonly misfit: string | undefined;
-}
-
-/** Throws when the layer fails without a planted bug: then a failure would mean nothing. */
-export async function checkBaseline(copy: Copy, layer: Layer, huntSeconds: number): Promise<void> {
-  const seconds = Math.min(huntSeconds, BASELINE_HUNT_SECONDS);
-  const { caught, rule } = await runLayer(layer, copy.root, seconds);
-  if (caught) throw new Error(`${layer} fails without a planted bug: ${rule}`);
 }
 
 export async function tryMutant(
@@ -43,17 +36,17 @@ export async function tryMutant(
   } finally {
     copy.restore();
   }
-  await checkSeeds(copy, verdicts);
+  for (const verdict of verdicts) {
+    if (verdict.caught) await checkBaseline(copy, verdict, want.huntSeconds);
+  }
   return { mutant, verdicts, misfit: undefined };
 }
 
-/** A failing seed only counts if it passes without the planted bug. */
-async function checkSeeds(copy: Copy, verdicts: readonly Verdict[]): Promise<void> {
-  for (const { caught, seed } of verdicts) {
-    if (!caught || seed === undefined) continue;
-    const { caught: anyway, rule } = await runSeed(copy.root, seed);
-    if (anyway) throw new Error(`seed ${seed} fails without a planted bug: ${rule}`);
-  }
+/** Throws if the same fails without the planted bug: then the failure means nothing. */
+async function checkBaseline(copy: Copy, failed: Verdict, huntSeconds: number): Promise<void> {
+  const seconds = Math.min(huntSeconds, BASELINE_HUNT_SECONDS);
+  const { caught, layer, rule } = await runAgain(failed, copy.root, seconds);
+  if (caught) throw new Error(`${layer} fails without a planted bug: ${rule}`);
 }
 
 /** The first layer that failed, and how many seconds all layers took up to then. */
