@@ -45,7 +45,8 @@ const STORAGES: readonly (readonly [name: string, seed: number])[] = [
   ['LevelStorage', 1],
 ];
 
-test.each(STORAGES.slice(0, howMany(1, 2)))(
+// Each takes a quarter of a minute, so they run with the long tests only.
+test.each(STORAGES.slice(0, howMany(0, 2)))(
   'whatever call a process ends at, %s keeps what was confirmed',
   async (_name, seed) => {
     const { fault, tried } = await tryEndPoints(seed);
