@@ -29,23 +29,26 @@ const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
 const LOCK_TRIES = 8;
 const LOCK_NOT_AVAILABLE = '55P03';
 
-/** A trigger has a new number when it is created again, and may have missed changes before. */
+/**
+ * A trigger may have missed changes if it was created again, or was off for a moment. Either gives
+ * its row in the catalog another `xmin`. The columns are written as `layoutOf` writes them.
+ */
 const CAPTURES = `
-  select t.oid, (
-    select string_agg(a.attname || ' ' || a.atttypid, ',' order by a.attnum) from pg_attribute a
+  select t.oid || '.' || t.xmin || '.' || u.xmin, (
+    select string_agg(a.attname || ' ' || a.xmin, ',' order by a.attnum) from pg_attribute a
     where a.attrelid = x.c0::oid and a.attnum > 0 and not a.attisdropped)
   from unnest($1::text[], $2::text[]) with ordinality as x(c0, body, n)
     left join pg_trigger t on t.tgrelid = x.c0::oid and t.tgname = '${ROW_TRIGGER}'
       and t.tgenabled in ('O', 'A')
       and exists (select from pg_proc p where p.oid = t.tgfoid and p.prosrc = x.body)
-      and exists (select from pg_trigger u where u.tgrelid = t.tgrelid
-        and u.tgname = '${TRUNCATE_TRIGGER}' and u.tgenabled in ('O', 'A'))
+    left join pg_trigger u on u.tgrelid = t.tgrelid and u.tgname = '${TRUNCATE_TRIGGER}'
+      and u.tgenabled in ('O', 'A')
   order by x.n`;
 
 export interface Capture {
   /** Undefined if the changes of the table are not noted. */
   readonly id: string | undefined;
-  /** It differs once the table has other columns. */
+  /** `layoutOf` all columns that the table has now. */
   readonly layout: string;
 }
 

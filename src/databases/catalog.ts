@@ -2,7 +2,7 @@
 import type { ColumnValue } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import type { SqlConnection } from './sql-database.ts';
-import { quoteName } from './sql-text.ts';
+import { hashText, list, quoteName } from './sql-text.ts';
 import { readTableName } from './table-name.ts';
 
 export interface CatalogColumn {
@@ -21,6 +21,11 @@ export interface CatalogColumn {
   readonly isAlwaysIdentity: boolean;
   readonly canRead: boolean;
   readonly canWrite: boolean;
+  /**
+   * The transaction that has altered the column last. `alter column … using` changes every value
+   * without running a trigger, and need not change the type.
+   */
+  readonly version: string;
 }
 
 export interface CatalogTable {
@@ -60,7 +65,8 @@ const COLUMNS = `
     atthasdef or attidentity <> '', attgenerated <> '', attidentity = 'a',
     has_column_privilege(attrelid, attnum, 'select'),
     has_column_privilege(attrelid, attnum, 'insert')
-      and has_column_privilege(attrelid, attnum, 'update')
+      and has_column_privilege(attrelid, attnum, 'update'),
+    xmin
   from pg_attribute where attrelid = $1::oid and attnum > 0 and not attisdropped order by attnum`;
 
 /** One row for each column of each unique index, the primary key first. */
@@ -122,8 +128,13 @@ function columnOf(row: readonly ColumnValue[]): CatalogColumn {
   const is = (at: number) => isTrue(row[at]);
   return {
     ...{ name, type, fullType, isNullable: is(3), hasDefault: is(4), isGenerated: is(5) },
-    ...{ isAlwaysIdentity: is(6), canRead: is(7), canWrite: is(8) },
+    ...{ isAlwaysIdentity: is(6), canRead: is(7), canWrite: is(8), version: String(row[9]) },
   };
+}
+
+/** It differs once one of the columns has been added, renamed or altered. */
+export function layoutOf(columns: readonly CatalogColumn[]): string {
+  return hashText(list(columns, ({ name, version }) => `${name} ${version}`, ','));
 }
 
 function isTrue(value: ColumnValue | undefined): boolean {

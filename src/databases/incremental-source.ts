@@ -12,10 +12,11 @@ import type {
   SourceDescription,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { layoutOf } from './catalog.ts';
 import { PageSize } from './page-size.ts';
 import { readByKeys, type SourceTable } from './row-reader.ts';
 import type { SqlConnection, SqlDatabase } from './sql-database.ts';
-import { BEGIN_READING, hashText, list, quoteName } from './sql-text.ts';
+import { BEGIN_READING, list, quoteName } from './sql-text.ts';
 import type { TableMapping } from './table-options.ts';
 import { TableReader } from './table-reader.ts';
 import { inTransaction } from './transaction.ts';
@@ -122,7 +123,7 @@ export class IncrementalSource extends TableReader implements ChangeSource {
       this.#options.logger.warn({ stream }, `${this.database.label}: ${message}; ${advice}`);
     }
     const places = this.tables.map((table): readonly [string, Place] => {
-      const columns = hashText(table.shape.columns.map(({ name }) => name).join('\0'));
+      const columns = layoutOf(table.columns);
       const at = known.places?.[table.shape.name]?.at ?? this.#boundOf(table, bounds);
       return [table.shape.name, { at, columns }];
     });
@@ -217,9 +218,11 @@ export class IncrementalSource extends TableReader implements ChangeSource {
 
   /** The source keeps nothing, so only the tables are checked. */
   async release(cursor: string, signal: AbortSignal): Promise<string> {
-    const before = JSON.stringify(this.tables.map(({ shape }) => shape));
+    const read = () =>
+      JSON.stringify(this.tables.map(({ columns, shape }) => [shape, layoutOf(columns)]));
+    const before = read();
     await this.describe(signal);
-    if (JSON.stringify(this.tables.map(({ shape }) => shape)) === before) return cursor;
+    if (read() === before) return cursor;
     const message = `${this.database.label}: a table has been altered`;
     throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }

@@ -16,12 +16,13 @@ import {
   hasWakeTrigger,
   readCaptures,
 } from './capture-installer.ts';
+import { layoutOf } from './catalog.ts';
 import { ChangeListener } from './change-listener.ts';
 import { readPacked } from './packed-reader.ts';
 import { type PackedBatch, type PackedRows, unpackChanges } from './packed-rows.ts';
 import { PageSize } from './page-size.ts';
 import type { SqlConnection, SqlDatabase, SqlResult } from './sql-database.ts';
-import { BEGIN_READING, BEGIN_WRITING, hashText, SCHEMA } from './sql-text.ts';
+import { BEGIN_READING, BEGIN_WRITING, SCHEMA } from './sql-text.ts';
 import type { TableMapping } from './table-options.ts';
 import { TableReader } from './table-reader.ts';
 import { inTransaction, withConnection } from './transaction.ts';
@@ -137,7 +138,8 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
    * because they need memory that a process gives back after each query.
    */
   readonly #size = new PageSize({ mostRows: 2000, mostBytes: 256 * 1024 });
-  #layouts: readonly string[] = [];
+  /** The triggers that the tables had when the stream was opened. */
+  #captures: readonly Capture[] = [];
   #cursor: TriggerCursor | undefined;
   #retainedBytes: number | undefined;
   /** When the server was started. Afterwards it may be another one, or a restored one. */
@@ -179,9 +181,8 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
         const message = `${database.label}: changes are noted without a notification`;
         throw new CoxswainError('ERR_SCHEMA', `${message}; run the statements of ddl().source`);
       }
-      const captures = await readCaptures(connection, this.tables);
-      this.#layouts = captures.map(({ layout }) => layout);
-      const ids = this.#captureIds(captures);
+      this.#captures = await readCaptures(connection, this.tables);
+      const ids = this.#captureIds();
       // Nobody removes changes until this transaction has ended.
       const lock = `select id, extract(epoch from pg_postmaster_start_time())
         from ${SCHEMA}.source for update`;
@@ -203,14 +204,14 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
     return { cursor: writeCursor(opened), incomplete };
   }
 
-  #captureIds(captures: readonly Capture[]): Readonly<Record<string, string>> {
-    const entries = this.tables.map(({ shape }, at) => {
-      const { id } = captures[at] ?? {};
+  #captureIds(): Readonly<Record<string, string>> {
+    const entries = this.tables.map(({ columns, shape }, at) => {
+      const { id } = this.#captures[at] ?? {};
       if (id === undefined) {
         const message = `${this.database.label}: changes of ${shape.name} are not noted`;
         throw new CoxswainError('ERR_SCHEMA', `${message}; run the statements of ddl().source`);
       }
-      return [shape.name, `${id}/${hashText(shape.columns.map(({ name }) => name).join('\0'))}`];
+      return [shape.name, `${id}/${layoutOf(columns)}`];
     });
     return Object.fromEntries(entries);
   }
@@ -388,8 +389,7 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
       if (Number(rows[0]?.[0]) <= stored.released) {
         throw this.#stale('the database was restored to an older state');
       }
-      const captures = await readCaptures(connection, this.tables);
-      if (captures.some(({ id, layout }, at) => !id || layout !== this.#layouts[at])) {
+      if (this.#isAltered(await readCaptures(connection, this.tables))) {
         throw this.#stale('a table or its triggers have been altered');
       }
       if (this.#listener !== undefined) {
@@ -408,6 +408,13 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
     const { rows } = await withConnection(database, signal, (each) => each.query(size));
     this.#retainedBytes = Number(rows[0]?.[0]);
     return writeCursor({ ...stored, released });
+  }
+
+  #isAltered(now: readonly Capture[]): boolean {
+    return this.tables.some(
+      ({ catalog }, at) =>
+        now[at]?.id !== this.#captures[at]?.id || now[at]?.layout !== layoutOf(catalog.columns),
+    );
   }
 
   /** `open` finds out what that means. */

@@ -32,13 +32,13 @@ import {
   readMysqlTable,
 } from './mysql-catalog.ts';
 import { boundsOf, isAfter } from './mysql-keys.ts';
-import { MYSQL_TABLES, triggerPrefix, triggersOf } from './mysql-triggers.ts';
+import { MYSQL_TABLES, readLayouts, readTriggers, triggersOf } from './mysql-triggers.ts';
 
 interface MysqlCursor {
   readonly mysqlReader: string;
   /** How many batches of notes this reader has deleted when the sink has everything up to here. */
   readonly done: number;
-  /** The columns that each table had. */
+  /** For each table, since when its changes have been noted, and with which columns. */
   readonly layouts: Readonly<Record<string, string>>;
 }
 
@@ -97,14 +97,12 @@ export class MysqlSource implements ChangeSource {
       return 0;
     });
     if (typeof done === 'string') throw this.#lost(done);
-    const incomplete: string[] = [];
-    for (const table of this.#tables) {
-      const { name } = table.shape;
-      const isNew = await this.#createTriggers(table, reader, signal);
-      if (isNew || known?.layouts[name] !== table.layout) incomplete.push(name);
-    }
-    const layouts = Object.fromEntries(
-      this.#tables.map(({ layout, shape }) => [shape.name, layout]),
+    for (const table of this.#tables) await this.#createTriggers(table, reader, signal);
+    const layouts = await withConnection(this.#options.database, signal, (connection) =>
+      readLayouts(connection, this.#tables, reader),
+    );
+    const incomplete = Object.keys(layouts).filter(
+      (name) => known?.layouts[name] !== layouts[name],
     );
     this.#cursor = { mysqlReader: reader, done, layouts };
     this.#taken = undefined;
@@ -114,21 +112,16 @@ export class MysqlSource implements ChangeSource {
 
   /** Returns the number of deleted batches, or the reason if changes have been lost. */
   async #resume(connection: SqlConnection, known: MysqlCursor): Promise<number | string> {
-    const text = 'select done from coxswain_reader where id = ?';
-    const stored = (await connection.query(text, [known.mysqlReader])).rows[0]?.[0];
-    if (stored === undefined) return 'this reader was removed, or this is another database';
-    const done = Number(stored);
+    const done = await readDone(connection, known.mysqlReader);
+    if (done === undefined) return 'this reader was removed, or this is another database';
     if (done > known.done) return 'the target was restored to an older state';
     // The sink may have stored a batch whose notes are still here. They are read again.
     if (done < known.done - 1) return 'the database was restored to an older state';
     return done;
   }
 
-  /**
-   * Returns true if changes may have been missed. A trigger can only be created when no transaction
-   * uses the table, so all later changes are noted.
-   */
-  async #createTriggers(table: MysqlTable, reader: string, signal: AbortSignal): Promise<boolean> {
+  /** A trigger is only created when no transaction uses the table: all later changes are noted. */
+  async #createTriggers(table: MysqlTable, reader: string, signal: AbortSignal): Promise<void> {
     const { clock, database } = this.#options;
     const triggers = triggersOf(table, reader);
     for (let tries = 1; ; tries++) {
@@ -136,12 +129,14 @@ export class MysqlSource implements ChangeSource {
         return await withConnection(database, signal, async (connection) => {
           const present = await readTriggers(connection, reader, table.shape.name);
           const missing = triggers.filter(({ name }) => !present.includes(name));
-          for (const name of present) {
-            if (triggers.some((trigger) => trigger.name === name)) continue;
+          // A table that was renamed has taken its triggers along, and their names are needed.
+          const all = await readTriggers(connection, reader);
+          const strays = missing.map(({ name }) => name).filter((name) => all.includes(name));
+          const outdated = present.filter((name) => !triggers.some((each) => each.name === name));
+          for (const name of [...strays, ...outdated]) {
             await connection.query(`drop trigger ${quoteMysqlName(name)}`);
           }
           for (const { statement } of missing) await connection.query(statement);
-          return missing.length > 0;
         });
       } catch (error) {
         // The table is in use.
@@ -158,6 +153,9 @@ export class MysqlSource implements ChangeSource {
     const limit = this.#size.rows;
     return withConnection(database, signal, async (connection) => {
       const cursor = await this.#deleteTaken(connection);
+      // All queries see the same state, so a transaction arrives whole if it fits into a batch.
+      await connection.query('set transaction isolation level repeatable read');
+      await connection.query('start transaction read only');
       const text = `select cast(id as char), tab, row_key,
           cast(timestampdiff(microsecond, at, now(6)) / 1000 as char)
         from coxswain_change where reader = ? order by id limit ${limit + 1}`;
@@ -169,6 +167,7 @@ export class MysqlSource implements ChangeSource {
         const keys = [...new Set(own.map(([, , key]) => String(key)))];
         changes.push(await readByKeys(connection, table, keys, false));
       }
+      await connection.query('commit');
       const all = changes.flat();
       this.#size.learn(all);
       // A batch without changes is not stored by the sink, and so is not counted.
@@ -182,13 +181,19 @@ export class MysqlSource implements ChangeSource {
   }
 
   async #deleteTaken(connection: SqlConnection): Promise<MysqlCursor> {
+    const { done, mysqlReader } = this.#opened();
+    // A server that was restored between two questions has broken no connection that was in use.
+    const stored = await readDone(connection, mysqlReader);
+    if (stored !== done) throw this.#stale('the database is not as this reader has left it');
     if (this.#taken === undefined) return this.#opened();
     const { ids, next } = this.#taken;
     // Otherwise this could also lock the places where the application adds notes.
     await connection.query('set transaction isolation level read committed');
     await connection.query('start transaction');
     await connection.query(`delete from coxswain_change where id in (${ids.join()})`);
-    const text = 'update coxswain_reader set done = ?, seen_at = now() where id = ?';
+    // A leader that was replaced may come late.
+    const text = `update coxswain_reader
+      set done = greatest(done, cast(? as signed)), seen_at = now() where id = ?`;
     await connection.query(text, [String(next.done), next.mysqlReader]);
     await connection.query('commit');
     this.#taken = undefined;
@@ -242,16 +247,23 @@ export class MysqlSource implements ChangeSource {
 
   async release(cursor: string, signal: AbortSignal): Promise<string> {
     const tables = await this.#readTables(signal);
-    if (tables.some(({ layout }, at) => layout !== this.#tables[at]?.layout)) {
-      const message = `${this.#options.database.label}: a table has been altered`;
-      throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
-    }
+    const { layouts, mysqlReader } = this.#opened();
     await withConnection(this.#options.database, signal, async (connection) => {
+      const now = await readLayouts(connection, tables, mysqlReader);
+      if (Object.keys(now).some((name) => now[name] !== layouts[name])) {
+        throw this.#stale('a table or its triggers have been altered');
+      }
       await this.#deleteTaken(connection);
       const text = 'update coxswain_reader set seen_at = now() where id = ?';
-      await connection.query(text, [this.#opened().mysqlReader]);
+      await connection.query(text, [mysqlReader]);
     });
     return cursor;
+  }
+
+  /** `open` finds out what that means. */
+  #stale(reason: string): CoxswainError {
+    const message = `${this.#options.database.label}: ${reason}`;
+    return new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }
 
   /** Readers that nobody has used for a week must copy again, and no longer collect notes. */
@@ -305,16 +317,12 @@ function select(columns: MysqlTable['columns']): string {
   return list(columns, (column) => asText(column, `t.${quoteMysqlName(column.name)}`));
 }
 
-async function readTriggers(
-  connection: SqlConnection,
-  reader: string,
-  table?: string,
-): Promise<readonly string[]> {
-  const text = `select trigger_name from information_schema.triggers
-    where trigger_schema = database() and left(trigger_name, 26) = ?
-      and event_object_table = coalesce(?, event_object_table)`;
-  const { rows } = await connection.query(text, [triggerPrefix(reader), table ?? null]);
-  return rows.map(([name]) => String(name));
+/** How many batches of notes a reader has deleted; undefined if there is no such reader. */
+async function readDone(connection: SqlConnection, reader: string): Promise<number | undefined> {
+  const { rows } = await connection.query('select done from coxswain_reader where id = ?', [
+    reader,
+  ]);
+  return rows[0] && Number(rows[0][0]);
 }
 
 /** `keys` are lists of values, as JSON. With `isMissing`, only deletes are returned. */

@@ -1,5 +1,6 @@
 // The triggers that note changed keys in MariaDB and MySQL, for one reader. Each reader has
 // triggers and notes of its own, so it can delete its notes once they are done.
+import type { SqlConnection } from '../sql-database.ts';
 import { hashText, list } from '../sql-text.ts';
 import {
   asTextInTrigger,
@@ -32,7 +33,7 @@ export interface MysqlTrigger {
 const EVENTS = ['insert', 'update', 'delete'] as const;
 
 /** Triggers of a reader have names with this start. */
-export function triggerPrefix(reader: string): string {
+function triggerPrefix(reader: string): string {
   return `coxswain_${reader}_`;
 }
 
@@ -57,4 +58,36 @@ export function triggersOf(
     const name = triggerPrefix(reader) + hashText(body);
     return { name, statement: `create trigger ${name} ${body}` };
   });
+}
+
+const INSTALLED = `
+  select trigger_name, cast(created as char) from information_schema.triggers
+  where trigger_schema = database() and left(trigger_name, 26) = ?
+    and event_object_table = coalesce(?, event_object_table) order by trigger_name`;
+
+/** The names of the triggers that a reader has, on one table or on all. */
+export async function readTriggers(
+  connection: SqlConnection,
+  reader: string,
+  table?: string,
+): Promise<readonly string[]> {
+  const { rows } = await connection.query(INSTALLED, [triggerPrefix(reader), table ?? null]);
+  return rows.map(([name]) => String(name));
+}
+
+/**
+ * For each table, a text that differs once it has other columns, or once one of its triggers was
+ * dropped or created again. Changes may have been missed then.
+ */
+export async function readLayouts(
+  connection: SqlConnection,
+  tables: readonly MysqlTable[],
+  reader: string,
+): Promise<Readonly<Record<string, string>>> {
+  const layouts: (readonly [string, string])[] = [];
+  for (const { layout, shape } of tables) {
+    const { rows } = await connection.query(INSTALLED, [triggerPrefix(reader), shape.name]);
+    layouts.push([shape.name, `${hashText(JSON.stringify(rows))}/${layout}`]);
+  }
+  return Object.fromEntries(layouts);
 }
