@@ -22,6 +22,18 @@ export interface Batch {
   readonly changes: readonly Change[];
 }
 
+/** A foreign key by which the sink deletes rows of `child` together with their row of `parent`. */
+export interface Cascade {
+  readonly parent: string;
+  readonly child: string;
+  /** The keys of up to `limit` rows that would be deleted with the parents that have these keys. */
+  readChildren(
+    parents: readonly Row[],
+    limit: number,
+    signal: AbortSignal,
+  ): Promise<readonly Row[]>;
+}
+
 export interface ChangeSink {
   readonly supports?: {
     /**
@@ -30,6 +42,11 @@ export interface ChangeSink {
      */
     readonly transactionRows?: number;
   };
+  /**
+   * Where the sink deletes more than it is told to, as `prepare` has found. Such rows are added to
+   * the batch if the source still has them, so `apply` must delete rows before it writes others.
+   */
+  readonly cascades?: readonly Cascade[];
 
   /**
    * Finds out where the rows of the source go. Rejects with ERR_SCHEMA if a table cannot take them;

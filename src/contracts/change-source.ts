@@ -83,7 +83,8 @@ export interface ChangeSource {
   readonly retainedBytes?: number | undefined;
   /**
    * Whether `read` and `readPage` may be called before the sink has stored what the last call
-   * returned. Then one batch is read while another one is written. Default false.
+   * returned. Then one batch is read while another one is written, and `readRows` may be called
+   * meanwhile. Default false.
    */
   readonly readsAhead?: boolean;
   /** What the source itself cannot read as rows. The target keeps the rows that it has for them. */

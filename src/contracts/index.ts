@@ -1,5 +1,5 @@
 export type { HardState, LogPosition, MemberId, TermRun } from '../raft/index.ts';
-export type { Batch, ChangeSink, StreamPosition } from './change-sink.ts';
+export type { Batch, Cascade, ChangeSink, StreamPosition } from './change-sink.ts';
 export type {
   Change,
   ChangedRows,

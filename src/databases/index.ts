@@ -7,6 +7,7 @@
 
 export type {
   Batch,
+  Cascade,
   Change,
   ChangedRows,
   ChangeSink,

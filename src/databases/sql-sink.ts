@@ -2,6 +2,7 @@
 // moved in the same transaction, and only by whoever claimed the stream last.
 import type {
   Batch,
+  Cascade,
   Change,
   ChangeSink,
   PageQuery,
@@ -16,6 +17,7 @@ import { toPackedRows } from './copied-rows.ts';
 import { isAboutRow } from './database-error.ts';
 import { NewRows } from './new-rows.ts';
 import { type CopiedRows, type PackedBatch, unpackChanges } from './packed-rows.ts';
+import { readCascades } from './pg-cascades.ts';
 import { keyRow, rejectedRows } from './rejected-rows.ts';
 import type { SqlConnection, SqlDatabase } from './sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from './sql-text.ts';
@@ -88,6 +90,7 @@ const REFERENCES = `
 export class SqlSink implements ChangeSink {
   readonly #options: SqlSinkOptions;
   #tables: readonly TargetTable[] = [];
+  #cascades: readonly Cascade[] = [];
   #stream = '';
   #fence = 0;
   #rejected = 0;
@@ -95,6 +98,10 @@ export class SqlSink implements ChangeSink {
 
   constructor(options: SqlSinkOptions) {
     this.#options = options;
+  }
+
+  get cascades(): readonly Cascade[] {
+    return this.#cascades;
   }
 
   async prepare(source: SourceDescription, signal: AbortSignal): Promise<readonly string[]> {
@@ -143,6 +150,7 @@ export class SqlSink implements ChangeSink {
       matched.push(matchTable(shape, mapping, catalog, database.label));
     }
     await this.#refuseItself(connection, source, matched);
+    this.#cascades = await readCascades(database, connection, matched);
     const { rows } = await connection.query(REFERENCES, [matched.map(({ oid }) => oid)]);
     const references = rows.map((row): Reference => [String(row[0]), String(row[1])]);
     return orderTables(matched, references);
@@ -227,16 +235,18 @@ export class SqlSink implements ChangeSink {
   }
 
   async #applyPacked(batch: Batch & PackedBatch, signal: AbortSignal): Promise<number> {
-    const { changes, packed = [] } = batch;
+    // Rows of both forms need one order: all deletes first, and parents before their children.
+    const isMixed = batch.packed !== undefined && batch.changes.some(({ type }) => type === 'put');
+    const { changes, packed = [] } = isMixed ? { changes: this.#unpack(batch) } : batch;
     const steps = planSteps(this.#tables, changes);
     const { database } = this.#options;
     try {
-      await inTransaction(database, BEGIN_WRITING, signal, async (connection) => {
+      // A deferred constraint may still refuse the commit, so nothing is counted before it.
+      this.#rejected = await inTransaction(database, BEGIN_WRITING, signal, async (connection) => {
         await this.#move(connection, batch);
         for (const step of steps) await runStep(connection, step);
         await writePacked(connection, this.#tables, packed);
-        if (this.#rejected === 0) return;
-        this.#rejected = await this.#keep(connection, this.#unpack(batch), []);
+        return this.#rejected === 0 ? 0 : this.#keep(connection, this.#unpack(batch), []);
       });
     } catch (error) {
       if (!isAboutRow(error instanceof CoxswainError ? error.cause : error)) throw error;

@@ -11,6 +11,7 @@ import type {
   Row,
   RowKey,
 } from '../contracts/index.ts';
+import { findVictims } from './cascade-victims.ts';
 import type { CopyPace } from './copy-pace.ts';
 import {
   advance,
@@ -132,8 +133,10 @@ export class StreamSession {
     const mayCopy = this.#parts.pace.mayCopy();
     const isCopying = mayCopy ? await this.#copy(signal) : this.#isCopying();
     this.#isWaiting = hasAllChanges && isCopying && !mayCopy;
-    const isComplete = hasAllChanges && !isCopying;
-    if (isComplete && this.#rejected > 0 && clock.now() >= this.#retryAt) await this.retry(signal);
+    const isDone = hasAllChanges && !isCopying;
+    if (isDone && this.#rejected > 0 && clock.now() >= this.#retryAt) await this.retry(signal);
+    // A row that was deleted only now may have made a copy necessary.
+    const isComplete = isDone && !this.#isCopying();
     if (isComplete) status.catchUp();
     return isComplete;
   }
@@ -152,6 +155,8 @@ export class StreamSession {
       const isReleaseDue = clock.now() >= this.#releaseAt;
       status.refuse(source.refused?.length ?? 0);
       if (count > 0) status.receive(read.ageMs);
+      // A row may be refused only because its parent, or its children, are in a later batch.
+      if (!read.isComplete) this.#retryAt = 0;
       // The cursor of a source without changes moves as well, but is not worth a write each time.
       const isMoved = !read.isComplete || (isReleaseDue && read.to !== this.#cursor);
       if (count === 0 && !isMoved) return read.isComplete;
@@ -167,17 +172,24 @@ export class StreamSession {
   async #apply(
     rows: RowsToWrite,
     to: string,
-    progress: CopyProgress,
+    planned: CopyProgress,
     signal: AbortSignal,
   ): Promise<void> {
-    const { changes, copied, packed } = rows;
+    const { firstPhase, sink, source, status } = this.#parts;
+    const { copied, packed } = rows;
+    const victims = sink.cascades?.length
+      ? await findVictims(sink.cascades, source, rows, signal)
+      : { puts: [], tables: [] };
+    const changes = rows.changes.concat(victims.puts);
+    const progress = beginCopies(planned, victims.tables, firstPhase);
     const place = { from: this.#cursor, to, progress: writeProgress(progress) };
     // Only a sink that knows them is given packed rows.
     const batch: Batch & PackedBatch = { ...place, changes, copied, packed };
-    this.#rejected = await this.#parts.sink.apply(batch, signal);
+    this.#rejected = await sink.apply(batch, signal);
     this.#cursor = to;
     this.#progress = progress;
-    this.#parts.status.apply(changes.length + countPacked(rows), this.#rejected);
+    status.apply(changes.length + countPacked(rows), this.#rejected);
+    if (victims.tables.length > 0) status.enter('copying');
   }
 
   /** Copies tables from the start, while changes go on. */
@@ -207,8 +219,9 @@ export class StreamSession {
       const writing = this.#apply(page.rows, this.#cursor, progress, signal);
       pace.count(page.count);
       const next = nextStep(progress, this.#order);
-      // A sweep reads the target, which must have the last page then.
-      const isNext = next?.phase === 'rows' && clock.now() < until && pace.mayCopy();
+      // A sweep reads the target, which must have the last page then, and may begin other copies.
+      const isRows = step.phase === 'rows' && next?.phase === 'rows';
+      const isNext = isRows && clock.now() < until && pace.mayCopy();
       if (next === undefined || !isNext) {
         await writing;
         break;

@@ -60,7 +60,7 @@ function written({ type }: MysqlTargetColumn, at: number): string {
 }
 
 /** PostgreSQL writes some values in another way. */
-function textFor({ source, type }: MysqlTargetColumn, row: Row): string | null {
+export function textFor({ source, type }: MysqlTargetColumn, row: Row): string | null {
   const value = row[source] ?? null;
   if (value === null) return null;
   if (/^(datetime|timestamp)$/.test(type)) return value.replace(/\+00$/, '');

@@ -2,6 +2,7 @@
 // in the same transaction, and only by whoever claimed the stream last.
 import type {
   Batch,
+  Cascade,
   ChangeSink,
   PageQuery,
   RejectedRow,
@@ -17,6 +18,7 @@ import type { TableMapping } from '../table-options.ts';
 import { orderTables, type Reference } from '../target-table.ts';
 import { inTransaction, withConnection } from '../transaction.ts';
 import { keyText, planSteps } from '../write-rows.ts';
+import { readMysqlCascades } from './mysql-cascades.ts';
 import { asText, quoteMysqlName } from './mysql-catalog.ts';
 import { boundsOf, isAfter } from './mysql-keys.ts';
 import {
@@ -70,6 +72,7 @@ const BEGIN = 'start transaction';
 export class MysqlSink implements ChangeSink {
   readonly #options: MysqlSinkOptions;
   #tables: readonly MysqlTargetTable[] = [];
+  #cascades: readonly Cascade[] = [];
   #id = '';
   #stream = '';
   #fence = 0;
@@ -77,6 +80,10 @@ export class MysqlSink implements ChangeSink {
 
   constructor(options: MysqlSinkOptions) {
     this.#options = options;
+  }
+
+  get cascades(): readonly Cascade[] {
+    return this.#cascades;
   }
 
   async prepare(source: SourceDescription, signal: AbortSignal): Promise<readonly string[]> {
@@ -97,6 +104,7 @@ export class MysqlSink implements ChangeSink {
         }
         matched.push(table);
       }
+      this.#cascades = await readMysqlCascades(database, connection, matched);
       const { rows } = await connection.query(REFERENCES);
       const references = rows.map((row): Reference => [String(row[0]), String(row[1])]);
       return orderTables(matched, references);
