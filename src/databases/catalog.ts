@@ -9,7 +9,8 @@ export interface CatalogColumn {
   readonly name: string;
   /**
    * The type without a length or precision, to which values are cast. A cast to `varchar(5)` would
-   * cut a text that is too long; without the length, the column refuses it.
+   * cut a text that is too long; without the length, the column refuses it. For the same reason,
+   * a domain has the type that it is based on.
    */
   readonly type: string;
   /** The type as it was declared. */
@@ -61,7 +62,12 @@ const FIND = `
   order by x.n limit 1`;
 
 const COLUMNS = `
-  select attname, format_type(atttypid, -1), format_type(atttypid, atttypmod), not attnotnull,
+  select attname, (
+      with recursive chain as (
+        select oid, typbasetype from pg_type where oid = atttypid union all
+        select t.oid, t.typbasetype from pg_type t join chain on t.oid = chain.typbasetype)
+      select format_type(oid, -1) from chain where typbasetype = 0),
+    format_type(atttypid, atttypmod), not attnotnull,
     atthasdef or attidentity <> '', attgenerated <> '', attidentity = 'a',
     has_column_privilege(attrelid, attnum, 'select'),
     has_column_privilege(attrelid, attnum, 'insert')
@@ -71,9 +77,9 @@ const COLUMNS = `
 
 /** One row for each column of each unique index, the primary key first. */
 const INDEXES = `
-  select i.indexrelid, i.indisprimary, a.attname
+  select i.indexrelid, i.indisprimary, a.attname, i.indimmediate
   from pg_index i, unnest(i.indkey) with ordinality as k(attnum, n), pg_attribute a
-  where i.indrelid = $1::oid and i.indisunique and i.indisvalid and i.indimmediate
+  where i.indrelid = $1::oid and i.indisunique and i.indisvalid
     and i.indpred is null and i.indexprs is null and k.n <= i.indnkeyatts
     and a.attrelid = i.indrelid and a.attnum = k.attnum
   order by i.indisprimary desc, i.indexrelid, k.n`;
@@ -114,7 +120,8 @@ async function readColumns(
   const indexes = (await connection.query(INDEXES, [oid])).rows;
   await connection.query("select set_config('search_path', $1, true)", [path]);
   const uniques = new Map<string, string[]>();
-  for (const [index, , column] of indexes) {
+  for (const [index, , column, isImmediate] of indexes) {
+    if (!isTrue(isImmediate)) continue;
     const known = uniques.get(String(index)) ?? [];
     uniques.set(String(index), [...known, String(column)]);
   }

@@ -2,7 +2,7 @@
 // statement fails, the rows that are to blame are found, and all others are written.
 import type { Change, Row } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { isAboutRow } from './database-error.ts';
+import { isAboutRow, messageOf, sqlStateOf } from './database-error.ts';
 import type { CopiedRows, PackedRows } from './packed-rows.ts';
 import type { SqlConnection, SqlCopy } from './sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from './sql-text.ts';
@@ -32,6 +32,9 @@ export interface Refusal {
 
 /** Types whose values are equal only if their texts are, and that are compared faster. */
 const EXACT = /^(smallint|integer|bigint|boolean|uuid|date|timestamp with(out)? time zone)$/;
+
+/** The same for keys, whose collations nearly always tell all texts apart. */
+const ONE_TEXT = new RegExp(`${EXACT.source}|^(text|character varying)$`);
 
 /** Runs a statement for each row of a list, and returns those for which it fails. */
 export const TRY_ROWS: string = `
@@ -148,7 +151,9 @@ function remove({ key, sql }: TargetTable, from: string): string {
 
 /** A row that is equal already is not written, so that no trigger runs and no log grows. */
 function upsert({ columns, key, sql }: TargetTable, from: string): string {
-  const rest = columns.filter((column) => !key.includes(column) && !column.isAlwaysIdentity);
+  // A key may be equal, and be written in another way: 1.0 and 1.00, or a and A as `citext`.
+  const isFixed = (column: TargetColumn) => key.includes(column) && ONE_TEXT.test(column.type);
+  const rest = columns.filter((column) => !isFixed(column) && !column.isAlwaysIdentity);
   const names = list(columns, ({ name }) => quoteName(name));
   const insert = `insert into ${sql} as t (${names}) overriding system value
     select ${list(columns, cast)} from ${from} order by x.n
@@ -165,6 +170,7 @@ function isChanged({ name, type }: TargetColumn): string {
 
 const NOT_UNIQUE = '23505';
 const NO_PARENT = '23503';
+const NOT_IN_ENCODING = '22P05';
 
 /** Steps with no more rows are written row by row, by a function in the database. */
 const FEW = 64;
@@ -247,18 +253,48 @@ async function replaceAll(
 }
 
 async function tryRows(connection: SqlConnection, step: Step): Promise<readonly Refusal[]> {
+  const { table, type } = step;
+  if (type === 'put') return tryEach(connection, step, (from) => upsert(table, from));
+  const refusals = await tryEach(connection, step, (from) => remove(table, from));
+  if (refusals.length === 0) return refusals;
+  // No row has a key that the type of its column refuses, so there is nothing to delete.
+  const keys = { ...step, rows: refusals.map(({ row }) => row) };
+  const unfit = await tryEach(connection, keys, (x) => `select ${list(table.key, cast)} from ${x}`);
+  return refusals.filter(({ row }) => !unfit.some((each) => each.row === row));
+}
+
+/** Runs a statement for each row by itself. `statementOf` is given the row as a table `x`. */
+async function tryEach(
+  connection: SqlConnection,
+  step: Step,
+  statementOf: (from: string) => string,
+): Promise<readonly Refusal[]> {
   const { rows, table, type } = step;
   const columns = type === 'put' ? table.columns : table.key;
   const values = rows.map((row) => columns.map(({ source }) => row[source] ?? null));
   const item = list(columns, (_, at) => `$1->>${at} as c${at}`);
-  const from = `(select ${item}, 1 as n) as x`;
-  const statement = type === 'put' ? upsert(table, from) : remove(table, from);
+  const statement = statementOf(`(select ${item}, 1 as n) as x`);
   const text = `select n, code, message from ${SCHEMA}.try_rows($1, $2::text::json)`;
-  const refused = await connection.query(text, [statement, JSON.stringify(values)]);
-  return refused.rows.map(([n, code, message]) => {
-    const row = rows[Number(n) - 1] ?? {};
-    return { table, type, row, code: String(code), message: String(message) };
+  const refusalOf = (row: Row | undefined, code: unknown, message: unknown): Refusal => ({
+    ...{ table, type, row: row ?? {} },
+    ...{ code: String(code), message: String(message) },
   });
+  await connection.query('savepoint each_row');
+  try {
+    const refused = await connection.query(text, [statement, JSON.stringify(values)]);
+    await connection.query('release savepoint each_row');
+    return refused.rows.map(([n, code, message]) => refusalOf(rows[Number(n) - 1], code, message));
+  } catch (error) {
+    // The server converts the whole list to its encoding before the function sees any row.
+    if (sqlStateOf(error) !== NOT_IN_ENCODING) throw error;
+    await connection.query('rollback to savepoint each_row; release savepoint each_row');
+    if (rows.length === 1) return [refusalOf(rows[0], NOT_IN_ENCODING, messageOf(error))];
+    const refusals: Refusal[] = [];
+    for (const row of rows) {
+      refusals.push(...(await tryEach(connection, { ...step, rows: [row] }, statementOf)));
+    }
+    return refusals;
+  }
 }
 
 async function tryStep(connection: SqlConnection, step: Step): Promise<unknown> {

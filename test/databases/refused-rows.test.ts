@@ -1,4 +1,6 @@
 // Rows that the target refuses: the others go on, and nothing is forgotten.
+import { fromPg } from 'coxswain/databases';
+import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
@@ -35,6 +37,39 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
     await pair.to.query('alter table people drop constraint people_age_check');
     expect(await sync.retry()).toBe(0);
     expect(await pair.same('select id, age, name::text from people order by id')).toHaveLength(999);
+  });
+
+  test('is not cut to the length of a domain', async () => {
+    await pair.from.query('create table codes (id int primary key, code text)');
+    await pair.to.query(`create domain short as varchar(3); create domain code as short;
+      create table codes (id int primary key, code code)`);
+    const sync = await pair.sync(['codes']);
+    await sync.caughtUp();
+    await pair.from.query("insert into codes values (1, 'abc'), (2, 'abcdef')");
+    await sync.caughtUp();
+    expect((await pair.to.query('select code from codes')).rows).toEqual([{ code: 'abc' }]);
+    expect(await sync.rejected()).toMatchObject([{ key: { id: '2' }, code: '22001' }]);
+  });
+
+  test('may have letters that the encoding of the target lacks', async () => {
+    const database = `${server?.prefix}_latin`;
+    await pair.to.query(
+      `create database ${database} encoding latin1 locale 'C' template template0`,
+    );
+    const latin = new pg.Pool({ ...server, database });
+    const create = 'create table words (id int primary key, word text)';
+    await Promise.all([pair.from.query(create), latin.query(create)]);
+    await pair.from.query("insert into words values (1, 'été'), (2, '夏'), (3, 'summer')");
+    const sync = await pair.sync(['words'], { to: fromPg(latin) });
+    await sync.caughtUp({ timeoutMs: 20_000 });
+    const { rows } = await latin.query('select word, length(word) from words order by id');
+    expect(await sync.rejected()).toMatchObject([{ key: { id: '2' }, code: '22P05' }]);
+    await sync.close();
+    await latin.end();
+    expect(rows).toEqual([
+      { word: 'été', length: 3 },
+      { word: 'summer', length: 6 },
+    ]);
   });
 
   test('stops nothing for good, even if there are too many of them', async () => {

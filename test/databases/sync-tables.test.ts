@@ -134,6 +134,17 @@ describe.skipIf(server === undefined)('syncTables', () => {
     expect(await pair.same('select * from moments')).toHaveLength(1);
   });
 
+  test('follows a key that is deferrable, or is only written in another way', async () => {
+    await pair.from.query('create table sizes (size numeric primary key deferrable)');
+    await pair.to.query('create table sizes (size numeric primary key)');
+    await pair.from.query('insert into sizes values (1.0), (2.0)');
+    const sync = await pair.sync(['sizes']);
+    await sync.caughtUp();
+    await pair.from.query('update sizes set size = size + 1.00');
+    await sync.caughtUp();
+    expect(await pair.same('select * from sizes order by 1')).toEqual(['(2.00)', '(3.00)']);
+  });
+
   test('misses nothing of a transaction that was open for long', async () => {
     await pair.both('create table late (id int primary key)');
     const sync = await pair.sync(['late']);
