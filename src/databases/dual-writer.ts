@@ -64,7 +64,7 @@ export interface ReadDifference {
 export interface ShadowReads {
   readonly equal: number;
   readonly different: number;
-  /** The rows changed meanwhile, or the secondary was too far behind. */
+  /** The rows changed meanwhile, the secondary was too far behind, or 1000 other reads waited. */
   readonly undecided: number;
 }
 
@@ -77,6 +77,8 @@ const RULES: Rules = {
 };
 const ANSWER_MS = 5000;
 const ATTEMPTS = 3;
+/** Each keeps an answer in memory for as long as a slow secondary takes. */
+const MOST_COMPARISONS = 1000;
 
 type Answer = { readonly value: unknown } | { readonly error: Error };
 type Verdict = keyof ShadowReads;
@@ -138,13 +140,28 @@ export class DualWriter<Client extends PgClient> {
     if ('error' in answer) throw answer.error;
     const secondary = this.#secondary;
     if (this.#options.mode === 'shadow' && secondary !== undefined) {
-      const comparison = this.#compare(secondary, work, answer).then((verdict) => {
-        this.#reads = { ...this.#reads, [verdict]: this.#reads[verdict] + 1 };
-        this.#comparisons.delete(comparison);
-      });
-      this.#comparisons.add(comparison);
+      this.#beginComparison(secondary, work, answer);
     }
     return answer.value as T;
+  }
+
+  #beginComparison(
+    secondary: ServerLink<Client>,
+    work: HostWork<Client, unknown>,
+    answer: Answer,
+  ): void {
+    const count = (verdict: Verdict) => {
+      this.#reads = { ...this.#reads, [verdict]: this.#reads[verdict] + 1 };
+    };
+    if (this.#comparisons.size >= MOST_COMPARISONS) {
+      count('undecided');
+      return;
+    }
+    const comparison = this.#compare(secondary, work, answer).then((verdict) => {
+      count(verdict);
+      this.#comparisons.delete(comparison);
+    });
+    this.#comparisons.add(comparison);
   }
 
   async #compare(

@@ -1,4 +1,5 @@
 // Cascades and foreign keys with more rows than fit into a batch.
+import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
@@ -49,6 +50,43 @@ describe.skipIf(server === undefined)('with foreign keys, the target is equal', 
       expect(await pair.same(`select * from ${name}_item order by id`)).toHaveLength(3);
       await pair.same(`select min(id), count(*) from ${name}_customer`);
       expect(sync.status()).toMatchObject({ errorCount: 0, rejected: 0 });
+    }
+  });
+
+  test('after random moves, deletes and new keys, while it follows and copies', async () => {
+    const cascade = 'on delete cascade on update cascade';
+    await pair.both(`create table a (id int primary key, mail int unique);
+      create table b (id int primary key, a int references a ${cascade}, up int references b ${cascade});
+      create table c (id int primary key, b int references b ${cascade},
+        a int references a on delete set null on update cascade)`);
+    const statements = [
+      'insert into a values ($1::int, $2::int + $1::int * 100)',
+      'insert into b values ($1, $2)',
+      'insert into b select $1, a, id from b where id = $2',
+      'insert into c select $1, id, a from b where id = $2',
+      'update b set a = $2 where id = $1',
+      'update b set up = $2 where id = $1',
+      'update c set b = $2 where id = $1',
+      'update b set id = $2 where id = $1',
+      'delete from a where id = $1 and id > $2',
+      'delete from b where id = $1 and id > $2',
+    ];
+    const id = fc.integer({ min: 1, max: 9 });
+    const write = fc.tuple(fc.constantFrom(...statements), id, id);
+    const rounds = fc.sample(fc.array(write, { minLength: 40, maxLength: 40 }), {
+      numRuns: 50,
+      seed: 1,
+    });
+    const sync = await pair.sync(['a', 'b', 'c'], { pollMs: 5 });
+    for (const [round, writes] of rounds.entries()) {
+      if (round % 10 === 0) await sync.copy(['a']);
+      for (const [text, ...values] of writes) {
+        // Many of them break a constraint.
+        await pair.from.query(text, values).catch((error) => expect(error.code).toMatch(/^23/));
+      }
+      await sync.caughtUp();
+      expect(await sync.retry()).toBe(0);
+      for (const table of 'abc') await pair.same(`select * from ${table} order by id`);
     }
   });
 });

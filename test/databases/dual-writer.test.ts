@@ -74,6 +74,18 @@ describe.skipIf(server === undefined)('a DualWriter', () => {
     expect(differences.map(({ error }) => error?.message)).toContain('relation "c" does not exist');
   });
 
+  test('lets no more than a thousand reads wait for a slow secondary', async () => {
+    const waiting: (() => void)[] = [];
+    const caughtUp = () => new Promise<void>((_, reject) => waiting.push(reject));
+    const idle = await pair.sync(['s'], { start: false });
+    const sync = { caughtUp, status: () => idle.status() };
+    const writer = new DualWriter({ ...databases, sync, mode: 'shadow' });
+    await Promise.all(Array.from({ length: 1003 }, () => writer.read(async () => 1)));
+    expect(waiting).toHaveLength(1000);
+    for (const giveUp of waiting) giveUp();
+    expect(await writer.shadowReads()).toEqual({ equal: 0, different: 0, undecided: 1003 });
+  });
+
   test('names what is missing', async () => {
     const sync = await pair.sync(['s'], { start: false });
     const create = (options: object) => () =>
