@@ -1,10 +1,11 @@
-// Decides when a copy may read its next page, so that it does not slow down those who use the
-// databases. Changes do not wait: they are few, and their readers want them at once.
+// Decides when a copy begins and when it may read its next page, so that it does not slow down
+// those who use the databases. Changes do not wait: they are few, and readers want them at once.
 import type { Clock } from '../contracts/index.ts';
 import type { Rule } from '../lib/check-arguments.ts';
 
 export interface CopyPaceOptions {
   readonly maxRowsPerSecond?: number | undefined;
+  readonly copyEveryMs?: number | undefined;
   readonly between?: readonly [from: string, to: string] | undefined;
 }
 
@@ -25,10 +26,24 @@ export class CopyPace {
   readonly #options: CopyPaceOptions;
   /** When the rows that were copied last have had their time. */
   #nextAt = Number.NEGATIVE_INFINITY;
+  /** When the next regular copy begins, by the wall clock. */
+  #dueAtMs = Number.POSITIVE_INFINITY;
 
   constructor(clock: Clock, options: CopyPaceOptions) {
     this.#clock = clock;
     this.#options = options;
+    this.planNextCopy();
+  }
+
+  isCopyDue(): boolean {
+    return this.#clock.wallMs() >= this.#dueAtMs;
+  }
+
+  /** Counted from 1970, not from now: a process that is restarted daily would never get there. */
+  planNextCopy(): void {
+    const { copyEveryMs } = this.#options;
+    if (copyEveryMs === undefined) return;
+    this.#dueAtMs = (Math.floor(this.#clock.wallMs() / copyEveryMs) + 1) * copyEveryMs;
   }
 
   /** A page has no more rows than a second allows, so that the load is even. */

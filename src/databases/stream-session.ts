@@ -118,19 +118,22 @@ export class StreamSession {
 
   /** Returns true if the sink has everything that had been committed when the call was made. */
   async step(signal: AbortSignal): Promise<boolean> {
-    const { clock, source, status, sweepMs } = this.#parts;
+    const { clock, pace, source, status, sweepMs } = this.#parts;
     const hasAllChanges = await this.#follow(signal);
     if (clock.now() >= this.#releaseAt) {
       const released = await source.release(this.#cursor, signal);
       await this.#apply(NOTHING, released, this.#progress, signal);
-      status.retain(source.retainedBytes);
       this.#releaseAt = clock.now() + RELEASE_MS;
     }
     if (clock.now() >= this.#sweepAt && !this.#isCopying()) {
       await this.#begin(this.#order, 'deletes', signal);
       this.#sweepAt = clock.now() + (sweepMs ?? 0);
     }
-    const mayCopy = this.#parts.pace.mayCopy();
+    if (pace.isCopyDue()) {
+      if (!this.#isCopying()) await this.beginCopies(undefined, signal);
+      pace.planNextCopy();
+    }
+    const mayCopy = pace.mayCopy();
     const isCopying = mayCopy ? await this.#copy(signal) : this.#isCopying();
     this.#isWaiting = hasAllChanges && isCopying && !mayCopy;
     const isDone = hasAllChanges && !isCopying;

@@ -1,7 +1,14 @@
 // What `TableSync.status` reports.
 import type { Clock } from '../contracts/index.ts';
 
-export type SyncState = 'idle' | 'starting' | 'copying' | 'running' | 'retrying' | 'stopped';
+export type SyncState =
+  | 'idle'
+  | 'starting'
+  | 'copying'
+  | 'running'
+  | 'paused'
+  | 'retrying'
+  | 'stopped';
 
 export interface SyncError {
   readonly time: Date;
@@ -15,6 +22,7 @@ export interface SyncStatus {
    * - `starting`: it connects to both databases.
    * - `copying`: whole tables are being copied. Changes are applied as well.
    * - `running`: changes are applied as they come.
+   * - `paused`: `pause` was called. The source goes on noting changes.
    * - `retrying`: the last attempt has failed. `reason` says why; it goes on by itself.
    * - `stopped`: it cannot go on. `reason` says why.
    */
@@ -33,7 +41,7 @@ export interface SyncStatus {
   /** For how long the oldest change that is not applied has waited, in ms, as far as is known. */
   readonly lagMs: number;
   /**
-   * How much room the source uses for noted changes, in bytes, as of the last ten seconds. If it
+   * How much room PostgreSQL uses for noted changes, in bytes, as of the last half minute. If it
    * keeps growing, some stream is behind, or was given up without `uninstall`.
    */
   readonly retainedBytes: number | undefined;
@@ -62,6 +70,9 @@ export class StatusKeeper {
   enter(state: SyncState): void {
     this.#state = state;
     this.#reason = undefined;
+    if (state === 'paused') this.receive(0);
+    // The lag is that of the process that runs the stream.
+    if (state === 'idle') this.#behindSince = undefined;
   }
 
   /** `ageMs`: how old the oldest of the changes is. */
@@ -85,6 +96,7 @@ export class StatusKeeper {
   }
 
   catchUp(): void {
+    this.#behindSince = undefined;
     this.#lastSyncTime = new Date(this.#clock.wallMs());
   }
 

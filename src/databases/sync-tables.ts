@@ -106,6 +106,11 @@ export interface SyncTablesOptions {
    * first copy waits as well. Changes are applied at any time. Default: always.
    */
   readonly between?: readonly [from: string, to: string] | undefined;
+  /**
+   * How often all tables are copied again, in ms, which repairs what no trigger has noticed. With
+   * 86 400 000, that is at midnight UTC. It is left out while a copy is under way. Default: never.
+   */
+  readonly copyEveryMs?: number | undefined;
   /** Default: nothing is logged. */
   readonly logger?: Logger | undefined;
   /** Default: the system's. */
@@ -143,6 +148,7 @@ const RULES: Rules = {
   pollMs: wholeNumber(1, 3_600_000),
   maxRowsPerSecond: wholeNumber(1),
   between: BETWEEN,
+  copyEveryMs: wholeNumber(1000),
   logger: withMethods('debug', 'info', 'warn', 'error'),
   clock: withMethods('now', 'wallMs', 'after', 'soon'),
 };

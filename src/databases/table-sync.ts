@@ -49,7 +49,11 @@ export interface TableSyncParts {
   ddl(signal: AbortSignal): Promise<SyncStatements>;
 }
 
+/** When the noted changes take this much room in the source, somebody should know. */
+const MUCH_BYTES = 1024 ** 3;
 const RETRY = { firstMs: 200, mostMs: 30_000 };
+/** Any long time would do: `resume` ends the wait. */
+const PAUSED_MS = 3_600_000;
 /** Other errors may go away, even if a person has to do something first. */
 const FINAL: readonly string[] = [
   'ERR_FENCED',
@@ -69,12 +73,18 @@ export class TableSync implements AsyncDisposable {
   /** Why it cannot go on. */
   #stopped: CoxswainError | undefined;
   #lastReason = '';
+  #isPaused = false;
+  /** Ends a pause, and the wait after an error. */
+  readonly #resumed: Pause;
+  /** Resolves when the step that is under way has ended, in whichever way. */
+  #step: Promise<unknown> = Promise.resolve();
 
   /** @internal */
   constructor(parts: TableSyncParts) {
     this.#parts = parts;
     this.#status = new StatusKeeper(parts.clock);
     this.#pause = new Pause(parts.clock);
+    this.#resumed = new Pause(parts.clock);
     this.#requests = new SyncRequests(parts.clock, () => this.#pause.wake());
   }
 
@@ -138,17 +148,29 @@ export class TableSync implements AsyncDisposable {
     let failures = 0;
     let watchdog = new Watchdog(clock, signal);
     this.#stopped = undefined;
+    /** Returns true if there is nothing to do for now. */
+    const takeStep = async () => {
+      session ??= await this.#open(watchdog.signal, fencingToken);
+      fencingToken = session.fencingToken;
+      return (await this.#requests.serve(session, watchdog.signal)) || session.isWaiting;
+    };
     while (!signal.aborted && this.#stopped === undefined) {
+      if (this.#isPaused) {
+        // Tables are often altered during a pause, so both databases are opened anew.
+        session = undefined;
+        this.#status.enter('paused');
+        await this.#resumed.wait(PAUSED_MS, signal);
+        continue;
+      }
       try {
         watchdog.start();
-        session ??= await this.#open(watchdog.signal, fencingToken);
-        fencingToken = session.fencingToken;
-        const isComplete = await this.#requests.serve(session, watchdog.signal);
+        const step = takeStep().finally(() => this.#noteRetained());
+        this.#step = step.catch(() => undefined);
+        const isIdle = await step;
         watchdog.stop();
         failures = 0;
         this.#lastReason = '';
-        if (!isComplete && !session.isWaiting) continue;
-        await this.#pause.wait(pollMs, signal);
+        if (isIdle) await this.#pause.wait(pollMs, signal);
       } catch (error) {
         session = undefined;
         watchdog.end();
@@ -158,11 +180,21 @@ export class TableSync implements AsyncDisposable {
         const isFenced = this.#fail(error) === 'ERR_FENCED' && token !== undefined;
         const delayMs = retryDelayMs(++failures, RETRY, Math.random());
         if (isFenced) await aborted(signal);
-        else await new Pause(clock).wait(delayMs, signal);
+        else await this.#resumed.wait(delayMs, signal);
       }
     }
     watchdog.end();
     if (this.#stopped === undefined) this.#status.enter('idle');
+  }
+
+  #noteRetained(): void {
+    const { logger, source, stream } = this.#parts;
+    const before = this.#status.read().retainedBytes ?? 0;
+    const bytes = source.retainedBytes;
+    this.#status.retain(bytes);
+    if (bytes === undefined || bytes < MUCH_BYTES || before >= MUCH_BYTES) return;
+    const advice = 'see whether a stream is behind, or was given up without uninstall()';
+    logger.warn({ stream, bytes }, `noted changes take over 1 GiB in the source; ${advice}`);
   }
 
   #fail(error: unknown): string {
@@ -221,6 +253,23 @@ export class TableSync implements AsyncDisposable {
    */
   caughtUp(options: SyncWaitOptions = {}): Promise<void> {
     return this.#ask('caughtUp', options, undefined);
+  }
+
+  /**
+   * Leaves both databases alone until `resume`, and resolves once this process no longer writes to
+   * them. Nothing is lost: the source goes on noting changes. In a cluster, call it on all members.
+   */
+  async pause(): Promise<void> {
+    this.#isPaused = true;
+    this.#pause.wake();
+    await this.#step;
+    const isActive = this.#running !== undefined && this.#stopped === undefined;
+    if (this.#isPaused && isActive) this.#status.enter('paused');
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#resumed.wake();
   }
 
   /** Copies tables again, all of them by default, while changes go on. */

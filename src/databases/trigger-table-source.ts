@@ -112,6 +112,11 @@ const CHECK = `
   '$1::pg_snapshot',
 );
 
+/** No row if nothing is installed. It needs no right on the schema. */
+const SIZE = `
+  select pg_total_relation_size(c.oid) from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where n.nspname = '${SCHEMA}' and c.relname = 'change'`;
+
 const PRUNED_AT_ONCE = 10_000;
 const MOST_PRUNE_ROUNDS = 100;
 
@@ -158,6 +163,8 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
 
   override async describe(signal: AbortSignal): Promise<SourceDescription> {
     const description = await super.describe(signal);
+    // Each attempt begins here, so the size is also known while the target is down.
+    await this.#measure(signal);
     if (!this.isStandby) return description;
     // Snapshots of a standby do not tell which transactions are running.
     const message = `${this.database.label}: this server is a standby; connect to the primary`;
@@ -404,10 +411,13 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
       const { count } = await inTransaction(database, 'begin', signal, (each) => each.query(prune));
       if (count < PRUNED_AT_ONCE) break;
     }
-    const size = `select pg_total_relation_size('${SCHEMA}.change')`;
-    const { rows } = await withConnection(database, signal, (each) => each.query(size));
-    this.#retainedBytes = Number(rows[0]?.[0]);
+    await this.#measure(signal);
     return writeCursor({ ...stored, released });
+  }
+
+  async #measure(signal: AbortSignal): Promise<void> {
+    const { rows } = await withConnection(this.database, signal, (each) => each.query(SIZE));
+    this.#retainedBytes = Number(rows[0]?.[0] ?? 0);
   }
 
   #isAltered(now: readonly Capture[]): boolean {

@@ -45,7 +45,8 @@ describe.skipIf(server === undefined)('with foreign keys, the target is equal', 
       await pair.from.query(`update ${name}_customer set n = 1 where id = ${old};
         insert into ${name}_customer select g from generate_series(3, 12000) g
           on conflict (id) do update set n = 2;
-        update ${name}_order set customer = ${next}; delete from ${name}_customer where id = ${old}`);
+        update ${name}_order set customer = ${next};
+        delete from ${name}_customer where id = ${old}`);
       await sync.caughtUp();
       expect(await pair.same(`select * from ${name}_item order by id`)).toHaveLength(3);
       await pair.same(`select min(id), count(*) from ${name}_customer`);
@@ -56,7 +57,8 @@ describe.skipIf(server === undefined)('with foreign keys, the target is equal', 
   test('after random moves, deletes and new keys, while it follows and copies', async () => {
     const cascade = 'on delete cascade on update cascade';
     await pair.both(`create table a (id int primary key, mail int unique);
-      create table b (id int primary key, a int references a ${cascade}, up int references b ${cascade});
+      create table b (id int primary key, a int references a ${cascade},
+        up int references b ${cascade});
       create table c (id int primary key, b int references b ${cascade},
         a int references a on delete set null on update cascade)`);
     const statements = [

@@ -45,6 +45,23 @@ describe.skipIf(server === undefined)('a copy', () => {
     expect(await countCopied('nightly')).toBe(299);
   });
 
+  test('is repeated at fixed times, however late the process has started', async () => {
+    await pair.both('create table daily (id int primary key)');
+    await pair.from.query('insert into daily values (1)');
+    let timeMs = Date.UTC(2026, 5, 1, 23, 58);
+    const clock = { ...systemClock, wallMs: () => timeMs };
+    const sync = await pair.sync(['daily'], { clock, copyEveryMs: 86_400_000 });
+    await sync.caughtUp();
+    const counts: number[] = [];
+    for (const minutes of [1, 1, 1, 24 * 60]) {
+      await pair.to.query('delete from daily');
+      timeMs += minutes * 60_000;
+      await sync.caughtUp();
+      counts.push(await countCopied('daily'));
+    }
+    expect(counts).toEqual([0, 1, 0, 1]);
+  });
+
   test('reads no more rows in a second than it may', async () => {
     await pair.both('create table steady (id int primary key)');
     await pair.from.query('insert into steady select generate_series(1, 500)');

@@ -24,9 +24,11 @@ describe.skipIf(server === undefined)('the replication', () => {
     const logger = { debug: log, info: log, warn: log, error: log };
     const sync = await pair.sync(['patient'], { to: fromPg(pool), logger });
     await sync.caughtUp();
+    const { retainedBytes = 0 } = sync.status();
     line.cut();
-    await pair.from.query('insert into patient values (1)');
+    await pair.from.query('insert into patient select generate_series(1, 1000)');
     while (sync.status().errorCount < 2) await pair.from.query('select');
+    expect(sync.status().retainedBytes).toBeGreaterThan(retainedBytes + 50_000);
     expect(sync.status()).toMatchObject({
       state: 'retrying',
       reason: expect.stringContaining(`${database} at 127.0.0.1:${line.port}: `),
@@ -34,12 +36,48 @@ describe.skipIf(server === undefined)('the replication', () => {
     expect(sync.status().lagMs).toBeGreaterThan(0);
     line.mend();
     await sync.caughtUp();
-    await pair.same('select * from patient');
+    await pair.same('select * from patient order by id');
     expect(sync.status()).toMatchObject({ state: 'running', lagMs: 0 });
     // Otherwise the source would keep its changes for a week, in case that it comes back.
     await sync.uninstall();
     await pool.end();
     line.close();
+  });
+
+  test('leaves the target alone during a pause, and then misses nothing', async () => {
+    await pair.both('create table resting (id int primary key)');
+    const sync = await pair.sync(['resting']);
+    await sync.caughtUp();
+    await sync.pause();
+    expect(sync.status().state).toBe('paused');
+    await pair.to.query('alter table resting rename to away');
+    await pair.from.query('insert into resting values (1)');
+    await expect(sync.caughtUp({ timeoutMs: 50 })).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
+    await pair.to.query('alter table away rename to resting');
+    sync.resume();
+    await sync.caughtUp();
+    expect(await pair.same('select * from resting')).toEqual(['(1)']);
+    expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, lagMs: 0 });
+    await sync.pause();
+    await sync.close();
+    expect(sync.status()).toMatchObject({ state: 'idle', lagMs: 0 });
+  });
+
+  test('warns once when the noted changes take a gigabyte', async () => {
+    await pair.both('create table heavy (id int primary key)');
+    const source = fromPg(pair.from);
+    const connect = async () => {
+      const connection = await source.connect();
+      const query: typeof connection.query = (text, values) =>
+        connection.query(text.replace('pg_total_relation_size', '2e9 + $&'), values);
+      return { query, release: (error?: Error) => connection.release(error) };
+    };
+    const warnings: string[] = [];
+    const log = (_: object, message: string) => warnings.push(message);
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const sync = await pair.sync(['heavy'], { from: { label: 'shop', connect }, logger });
+    for (let round = 0; round < 3; round++) await sync.caughtUp();
+    expect(warnings).toEqual([expect.stringContaining('noted changes take over 1 GiB')]);
   });
 
   test('gives up on a connection that is dead without an error', async () => {
@@ -85,7 +123,6 @@ describe.skipIf(server === undefined)('the replication', () => {
       pair.to.query(`update coxswain.cursor set cursor = replace(cursor,
         '"timeline":"', '"timeline":"F') where stream = 'moved'`);
     const first = await run('insert into moved values (1)');
-    expect(first.status().retainedBytes).toBeUndefined();
     now += 20_000;
     await first.caughtUp();
     expect(first.status().retainedBytes).toBeGreaterThan(0);

@@ -1,5 +1,11 @@
 // Changed rows as events in a stream of Redis.
-import { fromPg, RedisEventSink, RedisEventSource, syncTables } from 'coxswain/databases';
+import {
+  type ChangeSink,
+  fromPg,
+  RedisEventSink,
+  RedisEventSource,
+  syncTables,
+} from 'coxswain/databases';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
@@ -93,6 +99,18 @@ describe.skipIf(server === undefined || refusal !== undefined)('a RedisEventSink
     await expect(source.read({ after: end }).next()).rejects.toMatchObject(lost);
     expect(await follow(new Map(), 4)).toBe(await source.end());
     await sync.uninstall();
+  });
+
+  test('is taken over by a new cluster only if it is told so', async () => {
+    const { signal } = new AbortController();
+    const claim = (token: number, takeOver = false): Promise<unknown> => {
+      const sink: ChangeSink = new RedisEventSink({ redis, stream, takeOver });
+      return sink.open('shop', token, signal);
+    };
+    await claim(9);
+    await expect(claim(2)).rejects.toThrow('pass takeOver: true');
+    expect(await claim(2, true)).toMatchObject({ fencingToken: 2 });
+    await clear();
   });
 
   test('refuses what it does not accept, by name', async () => {

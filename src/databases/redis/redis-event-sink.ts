@@ -12,6 +12,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
+  BOOLEAN,
   checkArgument,
   checkOptions,
   type Rule,
@@ -29,20 +30,30 @@ export interface RedisEventSinkOptions {
   readonly stream: string;
   /** About how many entries are kept. Default 1 000 000. */
   readonly maxEntries?: number | undefined;
+  /**
+   * Accepts a smaller fencing token than before. Pass true once when a new cluster has replaced the
+   * old one. Default false.
+   */
+  readonly takeOver?: boolean | undefined;
 }
 
 export const STREAM: Rule = {
   accepted: 'the key of a stream, without braces',
   accepts: (value) => typeof value === 'string' && /^[^{}]+$/.test(value),
 };
-const RULES: Rules = { redis: withMethods('call'), stream: STREAM, maxEntries: wholeNumber(1) };
+const RULES: Rules = {
+  redis: withMethods('call'),
+  stream: STREAM,
+  maxEntries: wholeNumber(1),
+  takeOver: BOOLEAN,
+};
 
 const CLAIM = `
 local stored = redis.call('HMGET', KEYS[1], 'fence', 'cursor', 'progress', 'name')
 if stored[4] and stored[4] ~= ARGV[3] then return {'taken', stored[4]} end
 local fence = tonumber(stored[1] or 0)
 local token = ARGV[1] == '' and fence + 1 or tonumber(ARGV[1])
-if token < fence then return {'fenced', stored[1]} end
+if token < fence and ARGV[4] ~= 'true' then return {'fenced', stored[1]} end
 redis.call('HSETNX', KEYS[1], 'epoch', ARGV[2])
 redis.call('HSET', KEYS[1], 'fence', string.format('%.0f', token), 'name', ARGV[3])
 return {'open', string.format('%.0f', token), stored[2], stored[3]}`;
@@ -83,9 +94,10 @@ export class RedisEventSink implements ChangeSink {
   async open(name: string, fencingToken: number | undefined): Promise<StreamPosition> {
     const token = fencingToken === undefined ? '' : String(fencingToken);
     const epoch = randomBytes(8).toString('hex');
-    const { redis, stream } = this.#options;
+    const { redis, stream, takeOver = false } = this.#options;
     const keys = ['1', stateKey(stream)];
-    const answer = await callRedis(redis, 'EVAL', CLAIM, ...keys, token, epoch, name);
+    const values = [token, epoch, name, String(takeOver)];
+    const answer = await callRedis(redis, 'EVAL', CLAIM, ...keys, ...values);
     const [state, fence, cursor, progress] = answer as readonly (string | null)[];
     if (state === 'taken') {
       const message = `Redis: the stream ${stream} belongs to another replication: ${fence}`;
@@ -102,7 +114,9 @@ export class RedisEventSink implements ChangeSink {
 
   #fenced(stored: string): CoxswainError {
     const message = `Redis: the stream ${this.#options.stream} was claimed with the token`;
-    return new CoxswainError('ERR_FENCED', `${message} ${stored}`);
+    const advice =
+      'if a new cluster has replaced the old one, pass takeOver: true to the sink once';
+    return new CoxswainError('ERR_FENCED', `${message} ${stored}; ${advice}`);
   }
 
   /** @internal */

@@ -5,7 +5,7 @@ import type { SyncTaskAbout } from './sync-task.ts';
 
 /** What is read of a `SyncStatus`. */
 export interface FollowedStatus {
-  readonly state: 'idle' | 'starting' | 'copying' | 'running' | 'retrying' | 'stopped';
+  readonly state: 'idle' | 'starting' | 'copying' | 'running' | 'paused' | 'retrying' | 'stopped';
   readonly reason?: string | undefined;
   readonly recordsSynced: number;
   readonly errorCount: number;
