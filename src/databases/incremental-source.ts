@@ -19,7 +19,8 @@ import type { SqlConnection, SqlDatabase } from './sql-database.ts';
 import { BEGIN_READING, list, quoteName } from './sql-text.ts';
 import type { TableMapping } from './table-options.ts';
 import { TableReader } from './table-reader.ts';
-import { inTransaction } from './transaction.ts';
+import { inTransaction, withConnection } from './transaction.ts';
+import { READ_STATE, readState } from './wal-position.ts';
 
 export interface IncrementalSourceOptions {
   readonly database: SqlDatabase;
@@ -38,6 +39,8 @@ interface Place {
 
 interface IncrementalCursor {
   readonly history: string;
+  /** It changes when a standby becomes the primary, and after a restore from an archive. */
+  readonly timeline: number;
   readonly places: Readonly<Record<string, Place>>;
 }
 
@@ -75,7 +78,8 @@ const BOUND = `
 export class IncrementalSource extends TableReader implements ChangeSource {
   readonly #options: IncrementalSourceOptions;
   #history = '';
-  #cursor: IncrementalCursor = { history: '', places: {} };
+  #timeline = 0;
+  #cursor: IncrementalCursor = { history: '', timeline: 0, places: {} };
   /** By the name of the table. */
   #rounds = new Map<string, Round>();
   readonly #sizes = new Map<string, PageSize>();
@@ -90,6 +94,8 @@ export class IncrementalSource extends TableReader implements ChangeSource {
     const description = await super.describe(signal);
     for (const table of this.tables) this.#timeOf(table);
     this.#history = description.database;
+    const { rows } = await withConnection(this.database, signal, (each) => each.query(READ_STATE));
+    this.#timeline = readState(rows[0] ?? []).timeline;
     return description;
   }
 
@@ -116,6 +122,11 @@ export class IncrementalSource extends TableReader implements ChangeSource {
       const message = `${this.database.label}: the last batch came from another database`;
       throw new CoxswainError('ERR_COMPACTED', message);
     }
+    // Rows that go back to an earlier state get no new time.
+    if ((known.timeline ?? this.#timeline) !== this.#timeline) {
+      const message = `${this.database.label}: the database was restored, or has failed over`;
+      throw new CoxswainError('ERR_COMPACTED', `${message}, and may lack the last changes`);
+    }
     const bounds = await this.#readBounds(signal);
     if (!bounds.isExact) {
       const message = `transactions that take longer than ${this.#options.overlapMs} ms are missed`;
@@ -127,7 +138,11 @@ export class IncrementalSource extends TableReader implements ChangeSource {
       const at = known.places?.[table.shape.name]?.at ?? this.#boundOf(table, bounds);
       return [table.shape.name, { at, columns }];
     });
-    this.#cursor = { history: this.#history, places: Object.fromEntries(places) };
+    this.#cursor = {
+      history: this.#history,
+      timeline: this.#timeline,
+      places: Object.fromEntries(places),
+    };
     this.#rounds = new Map();
     this.#known = new Map();
     const incomplete = places
@@ -216,14 +231,17 @@ export class IncrementalSource extends TableReader implements ChangeSource {
     return { changes, isComplete };
   }
 
-  /** The source keeps nothing, so only the tables are checked. */
+  /** The source keeps nothing, so only the tables and the timeline are checked. */
   async release(cursor: string, signal: AbortSignal): Promise<string> {
     const read = () =>
-      JSON.stringify(this.tables.map(({ columns, shape }) => [shape, layoutOf(columns)]));
+      JSON.stringify([
+        this.#timeline,
+        this.tables.map(({ columns, shape }) => [shape, layoutOf(columns)]),
+      ]);
     const before = read();
     await this.describe(signal);
     if (read() === before) return cursor;
-    const message = `${this.database.label}: a table has been altered`;
+    const message = `${this.database.label}: a table has been altered, or the server replaced`;
     throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }
 

@@ -213,8 +213,13 @@ function sourceOf(
   tables: readonly TableMapping[],
   { clock, install, logger }: { clock: Clock; install: boolean; logger: Logger },
 ): ChangeSource {
-  if (notify && (!('connect' in from) || isMysqlDatabase(from) || capture === 'timestamps')) {
+  const isPostgres = 'connect' in from && !isMysqlDatabase(from);
+  if (notify && (!isPostgres || capture === 'timestamps')) {
     throw invalidOption('syncTables: notify', notify, 'true only for triggers in PostgreSQL');
+  }
+  const { deletedColumn } = tables.find((table) => table.deletedColumn !== undefined) ?? {};
+  if (deletedColumn !== undefined && !isPostgres) {
+    throw invalidOption('syncTables: deletedColumn', deletedColumn, 'given only for PostgreSQL');
   }
   if ('transact' in from) {
     if (capture === 'timestamps') {

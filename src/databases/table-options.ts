@@ -20,7 +20,7 @@ export interface TableOptions {
   readonly columns?: readonly string[] | Readonly<Record<string, string>> | undefined;
   /**
    * A column that marks deleted rows: with a value, or with true if it is a boolean. The target
-   * does not get these rows. Default: every row counts.
+   * does not get these rows. Only for a source in PostgreSQL. Default: every row counts.
    */
   readonly deletedColumn?: string | undefined;
   /**

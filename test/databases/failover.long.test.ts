@@ -138,6 +138,35 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
     expect(warnings.at(-1)).toContain('all tables are copied again');
   });
 
+  test('rows that are followed by their times go back to what the standby has', async () => {
+    await primary.query(`alter table account add updated_at timestamptz default '2020-01-01';
+      insert into account values (1, 0)`);
+    const tables = [{ from: 'account', columns: ['n'] }];
+    const sync = await pair.sync(tables, {
+      from: source,
+      clock,
+      name: folder,
+      capture: 'timestamps',
+    });
+    await isReplayed();
+    await standby.query("alter system set primary_conninfo = ''");
+    await standby.query('select pg_reload_conf()');
+    await vi.waitFor(async () => {
+      expect((await standby.query('select from pg_stat_wal_receiver')).rowCount).toBe(0);
+    }, 30_000);
+    await primary.query('update account set n = 7, updated_at = now()');
+    await sync.caughtUp();
+    expect(await rowsOf(pair.to)).toEqual(['1: 7']);
+    await standby.query('select pg_promote()');
+    moveAddress();
+    // A step that is under way may still have the former primary.
+    await sync.caughtUp();
+    skippedMs += 20_000;
+    await sync.caughtUp();
+    await sync.close();
+    expect(await rowsOf(pair.to)).toEqual(['1: 0']);
+  });
+
   test('no change is missing if the primary is killed in the middle of many writes', async () => {
     const sync = await follow();
     let pool = primary;

@@ -122,6 +122,13 @@ describe.skipIf(server === undefined)('syncTables refuses', () => {
       [{ from: pair.from, to: {} }, 'syncTables: to'],
       [{ deletes: 'drop' }, 'sweep, keep'],
       [{ table: 'solid' }, "'table'"],
+      [
+        {
+          from: { ...accepted.from, dialect: 'mysql' },
+          tables: [{ from: 'solid', deletedColumn: 'gone' }],
+        },
+        'only for PostgreSQL',
+      ],
       [{ notify: true, capture: 'timestamps' }, 'triggers in PostgreSQL'],
     ];
     for (const [change, message] of wrong) {

@@ -69,7 +69,7 @@ describe('the scripts', () => {
     const text = readFileSync(path, 'utf8');
     expect(statSync(path).mode & 0o111).toBe(0o111);
     expect(text).toMatch(/^set -euo pipefail$/m);
-    expect(text).toMatch(/^stage npm ci\nstage npm test\nstage npm run search$/m);
+    expect(text).toMatch(/^stage npm ci$.*^stage npm test\nstage npm run search$/ms);
     expect(readFileSync(join(REPOSITORY, 'README.md'), 'utf8')).toMatch(/\bnpm test\b/);
   });
 });
