@@ -1,4 +1,5 @@
 // Two sites that are clusters of three, and replicate to each other while leaders are killed.
+import { SyncObserver } from 'coxswain/sync';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SiteCluster } from '../support/sync/site-cluster.ts';
@@ -121,4 +122,24 @@ test('an engine that starts during an election waits for the leader', async () =
   await value(Promise.all([eu.restart('b', 'us'), starting]));
   await value(write(us, 'later'));
   await clock.until(isSame, 120_000);
+});
+
+test('a site and an observer leave a member that answers but has lost its cluster', async () => {
+  // Only `us` asks, as if it were behind a firewall.
+  for (const engine of eu.engines.values()) engine.pause();
+  await clock.advance(1000);
+  const asked = lines.asked.filter(({ to }) => to === 'eu').at(-1)?.address ?? '';
+  const [lost = '', other = ''] = [asked.slice(-1), eu.ids.find((id) => !asked.endsWith(id))];
+  const observer = new SyncObserver({
+    ...{ name: 'edge', source: 'eu', addresses: [asked, `eu/${other}`], namespace: 'shop' },
+    ...{ carrier: lines.carrier('edge'), clock, random: () => 0.5 },
+  });
+  await value(observer.start());
+  eu.isolate(lost);
+  await clock.advance(3000);
+  await value(eu.keys(other).set('news', 1));
+  await clock.advance(45_000);
+  const found = { site: us.text('a').includes('news'), observer: observer.get('news') === 1 };
+  await value(observer.close());
+  expect(found).toEqual({ site: true, observer: true });
 });

@@ -77,7 +77,7 @@ export class Answerer {
       if (question.type === 'pull') batch = await this.#collect(peer, question, signal);
       if (isComparing(question)) {
         const compared = await comparing.answer(peer, question, signal);
-        return { standing: site.standingFor(peer), ...compared() };
+        return { standing: site.standingAt(site.appliedPlaceIn(peer), peer), ...compared() };
       }
     }
     return { standing: site.standingFor(peer), batch, wantsMarks: peer.wantsMarks };
@@ -91,7 +91,13 @@ export class Answerer {
     const { bell, site } = this.#parts;
     const { clock } = site;
     const untilMs = clock.now() + Math.min(waitMs, MOST_WAIT_MS);
-    while (!signal.aborted && clock.now() < untilMs && !hasNews(site.books, standing)) {
+    while (!signal.aborted && !hasNews(site.books, standing)) {
+      if (clock.now() >= untilMs) {
+        // A member that has lost its cluster would say for ever that nothing is new. This fails
+        // there, and the peer asks another member.
+        await site.refresh();
+        break;
+      }
       await this.#wait(peer, async () => {
         await bell.next(untilMs - clock.now(), signal);
         const leftMs = peer.answeredMs + GATHER_MS - clock.now();

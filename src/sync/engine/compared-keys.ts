@@ -78,7 +78,7 @@ export function lagBetween(sites: Sites, standing: Standing): number {
 
 function reachHere({ peer, site }: Sites, standing: Standing): Reach {
   const { books } = site;
-  const held = site.placeIn(peer).place;
+  const held = site.appliedPlaceIn(peer);
   const isWhole = held?.scan === undefined && held?.cursor.site === standing.site;
   return {
     known: books.known(),

@@ -2,7 +2,12 @@
 import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
-import { type JsonValue, versionFromJson, versionToJson } from '../../versions/index.ts';
+import {
+  type JsonValue,
+  type SiteLog,
+  versionFromJson,
+  versionToJson,
+} from '../../versions/index.ts';
 import { type BatchLimits, collect, readPage } from '../stream/index.ts';
 import type { Bell } from './bell.ts';
 import type { OwnSite } from './own-site.ts';
@@ -67,21 +72,49 @@ async function nextChanges(
   signal: AbortSignal,
 ): Promise<object> {
   const { clock } = site;
-  const untilMs = clock.now() + 1000 * countOf(question, 'wait', 0, MOST_WAIT);
+  const waitMs = 1000 * countOf(question, 'wait', 0, MOST_WAIT);
+  const untilMs = clock.now() + waitMs;
+  await checkMark(site, question);
   for (let next = question; ; ) {
     const changes = changesAfter(site, next);
     next = { ...question, after: changes.revision };
-    const leftMs = untilMs - clock.now();
     const isNews = changes.versions.length > 0 || changes.isMore;
-    if (isNews || leftMs <= 0 || signal.aborted) return changes;
-    await bell.next(leftMs, signal);
+    if (isNews || waitMs === 0 || signal.aborted) return changes;
+    if (clock.now() >= untilMs) {
+      // This fails at a member that has lost its cluster, and the reader asks another one.
+      await site.refresh();
+      return changesAfter(site, next);
+    }
+    await bell.next(untilMs - clock.now(), signal);
   }
+}
+
+/**
+ * A reader may give the mark that came with its revision. Rejects with ERR_COMPACTED if that is
+ * from a history which this site has lost: the reader has to begin again then, too.
+ */
+async function checkMark(
+  site: OwnSite,
+  question: Readonly<Record<string, unknown>>,
+): Promise<void> {
+  if (question['mark'] === undefined) return;
+  const { log } = site;
+  const after = countOf(question, 'after', 0, Number.MAX_SAFE_INTEGER);
+  const mark = countOf(question, 'mark', 0, Number.MAX_SAFE_INTEGER);
+  const isLost = () => after > log.revision || (log.markAt(after) ?? mark) !== mark;
+  // This member may only lag behind its own cluster.
+  if (isLost()) await site.refresh();
+  if (!isLost()) return;
+  const message = `${site.name} has lost the history up to revision ${after}: read all keys again`;
+  throw new CoxswainError('ERR_COMPACTED', message);
 }
 
 interface Changes {
   readonly site: string;
   /** To go on behind these changes. */
   readonly revision: number;
+  /** The fingerprint of the history up to `revision`. */
+  readonly mark: number | undefined;
   readonly isMore: boolean;
   readonly versions: readonly JsonValue[];
 }
@@ -103,7 +136,7 @@ function changesAfter(site: OwnSite, question: Readonly<Record<string, unknown>>
   };
   const { isMore, next, versions } = collect(books, everything, limitsOf(question));
   return {
-    ...{ site: log.site, revision: next.cursor.revision, isMore },
+    ...{ ...placeAt(log, next.cursor.revision), isMore },
     versions: versions.filter(wantedBy(question)).map(versionToJson),
   };
 }
@@ -124,9 +157,13 @@ function presentKeys({ books, log }: OwnSite, question: Readonly<Record<string, 
   const isWanted = wantedBy(question);
   const present = versions.filter((version) => !version.deleted && isWanted(version));
   return {
-    ...{ site: log.site, revision: log.revision, isMore: upTo !== undefined, behind: upTo },
+    ...{ ...placeAt(log, log.revision), isMore: upTo !== undefined, behind: upTo },
     versions: present.map(versionToJson),
   };
+}
+
+function placeAt(log: SiteLog, revision: number): Pick<Changes, 'mark' | 'revision' | 'site'> {
+  return { site: log.site, revision, mark: log.markAt(revision) };
 }
 
 /** A reader may want only keys that begin with some texts. */

@@ -115,10 +115,23 @@ export class OwnSite {
     return unstored;
   }
 
+  /**
+   * The place up to which the machine of this member has the peer's versions. A follower hears that
+   * a batch was taken before it applies that batch.
+   */
+  appliedPlaceIn(peer: Peer): Place | undefined {
+    const { place, revision } = this.placeIn(peer);
+    return revision <= this.log.revision ? place : this.books.recordOf(peer.site).record?.place;
+  }
+
   /** What this site says about itself to a peer. */
   standingFor(peer: Peer): Standing {
+    return this.standingAt(this.placeIn(peer).place, peer);
+  }
+
+  /** Like `standingFor`, with another place in the peer's log. */
+  standingAt(place: Place | undefined, peer: Peer): Standing {
     const { log } = this;
-    const { place } = this.placeIn(peer);
     const scan = place?.scan;
     return {
       site: log.site,

@@ -10,8 +10,6 @@ interface Observed {
 export class ObservedKeys {
   readonly #keys = new Map<string, Observed>();
   #copy = 0;
-  /** The source has another history since: its revisions say nothing about what is here. */
-  #isOtherHistory = false;
 
   get size(): number {
     return this.#keys.size;
@@ -28,9 +26,8 @@ export class ObservedKeys {
   }
 
   /** All keys are shown again, page by page. Until then, those that are here stay. */
-  beginCopy(isOtherHistory: boolean): void {
+  beginCopy(): void {
     this.#copy++;
-    this.#isOtherHistory ||= isOtherHistory;
   }
 
   /** Returns what has changed here. A key may be shown again as it was. */
@@ -45,22 +42,19 @@ export class ObservedKeys {
   endCopy(): readonly Version[] {
     const gone = [...this.#keys.values()].filter(({ copy }) => copy < this.#copy);
     for (const { version } of gone) this.#keys.delete(version.key);
-    this.#isOtherHistory = false;
     return gone.map(({ version }) => version);
   }
 
   #takes(version: Version): boolean {
-    const { deleted, key, revision, stamp } = version;
+    const { checksum, deleted, key, revision, stamp } = version;
     const known = this.#keys.get(key);
-    const isComparable = known !== undefined && !(this.#isOtherHistory && known.copy < this.#copy);
-    // A page may be newer than the changes that are read after it.
-    if (isComparable && revision < known.version.revision) {
-      this.#keys.set(key, { ...known, copy: this.#copy });
-      return false;
-    }
+    // A page may be newer than the changes that are read after it. The revisions of an earlier copy
+    // tell nothing: they may be from a history that the source has lost.
+    if (known?.copy === this.#copy && revision < known.version.revision) return false;
     if (deleted) return this.#keys.delete(key);
     this.#keys.set(key, { version, copy: this.#copy });
-    const before = known?.version.stamp.dot;
-    return before?.site !== stamp.dot.site || before.revision !== stamp.dot.revision;
+    if (known === undefined || known.version.checksum !== checksum) return true;
+    const before = known.version.stamp.dot;
+    return before.site !== stamp.dot.site || before.revision !== stamp.dot.revision;
   }
 }

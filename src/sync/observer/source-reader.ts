@@ -5,10 +5,16 @@ import { isPlainObject } from '../../lib/check-arguments.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
 import { siteNameOf, type Version, versionFromJson } from '../../versions/index.ts';
 
-export interface Shown {
-  /** The site with its epoch, which changes when it has lost a part of its history. */
+/** A place in the log of the source. */
+export interface SourcePlace {
+  /** The site with its epoch, which changes when the site knows that it was restored. */
   readonly site: string;
   readonly revision: number;
+  /** The fingerprint of the history up to there. It also shows a restore that nobody announced. */
+  readonly mark: number | undefined;
+}
+
+export interface Shown extends SourcePlace {
   readonly isMore: boolean;
   readonly versions: readonly Version[];
   /** The last key of a page. */
@@ -39,9 +45,12 @@ export class SourceReader {
     return this.#ask({ type: 'list', namespace, behind }, 0, signal);
   }
 
-  /** The changes after a revision. Waits for the first one, for `waitS` seconds at most. */
-  changes(after: number, waitS: number, signal: AbortSignal): Promise<Shown> {
-    return this.#ask({ type: 'pull', after, wait: waitS }, waitS, signal);
+  /**
+   * The changes after a place. Waits for the first one, for `waitS` seconds at most. Rejects with
+   * ERR_COMPACTED if the source no longer has that place.
+   */
+  changes({ mark, revision }: SourcePlace, waitS: number, signal: AbortSignal): Promise<Shown> {
+    return this.#ask({ type: 'pull', after: revision, mark, wait: waitS }, waitS, signal);
   }
 
   async #ask(question: object, waitS: number, signal: AbortSignal): Promise<Shown> {
@@ -61,7 +70,7 @@ export class SourceReader {
 
   #read(bytes: Uint8Array, address: string): Shown {
     const answer: unknown = JSON.parse(decodeUtf8(bytes));
-    const { behind, isMore, revision, site, versions } = isPlainObject(answer) ? answer : {};
+    const { behind, isMore, mark, revision, site, versions } = isPlainObject(answer) ? answer : {};
     const isWhole = typeof site === 'string' && Number.isSafeInteger(revision);
     if (!isWhole || !Array.isArray(versions)) {
       throw new CoxswainError('ERR_FRAME', `${address} gave an answer that lacks its versions`);
@@ -77,6 +86,7 @@ export class SourceReader {
     return {
       site,
       revision: revision as number,
+      mark: typeof mark === 'number' ? mark : undefined,
       isMore: isMore === true,
       versions: versions.map(versionFromJson).filter(isWanted),
       behind: typeof behind === 'string' ? behind : undefined,

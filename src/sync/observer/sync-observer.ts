@@ -11,11 +11,11 @@ import { checkWait } from '../check-calls.ts';
 import { Waits } from '../engine/index.ts';
 import { ObservedKeys } from './observed-keys.ts';
 import { checkObserver, type SyncObserverOptions } from './observer-options.ts';
-import { type Shown, SourceReader } from './source-reader.ts';
+import { type Shown, type SourcePlace, SourceReader } from './source-reader.ts';
 
 /**
- * - `copying`: the first copy goes on, so keys are missing. `current`: as far as is known, it has
- *   everything.
+ * - `copying`: all keys are being read. The first time, keys are missing; later they may be old.
+ * - `current`: as far as is known, it has everything.
  * - `unreachable`: the last question has failed. It asks again, and has what it had before.
  */
 export type SyncObserverState = 'copying' | 'current' | 'unreachable' | 'closed';
@@ -37,11 +37,18 @@ export interface SyncObserverEvents<V> {
   change: (version: KvVersion<V>) => void;
 }
 
+/** How far a copy of all keys is. */
+interface Copy {
+  /** The last key that was read. Undefined once all pages were. */
+  readonly behind: string | undefined;
+  /** The revision at which the last page was read. */
+  readonly revision: number;
+}
+
 const WAIT_S = 25;
+/** After a failure, the answer is wanted soon. Only a question that waits tests the member. */
+const SHORT_WAIT_S = 1;
 const RETRY = { firstMs: 200, mostMs: 30_000 };
-/** A member that lags behind its own cluster has a shorter log for a while. */
-const LAG_MS = 1000;
-const MOST_LAGS = 10;
 
 /**
  * Follows the keys of another site, for programs that read and never write. It keeps them in
@@ -60,10 +67,9 @@ export class SyncObserver<V = unknown>
   readonly #mistakes: HostMistakes;
   readonly #closing = new AbortController();
   #following: Promise<void> | undefined;
-  /** The site with its epoch. Undefined: all keys have to be copied, maybe again. */
-  #site: string | undefined;
-  /** The last one whose revisions can be compared with those that are here. */
-  #compared: string | undefined;
+  /** The changes up to here were taken. Undefined: all keys have to be copied, maybe again. */
+  #place: SourcePlace | undefined;
+  #copy: Copy | undefined;
   #revision = 0;
   #isComplete = false;
   #error: CoxswainError | undefined;
@@ -138,7 +144,8 @@ export class SyncObserver<V = unknown>
   #state(): SyncObserverState {
     if (this.#closing.signal.aborted) return 'closed';
     if (this.#error !== undefined) return 'unreachable';
-    return this.#isComplete ? 'current' : 'copying';
+    const isCopying = this.#place === undefined || this.#copy !== undefined;
+    return isCopying ? 'copying' : 'current';
   }
 
   async #follow(): Promise<void> {
@@ -150,8 +157,7 @@ export class SyncObserver<V = unknown>
       try {
         if (!isOpen) await carrier.open(name, refuse);
         isOpen = true;
-        if (this.#site === undefined) await this.#copy(signal);
-        else await this.#tail(signal);
+        await this.#step(signal);
         failures = 0;
         this.#error = undefined;
         this.#waits.look();
@@ -164,62 +170,75 @@ export class SyncObserver<V = unknown>
     }
   }
 
-  /** Reads all keys page by page, and then what has changed meanwhile. */
-  async #copy(signal: AbortSignal): Promise<void> {
-    let page = await this.#reader.page('', signal);
-    const { revision, site } = page;
-    this.#keys.beginCopy(site !== this.#compared);
-    for (;;) {
-      this.#take(page);
-      if (!page.isMore || page.behind === undefined) break;
-      page = await this.#reader.page(page.behind, signal);
-      // The pages belong to two histories, so they do not fit together.
-      if (page.site !== site) return;
-      // A load balancer may lead to a member that lags behind the first one, and lacks keys.
-      if (page.revision < revision) throw lagging();
+  /**
+   * Asks one question. The changes are read between the pages of a copy: at its end, a busy source
+   * would no longer have them. After a failure, the copy goes on where it was.
+   */
+  #step(signal: AbortSignal): Promise<void> {
+    const [copy, place] = [this.#copy, this.#place];
+    if (place === undefined) return this.#firstPage(signal);
+    if (copy?.behind === undefined || copy.revision > place.revision)
+      return this.#tail(place, signal);
+    return this.#nextPage(place, copy.behind, signal);
+  }
+
+  /** The keys that are here stay until the copy is complete. */
+  async #firstPage(signal: AbortSignal): Promise<void> {
+    const page = await this.#reader.page('', signal);
+    this.#keys.beginCopy();
+    this.#place = placeOf(page);
+    this.#takePage(page);
+  }
+
+  async #nextPage(place: SourcePlace, behind: string, signal: AbortSignal): Promise<void> {
+    const page = await this.#reader.page(behind, signal);
+    if (page.site !== place.site) this.#place = undefined;
+    else if (page.revision >= place.revision) this.#takePage(page);
+    else {
+      // Either a load balancer has led to a member that lags, and lacks keys, or the source was
+      // restored. A question for changes tells which.
+      await this.#tail(place, signal);
+      if (this.#place !== undefined) throw lagging();
     }
-    let changes = await this.#reader.changes(revision, 0, signal);
-    for (
-      ;
-      changes.site === site;
-      changes = await this.#reader.changes(changes.revision, 0, signal)
-    ) {
-      this.#take(changes);
-      if (changes.isMore) continue;
-      for (const gone of this.#keys.endCopy())
-        this.#tell({ ...gone, content: undefined, deleted: true });
-      this.#site = site;
-      this.#compared = site;
-      this.#revision = changes.revision;
-      this.#isComplete = true;
+  }
+
+  #takePage(page: Shown): void {
+    this.#copy = { behind: page.isMore ? page.behind : undefined, revision: page.revision };
+    this.#take(page);
+  }
+
+  async #tail(place: SourcePlace, signal: AbortSignal): Promise<void> {
+    const changes = await this.#changes(place, signal);
+    if (changes?.site !== place.site || changes.revision < place.revision) {
+      this.#place = undefined;
       return;
     }
-  }
-
-  async #tail(signal: AbortSignal): Promise<void> {
-    for (let lags = 0; lags < MOST_LAGS; lags++) {
-      // After a failure, the answer is wanted soon.
-      const isCalm = lags === 0 && this.#error === undefined;
-      const changes = await this.#changes(isCalm ? WAIT_S : 0, signal);
-      if (changes === undefined || changes.site !== this.#site) {
-        this.#site = undefined;
-        return;
-      }
-      if (changes.revision >= this.#revision) {
-        this.#take(changes);
-        this.#revision = changes.revision;
-        return;
-      }
-      await pause(this.#clock, LAG_MS, signal);
+    this.#take(changes);
+    this.#place = placeOf(changes);
+    const copy = this.#copy;
+    if (copy !== undefined) {
+      if (changes.isMore) return;
+      // The member may lag behind the one that gave the page. The next page must not wait for it.
+      this.#copy = { ...copy, revision: changes.revision };
+      if (copy.behind !== undefined) return;
+      this.#endCopy();
     }
-    // The source was put back to an earlier state. What is here stays until the copy is complete.
-    this.#site = undefined;
-    this.#compared = undefined;
+    this.#revision = changes.revision;
   }
 
-  async #changes(waitS: number, signal: AbortSignal): Promise<Shown | undefined> {
+  #endCopy(): void {
+    this.#copy = undefined;
+    for (const gone of this.#keys.endCopy()) {
+      this.#tell({ ...gone, content: undefined, deleted: true });
+    }
+    this.#isComplete = true;
+  }
+
+  /** Undefined if the source no longer has that place. */
+  async #changes(place: SourcePlace, signal: AbortSignal): Promise<Shown | undefined> {
+    const waitS = this.#error === undefined ? WAIT_S : SHORT_WAIT_S;
     try {
-      return await this.#reader.changes(this.#revision, waitS, signal);
+      return await this.#reader.changes(place, this.#copy === undefined ? waitS : 0, signal);
     } catch (error) {
       if ((error as Partial<CoxswainError>).code === 'ERR_COMPACTED') return undefined;
       throw error;
@@ -249,6 +268,11 @@ export class SyncObserver<V = unknown>
   #decoded(version: Version): KvVersion<V> {
     return decodeAmongOthers(version, this.#codec);
   }
+}
+
+/** Leaves out the versions, so that they are not kept. */
+function placeOf({ mark, revision, site }: Shown): SourcePlace {
+  return { site, revision, mark };
 }
 
 async function refuse(): Promise<never> {

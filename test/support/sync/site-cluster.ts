@@ -85,6 +85,11 @@ export class SiteCluster {
     await engine.start();
   }
 
+  /** The member loses the others of its cluster. Other sites still reach it. */
+  isolate(id: string): void {
+    this.#cluster.network.isolate(id);
+  }
+
   /** The process of the member ends. */
   async kill(id: string): Promise<void> {
     const engine = this.engines.get(id);

@@ -148,6 +148,18 @@ export class EngineSite {
     return found;
   }
 
+  /** A machine with the present state, as a copy of the disk would have it. */
+  async image(): Promise<KvMachine> {
+    const snapshot = Buffer.concat([...this.machine.snapshot()]);
+    const machine = await KvMachine.create({ site: `${this.name}@1` });
+    await machine.restore(
+      (async function* () {
+        yield snapshot;
+      })(),
+    );
+    return machine;
+  }
+
   get isCurrent(): boolean {
     return this.engine.peers().every(({ state }) => state === 'current');
   }

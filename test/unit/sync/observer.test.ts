@@ -108,7 +108,64 @@ test('an observer follows a site that was put back to a backup', async () => {
   const restored = await world.site('eu');
   await restored.keys().set('a', 'restored');
   await world.clock.until(() => observer.get('a') === 'restored');
+  await world.clock.until(() => observer.status().state === 'current');
   expect(keysOf(observer)).toEqual([['a', 'restored']]);
+});
+
+test.each([
+  ['still has', 100],
+  ['no longer has', 2],
+])(
+  'an observer notices a restored disk, if the site %s the changes since its place',
+  async (_title, keepRevisions) => {
+    await eu.proposer.propose({ type: 'configure', settings: { keepRevisions } });
+    await eu.keys().set('a', 'old');
+    const machine = await eu.image();
+    for (const key of ['a', 'b', 'c']) await eu.keys().set(key, 'lost');
+    const { observer, seen } = observe();
+    await world.value(observer.start());
+    seen.length = 0;
+    // The site keeps its epoch, and writes on beyond the revision of the observer.
+    await world.value(eu.engine.close());
+    const restored = await world.unstarted('eu', { machine });
+    for (const key of ['d', 'b', 'e', 'e', 'e', 'e', 'e']) await restored.keys().set(key, 'new');
+    await world.value(restored.engine.start());
+    await world.clock.advance(60_000);
+    expect(seen.sort()).toEqual(['a "old"', 'b "new"', 'c gone', 'd "new"', 'e "new"']);
+    expect(keysOf(observer).join(' ')).toBe('a,old b,new d,new e,new');
+  },
+);
+
+/** Writes six keys, and makes each of them a page. */
+async function writePages(): Promise<void> {
+  for (let at = 0; at < 6; at++) await eu.keys().set(`key ${at}`, at);
+  world.lines.onQuestion = ({ bytes }) => {
+    const question = JSON.parse(Buffer.from(bytes).toString());
+    const limit = question.type === 'list' ? 1 : undefined;
+    return Buffer.from(JSON.stringify({ ...question, limit }));
+  };
+}
+
+test('the first copy of an observer ends although the source drops changes meanwhile', async () => {
+  await writePages();
+  let written = 0;
+  world.lines.onAnswer = async ({ bytes }) => {
+    await eu.keys().set('busy', ++written);
+    if (written === 4) await eu.keys().delete('key 0');
+    return bytes;
+  };
+  const { observer } = observe();
+  await world.value(observer.start({ timeoutMs: 1000 }));
+  expect(observer.list('key').map(({ content }) => content)).toEqual([1, 2, 3, 4, 5]);
+});
+
+test('the first copy of an observer ends although every third answer is lost', async () => {
+  await writePages();
+  let answers = 0;
+  world.lines.onAnswer = ({ bytes }) => (++answers % 3 === 0 ? new Uint8Array(0) : bytes);
+  const { observer } = observe();
+  await world.value(observer.start());
+  expect(observer.status().keys).toBe(6);
 });
 
 test('a key that is missing in the page of a member that lags arrives all the same', async () => {

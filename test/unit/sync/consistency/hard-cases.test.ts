@@ -1,8 +1,9 @@
 // Checks with more differences than a sketch can tell, and checks during which something changes.
-import { PullStrategy } from 'coxswain/sync';
+import { ConsistencyChecker, PullStrategy } from 'coxswain/sync';
 import { expect, it } from 'vitest';
 import { Sketches } from '../../../../src/sync/engine/sketches.ts';
 import { keysNamed, lossyPair } from '../../../support/sync/lossy-pair.ts';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const keysOf = (differences) => differences.map(({ key }) => key).sort();
 
@@ -131,3 +132,31 @@ it('a check rejects with ERR_CLOSED if its engine is closed', async () => {
   await world.value(us.engine.close());
   expect(await result).toMatchObject({ code: 'ERR_CLOSED' });
 });
+
+it.each(['eu', 'us'])(
+  'a check at %s reports no batch that a follower has forwarded and not yet applied',
+  async (name) => {
+    const world = new SyncWorld();
+    const leader = await world.unstarted('us');
+    let isLagging = false;
+    const forwarding = (own) => ({
+      read: own.read,
+      propose: async (command) => {
+        if (!isLagging) await own.propose(command);
+        return leader.proposer.propose(command);
+      },
+    });
+    const eu = await world.site('eu', { peers: ['us'] });
+    const us = await world.site('us', { peers: ['eu'], proposer: forwarding });
+    await eu.keys().set('a', 1);
+    await world.agree(eu, us);
+    isLagging = true;
+    await eu.keys().set('b', 1);
+    await world.clock.advance(5000);
+    expect([leader.get('b'), us.get('b')]).toEqual([1, undefined]);
+    const [{ engine }, other] = name === 'eu' ? [eu, 'us'] : [us, 'eu'];
+    const report = await world.value(new ConsistencyChecker({ engine }).check(other));
+    expect(report).toMatchObject({ equal: true, extra: [], missing: [] });
+    await world.close();
+  },
+);
