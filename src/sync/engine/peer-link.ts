@@ -187,6 +187,16 @@ export class PeerLink {
     return !hasNews(this.#site.books, standing);
   }
 
+  /** Is everything here that was written at the peer up to this revision, by whichever route? */
+  hasArrived(revision: number): boolean {
+    const { owesMarks, standing } = this.peer;
+    if (standing === undefined || owesMarks) return false;
+    // The peer does not send what has come through other sites, so the place in its log may stay.
+    return (
+      this.hasAll('pull', revision) || (this.#site.books.known()[standing.site] ?? -1) >= revision
+    );
+  }
+
   /** Begins to ask. Only one member of a cluster does. */
   start(): void {
     this.#isRunning = true;

@@ -88,16 +88,18 @@ export class StreamDriver {
     const question = new AbortController();
     this.#question = question;
     let event: StreamEvent;
+    // The stream may be paused or stopped meanwhile, and may then begin to ask again.
+    const isOver = () => this.#question !== question;
     try {
       const { isMore } = await this.#work.exchange(this.#maxKeys, question.signal);
+      if (isOver()) return;
       this.#maxKeys = Math.min(this.strategy.batch.maxKeys, this.#maxKeys * 2);
       this.error = undefined;
       event = { type: 'answered', isMore, lag: this.#work.lag() };
     } catch (error) {
+      if (isOver()) return;
       event = this.#failed(error);
     }
-    // The stream was paused or stopped meanwhile, and may have begun to ask again.
-    if (this.#question !== question) return;
     this.#question = undefined;
     this.send(event);
   }

@@ -188,7 +188,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     const find = () => {
       if (this.#links.get(site) !== link) throw removed(site);
       const isSent = sent === undefined || link.hasAll('push', sent);
-      const isTaken = taken === undefined || link.hasAll('pull', taken);
+      const isTaken = taken === undefined || link.hasArrived(taken);
       return isSent && isTaken ? link.status() : undefined;
     };
     const what = [

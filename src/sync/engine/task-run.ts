@@ -10,6 +10,7 @@ import {
   taskAfterCall,
   taskAfterNews,
 } from '../stream/index.ts';
+import type { Exchanged } from './caller.ts';
 import type { PeerLink } from './peer-link.ts';
 import { StreamDriver, type StreamWork } from './stream-driver.ts';
 
@@ -85,6 +86,12 @@ export class TaskRun {
         const limits = { maxKeys, maxBytes: batch.maxBytes };
         const exchanged = await link.exchange(direction, limits, 0, signal);
         this.#versions += exchanged.versions ?? 0;
+        // The task may have been paused before the peer was asked.
+        if (signal.aborted) return exchanged;
+        // A peer that has nothing more may have been put back to before the target.
+        if (direction === 'pull' && isEmpty(exchanged) && !link.hasAll(direction, this.#target)) {
+          this.#target = undefined;
+        }
         this.#target ??= link.endOf(direction);
         this.#isDone = link.hasAll(direction, this.#target);
         return this.#isDone ? { isMore: false } : exchanged;
@@ -169,4 +176,8 @@ export class TaskRun {
     this.#updatedAt = Math.floor(this.#parts.clock.wallMs());
     this.#parts.onChange(this);
   }
+}
+
+function isEmpty({ isMore, versions }: Exchanged): boolean {
+  return !isMore && versions === 0;
 }

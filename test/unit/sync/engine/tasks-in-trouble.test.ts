@@ -1,6 +1,5 @@
 // Tasks and waits must not say that something has arrived which has not, whatever happened to the
 // other site, and listeners may call the engine again.
-import { KvMachine } from 'coxswain/kv';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -33,13 +32,7 @@ test('a task brings what a site has that took the place of another one', async (
 test('a task sends what a site has written since its disk was put back', async () => {
   const { eu, tasks, us } = await start();
   await us.keys().set('first', 1);
-  const snapshot = Buffer.concat([...us.machine.snapshot()]);
-  const machine = await KvMachine.create({ site: 'us@1' });
-  await machine.restore(
-    (async function* () {
-      yield snapshot;
-    })(),
-  );
+  const machine = await us.image();
   for (let at = 0; at < 20; at++) await us.keys().set('key', at);
   await world.value(tasks.done(tasks.start('eu', { direction: 'push' }).id));
   await world.value(us.engine.close());
@@ -109,4 +102,48 @@ test('the first dry run shows the keys of the first copy', async () => {
     'c taken',
   ]);
   expect([us.text(), eu.status().sent]).toEqual(['', 0]);
+});
+
+test('a task that is paused before its first question is not completed by that', async () => {
+  const eu = await world.site('eu', { peers: [{ site: 'us' }] });
+  const us = await world.site('us', { peers: [{ ...manual, maxBytesPerSec: 1000 }] });
+  const { tasks } = us.engine;
+  await world.value(tasks.done(tasks.start('eu').id));
+  await eu.keys().set('a', 1);
+  // The bytes of the first task are not paid for yet, so this one waits.
+  const { id } = tasks.start('eu');
+  tasks.pause(id);
+  await world.clock.settle();
+  tasks.resume(id);
+  await world.value(tasks.done(id));
+  expect(us.get('a')).toBe(1);
+});
+
+test('a question that a pause has ended is not a failure of the task or of the peer', async () => {
+  const eu = await world.site('eu', { peers: [{ site: 'us' }] });
+  const { engine } = await world.site('us', { peers: ['eu'] });
+  await eu.keys().set('a', 1);
+  await world.agree();
+  const { id } = engine.tasks.start('eu');
+  engine.tasks.pause(id);
+  engine.pause();
+  await world.clock.settle();
+  expect(engine.peers()).toMatchObject([{ state: 'paused', reason: undefined }]);
+  engine.tasks.resume(id);
+  expect(await world.value(engine.tasks.done(id))).toMatchObject({ failures: 0 });
+});
+
+test('a task is completed although its peer was put back to before the target', async () => {
+  const { eu, tasks, us } = await start();
+  await eu.keys().set('kept', 1);
+  await world.value(tasks.done(tasks.start('eu').id));
+  const machine = await eu.image();
+  for (let at = 0; at < 50; at++) await eu.keys().set(`key ${at}`, at);
+  const { id } = tasks.start('eu', { batchSize: 1 });
+  await world.clock.until(() => us.get('key 0') === 0, 1000, 1);
+  await world.value(eu.engine.close());
+  const back = await world.site('eu', { peers: [{ site: 'us' }], machine, ...drawing(0.6) });
+  await back.keys().set('new', 1);
+  await world.value(tasks.done(id));
+  expect(us.get('new')).toBe(1);
 });

@@ -70,3 +70,15 @@ test('a member sees each write arrive that another member of its site has taken'
     expect(us.get('a')).toBe(value);
   }
 });
+
+test('a site can wait for a write that has reached it through a third site', async () => {
+  world = new SyncWorld();
+  const eu = await world.site('eu', { peers: ['us', 'ap'] });
+  const us = await world.site('us', { peers: [{ site: 'eu' }, 'ap'] });
+  await world.site('ap', { peers: [{ site: 'eu' }, { site: 'us' }] });
+  await world.agree();
+  eu.engine.pause('us');
+  const { revision } = await eu.keys().set('a', 1);
+  await world.value(us.engine.waitFor('eu', { taken: revision }));
+  expect(us.get('a')).toBe(1);
+});
