@@ -25,8 +25,8 @@ export const reconcile: Bench = {
   async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
     const { rounds, smoke } = options;
     const load = smoke
-      ? { keys: 20, writes: 5, pairs: 1 }
-      : { keys: 20_000, writes: 5000, pairs: 8 };
+      ? { keys: 20, writes: 5, samples: 1 }
+      : { keys: 100_000, writes: 5000, samples: 20 };
     const { negentropy, missing } = findNegentropy(options.negentropy);
     const tables: Table[] = [];
     const records: object[] = [];
@@ -133,23 +133,24 @@ function cellOf(costs: readonly ReconcileCost[], field: keyof ReconcileCost, sha
 }
 
 function taxTableOf(taxes: ReadonlyMap<SyncMedium, SketchTaxResult>): Table {
-  const rows = [...taxes].map(([medium, { offUs, onUs }]) => {
-    const added = onUs.map((us, at) => us / (((offUs[at] ?? 0) + (offUs[at + 1] ?? 0)) / 2) - 1);
-    return { medium, offUs, onUs, added };
+  const rows = [...taxes].map(([medium, { sketchUs, writeUs }]) => {
+    const added = sketchUs.map((us, at) => us / (writeUs[at] ?? 0));
+    return { medium, sketchUs, writeUs, added };
   });
   const isCheap = rows.every(({ added }) => median(added) <= MOST);
   return {
     title: 'reconcile: what sketches at both sites cost a write that is replicated',
-    columns: ['sites', 'cpu µs without', 'with', 'added %', 'half are from', 'to'],
-    rows: rows.map(({ added, medium, offUs, onUs }) => [
+    columns: ['sites', 'cpu µs a write', 'for the sketches', 'added %', 'half are from', 'to'],
+    rows: rows.map(({ added, medium, sketchUs, writeUs }) => [
       medium === 'memory' ? 'in memory' : 'on disk, by HTTP',
-      formatNumber(median(offUs)),
-      formatNumber(median(onUs)),
+      formatNumber(median(writeUs)),
+      formatNumber(median(sketchUs)),
       ...[median(added), percentile(added, 0.25), percentile(added, 0.75)].map((share) => {
         return (share * 100).toFixed(1);
       }),
     ]),
     notes: [
+      'the sketches are timed by themselves, after every 1,000 writes to random keys',
       `${isCheap ? 'reached' : 'missed'}: at most ${MOST * 100} % more processor time a write`,
     ],
   };

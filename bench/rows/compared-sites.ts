@@ -11,10 +11,11 @@ import {
   SyncEngine,
   VersionReceiver,
 } from 'coxswain/sync';
+import type { SiteLog } from 'coxswain/versions';
 import type { ReconcileCost, SyncMedium } from './row-types.ts';
 import { openInMemory, openOnDisk, type Site, type Sites } from './sync-sites.ts';
 
-const NAMESPACE = 'bench';
+export const NAMESPACE = 'bench';
 const CONTENT = new Uint8Array(100).fill(120);
 const LOOK_MS = 5;
 const AT_ONCE = 1000;
@@ -57,6 +58,10 @@ export class ComparedSites {
     this.#source = engineOf(source, receiverOf(source));
     this.#target = engineOf({ ...target, carrier: this.#watched(target.carrier) }, this.#receiver);
     this.#checker = new ConsistencyChecker({ engine: this.#target });
+  }
+
+  get logs(): readonly SiteLog[] {
+    return [this.#sites.source.machine.siteLog, this.#sites.target.machine.siteLog];
   }
 
   /** Sketches are as large as the options of a checker need, and not made larger in advance. */

@@ -1,8 +1,9 @@
-// One row of the reconcile bench: comparing two sites with more and more differences, or writing
-// with and without sketches that follow.
+// One row of the reconcile bench: comparing two sites with more and more differences, or keeping
+// their sketches up to date while they write.
 import { createPrng, nextInteger, type Prng } from '../../src/lib/prng.ts';
+import { SketchedKeys } from '../../src/sync/stream/index.ts';
 import { collectGarbage } from './collect-garbage.ts';
-import { ComparedSites } from './compared-sites.ts';
+import { ComparedSites, NAMESPACE } from './compared-sites.ts';
 import { NegentropyPair } from './negentropy-pair.ts';
 import type {
   ReconcileCase,
@@ -19,6 +20,9 @@ const WARM = 2;
 const FEW_KEYS = 100_000;
 /** The numbers of the first keys are this far apart, so that lost keys lie between them. */
 const GAP = 100;
+/** An engine advances its sketches after so many writes, and has this plan by default. */
+const FOLLOWED = 1000;
+const PLAN = { seed: 1n, size: 4096 };
 
 export async function measureReconcile(spec: ReconcileSpec): Promise<ReconcileResult> {
   return { coxswain: await measureSites(spec), negentropy: await measureNegentropy(spec) };
@@ -88,30 +92,41 @@ function chooseKeys(
   return [...chosen];
 }
 
-/** Writes in turn to sites with sketches and to others without, and compares the windows. */
+/**
+ * Measures the work of keeping sketches up to date by itself, between the writes. The difference
+ * between runs with and without sketches is far smaller than their noise. So the engines here have
+ * no sketches, and this function advances the same class as often as an engine does.
+ */
 export async function measureSketchTax(spec: SketchTaxSpec): Promise<SketchTaxResult> {
-  const { keys, medium, pairs, writes } = spec;
-  const [off, on] = [await ComparedSites.open(medium), await ComparedSites.open(medium)];
-  for (const sites of [off, on]) await sites.write(firstKeys(keys));
-  await on.check();
-  const written = firstKeys(writes);
-  const offUs: number[] = [];
-  const onUs: number[] = [];
-  const measure = async (sites: ComparedSites): Promise<number> => {
-    // Otherwise one window would clean up after the one before it.
-    collectGarbage();
-    const start = process.cpuUsage();
-    await sites.write(written, 1);
-    const { system, user } = process.cpuUsage(start);
-    return (system + user) / writes;
+  const { keys, medium, samples, writes } = spec;
+  const prng = createPrng(1);
+  const sites = await ComparedSites.open(medium);
+  await sites.write(firstKeys(keys));
+  const sketches = sites.logs.map((log) => new SketchedKeys(log, NAMESPACE, PLAN));
+  const follow = async () => {
+    for (const sketch of sketches) sketch.advance(Number.POSITIVE_INFINITY);
   };
-  for (const sites of [off, on]) await measure(sites);
-  for (let pair = 0; pair < pairs; pair++) {
-    offUs.push(await measure(off));
-    onUs.push(await measure(on));
+  await follow();
+  const writeUs: number[] = [];
+  const sketchUs: number[] = [];
+  for (let left = WARM + samples; left > 0; left--) {
+    let [writing, following] = [0, 0];
+    for (let done = 0; done < writes; done += FOLLOWED) {
+      const length = Math.min(FOLLOWED, writes - done);
+      const written = Array.from({ length }, () => nextInteger(prng, 0, keys) * GAP);
+      writing += await cpuUsOf(() => sites.write(written, 1));
+      following += await cpuUsOf(follow);
+    }
+    writeUs.push(writing / writes);
+    sketchUs.push(following / writes);
   }
-  offUs.push(await measure(off));
-  await off.close();
-  await on.close();
-  return { offUs, onUs };
+  await sites.close();
+  return { writeUs: writeUs.slice(WARM), sketchUs: sketchUs.slice(WARM) };
+}
+
+async function cpuUsOf(work: () => Promise<void>): Promise<number> {
+  const start = process.cpuUsage();
+  await work();
+  const { system, user } = process.cpuUsage(start);
+  return system + user;
 }

@@ -323,16 +323,17 @@ export interface SketchTaxSpec {
   readonly kind: 'sketch-tax';
   readonly medium: SyncMedium;
   readonly keys: number;
-  /** How many keys are written in each window. */
+  /** How many keys are written for each sample. */
   readonly writes: number;
-  readonly pairs: number;
+  readonly samples: number;
 }
 
-/** The processor time of both sites for each write, window by window. */
+/** The processor time of both sites for each write, sample by sample. */
 export interface SketchTaxResult {
-  /** One more than those with sketches: before each of them, and after the last one. */
-  readonly offUs: readonly number[];
-  readonly onUs: readonly number[];
+  /** To make the write and replicate it. */
+  readonly writeUs: readonly number[];
+  /** To bring it into the sketches. */
+  readonly sketchUs: readonly number[];
 }
 
 export type RowSpec =
