@@ -59,6 +59,8 @@ export class History {
 
   /** The first version that was written after `revision`. */
   after(revision: number): Version | undefined {
+    // Readers of the change log mostly want the latest one. A search would visit older ones.
+    if (this.revision === revision + 1) return this.latest;
     return this.#at(this.#countUpTo(revision));
   }
 

@@ -12,20 +12,42 @@ const HALF_HIGH = 1 << 31;
 export class Field {
   low = 0;
   high = 0;
+  /** The halves of 0·a, 1·a and so on, up to 15·a. */
+  readonly #multiples = new Int32Array(32);
 
+  /** Takes four bits of b at a time, and looks up their product with a. */
   multiply(aLow: number, aHigh: number, bLow: number, bHigh: number): this {
+    const multiples = this.#multiplesOf(aLow, aHigh);
     let low = 0;
     let high = 0;
-    for (let bit = 0; bit < 64; bit++) {
-      // A branch on these random bits would be mispredicted half of the time.
-      const mask = ((bit < 32 ? bHigh : bLow) << bit) >> 31;
-      const carry = (high >> 31) & MODULUS;
-      high = ((high << 1) | (low >>> 31)) ^ (aHigh & mask);
-      low = (low << 1) ^ carry ^ (aLow & mask);
+    for (let bit = 0; bit < 64; bit += 4) {
+      const at = 2 * (((bit < 32 ? bHigh : bLow) << bit) >>> 28);
+      const top = high >>> 28;
+      // The bits that are shifted out, times the modulus.
+      const carry = top ^ (top << 1) ^ (top << 3) ^ (top << 4);
+      high = ((high << 4) | (low >>> 28)) ^ (multiples[at + 1] ?? 0);
+      low = (low << 4) ^ carry ^ (multiples[at] ?? 0);
     }
     this.low = low;
     this.high = high;
     return this;
+  }
+
+  /** An element multiplies its weight twice, so the multiples of the last number are kept. */
+  #multiplesOf(aLow: number, aHigh: number): Int32Array {
+    const multiples = this.#multiples;
+    if (multiples[2] === aLow && multiples[3] === aHigh) return multiples;
+    for (let factor = 0; factor < 8; factor++) {
+      const low = multiples[2 * factor] ?? 0;
+      const high = multiples[2 * factor + 1] ?? 0;
+      const twiceLow = (low << 1) ^ ((high >> 31) & MODULUS);
+      const twiceHigh = (high << 1) | (low >>> 31);
+      multiples[4 * factor] = twiceLow;
+      multiples[4 * factor + 1] = twiceHigh;
+      multiples[4 * factor + 2] = twiceLow ^ aLow;
+      multiples[4 * factor + 3] = twiceHigh ^ aHigh;
+    }
+    return multiples;
   }
 
   /**

@@ -5,96 +5,126 @@
 /** The keys are spread over so many tables, each of which grows by itself. */
 const TABLES = 256;
 const FIRST_SLOTS = 8;
+/** The words of a slot: the halves of the hash and of the version, side by side in memory. */
+const WORDS = 4;
 
 export class KeyTable {
   readonly #tables: readonly SmallTable[] = Array.from({ length: TABLES }, () => new SmallTable());
+  /** Takes a bigint apart. Its own operators would create several for each call. */
+  readonly #whole = new BigUint64Array(2);
+  readonly #entry = new Int32Array(this.#whole.buffer);
 
   nameOf(hash: bigint): string | undefined {
-    return this.#tableOf(hash).nameOf(hash);
+    return this.#tableOf(hash).nameOf(this.#entry);
   }
 
   /** Returns the version that the key had before. */
   set(hash: bigint, name: string, version: bigint): bigint | undefined {
-    return this.#tableOf(hash).set(hash, name, version);
+    this.#whole[1] = version;
+    return this.#tableOf(hash).set(this.#entry, name) ? this.#whole[1] : undefined;
   }
 
   /** Returns the version that the key had. */
   delete(hash: bigint): bigint | undefined {
-    return this.#tableOf(hash).delete(hash);
+    return this.#tableOf(hash).delete(this.#entry) ? this.#whole[1] : undefined;
   }
 
   #tableOf(hash: bigint): SmallTable {
-    return this.#tables[Number(BigInt.asUintN(8, hash))] as SmallTable;
+    this.#whole[0] = hash;
+    return this.#tables[(this.#entry[0] ?? 0) & (TABLES - 1)] as SmallTable;
   }
 }
 
-/** A key is in the first free slot from the one on that its hash names. */
+/**
+ * A key is in the first free slot from the one on that its hash names. An `entry` has the words of
+ * one slot.
+ */
 class SmallTable {
-  #hashes = new BigUint64Array(FIRST_SLOTS);
-  #versions = new BigUint64Array(FIRST_SLOTS);
+  /** Zeros in a free slot. */
+  #words = new Int32Array(FIRST_SLOTS * WORDS);
   /** Undefined for a free slot. */
   #names: (string | undefined)[] = new Array(FIRST_SLOTS).fill(undefined);
   #size = 0;
 
-  nameOf(hash: bigint): string | undefined {
-    return this.#names[this.#slotOf(hash)];
+  nameOf(entry: Int32Array): string | undefined {
+    return this.#names[this.#slotOf(entry, 0)];
   }
 
-  set(hash: bigint, name: string, version: bigint): bigint | undefined {
-    const slot = this.#slotOf(hash);
-    const before = this.#names[slot] === undefined ? undefined : this.#versions[slot];
-    this.#put(slot, hash, name, version);
-    if (before !== undefined) return before;
+  /** Returns true if the key was present. Then `entry` has its former version. */
+  set(entry: Int32Array, name: string): boolean {
+    const slot = this.#slotOf(entry, 0);
+    if (!this.#isFree(slot)) {
+      this.#swapVersions(slot, entry);
+      return true;
+    }
+    this.#put(slot, entry, 0, name);
     this.#size++;
     if (this.#size * 4 > this.#names.length * 3) this.#grow();
-    return undefined;
+    return false;
   }
 
-  delete(hash: bigint): bigint | undefined {
+  /** Returns true if the key was present. Then `entry` has its version. */
+  delete(entry: Int32Array): boolean {
     const mask = this.#names.length - 1;
-    let free = this.#slotOf(hash);
-    if (this.#names[free] === undefined) return undefined;
-    const before = this.#versions[free];
+    let free = this.#slotOf(entry, 0);
+    if (this.#isFree(free)) return false;
+    this.#swapVersions(free, entry);
     this.#size--;
     // Keys behind the free slot move up, unless that would put them before their own slot.
-    for (let slot = (free + 1) & mask; this.#names[slot] !== undefined; slot = (slot + 1) & mask) {
-      const own = this.#firstSlotOf(this.#hashes[slot] ?? 0n);
+    for (let slot = (free + 1) & mask; !this.#isFree(slot); slot = (slot + 1) & mask) {
+      const own = this.#firstSlotOf(this.#words[slot * WORDS] ?? 0);
       if (((slot - own) & mask) < ((slot - free) & mask)) continue;
-      this.#put(free, this.#hashes[slot] ?? 0n, this.#names[slot], this.#versions[slot] ?? 0n);
+      this.#put(free, this.#words, slot * WORDS, this.#names[slot]);
       free = slot;
     }
     this.#names[free] = undefined;
-    return before;
+    this.#words.fill(0, free * WORDS, (free + 1) * WORDS);
+    return true;
   }
 
-  /** The slot that has the key, or the free one where it belongs. */
-  #slotOf(hash: bigint): number {
-    const mask = this.#names.length - 1;
-    let slot = this.#firstSlotOf(hash);
-    while (this.#names[slot] !== undefined && this.#hashes[slot] !== hash) slot = (slot + 1) & mask;
-    return slot;
+  /** The slot that has the key of the entry at `at`, or the free one where it belongs. */
+  #slotOf(entries: Int32Array, at: number): number {
+    const [words, mask] = [this.#words, this.#names.length - 1];
+    const first = entries[at] ?? 0;
+    const second = entries[at + 1];
+    for (let slot = this.#firstSlotOf(first); ; slot = (slot + 1) & mask) {
+      if (words[slot * WORDS] === first && words[slot * WORDS + 1] === second) return slot;
+      if (this.#isFree(slot)) return slot;
+    }
   }
 
-  #firstSlotOf(hash: bigint): number {
+  /** The names are elsewhere in memory, so they are only read where the words cannot tell. */
+  #isFree(slot: number): boolean {
+    return this.#words[slot * WORDS] === 0 && this.#names[slot] === undefined;
+  }
+
+  #firstSlotOf(word: number): number {
     // The lowest 8 bits are the same for all keys of this table.
-    return (Number(BigInt.asUintN(40, hash)) / TABLES) & (this.#names.length - 1);
+    return (word >>> 8) & (this.#names.length - 1);
   }
 
-  #put(slot: number, hash: bigint, name: string | undefined, version: bigint): void {
-    this.#hashes[slot] = hash;
+  #swapVersions(slot: number, entry: Int32Array): void {
+    for (let word = 2; word < WORDS; word++) {
+      const before = this.#words[slot * WORDS + word] ?? 0;
+      this.#words[slot * WORDS + word] = entry[word] ?? 0;
+      entry[word] = before;
+    }
+  }
+
+  #put(slot: number, entries: Int32Array, at: number, name: string | undefined): void {
+    for (let word = 0; word < WORDS; word++) {
+      this.#words[slot * WORDS + word] = entries[at + word] ?? 0;
+    }
     this.#names[slot] = name;
-    this.#versions[slot] = version;
   }
 
   #grow(): void {
-    const [hashes, names, versions] = [this.#hashes, this.#names, this.#versions];
-    const slots = 2 * names.length;
-    this.#hashes = new BigUint64Array(slots);
-    this.#versions = new BigUint64Array(slots);
-    this.#names = new Array(slots).fill(undefined);
+    const [words, names] = [this.#words, this.#names];
+    this.#words = new Int32Array(2 * words.length);
+    this.#names = new Array(2 * names.length).fill(undefined);
     for (const [slot, name] of names.entries()) {
-      const hash = hashes[slot] ?? 0n;
-      if (name !== undefined) this.#put(this.#slotOf(hash), hash, name, versions[slot] ?? 0n);
+      const at = slot * WORDS;
+      if (name !== undefined) this.#put(this.#slotOf(words, at), words, at, name);
     }
   }
 }
