@@ -17,7 +17,7 @@ import {
 } from 'coxswain/kv';
 import { recover } from 'coxswain/maintenance';
 import { rejoinMember } from 'coxswain/services';
-import { SyncEngine, VersionReceiver } from 'coxswain/sync';
+import { ConsistencyChecker, SyncEngine, VersionReceiver } from 'coxswain/sync';
 import { Random } from 'coxswain/testkit';
 import { dotText, type Vector, type Version } from 'coxswain/versions';
 import { Books } from '../../../src/sync/stream/index.ts';
@@ -26,13 +26,14 @@ import { NAMESPACE } from '../../../tools/sim-sites/plan.ts';
 import { openedOf } from '../../../tools/sim-sites/sim-site.ts';
 import { Harbour } from '../cluster/fleet.ts';
 import { MortalProcess } from './mortal-process.ts';
+import type { Wan } from './wans.ts';
 
 type Node = RaftNode<KvCommand, KvResult, KvQuery, KvAnswer>;
 
 export interface StormWorld {
   readonly clock: Clock;
   /** Connects the sites. Its members are `eu/a`, `us/b` and so on. */
-  readonly wan: MemoryNetwork;
+  readonly wan: Wan;
   readonly ledger: Ledger;
   readonly seed: number;
   note(site: string, what: string): void;
@@ -61,6 +62,8 @@ interface Applied {
 }
 
 const IDS = ['a', 'b', 'c'];
+export const ADDRESSES: readonly string[] = IDS.map((id) => `${id}@wan`);
+const CHECK_MS = 200;
 const USER = 'user';
 
 export class StormSite implements JudgedSite {
@@ -80,6 +83,9 @@ export class StormSite implements JudgedSite {
   #last = 0;
   /** The texts that users have written, as far as any member has applied them. */
   readonly texts = new Set<string>();
+
+  /** The number of comparisons with the other site that have ended with a report. */
+  checks = 0;
 
   constructor(world: StormWorld, name: string, peer: string) {
     this.name = name;
@@ -125,15 +131,16 @@ export class StormSite implements JudgedSite {
     });
     const shared = { proposer: node, machine, clock: process.clock };
     const receiver = new VersionReceiver({ ...shared, namespace: NAMESPACE });
-    const transport = process.transport(wan.transport(`${this.name}/${id}`));
+    const transport = process.transport(wan.transport(`${this.name}/${id}`, process.clock));
     const engine = new SyncEngine({
       ...{ ...shared, receivers: [receiver] },
       carrier: new TransportCarrier(transport, { address: `${id}@wan`, clock: process.clock }),
-      peers: [{ site: this.#peer, addresses: IDS.map((member) => `${member}@wan`) }],
+      peers: [{ site: this.#peer, addresses: ADDRESSES }],
       // Each epoch needs a name of its own.
       random: () => random.unit(),
     });
     engine.on('epoch', ({ reason }) => this.#world.note(this.name, `epoch: ${reason}`));
+    this.#compare(engine, process.clock);
     const member = { id, process, storage, machine, node, engine, isReady: false };
     this.members.set(id, member);
     void this.#startEngine(member);
@@ -206,6 +213,16 @@ export class StormSite implements JudgedSite {
       .filter(({ deleted }) => !deleted)
       .map(({ checksum, key, stamp }) => `${key} ${checksum} ${stamp.hlc}`)
       .join('\n');
+  }
+
+  /** Nothing is damaged in a storm, so a check must never find a difference. */
+  #compare(engine: SyncEngine, clock: Clock): void {
+    const checker = new ConsistencyChecker({ engine, clock, checkIntervalMs: CHECK_MS });
+    checker.on('report', (report) => {
+      this.checks++;
+      if (report.equal) return;
+      this.#world.ledger.fault(`a check at ${this.name} has found ${JSON.stringify(report)}`);
+    });
   }
 
   async #startEngine(member: StormMember): Promise<void> {

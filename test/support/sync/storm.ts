@@ -1,20 +1,31 @@
 // Two sites under fire: everything that happens to them follows from a seed.
-import { MemoryNetwork } from 'coxswain';
+import { TransportCarrier } from 'coxswain/carriers';
+import { SyncObserver } from 'coxswain/sync';
 import { ManualClock, Random } from 'coxswain/testkit';
 import { Ledger } from '../../../tools/sim-sites/ledger.ts';
-import { type Backup, type StormMember, StormSite, type StormWorld } from './storm-site.ts';
+import { NAMESPACE } from '../../../tools/sim-sites/plan.ts';
+import {
+  ADDRESSES,
+  type Backup,
+  type StormMember,
+  StormSite,
+  type StormWorld,
+} from './storm-site.ts';
+import { memoryWan, type Wan } from './wans.ts';
 
 const KEYS = ['k1', 'k2', 'k3', 'k4', 'k5', 'k6'];
 /** How long the sites have to agree once everything works again, in ms. */
 const SETTLE_MS = 15 * 60_000;
 const QUIET_MS = 30_000;
-/** How long a frame takes from site to site, if nothing is wrong. */
-const GOOD_MS = [5, 15] as const;
+/** Real sockets only make progress between two calls of `advance`. */
+const SLICE_MS = 5;
+/** Everybody who is on the lines between the sites. */
+export const ON_WAN: readonly string[] = ['eu/a', 'eu/b', 'eu/c', 'us/a', 'us/b', 'us/c', 'edge/a'];
 
 export class Storm implements StormWorld {
   readonly clock = new ManualClock();
   readonly ledger = new Ledger();
-  readonly wan: MemoryNetwork;
+  readonly wan: Wan;
   readonly seed: number;
   /** What happened how often. */
   readonly events: Record<string, number> = {};
@@ -26,12 +37,15 @@ export class Storm implements StormWorld {
   /** The site that is being replaced by its backup. Nothing else happens to it. */
   #restoring: StormSite | undefined;
 
-  constructor(seed: number) {
+  constructor(seed: number, wan?: Wan) {
     this.seed = seed;
     this.#random = new Random(seed, 'storm');
-    this.wan = new MemoryNetwork({ clock: this.clock, seed });
-    this.wan.delayMs = GOOD_MS;
+    this.wan = wan ?? memoryWan(this.clock, seed);
     this.#sites = [new StormSite(this, 'eu', 'us'), new StormSite(this, 'us', 'eu')];
+  }
+
+  get checks(): number {
+    return this.#sites.reduce((sum, { checks }) => sum + checks, 0);
   }
 
   note(site: string, what: string): void {
@@ -46,6 +60,7 @@ export class Storm implements StormWorld {
     await this.clock.until(() => this.#sites.every(({ isWell }) => isWell));
     const random = this.#random;
     const [unlucky, backupAt, restoreAt] = [random.pick(this.#sites), steps / 4, steps / 2];
+    const observer = await this.#observe(unlucky);
     let copy: Backup | undefined;
     let restored: Promise<void> = Promise.resolve();
     for (let step = 0; step < steps; step++) {
@@ -54,9 +69,28 @@ export class Storm implements StormWorld {
         restored = this.#restore(unlucky, copy);
       }
       await this.#step();
-      await this.clock.advance(random.integer(0, 60));
+      await this.#pass(random.integer(0, 60));
     }
-    return await this.#settle(restored);
+    return (await this.#settle(restored)) ?? faultOf(observer, unlucky);
+  }
+
+  async #observe({ name }: StormSite): Promise<SyncObserver<string>> {
+    const { clock, wan } = this;
+    const carrier = new TransportCarrier(wan.transport('edge/a', clock), {
+      address: 'a@wan',
+      clock,
+    });
+    const observer = new SyncObserver<string>({
+      ...{ name: 'edge', source: name, addresses: ADDRESSES, namespace: NAMESPACE },
+      ...{ carrier, clock, random: () => 0.5 },
+    });
+    await this.#value(observer.start());
+    return observer;
+  }
+
+  async #pass(ms: number): Promise<void> {
+    for (let left = ms; left > 0; left -= SLICE_MS)
+      await this.clock.advance(Math.min(left, SLICE_MS));
   }
 
   async #step(): Promise<void> {
@@ -108,22 +142,17 @@ export class Storm implements StormWorld {
     for (const eu of ['eu/a', 'eu/b', 'eu/c']) {
       for (const us of ['us/a', 'us/b', 'us/c']) {
         if (!isWhole && random.chance(0.5)) continue;
-        if (isOneWay) this.wan.cutOneWay(eu, us);
-        else this.wan.cut(eu, us);
+        this.wan.cutOneWay(eu, us);
+        if (!isOneWay) this.wan.cutOneWay(us, eu);
       }
     }
     this.#count(undefined, 'cut between the sites', isWhole ? 'whole' : 'in part');
     this.clock.after(random.integer(100, 3000), () => this.wan.heal());
   }
 
-  /** For a while, frames between the sites are lost, repeated and overtaken by others. */
   #spoilLines(): void {
-    const { wan } = this;
     this.#count(undefined, 'bad lines between the sites', '');
-    [wan.drop, wan.duplicate, wan.delayMs] = [0.1, 0.1, [5, 200]];
-    this.clock.after(this.#random.integer(500, 3000), () => {
-      [wan.drop, wan.duplicate, wan.delayMs] = [0, 0, GOOD_MS];
-    });
+    this.clock.after(this.#random.integer(500, 3000), this.wan.spoil());
   }
 
   #pause(site: StormSite, { id, process }: StormMember): void {
@@ -164,7 +193,7 @@ export class Storm implements StormWorld {
 
   async #settle(restored: Promise<void>): Promise<string | undefined> {
     this.note('--', 'the storm is over');
-    await this.clock.advance(3000);
+    await this.#pass(3000);
     await this.#value(restored);
     for (const site of this.#sites) {
       for (const id of site.down) await this.#value(site.start(id));
@@ -178,7 +207,7 @@ export class Storm implements StormWorld {
     }
     const revisions = () => this.#sites.map(({ leader }) => leader?.machine.revision).join();
     const before = revisions();
-    await this.clock.advance(QUIET_MS);
+    await this.#pass(QUIET_MS);
     if (revisions() !== before) return `the sites write on: ${before}, then ${revisions()}`;
     const known = new Set(this.#sites.flatMap(({ texts }) => [...texts]));
     const missing = this.#acknowledged.find((text) => !known.has(text));
@@ -202,7 +231,9 @@ export class Storm implements StormWorld {
   }
 
   #count(site: StormSite | undefined, event: string, what: string): void {
-    this.events[event] = (this.events[event] ?? 0) + 1;
+    for (const name of site === undefined ? [event] : [event, `${site.name}: ${event}`]) {
+      this.events[name] = (this.events[name] ?? 0) + 1;
+    }
     this.note(site?.name ?? '--', `${event} ${what}`);
   }
 
@@ -215,4 +246,14 @@ export class Storm implements StormWorld {
     await this.clock.until(() => isSettled, 120_000);
     return promise;
   }
+}
+
+function faultOf(observer: SyncObserver<string>, { leader }: StormSite): string | undefined {
+  const has = observer.list().map(({ checksum, key }) => `${key} ${checksum}`);
+  const present = [...(leader?.machine.siteLog.behind(NAMESPACE, '') ?? [])];
+  const expected = present.flatMap(({ checksum, deleted, key }) =>
+    deleted ? [] : `${key} ${checksum}`,
+  );
+  if (has.join() === expected.join()) return undefined;
+  return `the observer has ${has.join()}, and its source ${expected.join()}`;
 }
