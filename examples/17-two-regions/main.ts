@@ -6,6 +6,7 @@ import { counted, Output, wantsColour } from '../01-memory-cluster/output.ts';
 import { Line } from './line.ts';
 import { Region } from './region.ts';
 
+const FLAGS = 'flag.';
 const out = new Output(process.stdout, wantsColour(process.stdout, process.env));
 const secretOf = () => randomBytes(16).toString('hex');
 const [between, shop] = [secretOf(), secretOf()];
@@ -18,7 +19,7 @@ const observer = new SyncObserver<unknown>({
   addresses: eu.addresses,
   carrier: new HttpCarrier({ secrets: { eu: shop } }),
   namespace: 'config',
-  prefixes: ['flag.'],
+  prefixes: [FLAGS],
 });
 
 async function write(region: Region, by: string, key: string, value: unknown): Promise<void> {
@@ -43,6 +44,12 @@ async function show(): Promise<void> {
       return values;
     }),
   );
+  // Nobody waits for an observer, so the shop may be a moment behind.
+  const isBehind = ([key, value]: readonly [string, string]) =>
+    key.startsWith(FLAGS) && JSON.stringify(observer.get(key)) !== value;
+  while ([...(atEu ?? [])].some(isBehind)) {
+    await new Promise((resolve) => observer.once('change', resolve));
+  }
   const names = [...new Set([...(atEu?.keys() ?? []), ...(atUs?.keys() ?? [])])].sort();
   const rows = names.map((key) => {
     const seen = observer.get(key);
@@ -72,7 +79,7 @@ try {
   await write(us, 'ben', 'flag.refunds', true);
   await show();
 
-  out.section('Connected again', 'Both have changed the limits. Nobody’s edit is gone.');
+  out.section('Connected again', 'Both have changed the limits. The later edit wins.');
   line.mend();
   for (const region of [eu, us]) (await region.engine()).resume();
   await agree();
@@ -82,16 +89,19 @@ try {
       const sides = [conflict.target, conflict.source].map((side) => {
         return `${JSON.stringify(side.content)} by ${side.createdBy}`;
       });
-      const { key } = conflict.target;
-      out.say(`${key} was decided at ${region.name}: ${sides.join(' or ')}`);
+      out.say(`the conflict record at ${region.name} keeps both: ${sides.join(' and ')}`);
     }
   }
 
   out.section('Are they equal?', 'They need not send their keys to find out.');
   const checker = new ConsistencyChecker({ engine: await eu.engine() });
+  // In the first check, the two sides also agree on how they hash their keys.
+  await checker.check('us');
   const { bytes, equal, roundTrips } = await checker.check('us');
   if (!equal) throw new Error('the regions differ');
-  out.proved(`eu and us are equal: ${counted(roundTrips, 'round trip')}, ${bytes} bytes`);
+  out.proved(
+    `eu and us are equal: ${counted(roundTrips, 'round trip')}, ${bytes} bytes with headers`,
+  );
 } finally {
   await observer.close();
   await Promise.all([eu.close(), us.close()]);

@@ -11,11 +11,11 @@ test('two regions agree again after both have written, and no edit is gone', asy
     const row = text?.split('\n').find((line) => line.trim().startsWith(`${key}  `));
     return row?.trim().split(/ {2,}/).slice(1);
   };
-  expect(rowOf(connected, 'flag.checkout')?.slice(0, 2)).toEqual(['false', 'false']);
+  expect(rowOf(connected, 'flag.checkout')).toEqual(['false', 'false', 'false']);
   expect(rowOf(cut, 'limits')).toEqual(['{"perMinute":50}', '{"perMinute":200}', '–']);
-  expect(rowOf(cut, 'flag.checkout')?.slice(0, 2)).toEqual(['true', 'false']);
+  expect(rowOf(cut, 'flag.checkout')).toEqual(['true', 'false', 'true']);
   expect(rowOf(again, 'limits')).toEqual(['{"perMinute":200}', '{"perMinute":200}', '–']);
-  expect(rowOf(again, 'flag.refunds')?.slice(0, 2)).toEqual(['true', 'true']);
+  expect(rowOf(again, 'flag.refunds')).toEqual(['true', 'true', 'true']);
   expect(again).toContain('{"perMinute":50} by anna');
-  expect(stdout).toMatch(/eu and us are equal/);
+  expect(stdout).toMatch(/eu and us are equal: 1 round trip,/);
 });
