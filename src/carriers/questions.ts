@@ -8,6 +8,7 @@ interface Parameter {
   readonly least: number;
   readonly most: number;
   readonly default?: number;
+  readonly isOptional?: boolean;
 }
 
 const PULL: Readonly<Record<string, Parameter>> = {
@@ -15,6 +16,7 @@ const PULL: Readonly<Record<string, Parameter>> = {
   limit: { least: 1, most: 10_000, default: 1000 },
   /** In seconds. */
   wait: { least: 0, most: 25, default: 0 },
+  mark: { least: 0, most: Number.MAX_SAFE_INTEGER, isOptional: true },
 };
 
 const OPENING_BRACE = 0x7b;
@@ -55,10 +57,9 @@ function numbersOf(
     const accepted = names.join(', ') || 'no parameters here';
     throw refused(`there is no parameter ${JSON.stringify(unknown)}; accepted: ${accepted}`);
   }
-  const fields = Object.entries(known).map(([name, parameter]) => [
-    name,
-    numberOf(name, given.getAll(name), parameter),
-  ]);
+  const fields = Object.entries(known)
+    .filter(([name, { isOptional }]) => given.has(name) || isOptional !== true)
+    .map(([name, parameter]) => [name, numberOf(name, given.getAll(name), parameter)]);
   return Object.fromEntries(fields);
 }
 

@@ -11,6 +11,7 @@ import {
 import { type BatchLimits, collect, readPage } from '../stream/index.ts';
 import type { Bell } from './bell.ts';
 import type { OwnSite } from './own-site.ts';
+import type { Peer } from './peer.ts';
 import type { Taker } from './taker.ts';
 
 const BRACE = 0x7b;
@@ -27,10 +28,11 @@ export interface JsonParts {
   readonly site: OwnSite;
   readonly taker: Taker;
   readonly bell: Bell;
+  readonly peerOf: (name: string) => Peer | undefined;
 }
 
 export async function answerJson(
-  { bell, site, taker }: JsonParts,
+  { bell, peerOf, site, taker }: JsonParts,
   from: string,
   bytes: Uint8Array,
   signal: AbortSignal,
@@ -44,6 +46,11 @@ export async function answerJson(
     case 'list':
       return toBytes(presentKeys(site, question));
     case 'push': {
+      // The secret of an observer lies on many machines, and must not let them write.
+      if (peerOf(from) === undefined) {
+        const message = `${site.name} has no peer '${from}'; others may only read`;
+        throw new CoxswainError('ERR_PEER_REFUSED', message);
+      }
       const { versions } = question;
       if (!Array.isArray(versions))
         throw refused('versions', 'a list of versions in their JSON form');

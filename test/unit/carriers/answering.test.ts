@@ -19,6 +19,7 @@ test.each([
   ['/sync', '{"type":"meet"}'],
   ['/sync/', '{"type":"meet"}'],
   ['/sync/pull?after=0', '{"type":"pull","after":0,"limit":1000,"wait":0}'],
+  ['/sync/pull?after=3&mark=77', '{"type":"pull","after":3,"limit":1000,"wait":0,"mark":77}'],
   ['/sync/pull?keys=shop', '{"type":"list","namespace":"shop","behind":"","limit":1000}'],
   [
     '/sync/pull?keys=a%2Fb&behind=x%26y%20%C3%BC&limit=5',

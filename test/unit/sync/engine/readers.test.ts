@@ -1,4 +1,5 @@
 // Programs that are no sites read keys and changes in JSON.
+import { versionToJson } from 'coxswain/versions';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -15,7 +16,9 @@ afterEach(async () => {
 async function ask(question: object) {
   const bytes = Buffer.from(JSON.stringify(question));
   const { signal } = new AbortController();
-  const answer = world.lines.carrier('reader').ask('eu', 'eu', bytes, { signal, timeoutMs: 1000 });
+  const carrier = world.lines.carrier('reader');
+  await carrier.open('reader', async () => Buffer.of());
+  const answer = carrier.ask('eu', 'eu', bytes, { signal, timeoutMs: 1000 });
   return JSON.parse(Buffer.from(await world.value(answer)).toString());
 }
 
@@ -57,4 +60,16 @@ test.each([
   [{ type: 'list', namespace: 'shop', limit: -1 }, 'a whole number from 0 to 10000'],
 ])('a question for keys that is wrong is refused: %j', async (question, message) => {
   await expect(ask(question)).rejects.toThrow(message);
+});
+
+test('a reader cannot write, unless it is a peer', async () => {
+  const us = await world.site('us');
+  await us.keys().set('notice', 'closed');
+  const versions = [...us.machine.siteLog.behind('shop', '')].map(versionToJson);
+  const push = () => ask({ type: 'push', versions });
+  await expect(push()).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
+  expect(eu.machine.siteLog.latest('shop', 'notice')).toBeUndefined();
+  eu.engine.addPeer({ site: 'reader' });
+  expect(await push()).toMatchObject({ receptions: [{ type: 'taken' }] });
+  expect((await eu.keys().get('notice'))?.content).toBe('closed');
 });
