@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { CoxswainError } from 'coxswain';
-import { nodeMetrics, prometheusText, prometheusType } from 'coxswain/monitor';
+import { type MetricSource, prometheusText, prometheusType } from 'coxswain/monitor';
 import type { ConfigCommand } from '../01-memory-cluster/config-machine.ts';
 import type { ConfigNode } from '../01-memory-cluster/members.ts';
 
@@ -20,12 +20,13 @@ const LONGEST_BYTES = 64 * 1024;
  */
 export async function answer(
   node: ConfigNode,
+  metrics: readonly MetricSource[],
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  if (request.url === '/metrics') {
+  if (request.url?.split('?')[0] === '/metrics') {
     response.writeHead(200, { 'content-type': prometheusType });
-    response.end(prometheusText([nodeMetrics(node)]));
+    response.end(prometheusText(metrics));
     return;
   }
   const { body, status } = await ask(node, request).catch(failed);

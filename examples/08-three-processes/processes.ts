@@ -25,7 +25,9 @@ export class Processes {
     const environments = IDS.map((id, at) => {
       const httpPort = `${ports[IDS.length + at]}`;
       const own = { MEMBER_ID: id, DATA: join(root, id), HTTP_PORT: httpPort };
-      return [id, { ...process.env, ...own, MEMBERS: members, SECRET: secret }] as const;
+      // The API asks for no password, so only this machine may reach it.
+      const common = { MEMBERS: members, SECRET: secret, HTTP_HOST: '127.0.0.1' };
+      return [id, { ...process.env, ...own, ...common }] as const;
     });
     return new Processes(new Map(environments));
   }

@@ -3,13 +3,19 @@
 import { createServer } from 'node:http';
 import { RaftNode } from 'coxswain';
 import { FileStorage } from 'coxswain/file';
-import { AlertManager, alertRules, nodeReadings } from 'coxswain/monitor';
+import {
+  AlertManager,
+  alertRules,
+  nodeMetrics,
+  nodeReadings,
+  SystemMonitor,
+} from 'coxswain/monitor';
 import { TcpTransport } from 'coxswain/tcp';
 import { ConfigMachine } from '../01-memory-cluster/config-machine.ts';
 import { answer } from './api.ts';
 import { readSettings } from './settings.ts';
 
-const { folder, httpPort, id, listen, members, trust } = readSettings(process.env);
+const { folder, httpHost, httpPort, id, listen, members, trust } = readSettings(process.env);
 const address = members.find((member) => member.id === id)?.address ?? '';
 
 const node = await RaftNode.open({
@@ -27,6 +33,7 @@ node.on('fault', (error) => {
 
 // Each alert is told once. Send it to whoever is on call.
 const alerts = new AlertManager({
+  node,
   rules: alertRules(),
   sources: [nodeReadings(node)],
   notify: ({ of, resolvedAt, rule }) => {
@@ -35,8 +42,11 @@ const alerts = new AlertManager({
   },
 });
 
-const server = createServer((request, response) => void answer(node, request, response));
-server.listen(httpPort, () => console.log(`${id}: clients at ${httpPort}, members at ${address}`));
+const metrics = [nodeMetrics(node), new SystemMonitor({ node, folder }), alerts];
+const server = createServer((request, response) => void answer(node, metrics, request, response));
+server.listen(httpPort, httpHost, () => {
+  console.log(`${id}: clients at ${httpPort}, members at ${address}`);
+});
 
 /** Leadership goes first, so that nobody waits for an election. */
 async function stop(): Promise<void> {

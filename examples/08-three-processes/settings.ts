@@ -13,6 +13,8 @@ export interface Settings {
   readonly trust: Pick<TcpTransportOptions, 'secret' | 'tls'>;
   /** Where clients find it. */
   readonly httpPort: number;
+  /** The address on which it waits for clients. Default: all, as a container needs it. */
+  readonly httpHost: string | undefined;
   /** Where members call it, if not at its own address. */
   readonly listen: string | undefined;
 }
@@ -37,7 +39,7 @@ export function readSettings(env: NodeJS.ProcessEnv): Settings {
       : { tls: () => readCertificates(certificates) };
   return {
     ...{ id: need('MEMBER_ID'), members, folder: need('DATA'), trust },
-    ...{ httpPort: Number(need('HTTP_PORT')), listen: env['LISTEN'] },
+    ...{ httpPort: Number(need('HTTP_PORT')), httpHost: env['HTTP_HOST'], listen: env['LISTEN'] },
   };
 }
 
