@@ -1,5 +1,6 @@
 // Metrics on their way out of the process. They are collected when somebody asks for them: there is
 // no registry that would hold every number a second time.
+import { checkArgument, withMethods } from '../lib/check-arguments.ts';
 import type { HistogramSnapshot } from '../node/index.ts';
 
 export interface Metric {
@@ -19,6 +20,15 @@ export interface Sample {
 
 export interface MetricSource {
   collect(): readonly Metric[];
+}
+
+/** Throws ERR_INVALID_OPTION, which names the call. */
+export function checkSources(call: string, sources: readonly MetricSource[]): void {
+  const list = { accepted: 'a list, such as [nodeMetrics(node)]', accepts: Array.isArray };
+  checkArgument(`${call}: sources`, sources, list);
+  for (const [at, source] of sources.entries()) {
+    checkArgument(`${call}: sources[${at}]`, source, withMethods('collect'));
+  }
 }
 
 /** Joins the metrics of several sources: each name once, with all samples. */

@@ -1,4 +1,5 @@
 // The metrics of a node, as a source for the exporters.
+import { checkArgument, withMethods } from '../lib/check-arguments.ts';
 import type { HistogramSnapshot, MetricsSnapshot } from '../node/index.ts';
 import type { Metric, MetricSource, Sample } from './metric.ts';
 import { CLUSTER, COUNTERS, GAUGES, HISTOGRAMS, PEERS, PROCESS, type Row } from './node-table.ts';
@@ -17,8 +18,12 @@ const LABELS: Readonly<Record<string, string>> = {
 const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as const;
 const STATES = ['ok', 'degraded', 'stopped'] as const;
 
-/** The label `cluster_name` is the name of its cluster, and `member` its id. */
+/**
+ * The label `cluster_name` is the name of its cluster, and `member` its id. Throws
+ * ERR_INVALID_OPTION.
+ */
 export function nodeMetrics(node: { metrics(): MetricsSnapshot }): MetricSource {
+  checkArgument('nodeMetrics: node', node, withMethods('metrics'));
   return { collect: () => metricsOf(node.metrics()) };
 }
 

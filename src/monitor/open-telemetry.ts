@@ -1,17 +1,63 @@
 // Hands metrics to the OpenTelemetry SDK as a `metricProducer`. The types are written out here, so
 // that nobody has to install the SDK for them.
-import { collectAll, distributionOf, type Metric, type MetricSource } from './metric.ts';
+import type { HistogramSnapshot } from '../node/index.ts';
+import {
+  checkSources,
+  collectAll,
+  distributionOf,
+  type Metric,
+  type MetricSource,
+} from './metric.ts';
 
 /** Seconds and nanoseconds since 1970. */
 type Time = [seconds: number, nanoseconds: number];
 
+/** A `Resource` without attributes. A reader uses that of its own provider instead. */
+interface EmptyResource {
+  readonly attributes: Readonly<Record<string, string>>;
+  merge<Other>(other: Other | null): Other | EmptyResource;
+  getRawAttributes(): [];
+}
+
+interface Data<Type, Value> {
+  readonly descriptor: {
+    readonly name: string;
+    readonly description: string;
+    readonly unit: string;
+    readonly valueType: 1;
+    readonly advice: object;
+  };
+  readonly aggregationTemporality: 1;
+  readonly dataPointType: Type;
+  readonly dataPoints: {
+    readonly startTime: Time;
+    readonly endTime: Time;
+    readonly attributes: Readonly<Record<string, string>>;
+    readonly value: Value;
+  }[];
+}
+
+interface HistogramValue {
+  readonly count: number;
+  readonly sum: number;
+  readonly min: number;
+  readonly max: number;
+  readonly buckets: { readonly boundaries: number[]; readonly counts: number[] };
+}
+
+/** A histogram, a gauge or a counter. */
+type MetricData =
+  | Data<0, HistogramValue>
+  | Data<2, number>
+  | (Data<3, number> & { readonly isMonotonic: true });
+
 /** What `collect` of a `MetricProducer` returns: a `CollectionResult` of the SDK. */
 export interface CollectedMetrics {
   readonly resourceMetrics: {
-    readonly resource: { readonly attributes: Readonly<Record<string, string>> };
+    readonly resource: EmptyResource;
     readonly scopeMetrics: {
       readonly scope: { readonly name: string };
-      readonly metrics: readonly object[];
+      readonly metrics: MetricData[];
     }[];
   };
   readonly errors: unknown[];
@@ -26,42 +72,60 @@ const CUMULATIVE = 1;
 const DATA_POINT = { histogram: 0, gauge: 2, counter: 3 } as const;
 const DOUBLE = 1;
 
-/** Pass it in `metricProducers` of a metric reader. Names and bounds are those for Prometheus. */
+const RESOURCE: EmptyResource = {
+  attributes: {},
+  merge: (other) => other ?? RESOURCE,
+  getRawAttributes: () => [],
+};
+
+/**
+ * Pass it in `metricProducers` of a metric reader. Names and bounds are those for Prometheus.
+ * Throws ERR_INVALID_OPTION.
+ */
 export function openTelemetryProducer(sources: readonly MetricSource[]): OpenTelemetryProducer {
+  checkSources('openTelemetryProducer', sources);
   const startTime = timeOf(Date.now());
   return {
     collect: async () => {
       const endTime = timeOf(Date.now());
       const metrics = collectAll(sources).map((metric) => dataOf(metric, startTime, endTime));
       const scopeMetrics = [{ scope: { name: 'coxswain' }, metrics }];
-      return { resourceMetrics: { resource: { attributes: {} }, scopeMetrics }, errors: [] };
+      return { resourceMetrics: { resource: RESOURCE, scopeMetrics }, errors: [] };
     },
   };
 }
 
-function dataOf(metric: Metric, startTime: Time, endTime: Time): object {
+function dataOf(metric: Metric, startTime: Time, endTime: Time): MetricData {
   const { divisor = 1, help, name, samples, type } = metric;
-  const unit = divisor === 1000 ? 's' : '1';
-  return {
-    descriptor: { name, description: help, unit, valueType: DOUBLE, advice: {} },
+  const data = {
+    descriptor: { name, description: help, unit: unitOf(metric), valueType: DOUBLE, advice: {} },
     aggregationTemporality: CUMULATIVE,
     dataPointType: DATA_POINT[type],
     ...(type === 'counter' ? { isMonotonic: true } : {}),
     dataPoints: samples.map(({ labels: attributes, value }) => {
-      const point = { startTime, endTime, attributes };
-      if (typeof value === 'number') return { ...point, value: value / divisor };
-      const { count, max, min, sum } = value;
-      const { bounds, counts } = distributionOf(value, divisor);
-      // Here, each bucket has only its own samples, and the last one all above the last bound.
-      const own = [...counts, count].map((each, at) => each - (counts[at - 1] ?? 0));
-      return {
-        ...point,
-        value: {
-          ...{ count, sum: sum / divisor, min: min / divisor, max: max / divisor },
-          buckets: { boundaries: bounds, counts: own },
-        },
-      };
+      const known = typeof value === 'number' ? value / divisor : histogramOf(value, divisor);
+      return { startTime, endTime, attributes, value: known };
     }),
+  };
+  // The values of a metric fit its type, which `Metric` does not say.
+  return data as MetricData;
+}
+
+/** A count has no unit: on the way to Prometheus, a gauge with the unit 1 is renamed `…_ratio`. */
+function unitOf({ divisor, name }: Metric): string {
+  if (divisor === 1000) return 's';
+  if (name.endsWith('_ratio')) return '1';
+  return /_bytes(_total)?$/.test(name) ? 'By' : '';
+}
+
+function histogramOf(value: HistogramSnapshot, divisor: number): HistogramValue {
+  const { count, max, min, sum } = value;
+  const { bounds, counts } = distributionOf(value, divisor);
+  // Here, each bucket has only its own samples, and the last one all above the last bound.
+  const own = [...counts, count].map((each, at) => each - (counts[at - 1] ?? 0));
+  return {
+    ...{ count, sum: sum / divisor, min: min / divisor, max: max / divisor },
+    buckets: { boundaries: [...bounds], counts: own },
   };
 }
 

@@ -1,11 +1,21 @@
 // Writes metrics in the text format that Prometheus and most other systems read.
-import { collectAll, distributionOf, type Metric, type MetricSource } from './metric.ts';
+import {
+  checkSources,
+  collectAll,
+  distributionOf,
+  type Metric,
+  type MetricSource,
+} from './metric.ts';
 
 /** The `content-type` of `prometheusText`. */
 export const prometheusType: string = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** The text for `GET /metrics`. It can be joined with that of another exporter. */
+/**
+ * The text for `GET /metrics`. It can be joined with that of another exporter. Throws
+ * ERR_INVALID_OPTION.
+ */
 export function prometheusText(sources: readonly MetricSource[]): string {
+  checkSources('prometheusText', sources);
   return collectAll(sources).map(textOf).join('');
 }
 

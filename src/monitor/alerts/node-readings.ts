@@ -1,4 +1,5 @@
 // What alerts read of a node. Each number has its meaning in the table of `ready-rules.ts`.
+import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import { type HistogramSnapshot, histogramSince } from '../../lib/histogram.ts';
 import type { MetricsSnapshot, PeerMetrics } from '../../node/index.ts';
 import { Lookback } from '../lookback.ts';
@@ -14,9 +15,11 @@ export const SPARE_FROM: number = 3;
 
 /**
  * The readings of a node, for `AlertManager`. They are about this member, or about a follower if it
- * leads. When another member leads, its manager goes on with the followers.
+ * leads. When another member leads, its manager goes on with the followers. Throws
+ * ERR_INVALID_OPTION.
  */
 export function nodeReadings(node: MonitoredNode): Readings {
+  checkArgument('nodeReadings: node', node, withMethods('metrics'));
   const storeWrites = new Lookback<HistogramSnapshot>(WINDOW_MS);
   const lateness = new Lookback<HistogramSnapshot>(WINDOW_MS);
   const changes = new LeaderChanges();

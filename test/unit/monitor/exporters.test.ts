@@ -1,6 +1,12 @@
 // Metrics of nodes as Prometheus and OpenTelemetry read them.
 import type { MetricsSnapshot } from 'coxswain';
-import { type Metric, nodeMetrics, openTelemetryProducer, prometheusText } from 'coxswain/monitor';
+import {
+  type Metric,
+  nodeMetrics,
+  nodeReadings,
+  openTelemetryProducer,
+  prometheusText,
+} from 'coxswain/monitor';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { World } from '../../support/cluster/nodes.ts';
 
@@ -94,4 +100,27 @@ test('a histogram counts each sample once, up to the bound that it does not exce
   expect(counts.slice(0, 3)).toEqual([2, 2, 0]);
   expect(counts.reduce((sum, count) => sum + count, 0)).toBe(5);
   expect(counts.at(-1)).toBe(1);
+});
+
+test('OpenTelemetry gets no unit for a count, so that nobody renames it to a ratio', async () => {
+  const producer = openTelemetryProducer([
+    nodeMetrics({ metrics: () => leader as MetricsSnapshot }),
+  ]);
+  const metrics = (await producer.collect()).resourceMetrics.scopeMetrics[0]?.metrics ?? [];
+  const units = Object.fromEntries(metrics.map(({ descriptor: { name, unit } }) => [name, unit]));
+  expect(units).toMatchObject({
+    ...{ coxswain_term: '', coxswain_turns_total: '', coxswain_commit_seconds: 's' },
+    ...{ coxswain_sent_bytes_total: 'By', coxswain_snapshot_bytes: 'By' },
+  });
+});
+
+test.each([
+  ['prometheusText: sources is', () => prometheusText(source() as never)],
+  ['prometheusText: sources[0] is', () => prometheusText([{ metrics: () => leader } as never])],
+  ['openTelemetryProducer: sources is', () => openTelemetryProducer(source() as never)],
+  ['nodeMetrics: node is', () => nodeMetrics(Promise.resolve() as never)],
+  ['nodeReadings: node is', () => nodeReadings(undefined as never)],
+])('a wrong argument is refused at once: %s', (text, call) => {
+  const message = expect.stringContaining(text);
+  expect(call).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION', message }));
 });
