@@ -192,10 +192,10 @@ export class AlertManager
     return readings;
   }
 
-  /** Without an answer, all its readings are missing. */
+  /** If it throws, or returns anything but readings, all its readings are missing. */
   #readOne(source: Readings): ReturnType<Readings['read']> {
     try {
-      return [...source.read()];
+      return [...source.read()].map(([...reading]) => reading);
     } catch (error) {
       this.#mistakes.tell('a source of an AlertManager threw', error);
       return [];

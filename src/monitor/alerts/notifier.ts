@@ -2,16 +2,18 @@
 // changed meanwhile is told next, and what is no longer true is not told at all.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { withDeadline } from '../../host/index.ts';
+import { pause, withDeadline } from '../../host/index.ts';
 import type { Alert } from './rule-watch.ts';
 
 export type Notify = (alert: Alert, signal: AbortSignal) => void | Promise<void>;
 
 interface Line {
-  /** Whether the last call that may have succeeded told that the alert fires. */
+  /** Whether the last notice was that the alert fires, and may have arrived. */
   isTold: boolean;
   next: Alert | undefined;
   isRunning: boolean;
+  /** Each line has its own: Node.js warns of a leak when over ten waits share a signal. */
+  readonly closing: AbortController;
 }
 
 type Outcome = 'told' | 'failed' | 'unknown';
@@ -27,8 +29,8 @@ export class Notifier {
   readonly #logger: Logger;
   readonly #lines = new Map<string, Line>();
   readonly #running = new Set<Promise<void>>();
-  readonly #closing = new AbortController();
   #failures = 0;
+  #isClosed = false;
 
   /** `background` is for the waits between two tries, which need not keep the process alive. */
   constructor(notify: Notify, clock: Clock, background: Clock, logger: Logger) {
@@ -46,7 +48,7 @@ export class Notifier {
   /** Returns at once. */
   tell(alert: Alert): void {
     const key = JSON.stringify([alert.rule.name, alert.of]);
-    const line = this.#lines.get(key) ?? { isTold: false, next: undefined, isRunning: false };
+    const line = this.#lines.get(key) ?? createLine();
     this.#lines.set(key, line);
     line.next = alert;
     if (line.isRunning) return;
@@ -56,7 +58,8 @@ export class Notifier {
 
   /** Everything that waits gets one more try. */
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#isClosed = true;
+    for (const { closing } of this.#lines.values()) closing.abort();
     await Promise.all(this.#running);
   }
 
@@ -68,19 +71,20 @@ export class Notifier {
       const isEnd = alert.resolvedAt !== undefined;
       // It has ended before anybody heard of it, or fires again before anybody heard that it ended.
       if (isEnd !== line.isTold) continue;
-      const outcome = await this.#deliver(alert);
-      if (outcome !== 'failed') line.isTold = !isEnd;
+      const outcome = await this.#deliver(alert, line);
+      // An end that was given up must not keep the next alert from being told.
+      line.isTold = !isEnd && outcome !== 'failed';
     }
     line.isRunning = false;
     if (!line.isTold) this.#lines.delete(key);
   }
 
   /** A call that took too long may have had its effect. */
-  async #deliver(alert: Alert): Promise<Outcome> {
+  async #deliver(alert: Alert, line: Line): Promise<Outcome> {
     const about = { rule: alert.rule.name, of: alert.of };
     let outcome: Outcome = 'failed';
     for (const waitMs of [0, ...WAITS_MS]) {
-      if (waitMs > 0) await this.#wait(waitMs);
+      if (waitMs > 0) await pause(this.#background, waitMs, line.closing.signal);
       try {
         const call = { clock: this.#clock, ms: LIMIT_MS, late };
         await withDeadline(call, (signal) => this.#notify(alert, signal));
@@ -89,28 +93,16 @@ export class Notifier {
         if ((error as Partial<CoxswainError>)?.code === 'ERR_TIMEOUT') outcome = 'unknown';
         this.#logger.warn({ ...about, err: error }, 'notify failed for an alert');
       }
-      if (this.#closing.signal.aborted) break;
+      if (this.#isClosed) break;
     }
     this.#failures++;
     this.#logger.error(about, 'nobody could be told of an alert; it is not tried again');
     return outcome;
   }
+}
 
-  #wait(ms: number): Promise<void> {
-    const { signal } = this.#closing;
-    return new Promise((resolve) => {
-      if (signal.aborted) return resolve();
-      const cancel = this.#background.after(ms, () => {
-        signal.removeEventListener('abort', end);
-        resolve();
-      });
-      const end = () => {
-        cancel();
-        resolve();
-      };
-      signal.addEventListener('abort', end, { once: true });
-    });
-  }
+function createLine(): Line {
+  return { isTold: false, next: undefined, isRunning: false, closing: new AbortController() };
 }
 
 function late(): CoxswainError {

@@ -69,9 +69,11 @@ function clusterRules(timeoutMs: number): readonly ReadyRule[] {
         advice: 'Start the member again, or replace it if its machine is lost.',
       },
       query: 'max by (cluster_name, peer) (coxswain_peer_silent_seconds)',
+      // A member that the leader can name has its alert already.
       also:
-        'max by (cluster_name) (coxswain_voters + coxswain_learners)' +
-        ` - count by (cluster_name) (${members}) > 0`,
+        '(max by (cluster_name) (coxswain_voters + coxswain_learners)' +
+        ` - count by (cluster_name) (${members}) > 0)` +
+        ` unless on (cluster_name) (coxswain_peer_silent_seconds > ${timeoutMs / 1000})`,
     },
     {
       rule: {

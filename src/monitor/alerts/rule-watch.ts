@@ -76,7 +76,9 @@ export class RuleWatch {
     if (known.size === 0 && this.rule.missing === 'fire') known.add(undefined);
     return [...known].flatMap((of) => {
       const isReplaced = of === undefined && !readings.has(of) && readings.size > 0;
-      return this.#checkOne(of, isReplaced ? 'gone' : readings.get(of), moment) ?? [];
+      // In a window, NaN would spoil the result for all readings around it.
+      const reading = Number.isNaN(readings.get(of)) ? undefined : readings.get(of);
+      return this.#checkOne(of, isReplaced ? 'gone' : reading, moment) ?? [];
     });
   }
 

@@ -86,6 +86,25 @@ describe('an AlertManager', () => {
     warn.mockRestore();
   });
 
+  test('goes on when a source returns something other than readings', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const { told } = watch({ sources: [{ read: () => [{ lag: 200 }] as never }, source] });
+    readings = [['lag', 200, 'eu']];
+    await clock.advance(5000);
+    expect(told).toEqual(['alert eu']);
+    expect(warn).toHaveBeenCalledTimes(1);
+    warn.mockRestore();
+  });
+
+  test('is not blind for a whole window after one reading that is NaN', async () => {
+    const { told } = watch({ rules: [{ ...rule, over: { ms: 600_000, as: 'mean' } }] });
+    for (const value of [Number.NaN, 200]) {
+      readings = [['lag', value, 'eu']];
+      await clock.advance(5000);
+    }
+    expect(told).toEqual(['alert eu']);
+  });
+
   test('counts how much a total has risen, over restarts of the counter', async () => {
     const over = { ms: 60_000, as: 'increase' } as const;
     const { manager } = watch({ rules: [{ ...rule, over }] });
@@ -162,6 +181,29 @@ describe('notify', () => {
     // Nobody has heard of the alert, so nobody is told that it has ended.
     await set(1);
     expect(calls).toHaveLength(5);
+  });
+
+  test('is called for a new alert, although the end of the last one was never told', async () => {
+    watch({ notify });
+    await set(200);
+    answer = () => Promise.reject(new Error('no network'));
+    await set(1);
+    await clock.advance(300_000);
+    answer = () => undefined;
+    calls.length = 0;
+    await set(200);
+    expect(calls).toEqual(['alert']);
+  });
+
+  test('that fails for many alerts at once causes no warning about a leak', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    watch({ notify });
+    answer = () => Promise.reject(new Error('no network'));
+    readings = Array.from({ length: 12 }, (_, at) => ['lag', 200, `site ${at}`]);
+    await clock.advance(5000);
+    expect(calls).toHaveLength(12);
+    expect(warn).not.toHaveBeenCalled();
+    warn.mockRestore();
   });
 
   test('that hangs is given up after 10 seconds, and delays no other check', async () => {

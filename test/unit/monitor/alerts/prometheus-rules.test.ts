@@ -60,6 +60,18 @@ const cases: readonly RulesTest[] = [
     }),
   },
   {
+    name: 'member-down fires once for a member that is silent and gives no numbers',
+    interval: '15s',
+    input_series: [
+      series('peer_silent_seconds', b, '15+15x20'),
+      series('voters', a, '3x20'),
+      series('learners', a, '0x20'),
+      series('voters', 'member="c"', '3x20'),
+      series('learners', 'member="c"', '0x20'),
+    ],
+    alert_rule_test: expecting('member-down', { '3m': { peer: 'b' } }),
+  },
+  {
     name: 'sync-differs fires with the first check that finds a difference, until one finds none',
     interval: '15s',
     input_series: [series('sync_differs', b, '0x3', '1x7', '0x20')],
