@@ -1,5 +1,5 @@
-// Remembers what a total was a while ago, and so tells how much was added lately. How often
-// somebody asks does not matter.
+// Remembers what a total was a while ago, and so tells how much was added lately. Asking more
+// often changes nothing. After a pause longer than the window, the answer covers the whole pause.
 
 interface Entry<T> {
   readonly atMs: number;

@@ -21,6 +21,7 @@ import type { Reading, Readings } from '../alerts/alert-rule.ts';
 import { Lookback } from '../lookback.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
+import { TimeWindow } from '../time-window.ts';
 import { BUSINESS, type MonitorPart, metricsOf, REQUESTS, readingsOf } from './monitor-table.ts';
 
 export interface BusinessMonitorOptions {
@@ -80,6 +81,9 @@ export class BusinessMonitor implements MetricSource, Readings {
   readonly #options: BusinessMonitorOptions;
   readonly #clock: Clock;
   readonly #requests = new Map<string, Requests>();
+  /** The requests that were measured lately, whatever their names are. */
+  readonly #recent: TimeWindow<Requests>;
+  /** Earlier totals of the node. */
   readonly #past: Lookback<Totals>;
 
   /** Throws ERR_INVALID_OPTION. */
@@ -87,7 +91,9 @@ export class BusinessMonitor implements MetricSource, Readings {
     checkOptions('BusinessMonitor', options, OPTIONS);
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#past = new Lookback(options.windowMs ?? 300_000);
+    const { windowMs = 300_000 } = options;
+    this.#recent = new TimeWindow(windowMs, noRequests);
+    this.#past = new Lookback(windowMs);
   }
 
   /**
@@ -100,29 +106,30 @@ export class BusinessMonitor implements MetricSource, Readings {
     checkArgument('BusinessMonitor.measure: work', work, FUNCTION);
     const requests = this.#requestsOf(name);
     const begunMs = this.#clock.now();
+    let isError = false;
     try {
       return await work();
     } catch (error) {
-      if (!isAnswer(error)) requests.errors += 1;
+      isError = !isAnswer(error);
       throw error;
     } finally {
-      requests.count += 1;
-      requests.durations.record(this.#clock.now() - begunMs);
+      const nowMs = this.#clock.now();
+      for (const each of [requests, this.#recent.current(nowMs)]) {
+        each.count += 1;
+        each.errors += Number(isError);
+        each.durations.record(nowMs - begunMs);
+      }
     }
   }
 
   metrics(): BusinessMetrics {
-    const now = this.#totals();
-    const past = this.#past.add(now, this.#clock.now())?.value ?? NOTHING;
-    // `measure` was used for the first time since.
-    const before = past.count > now.count ? NOTHING : past;
-    const recent = histogramSince(now.durations, before.durations);
-    const count = now.count - before.count;
+    const [total, recent] = this.#requests.size === 0 ? this.#ofNode() : this.#measured();
+    const { count, durations, errors } = recent;
     return {
-      request_count: now.count,
-      response_time: recent.count === 0 ? undefined : recent.p99,
-      response_time_p50: recent.count === 0 ? undefined : recent.p50,
-      error_rate: count === 0 ? undefined : (now.errors - before.errors) / count,
+      request_count: total,
+      response_time: durations.count === 0 ? undefined : durations.p99,
+      response_time_p50: durations.count === 0 ? undefined : durations.p50,
+      error_rate: count === 0 ? undefined : errors / count,
       config_changes: this.#options.machine?.revision,
     };
   }
@@ -150,24 +157,34 @@ export class BusinessMonitor implements MetricSource, Readings {
   #requestsOf(name: string): Requests {
     const isNew = !this.#requests.has(name);
     const counted = isNew && this.#requests.size >= MOST_NAMES ? OTHERS : name;
-    const requests = this.#requests.get(counted) ?? {
-      ...{ durations: latencyHistogram(), count: 0, errors: 0 },
-    };
+    const requests = this.#requests.get(counted) ?? noRequests();
     this.#requests.set(counted, requests);
     return requests;
   }
 
-  #totals(): Totals {
-    const measured = [...this.#requests.values()];
-    if (measured.length === 0) return totalsOf(this.#options.node);
-    return measured.reduce<Totals>((sum, { count, durations, errors }) => {
+  #measured(): readonly [total: number, recent: Totals] {
+    const total = [...this.#requests.values()].reduce((sum, { count }) => sum + count, 0);
+    const recent = this.#recent.parts(this.#clock.now()).reduce<Totals>((sum, part) => {
       return {
-        count: sum.count + count,
-        errors: sum.errors + errors,
-        durations: histogramOfBoth(sum.durations, durations.snapshot()),
+        count: sum.count + part.count,
+        errors: sum.errors + part.errors,
+        durations: histogramOfBoth(sum.durations, part.durations.snapshot()),
       };
     }, NOTHING);
+    return [total, recent];
   }
+
+  #ofNode(): readonly [total: number, recent: Totals] {
+    const now = totalsOf(this.#options.node);
+    const before = this.#past.add(now, this.#clock.now())?.value ?? NOTHING;
+    const durations = histogramSince(now.durations, before.durations);
+    const recent = { count: now.count - before.count, errors: now.errors - before.errors };
+    return [now.count, { ...recent, durations }];
+  }
+}
+
+function noRequests(): Requests {
+  return { durations: latencyHistogram(), count: 0, errors: 0 };
 }
 
 const NOTHING: Totals = { count: 0, errors: 0, durations: latencyHistogram().snapshot() };

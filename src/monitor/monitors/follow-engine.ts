@@ -1,6 +1,7 @@
 // Connects a `SyncEngine` with a `SyncMonitor`. What a site has taken from a peer says all about
 // that direction, whoever asks whom; the monitor of the peer has the other one.
 import type { Cancel } from '../../contracts/index.ts';
+import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import type { MonitoredNode } from '../member-labels.ts';
 import type { FollowedTask } from './engine-tasks.ts';
 import type { SyncMonitor } from './sync-monitor.ts';
@@ -36,13 +37,16 @@ interface Seen {
 /**
  * Records what the engine takes from each peer; revisions count as records. Only the leader of a
  * cluster asks its peers, so pass the engine's `node` as well, unless it has none. The engine's
- * tasks are listed on every member. Returns a function that ends this.
+ * tasks are listed on every member. Returns a function that ends this. Throws ERR_INVALID_OPTION.
  */
 export function followEngine(
   monitor: SyncMonitor,
   engine: FollowedEngine,
   node?: MonitoredNode,
 ): Cancel {
+  checkArgument('followEngine: monitor', monitor, withMethods('recordStart', 'follow'));
+  checkArgument('followEngine: engine', engine, withMethods('peers', 'on', 'off'));
+  if (node !== undefined) checkArgument('followEngine: node', node, withMethods('metrics'));
   const seen = new Map<string, Seen>();
   const named = new Set(engine.peers().map(({ site }) => site));
   const leave = (site: string) => {

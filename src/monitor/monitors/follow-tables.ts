@@ -1,5 +1,6 @@
 // Connects a `TableSync` of `coxswain/databases` with a `SyncMonitor`.
 import type { Cancel } from '../../contracts/index.ts';
+import { checkArgument, TEXT, withMethods } from '../../lib/check-arguments.ts';
 import type { SyncMonitor } from './sync-monitor.ts';
 import type { SyncTaskAbout } from './sync-task.ts';
 
@@ -16,26 +17,32 @@ export interface FollowedStatus {
 
 /**
  * Records what `sync` copies, under a name of your choice. A process that does not run the
- * replication reports nothing. Returns a function that ends this.
+ * replication reports nothing. Returns a function that ends this. Throws ERR_INVALID_OPTION.
  */
 export function followTables(
   monitor: SyncMonitor,
   name: string,
   sync: { status(): FollowedStatus },
 ): Cancel {
+  checkArgument('followTables: monitor', monitor, withMethods('recordStart', 'follow'));
+  checkArgument('followTables: name', name, TEXT);
+  checkArgument('followTables: sync', sync, withMethods('status'));
   const task = `tables ${name}`;
-  let before: FollowedStatus | undefined;
+  // The totals of a replication go on after a time in which another process ran it.
+  let before = NOTHING;
+  let isHere = false;
   const leave = () => {
-    if (before === undefined) return;
-    before = undefined;
+    if (!isHere) return;
+    isHere = false;
     monitor.recordStart(task, aboutOf(name));
     monitor.recordEnd(task, 'cancelled');
   };
   const cancel = monitor.follow(() => {
     const status = sync.status();
     if (status.state === 'idle') return leave();
-    record(monitor, name, task, status, before ?? NOTHING);
+    record(monitor, name, task, status, before);
     before = status;
+    isHere = true;
   });
   return () => {
     cancel();

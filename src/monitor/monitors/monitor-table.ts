@@ -19,7 +19,7 @@ export interface MonitorPart {
   readonly of: string | undefined;
   readonly labels: Labels;
   readonly values: Readonly<Record<string, number | HistogramSnapshot | undefined>>;
-  /** True when what is not known never will be, so alerts about it end. */
+  /** True when what is not known may never be, so alerts about it end. */
   readonly isOver?: boolean;
 }
 

@@ -24,27 +24,35 @@ export class PeerRecord {
   readonly #recent: TimeWindow<{ succeeded: number; failed: number }>;
   /** The last run in each direction. One that was cancelled does not count. */
   readonly #runs = new Map<string, SyncTask>();
-  #running = 0;
+  readonly #running = new Set<SyncTask>();
   #hasFailed = false;
 
   constructor(windowMs: number) {
     this.#recent = new TimeWindow(windowMs, () => ({ succeeded: 0, failed: 0 }));
   }
 
-  lastRun(direction: SyncTaskAbout['direction']): SyncTask | undefined {
-    return this.#runs.get(direction);
+  /** The run that a new one continues. A run that goes on beside it is about something else. */
+  endedRun(direction: SyncTaskAbout['direction']): SyncTask | undefined {
+    return this.running(direction) === undefined ? this.#runs.get(direction) : undefined;
+  }
+
+  /** The latest run in this direction that has not ended. */
+  running(direction: SyncTaskAbout['direction']): SyncTask | undefined {
+    return [...this.#running].findLast(({ about }) => about.direction === direction);
   }
 
   begin(run: SyncTask): void {
-    this.#running += 1;
+    this.#running.add(run);
     this.#runs.set(run.about.direction, run);
   }
 
   end(run: SyncTask, outcome: 'completed' | 'failed' | 'cancelled'): void {
     const { direction } = run.about;
-    this.#running -= 1;
+    this.#running.delete(run);
     this.#hasFailed = outcome === 'failed';
-    if (outcome === 'cancelled' && this.#runs.get(direction) === run) this.#runs.delete(direction);
+    const other = this.running(direction);
+    if (other !== undefined) this.#runs.set(direction, other);
+    else if (outcome === 'cancelled') this.#runs.delete(direction);
   }
 
   succeed(records: number, nowMs: number): void {
@@ -64,19 +72,24 @@ export class PeerRecord {
 
   get state(): 'syncing' | 'current' | 'paused' | 'stopped' {
     if (!this.isKnown) return 'paused';
-    if (this.#running === 0 && this.#hasFailed) return 'stopped';
-    return [...this.#runs.values()].some(({ isBehind }) => isBehind) ? 'syncing' : 'current';
+    if (this.#running.size === 0 && this.#hasFailed) return 'stopped';
+    return this.#current.some(({ isBehind }) => isBehind) ? 'syncing' : 'current';
   }
 
   isStalled(stallMs: number, moment: Moment): boolean {
-    return [...this.#runs.values()].some((run) => run.stalledForMs(moment) >= stallMs);
+    return this.#current.some((run) => run.stalledForMs(moment) >= stallMs);
+  }
+
+  /** The runs that tell how far the peer is. */
+  get #current(): readonly SyncTask[] {
+    return [...new Set([...this.#running, ...this.#runs.values()])];
   }
 
   static metrics(records: readonly PeerRecord[], moment: Moment): SyncMetrics {
     const sum = (value: (record: PeerRecord) => number) => {
       return records.reduce((total, record) => total + value(record), 0);
     };
-    const runs = records.flatMap((record) => [...record.#runs.values()]);
+    const runs = records.flatMap((record) => record.#current);
     const lags = runs.flatMap(({ lag }) => lag ?? []);
     const recent = records.flatMap((record) => record.#recent.parts(moment.nowMs));
     const succeeded = recent.reduce((total, part) => total + part.succeeded, 0);

@@ -65,6 +65,7 @@ export class StreamRecord {
     this.#startedMs = nowMs;
   }
 
+  /** Of several runs at the same time, the latest one counts. */
   begin(run: SyncTask): void {
     this.#run = run;
     this.#outcome = undefined;
@@ -79,9 +80,9 @@ export class StreamRecord {
     this.#errors = [...this.#errors, error].slice(-MOST_ERRORS);
   }
 
-  /** Of several runs at the same time, the latest one counts. */
-  end(run: SyncTask, outcome: 'completed' | 'failed' | 'cancelled'): void {
-    if (run === this.#run) this.#outcome = outcome;
+  /** The last run that was still going on has ended. */
+  end(outcome: 'completed' | 'failed' | 'cancelled'): void {
+    this.#outcome = outcome;
   }
 
   report(stallMs: number, moment: Moment): StreamReport {

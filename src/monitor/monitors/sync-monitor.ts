@@ -5,6 +5,8 @@ import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  oneOf,
+  type Rule,
   type Rules,
   TEXT,
   wholeNumber,
@@ -19,7 +21,14 @@ import { type EngineTaskReport, EngineTasks, type FollowedTask } from './engine-
 import { type MonitorPart, metricsOf, readingsOf, SYNC } from './monitor-table.ts';
 import { PeerRecord, type SyncMetrics } from './peer-record.ts';
 import { StreamRecord, type StreamReport, type SyncError } from './stream-record.ts';
-import { type SyncProgress, SyncTask, type SyncTaskAbout, type TaskReport } from './sync-task.ts';
+import {
+  checkAbout,
+  checkProgress,
+  type SyncProgress,
+  SyncTask,
+  type SyncTaskAbout,
+  type TaskReport,
+} from './sync-task.ts';
 
 export interface SyncMonitorOptions {
   /** The time that `sync_success_rate` is about, in ms. Default 300,000. */
@@ -50,6 +59,8 @@ export interface SyncMonitorStatus {
 
 const MOST_ERRORS = 10;
 const MOST_TEXT = 200;
+const CHANGE: Rule = { accepted: '1 or -1', accepts: (value) => value === 1 || value === -1 };
+const OUTCOME = oneOf('completed', 'failed', 'cancelled');
 const OPTIONS: Rules = {
   windowMs: wholeNumber(1),
   stallMs: wholeNumber(1),
@@ -59,7 +70,8 @@ const OPTIONS: Rules = {
 
 /**
  * `followEngine`, `followChecker` and `followTables` feed it. For a synchronisation of your own,
- * call the `record…` methods. It only listens: it has no timer, and repeats nothing.
+ * call the `record…` methods, which throw ERR_INVALID_OPTION for a wrong argument. It only listens:
+ * it has no timer, and repeats nothing.
  */
 export class SyncMonitor implements MetricSource, Readings {
   readonly #clock: Clock;
@@ -88,9 +100,11 @@ export class SyncMonitor implements MetricSource, Readings {
 
   /** A run begins. If the task is running already, nothing changes. */
   recordStart(task: string, about: SyncTaskAbout): void {
+    checkArgument('SyncMonitor.recordStart: task', task, TEXT);
+    checkAbout('SyncMonitor.recordStart: about', about);
     if (this.#tasks.has(task)) return;
     const record = this.#peer(about.peer);
-    const before = record.lastRun(about.direction);
+    const before = record.endedRun(about.direction);
     const moment = momentOf(this.#clock);
     const run = new SyncTask(task, about, moment, before);
     this.#tasks.set(task, run);
@@ -101,11 +115,13 @@ export class SyncMonitor implements MetricSource, Readings {
   }
 
   recordProgress(task: string, at: SyncProgress): void {
+    checkProgress('SyncMonitor.recordProgress: at', at);
     this.#running('recordProgress', task).move(at, momentOf(this.#clock));
   }
 
   /** Records were written at their destination. */
   recordSuccess(task: string, records = 1): void {
+    checkArgument('SyncMonitor.recordSuccess: records', records, wholeNumber(0));
     const run = this.#running('recordSuccess', task);
     run.records += records;
     const nowMs = this.#clock.now();
@@ -115,6 +131,7 @@ export class SyncMonitor implements MetricSource, Readings {
 
   /** A record has failed. With an empty `recordId`, the whole attempt has. */
   recordError(task: string, recordId: string, error: unknown): void {
+    checkArgument('SyncMonitor.recordError: recordId', recordId, TEXT);
     const run = this.#running('recordError', task);
     run.errors += 1;
     this.#peer(run.about.peer).fail(this.#clock.now());
@@ -131,16 +148,23 @@ export class SyncMonitor implements MetricSource, Readings {
 
   /** A conflict was found (1) or decided (-1). */
   recordConflict(peer: string, change: 1 | -1): void {
+    checkArgument('SyncMonitor.recordConflict: peer', peer, TEXT);
+    checkArgument('SyncMonitor.recordConflict: change', change, CHANGE);
     const record = this.#peer(peer);
     record.conflicts = Math.max(0, record.conflicts + change);
   }
 
   /** The run is over. Its lag is reported until the next one, unless it was cancelled. */
   recordEnd(task: string, outcome: 'completed' | 'failed' | 'cancelled'): void {
+    checkArgument('SyncMonitor.recordEnd: outcome', outcome, OUTCOME);
     const run = this.#running('recordEnd', task);
     this.#tasks.delete(task);
-    this.#peer(run.about.peer).end(run, outcome);
-    this.#streams.get(nameOf(run.about))?.end(run, outcome);
+    const record = this.#peer(run.about.peer);
+    record.end(run, outcome);
+    const stream = this.#streams.get(nameOf(run.about));
+    const other = record.running(run.about.direction);
+    if (other === undefined) stream?.end(outcome);
+    else stream?.begin(other);
     if (outcome === 'completed' && run.errors === 0) this.#lastSyncTime = this.#clock.wallMs();
   }
 
@@ -257,7 +281,9 @@ export class SyncMonitor implements MetricSource, Readings {
         ...PeerRecord.metrics([record], moment),
         ...{ error_count: record.failed, sync_stalled: isStalled },
       };
-      return { of: peer, labels: { ...labels, peer }, values, isOver: !record.isKnown };
+      // A current peer may stay idle for good, without a success rate that could end an alert.
+      const isOver = !record.isKnown || record.state === 'current';
+      return { of: peer, labels: { ...labels, peer }, values, isOver };
     });
     const checks = [...this.#checks].map(([peer, record]) => {
       const values = record.values(moment);

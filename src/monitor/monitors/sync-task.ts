@@ -1,5 +1,5 @@
 // One run of a synchronisation: how far it is, how fast it goes, and whether it stands still.
-
+import { checkArgument, isObject, oneOf, type Rule, TEXT } from '../../lib/check-arguments.ts';
 import type { Moment } from '../moment.ts';
 import { TimeWindow } from '../time-window.ts';
 
@@ -54,6 +54,26 @@ interface Mark {
 const PACE_MS = 30_000;
 const SLOWEST_PER_SECOND = 1;
 const MOST_MARKS = 64;
+
+const OBJECT: Rule = { accepted: 'an object', accepts: isObject };
+const NUMBER: Rule = { accepted: 'a number', accepts: Number.isFinite };
+
+/** Throws ERR_INVALID_OPTION. */
+export function checkAbout(name: string, about: SyncTaskAbout): void {
+  checkArgument(name, about, OBJECT);
+  checkArgument(`${name}.peer`, about.peer, TEXT);
+  checkArgument(`${name}.direction`, about.direction, oneOf('push', 'pull'));
+  checkArgument(`${name}.kind`, about.kind ?? 'site', oneOf('site', 'database'));
+}
+
+/** Throws ERR_INVALID_OPTION. A lag of NaN would never raise an alert. */
+export function checkProgress(name: string, progress: SyncProgress): void {
+  checkArgument(name, progress, OBJECT);
+  checkArgument(`${name}.cursor`, progress.cursor, NUMBER);
+  for (const field of ['target', 'oldestAtMs', 'bytes', 'refused'] as const) {
+    if (progress[field] !== undefined) checkArgument(`${name}.${field}`, progress[field], NUMBER);
+  }
+}
 
 export class SyncTask {
   readonly id: string;

@@ -123,6 +123,16 @@ describe('a monitor that follows a TableSync', () => {
     expect(readingsOf(monitor)).toMatchObject({ sync_lag_ms: 'gone', records_synced: 10 });
   });
 
+  test('counts nothing twice when this process takes over the replication again', () => {
+    const monitor = new SyncMonitor({ clock: new ManualClock() });
+    let status: SyncStatus = { ...idle, state: 'running', recordsSynced: 9, errorCount: 1 };
+    followTables(monitor, 'orders', { status: () => status });
+    for (const state of ['running', 'idle', 'running'] as const) {
+      status = { ...status, state };
+      expect(monitor.status()).toMatchObject({ recordsSynced: 9, errorCount: 1 });
+    }
+  });
+
   test('knows which rows are refused, and that nobody tries again after it has stopped', () => {
     const monitor = new SyncMonitor({ clock: new ManualClock() });
     let status: SyncStatus = { ...idle, state: 'copying', recordsSynced: 9, rejected: 2 };

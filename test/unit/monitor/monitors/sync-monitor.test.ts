@@ -1,5 +1,11 @@
 // How far a synchronisation is, and what a monitor must not say about it.
-import { SyncMonitor } from 'coxswain/monitor';
+import {
+  AlertManager,
+  alertRules,
+  followEngine,
+  followTables,
+  SyncMonitor,
+} from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 
@@ -152,6 +158,57 @@ describe('a SyncMonitor', () => {
     expect(monitor.streams()).toMatchObject([{ records: 100, perSecond: 0 }]);
     monitor.recordEnd('two', 'cancelled');
     expect(monitor.streams()).toMatchObject([{ state: 'paused', lag: undefined, records: 100 }]);
+  });
+
+  test('ends the alert about failures when the peer is current and nothing is tried', async () => {
+    await using alerts = new AlertManager({ rules: alertRules(), sources: [monitor], clock });
+    monitor.recordStart('one', pull);
+    for (let minute = 0; minute < 7; minute++) {
+      monitor.recordError('one', 'order 7', new Error('too long'));
+      await clock.advance(60_000);
+    }
+    expect(alerts.active()).toMatchObject([{ rule: { name: 'sync-failing' } }]);
+    monitor.recordSuccess('one');
+    monitor.recordEnd('one', 'completed');
+    await clock.advance(600_000);
+    expect(alerts.active()).toEqual([]);
+  });
+
+  test('keeps the lag of a stalled run while other runs with that peer come and go', async () => {
+    monitor.recordStart('orders', pull);
+    monitor.recordProgress('orders', { cursor: 900, target: 1000 });
+    await clock.advance(60_000);
+    monitor.recordStart('prices', pull);
+    expect(monitor.tasks()[1]).toMatchObject({ cursor: 0, stalledForMs: 0 });
+    monitor.recordProgress('prices', { cursor: 5, target: 5 });
+    const stalled = { sync_lag: 100, sync_lag_ms: 60_000, state: 'syncing', isStalled: true };
+    expect(monitor.status().peers['eu']).toMatchObject(stalled);
+    monitor.recordEnd('prices', 'completed');
+    expect(monitor.status().peers['eu']).toMatchObject(stalled);
+    expect(monitor.streams()).toMatchObject([{ lag: 100, isStalled: true }]);
+  });
+
+  test.each<[string, () => unknown]>([
+    ['recordStart: task', () => monitor.recordStart(7 as never, pull)],
+    ['recordStart: about', () => monitor.recordStart('two', undefined as never)],
+    ['recordStart: about.peer', () => monitor.recordStart('two', { direction: 'pull' } as never)],
+    ['recordStart: about.direction', () => monitor.recordStart('two', { peer: 'eu' } as never)],
+    ['recordProgress: at.cursor', () => monitor.recordProgress('one', {} as never)],
+    ['recordProgress: at.target', () => monitor.recordProgress('one', { cursor: 1, target: NaN })],
+    ['recordSuccess: records', () => monitor.recordSuccess('one', '5' as never)],
+    ['recordSuccess: records', () => monitor.recordSuccess('one', -1)],
+    ['recordError: recordId', () => monitor.recordError('one', 7 as never, 'refused')],
+    ['recordConflict: change', () => monitor.recordConflict('eu', undefined as never)],
+    ['recordEnd: outcome', () => monitor.recordEnd('one', 'done' as never)],
+    ['followEngine: engine', () => followEngine(monitor, {} as never)],
+    ['followTables: name', () => followTables(monitor, {} as never, undefined as never)],
+    ['followTables: sync', () => followTables(monitor, 'orders', Promise.resolve() as never)],
+  ])('refuses a wrong argument, %s, before it counts anything', (name, call) => {
+    monitor.recordStart('one', pull);
+    const before = monitor.status();
+    const message = expect.stringContaining(`${name} is `);
+    expect(call).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION', message }));
+    expect(monitor.status()).toEqual(before);
   });
 
   test('refuses a task that was not started', () => {

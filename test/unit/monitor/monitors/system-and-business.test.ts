@@ -68,6 +68,15 @@ describe('a BusinessMonitor', () => {
     expect(response_time).toBeLessThan(12);
   });
 
+  test('forgets old requests even if nobody has read it meanwhile', async () => {
+    const monitor = new BusinessMonitor({ clock });
+    await take(monitor, 1000);
+    await monitor.measure('order', () => JSON.parse('{')).catch(() => undefined);
+    await clock.advance(400_000);
+    await take(monitor, 8);
+    expect(monitor.metrics()).toMatchObject({ request_count: 3, response_time: 8, error_rate: 0 });
+  });
+
   test('does not count refused conditions and aborted calls as errors', async () => {
     const monitor = new BusinessMonitor({ clock });
     const aborted = AbortSignal.abort().reason;
