@@ -1,6 +1,7 @@
 // Looks at the nodes of this process twice a second, and keeps the last minutes for pages that are
 // opened later. Everything it keeps is bounded.
 import type { Cancel, Clock } from '../contracts/index.ts';
+import { HostMistakes, silentLogger } from '../host/index.ts';
 import {
   type Happened,
   type MemberSample,
@@ -37,6 +38,7 @@ export class Observer {
   readonly #followed = new Map<InspectedNode, Followed>();
   readonly #history = new Map<string, PackedMoment[]>();
   readonly #happened: Happened[] = [];
+  readonly #mistakes = new HostMistakes(silentLogger);
   #samples = 0;
   #cancel: Cancel;
 
@@ -77,7 +79,16 @@ export class Observer {
 
   #look(): void {
     this.#cancel = this.#clock.after(SAMPLE_MS, () => this.#look());
-    this.#follow(this.#nodes());
+    try {
+      this.#follow(this.#nodes());
+      this.#sample();
+    } catch (error) {
+      // In a timer, the error would end the host's process.
+      this.#mistakes.tell('the inspector could not read its nodes', error);
+    }
+  }
+
+  #sample(): void {
     const atMs = this.#clock.wallMs();
     const isKept = this.#samples++ % KEPT_EVERY === 0;
     for (const { sampler } of this.#followed.values()) {

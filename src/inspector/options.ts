@@ -104,6 +104,8 @@ export function checkInspectorOptions(options: InspectorOptions): void {
     checkText(`actions[${at}].name`, action.name, MAX_TEXT);
     checkFunctions(`actions[${at}]`, action, ['run']);
   }
+  if (options.clock !== undefined)
+    checkFunctions('clock', options.clock, ['now', 'wallMs', 'after']);
   if (sync !== undefined) checkFunctions('sync', sync, ['streams']);
   if (alerts !== undefined) checkFunctions('alerts', alerts, ['active', 'recent', 'rules']);
   for (const store of [conflicts].flat()) checkFunctions('conflicts', store, ['list']);

@@ -47,7 +47,11 @@ export class Streams {
 
   close(): void {
     this.#cancel();
-    for (const response of this.#open) response.end();
+    for (const response of this.#open) {
+      // The end would wait behind all that a page has not read, and `server.close()` with it.
+      if (response.writableNeedDrain) response.destroy();
+      else response.end();
+    }
     this.#open.clear();
   }
 

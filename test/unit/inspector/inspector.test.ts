@@ -8,7 +8,7 @@ import { SyncMonitor } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import express from 'express';
 import fastify from 'fastify';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Hello, MemberSample } from '../../../src/inspector/messages.ts';
 import { readEvents } from '../../../src/inspector/page/read-events.ts';
 import { Recorder } from '../../support/cluster/recorder.ts';
@@ -85,6 +85,23 @@ describe('the stream of the inspector', () => {
     }
   });
 
+  test('goes on after the function for the nodes has thrown', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const clock = new ManualClock();
+    let nodes = (): typeof cluster.nodes => JSON.parse('{');
+    const url = await serve(inspect({ nodes: () => nodes(), clock }));
+    await clock.advance(1000);
+    nodes = () => cluster.nodes;
+    await clock.advance(500);
+    const { body } = await fetch(`${url}/events`);
+    for await (const { data } of readEvents(body as ReadableStream<Uint8Array>)) {
+      expect(JSON.parse(data).members).toEqual(['a', 'b', 'c']);
+      break;
+    }
+    expect(warn).toHaveBeenCalledTimes(1);
+    warn.mockRestore();
+  });
+
   test.each([
     [{ sync: new SyncMonitor() }, ['hello', 'report', 'sample']],
     [{ sync: undefined }, ['hello', 'sample']],
@@ -105,6 +122,23 @@ describe('the stream of the inspector', () => {
     await inspector.close();
     for await (const _ of readEvents(body as ReadableStream<Uint8Array>));
     expect(await statusOf(`${url}/events`)).toBe(503);
+  });
+
+  test('is cut when the inspector is closed and the page has stopped reading', async () => {
+    const inspector = inspect();
+    let served: ServerResponse | undefined;
+    const url = await serve((asked, response) => {
+      served = response;
+      inspector(asked, response);
+    });
+    const asked = request(`${url}/events`).end();
+    ends.push(() => asked.destroy());
+    const [unread] = (await once(asked, 'response')) as [IncomingMessage];
+    unread.on('error', () => undefined);
+    // More than the buffers of a socket hold.
+    served?.write(Buffer.alloc(32 << 20));
+    await inspector.close();
+    expect(served?.destroyed).toBe(true);
   });
 
   test('is refused to the seventeenth page', async () => {
@@ -233,6 +267,7 @@ test.each([
   [{ members: { b: 'javascript:alert(1)' } }, /^members\.b is/],
   [{ members: { b: '//evil.example/' } }, /^members\.b is/],
   [{ actions: [{ name: 'Stop' }] }, /^actions\[0\] is/],
+  [{ clock: Date }, /^clock is/],
   [{ sync: {} }, /^sync is {}; accepted: an object with the methods streams/],
   [{ alerts: [] }, /^alerts is \[\]; accepted: an object with the methods active/],
   [{ conflicts: [{ get: 1 }] }, /^conflicts is { get: 1 }; accepted: .* list/],
