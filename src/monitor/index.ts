@@ -46,6 +46,7 @@ export {
 export { nodeMetrics } from './node-metrics.ts';
 export {
   type CollectedMetrics,
+  type EmptyResource,
   type OpenTelemetryProducer,
   openTelemetryProducer,
 } from './open-telemetry.ts';

@@ -9,16 +9,21 @@ import {
   type MetricSource,
 } from './metric.ts';
 
-/** Seconds and nanoseconds since 1970. */
+/**
+ * Seconds and nanoseconds since 1970.
+ *
+ * @inline
+ */
 type Time = [seconds: number, nanoseconds: number];
 
 /** A `Resource` without attributes. A reader uses that of its own provider instead. */
-interface EmptyResource {
+export interface EmptyResource {
   readonly attributes: Readonly<Record<string, string>>;
   merge<Other>(other: Other | null): Other | EmptyResource;
   getRawAttributes(): [];
 }
 
+/** @inline */
 interface Data<Type, Value> {
   readonly descriptor: {
     readonly name: string;
@@ -37,6 +42,7 @@ interface Data<Type, Value> {
   }[];
 }
 
+/** @inline */
 interface HistogramValue {
   readonly count: number;
   readonly sum: number;
@@ -45,7 +51,11 @@ interface HistogramValue {
   readonly buckets: { readonly boundaries: number[]; readonly counts: number[] };
 }
 
-/** A histogram, a gauge or a counter. */
+/**
+ * A histogram, a gauge or a counter.
+ *
+ * @inline
+ */
 type MetricData =
   | Data<0, HistogramValue>
   | Data<2, number>
