@@ -12,20 +12,40 @@ const PAGE = join(ROOT, 'src/inspector/page');
 const PLAYGROUND = join(ROOT, 'src/testkit/playground');
 /** The most that each file may have when it is compressed. */
 const MAX_BYTES = { 'page.js': 16 * 1024, 'page.css': 4 * 1024, 'playground.js': 32 * 1024 };
+/** Fields that never leave the script, so their names may be shortened. No message has them. */
+const OWN_FIELDS = [
+  ...['aheadMs', 'alarms', 'blockedSinceMs', 'choose', 'chosen', 'fromMs', 'heardMs', 'histories'],
+  ...['isConnecting', 'isExpected', 'isHeard', 'isVoter', 'moments', 'momentsOf', 'onHello'],
+  ...['onNews', 'onRefused', 'sinceMs', 'spanMs', 'unheardMs', 'untilMs'],
+];
+
+/** The minifier keeps the indentation inside templates, which means nothing in HTML. */
+const UNINDENT = {
+  name: 'unindent',
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      return { contents: readFileSync(path, 'utf8').replace(/^ +/gm, ''), loader: 'ts' };
+    });
+  },
+};
 
 /** Returns the text of each file by its name. The same sources always give the same text. */
 export async function bundlePage() {
+  const sent = readFileSync(join(PAGE, '../messages.ts'), 'utf8');
+  const shared = OWN_FIELDS.find((name) => new RegExp(`readonly ${name}\\b`).test(sent));
+  if (shared) throw new Error(`${shared} is a field of a message now; remove it from OWN_FIELDS`);
   const common = { absWorkingDir: ROOT, write: false, minify: true, logLevel: 'warning' };
   const scripts = await build({
     ...common,
     entryPoints: { page: `${PAGE}/main.ts`, playground: `${PLAYGROUND}/main.ts` },
     outdir: PAGE,
     bundle: true,
+    plugins: [UNINDENT],
     format: 'esm',
     target: 'es2022',
     charset: 'utf8',
-    // Names that lit-html uses for nobody but itself.
-    mangleProps: /^_\$A/,
+    // `_$A…` are names that lit-html uses for nobody but itself.
+    mangleProps: new RegExp(`^_\\$A|^(${OWN_FIELDS.join('|')})$`),
     // The notice of lit-html stays in the bundle.
     legalComments: 'eof',
   });
