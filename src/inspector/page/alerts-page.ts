@@ -1,6 +1,12 @@
 // The tab for alerts: what fires, every rule with its readings, and what has ended.
 import { html, type TemplateResult } from 'lit-html';
-import type { AlertSample, AlertsSample, ReadingSample, RuleText } from '../messages.ts';
+import type {
+  AlertSample,
+  AlertsSample,
+  ReadingSample,
+  RuleSample,
+  RuleText,
+} from '../messages.ts';
 import { banner } from './banner.ts';
 import { feed } from './feed.ts';
 import { clock, count, duration, span } from './format.ts';
@@ -10,20 +16,9 @@ import { rest, table } from './table.ts';
 const LEVELS = { info: 'unknown', warning: 'warn', critical: 'bad' } as const;
 const CALM: Verdict = { level: 'good', title: 'No alert is active', text: '' };
 
-/** Each process has a manager of its own, which may have the same rules. */
 export function alertsPage(all: readonly AlertsSample[]): TemplateResult {
   const active = all.flatMap(({ active }) => active.shown).map(verdictOf);
-  const rows = all
-    .flatMap(({ rules }) => rules.shown)
-    .map((rule) => {
-      const { more, shown } = rule.readings;
-      const now = shown.map((each) => about(each, valueText(rule, each.value)));
-      return [
-        rule.name,
-        conditionOf(rule),
-        `${now.join(', ') || 'no reading'}${more > 0 ? ', …' : ''}`,
-      ];
-    });
+  const rows = ruleRows(all.flatMap(({ rules }) => rules.shown));
   const stories = all
     .flatMap(({ recent }) => recent.shown)
     .map((alert) => {
@@ -36,6 +31,19 @@ export function alertsPage(all: readonly AlertsSample[]): TemplateResult {
     <section class="feed"><h2>Rules</h2>${table(['Rule', 'Fires when', 'Now'], rows)}
     ${rest(all.map(({ rules }) => rules))}</section>
     ${feed(stories, 'Ended', 'None yet.')}`;
+}
+
+/** Each process has a manager of its own. A rule that several of them have is one row. */
+export function ruleRows(rules: readonly RuleSample[]): readonly (readonly string[])[] {
+  const rows = new Map<string, readonly string[]>();
+  for (const rule of rules) {
+    const key = rule.name + conditionOf(rule);
+    const { more, shown } = rule.readings;
+    const own = shown.map((each) => about(each, valueText(rule, each.value)));
+    const now = [rows.get(key)?.[2], ...own, more > 0 && '…'].filter(Boolean).join(', ');
+    rows.set(key, [rule.name, conditionOf(rule), now]);
+  }
+  return [...rows.values()].map((row) => row.map((text) => text || 'no reading'));
 }
 
 function verdictOf(alert: AlertSample): Verdict {

@@ -49,7 +49,7 @@ export function charts(parts: ChartsParts): TemplateResult {
   const all: readonly Chart[] = [
     {
       title: 'Committed entries',
-      now: perSecond(latest(rate) ?? 0),
+      now: view.members.some(({ isHeard }) => isHeard) ? perSecond(latest(rate) ?? 0) : '?',
       about: '',
       lines: [rate],
       show: perSecond,
@@ -58,7 +58,7 @@ export function charts(parts: ChartsParts): TemplateResult {
     {
       title: 'Time to commit',
       now: duration(latest(p99)),
-      about: `99 of 100; half within ${duration(latest(p50))}`,
+      about: latest(p50) === undefined ? '' : `p99; median ${duration(latest(p50))}`,
       lines: [p99, p50],
       show: duration,
       least: 4,

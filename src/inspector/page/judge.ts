@@ -44,7 +44,7 @@ function judgeBlocked({ blockedSinceMs, leading, members, nowMs }: ClusterView):
   const isUp = `${are(up)} ${state}`;
   const counts = `${up} of ${voters.length} voters ${isUp}; ${need} ${are(need)} needed.`;
   if (leading !== undefined && (leading.health.votersHeard ?? 0) >= need) {
-    const text = `It confirms the log with the others. Writes have waited${since}.`;
+    const text = 'Writes go on once it has confirmed the log with the others.';
     return { level: 'warn', title: `${leading.member} was just elected`, text };
   }
   const title =
@@ -64,10 +64,13 @@ function judgeBlocked({ blockedSinceMs, leading, members, nowMs }: ClusterView):
     const todo = `Start ${start}, or restore the network between the members.${doubt}`;
     return { level: 'bad', title, text, todo };
   }
-  const todo =
-    forMs < LONG_MS
-      ? 'An election is under way.'
-      : 'The voters do not agree on a leader. Check the network between them.';
+  // Members that have only just started have had no time for an election.
+  const isLong =
+    forMs >= LONG_MS && members.some(({ sample }) => (sample?.uptimeMs ?? 0) >= LONG_MS);
+  const orStart = gone.length === 0 ? '' : `, or start ${list(gone.map(({ id }) => id))}`;
+  const todo = isLong
+    ? `The voters do not agree on a leader. Check the network between them${orStart}.`
+    : 'An election is under way.';
   return { level: 'bad', title, text, todo };
 }
 

@@ -113,7 +113,7 @@ function tail(
       y="8" width=${CELL - 1.5} height="18" rx="1.5" />`);
   }
   const label = `The log ends at entry ${last} and is committed up to ${commit}`;
-  const far = `◂ ${count(until - last)} entries behind`;
+  const far = `◂ ends at entry ${count(last)}`;
   return html`<svg class="tail" viewBox="0 0 ${most * CELL} ${HIGH}"
       role="img" aria-label=${label}>
     ${cells}

@@ -17,8 +17,11 @@ import { type Tab, tabsOf } from './tabs.ts';
 import { viewOf } from './view.ts';
 
 const DRAW_MS = 500;
-/** A page that nobody sees ends its streams: browsers open only six connections to a server. */
-const HIDDEN_MS = 30_000;
+/**
+ * A page that nobody sees ends its streams. Browsers open only six connections to a server, so a
+ * seventh tab stays blank for up to this time.
+ */
+const HIDDEN_MS = 5000;
 const SHORT_MS = 120_000;
 const MAX_STORIES = 10;
 /** For so long a button waits to be pressed again. */
@@ -26,6 +29,8 @@ const CONFIRM_MS = 5000;
 
 class Page {
   readonly #app: HTMLElement;
+  /** Asks for the token. It never changes, so it is in index.html. */
+  readonly #door = document.querySelector('form') as HTMLFormElement;
   readonly #model = new Model();
   readonly #settings = new Settings();
   readonly #connections = new Map<string, Connection>();
@@ -40,6 +45,12 @@ class Page {
   constructor(app: HTMLElement) {
     this.#app = app;
     app.replaceChildren();
+    this.#door.addEventListener('submit', (event) => {
+      event.preventDefault();
+      this.#door.classList.remove('wrong');
+      this.#settings.token = this.#door['token'].value.trim();
+      this.#restart();
+    });
     this.#connect(this.#home, []);
     setInterval(() => {
       // Nobody looks at a page that is hidden, and nobody reads faster than this.
@@ -47,6 +58,8 @@ class Page {
     }, DRAW_MS);
     addEventListener('hashchange', () => this.#draw());
     document.addEventListener('visibilitychange', () => this.#hide());
+    // A tab that is opened in the background gets no such event.
+    if (document.hidden) this.#hide();
     this.#draw();
   }
 
@@ -62,6 +75,7 @@ class Page {
         },
         onRefused: () => {
           this.#isRefused = true;
+          this.#door.classList.toggle('wrong', this.#settings.token !== '');
           this.#draw();
         },
       },
@@ -112,7 +126,7 @@ class Page {
     const stories = storiesOf(happened, MAX_STORIES);
     const spanMs = isLong ? LONGEST_MS : SHORT_MS;
     const momentsOf = (id: string) => this.#model.known(id).moments;
-    const histories = this.#model.members.map(momentsOf);
+    const histories = view.members.map(({ id }) => momentsOf(id));
     // Buttons are for the leader until somebody else is chosen: that is what people try first.
     const subject = chosen ?? (this.#actions.length > 0 ? view.leader : undefined);
     const member = view.members.find(({ id }) => id === subject);
@@ -123,7 +137,7 @@ class Page {
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
     render(
       html`${this.#header(cluster, copy)}${tabs.length === 0 ? '' : tabBar(tabs, tab, mark)}
-      ${this.#isRefused ? this.#door() : (tab?.body ?? banner(verdict))}
+      ${this.#isRefused ? this.#door : (tab?.body ?? banner(verdict))}
       ${
         view.members.length === 0 || tab !== undefined
           ? ''
@@ -149,20 +163,6 @@ class Page {
       <button @click=${copy}>${this.#isCopied ? 'Copied' : 'Copy report'}</button>
       <button @click=${() => this.#settings.toggleTheme()} aria-label="Light or dark">◐</button>
     </header>`;
-  }
-
-  /** Asks for the token. */
-  #door(): TemplateResult {
-    const enter = (event: SubmitEvent): void => {
-      event.preventDefault();
-      const input = (event.target as HTMLFormElement).elements.namedItem('token');
-      this.#settings.token = (input as HTMLInputElement).value.trim();
-      this.#restart();
-    };
-    return html`<form class="door" @submit=${enter}>
-      <label for="token">Token of this inspector</label>
-      <input id="token" name="token" type="password" autocomplete="current-password" required>
-      <button>Show the cluster</button></form>`;
   }
 
   #buttons(member: string): TemplateResult {

@@ -37,7 +37,7 @@ export function ring(
     <circle class="orbit" cx=${MIDDLE} cy=${MIDDLE} r=${RADIUS} />
     ${links}${members.map((each) => dotOf(view, each, dot, chosen))}
     ${
-      leader === undefined
+      leader === undefined && members.some(({ isHeard }) => isHeard)
         ? svg`<text class="middle" x=${MIDDLE} y=${MIDDLE - 4}>term ${term}</text>
           <text class="under" x=${MIDDLE} y=${MIDDLE + 16}>no leader</text>`
         : ''
@@ -46,7 +46,7 @@ export function ring(
 }
 
 function linkOf(
-  { leading, members, term }: ClusterView,
+  { leading, members, nowMs, term }: ClusterView,
   member: MemberView,
   dot: number,
 ): TemplateResult | string {
@@ -62,7 +62,9 @@ function linkOf(
   const [bx, by] = part(length - dot - 7);
   const isDead = member.silentMs > leading.electionTimeoutMs;
   const look = isDead ? 'link dead' : `link live ${hue(term)}`;
-  return svg`<line class=${look} x1=${ax} y1=${ay} x2=${bx} y2=${by} />`;
+  // The dots move with each drawing. An animation in the style would triple the processor time.
+  return svg`<line class=${look} x1=${ax} y1=${ay} x2=${bx} y2=${by}
+    stroke-dashoffset=${isDead ? 0 : -(nowMs / 200) % 10} />`;
 }
 
 function dotOf(
@@ -90,6 +92,6 @@ function dotOf(
     ${state === 'leader' ? svg`<circle class="halo" r=${dot + 6} />` : ''}
     <circle class="body" r=${dot} />
     <text class=${letters.length > 2 ? 'id long' : 'id'} dy="0.36em">${name}</text>
-    ${hasGone ? svg`<path class="cross" d="M-9-9 9 9M9-9-9 9" />` : ''}
+    ${hasGone ? svg`<path class="cross" d="M13-23l10 10m0-10L13-13" />` : ''}
   </g>`;
 }

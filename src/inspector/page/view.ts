@@ -118,6 +118,9 @@ function isFollowed(
   voters: readonly string[],
   heard: Heard,
 ): boolean {
+  const last = heard.known(id).sample;
+  // Its followers notice only after their election timeout that it has stopped.
+  if (last?.isRunning === false && last.term >= term) return false;
   const own = live.find(({ member }) => member === id);
   if (own !== undefined && (own.role !== 'leader' || own.term !== term)) return false;
   const expected = heard.expected();

@@ -6,9 +6,9 @@ import { feed } from '../../inspector/page/feed.ts';
 import { judge } from '../../inspector/page/judge.ts';
 import { lanes } from '../../inspector/page/lanes.ts';
 import { Model } from '../../inspector/page/model.ts';
-import { ring } from '../../inspector/page/ring.ts';
+import { type Chosen, ring } from '../../inspector/page/ring.ts';
 import { storiesOf } from '../../inspector/page/stories.ts';
-import { viewOf } from '../../inspector/page/view.ts';
+import { type ClusterView, viewOf } from '../../inspector/page/view.ts';
 import { type Run, readRun, writeRun } from './address.ts';
 import { storiesOfDeeds } from './deeds.ts';
 import { drawFlight, LEGEND } from './flights.ts';
@@ -41,6 +41,7 @@ function ownRun(): Run {
 
 class Playground {
   readonly #app: HTMLElement;
+  readonly #ring = document.createElement('div');
   #run: Run = ownRun();
   #tale: Tale | undefined;
   #world = new World(this.#run);
@@ -62,7 +63,7 @@ class Playground {
       const nowMs = performance.now();
       const passedMs = Math.min(nowMs - lastMs, LONGEST_FRAME_MS);
       lastMs = nowMs;
-      if (this.#isRunning && !document.hidden) this.#goTo(this.#world.nowMs + passedMs);
+      if (this.#isRunning && !document.hidden) this.#goTo(this.#world.nowMs + passedMs, true);
     }, FRAME_MS);
   }
 
@@ -100,7 +101,7 @@ class Playground {
   }
 
   /** Nothing was kept of earlier moments: the world runs to them again. */
-  #goTo(wantedMs: number): void {
+  #goTo(wantedMs: number, isFrame = false): void {
     const atMs = Math.min(Math.max(0, wantedMs), LONGEST_MS);
     if (atMs < this.#world.nowMs) this.#restart();
     const first = (Math.floor(this.#world.nowMs / SAMPLE_MS) + 1) * SAMPLE_MS;
@@ -108,7 +109,9 @@ class Playground {
     this.#runTo(atMs);
     this.#endMs = Math.max(this.#endMs, atMs);
     if (atMs === LONGEST_MS) this.#isRunning = false;
-    this.#draw();
+    // Between two samples only the messages move. Drawing the rest costs half as much again.
+    if (isFrame && this.#isRunning && atMs < first) this.#drawRing();
+    else this.#draw();
   }
 
   #runTo(atMs: number): void {
@@ -149,7 +152,8 @@ class Playground {
     this.#draw();
   }
 
-  #draw(): void {
+  /** Returns what it shows. */
+  #drawRing(): { readonly view: ClusterView; readonly chosen: Chosen } {
     const view = viewOf(this.#model, MIDNIGHT_MS + this.#world.nowMs);
     const choose = (id: string): void => {
       this.#chosen = id;
@@ -157,6 +161,12 @@ class Playground {
     };
     const chosen = { id: this.#chosen ?? view.leader, choose };
     const flights = this.#world.flights.map((flight) => drawFlight(flight, this.#world, view));
+    render(ring(view, chosen, flights), this.#ring);
+    return { view, chosen };
+  }
+
+  #draw(): void {
+    const { chosen, view } = this.#drawRing();
     const momentsOf = (id: string) => this.#model.known(id).moments;
     const stories = [
       ...storiesOf(this.#world.happened, STORIES),
@@ -171,7 +181,7 @@ class Playground {
           times slower. Follow a story, or do what you like.</p>
         ${this.#tales()}${this.#scene()}${this.#controls()}${banner(judge(view))}
         <section class="cluster">
-          <div>${ring(view, chosen, flights)}${this.#buttons(chosen.id)}</div>
+          <div>${this.#ring}${this.#buttons(chosen.id)}</div>
           ${lanes({ view, momentsOf, spanMs: SPAN_MS, chosen, cells: CELLS })}${LEGEND}</section>
         ${feed(latest.map((story) => ({ ...story, atMs: MIDNIGHT_MS + story.atMs })))}`,
       this.#app,

@@ -63,12 +63,14 @@ export class Browser implements AsyncDisposable {
     });
   }
 
-  async open(url: string, size: { width: number; height: number }): Promise<Tab> {
+  /** `script` runs in the page before its own scripts. */
+  async open(url: string, size: { width: number; height: number }, script = ''): Promise<Tab> {
     const { targetId } = await this.call('Target.createTarget', { url: 'about:blank' });
     const attached = await this.call('Target.attachToTarget', { targetId, flatten: true });
     const sessionId = String(attached['sessionId']);
     const tab = new Tab((method, params) => this.call(method, params, sessionId));
     this.#tabs.set(sessionId, tab);
+    await this.call('Page.addScriptToEvaluateOnNewDocument', { source: script }, sessionId);
     await tab.begin(url, size);
     return tab;
   }

@@ -1,7 +1,7 @@
 // The page in a real browser, over a real cluster that loses its leader and then its majority.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createMemoryCluster, type MemoryCluster, type NodeStatus } from 'coxswain';
 import { createInspector, type InspectedNode, type InspectorOptions } from 'coxswain/inspector';
@@ -103,11 +103,68 @@ describe('the page of the inspector', () => {
   test('asks for the token, and keeps it out of every address', async () => {
     const token = 'a-token-of-this-test';
     const tab = await browser.open(`${await serve({ access: { token } })}/`, DESK);
-    await tab.until(`document.querySelector('#token') !== null`);
+    await tab.until(`document.querySelector('header ~ .door') !== null`);
     await tab.read(`document.querySelector('#token').value = '${token}'`);
     await tab.read(`document.querySelector('.door button').click()`);
     await says(tab, /Healthy/);
     expect(tab.requests.filter((asked) => asked.includes(token))).toEqual([]);
+  });
+
+  test('says that a token is wrong, and takes none that a browser cannot send', async () => {
+    const token = 'a-token-of-this-test';
+    const tab = await browser.open(`${await serve({ access: { token } })}/`, DESK);
+    await tab.until(`document.querySelector('header ~ .door') !== null`);
+    const enter = (text: string) => {
+      return tab.read(`document.querySelector('#token').value = '${text}';
+        document.querySelector('.door button').click()`);
+    };
+    await enter('5 €');
+    expect(await tab.read('sessionStorage.length')).toBe(0);
+    await enter('another');
+    await tab.until(`document.querySelector('.door').innerText.includes('was refused')`);
+    await enter(token);
+    await says(tab, /Healthy/);
+  });
+
+  test('claims neither a missing leader nor a rate when it hears nobody', async () => {
+    const tab = await browser.open(`${await serve()}/`, DESK);
+    await says(tab, /Healthy/);
+    await ends.pop()?.();
+    await says(tab, /No data/);
+    expect(await tab.read(`document.querySelector('.ring').textContent`)).not.toMatch(/no leader/);
+    expect(await tab.read(`document.querySelector('.chart b').textContent`)).toBe('?');
+  });
+
+  test('does not chart how far a member is behind that was removed', async () => {
+    const node = await cluster.leader();
+    const status = { ...node.status(), id: 'removed', running: false };
+    const removed: InspectedNode = {
+      ...{ id: 'removed', status: () => status, metrics: () => node.metrics() },
+      ...{ on: node.on.bind(node), off: node.off.bind(node) },
+    };
+    await Promise.all(Array.from({ length: 400 }, () => node.propose('more')));
+    for (const each of cluster.nodes) await each.read(undefined);
+    const tab = await browser.open(`${await serve({ nodes: [...cluster.nodes, removed] })}/`, DESK);
+    await tab.until(`document.querySelector('.chart:last-child .line') !== null`);
+    expect(await tab.read(`document.querySelector('.chart:last-child .most').innerText`)).toBe(
+      '10',
+    );
+  });
+
+  test('ends its stream in a tab that was opened in the background', async () => {
+    const inspector = createInspector({ nodes: cluster.nodes });
+    const server = createServer(inspector).listen(0, '127.0.0.1');
+    ends.push(() => inspector.close().then(() => server.close()));
+    const stream = new Promise<ServerResponse>((resolve) => {
+      server.on('request', ({ url }, response) => url === '/events' && resolve(response));
+    });
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const closed = stream.then((response) => once(response, 'close'));
+    const unseen = `Object.defineProperty(document, 'hidden', { value: true })`;
+    const tab = await browser.open(`http://127.0.0.1:${port}/`, DESK, unseen);
+    await closed;
+    expect(tab.requests.filter((asked) => asked.endsWith('/events'))).toHaveLength(1);
   });
 
   test('fits a telephone', async () => {
@@ -183,7 +240,7 @@ describe('a page over several servers', () => {
     const { id: leader } = await cluster.leader();
     const other = cluster.ids.find((id) => id !== leader) ?? '';
     const tab = await browser.open(urls.get(leader) ?? '', DESK);
-    await tab.until(`document.querySelector('#token') !== null`);
+    await tab.until(`document.querySelector('header ~ .door') !== null`);
     await tab.read(`document.querySelector('#token').value = 'a-token-of-this-test'`);
     await tab.read(`document.querySelector('.door button').click()`);
     await tab.until(`document.querySelectorAll('.lanes tr:not(.unheard) .tail').length === 3`);

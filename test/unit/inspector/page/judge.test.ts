@@ -45,6 +45,27 @@ describe('the verdict', () => {
     expect(found).toMatchObject({ level: 'bad', todo: 'An election is under way.' });
   });
 
+  test('does not say that a stopped leader leads, although its followers still believe it', () => {
+    const stopped = leader('', { isRunning: false });
+    const found = verdict({ live: [stopped, follower('b'), follower('c')] });
+    expect(found).toMatchObject({ level: 'bad', title: 'No leader' });
+  });
+
+  test('blames the network in a new cluster only after an election could have ended', () => {
+    const todo = (uptimeMs: number) => {
+      const live = ['a', 'b', 'c'].map((id) => deaf(id, { uptimeMs }));
+      return verdict({ live, commitMs: -Infinity }).todo;
+    };
+    expect(todo(500)).toBe('An election is under way.');
+    expect(todo(60_000)).toMatch(/Check the network between them\.$/);
+  });
+
+  test('names the voters that are down when the others cannot agree on a leader', () => {
+    const live = ['b', 'c'].map((id) => deaf(id, { uptimeMs: 60_000 }));
+    const given = { live, lost: [leader()], commitMs: NOW_MS - 20_000 };
+    expect(verdict(given).todo).toMatch(/Check the network between them, or start a\.$/);
+  });
+
   test('says nothing about the cluster when the page hears nobody', () => {
     const found = verdict({ live: [], lost: [leader(), follower('b'), follower('c')] });
     expect(found.level).toBe('unknown');

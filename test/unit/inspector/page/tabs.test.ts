@@ -1,6 +1,7 @@
 // The tabs for sites, databases and alerts, as several processes report them.
 import { describe, expect, test, vi } from 'vitest';
 import type { AlertSample, Report, StreamSample } from '../../../../src/inspector/messages.ts';
+import { ruleRows } from '../../../../src/inspector/page/alerts-page.ts';
 import { OLD_MS, streamsOf } from '../../../../src/inspector/page/reports.ts';
 import { judgeStream } from '../../../../src/inspector/page/stream-verdict.ts';
 import { tabsOf } from '../../../../src/inspector/page/tabs.ts';
@@ -48,6 +49,16 @@ describe('the tabs of the page', () => {
     expect(tabsOf([old])[0]?.alarms).toBe(1);
     expect(tabsOf([old, { report: calm, ageMs: 0 }])[0]?.alarms).toBe(0);
   });
+});
+
+test('a rule that several processes have is one row, with the readings of all', () => {
+  const rule = (...of: readonly string[]) => {
+    return { ...alert, readings: part(...of.map((id) => ({ of: id, value: 20 }))) };
+  };
+  expect(ruleRows([rule('a'), rule(), rule('c'), { ...rule(), threshold: 50 }])).toEqual([
+    ['late', 'late_ms > 1.0 ms', 'a: 20 ms, c: 20 ms'],
+    ['late', 'late_ms > 50 ms', 'no reading'],
+  ]);
 });
 
 test('a site is shown as the member sees it that replicates, whoever is heard first', () => {
