@@ -16,7 +16,8 @@ import { TALES, type Tale } from './tales.ts';
 import { type ActName, LONGEST_MS, World } from './world.ts';
 
 const SAMPLE_MS = 250;
-const FRAME_MS = 40;
+/** Without a graphics card, 25 frames a second take more than a tenth of a core. */
+const FRAME_MS = SAMPLE_MS / 4;
 /** A page that was not drawn for a while does not make up for it. */
 const LONGEST_FRAME_MS = 200;
 const BACK_MS = 500;
