@@ -1,4 +1,5 @@
 // Sites that were recovered from a backup, or from the store of a single member.
+import { Readable } from 'node:stream';
 import { KvMachine } from 'coxswain/kv';
 import type { SyncProposer } from 'coxswain/sync';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -72,4 +73,40 @@ test('a site whose disk was put back agrees with its peer after beginEpoch', asy
   const { eu, us } = await recover(['x'], 'first');
   expect(us.text()).toBe(eu.text());
   expect([eu.get('x'), us.get('b')]).toEqual(['only here', 'lost here']);
+});
+
+test('a member that lags behind its own cluster begins no new epoch', async () => {
+  const eu = await world.site('eu', { peers: ['us'] });
+  const leader = await world.site('us', { peers: [{ site: 'eu' }] });
+  await leader.keys().set('a', 'early');
+  await world.agree();
+  const machine = await copyOf(leader.machine);
+  await leader.keys().set('b', 'late');
+  await world.agree();
+  eu.engine.pause();
+  await world.value(leader.engine.close());
+  world.sites.pop();
+  let canCatchUp = false;
+  const proposed: string[] = [];
+  const follower = await world.site('us', {
+    ...{ machine, peers: [{ site: 'eu' }], engine: { random: () => 0.25 } },
+    proposer: (own) => ({
+      ...own,
+      propose: (command, options) => {
+        proposed.push(command.type);
+        return own.propose(command, options);
+      },
+      // A linearizable read waits for the entries that this member lacks.
+      read: async (query, options) => {
+        if (canCatchUp) await machine.restore(Readable.from(leader.machine.snapshot()));
+        canCatchUp = false;
+        return own.read(query, options);
+      },
+    }),
+  });
+  canCatchUp = true;
+  eu.engine.resume();
+  await world.agree();
+  expect(follower.get('b')).toBe('late');
+  expect(proposed).not.toContain('epoch');
 });
