@@ -3,6 +3,7 @@
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { checkInteger } from '../host/index.ts';
+import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { parsePeerAddress } from './address.ts';
 import { Answering } from './answering.ts';
 import { ask } from './asking.ts';
@@ -16,8 +17,6 @@ import { checkCarrierOptions, DEFAULT_PATH, type HttpCarrierOptions } from './op
 import { MAX_MESSAGE_BYTES } from './packing.ts';
 import { Secrets } from './secrets.ts';
 import { checkSite } from './site-name.ts';
-
-const LONGEST_MS = 2 ** 31 - 1;
 
 /**
  * Connects sites by HTTP. It has no server of its own: mount `handler` or `fetch` in the server of
@@ -122,7 +121,7 @@ export class HttpCarrier implements SyncCarrier {
   ): Promise<Uint8Array> {
     const self = this.#site;
     if (self === undefined) throw new CoxswainError('ERR_CLOSED', 'this HttpCarrier is not open');
-    checkInteger('timeoutMs', timeoutMs, 1, LONGEST_MS);
+    checkInteger('timeoutMs', timeoutMs, 1, MAX_TIMER_MS);
     const url = parsePeerAddress(address, this.#isInsecureAllowed);
     const peer = { site, url, secret: this.#secrets.secretOf(site) };
     return this.#asked.run(signal, (until) => ask(this.#caller, self, peer, question, until), {

@@ -16,6 +16,7 @@ import {
   checkObject,
   systemClock,
 } from '../host/index.ts';
+import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { FrameAnswering } from './frame-answering.ts';
 import { FrameAsking } from './frame-asking.ts';
 import { FrameSender } from './frame-sender.ts';
@@ -36,7 +37,6 @@ export interface TransportCarrierOptions {
 
 /** Members only connect with their own cluster. This is the one of all carriers. */
 const CLUSTER_ID = 'c0c5'.repeat(4);
-const LONGEST_MS = 2 ** 31 - 1;
 
 /**
  * Connects sites over a `Transport`, such as a `TcpTransport`. It belongs to the carrier: a node
@@ -114,7 +114,7 @@ export class TransportCarrier implements SyncCarrier {
     { signal, timeoutMs }: AskOptions,
   ): Promise<Uint8Array> {
     if (!this.#isOpen) throw new CoxswainError('ERR_CLOSED', 'this TransportCarrier is not open');
-    checkInteger('timeoutMs', timeoutMs, 1, LONGEST_MS);
+    checkInteger('timeoutMs', timeoutMs, 1, MAX_TIMER_MS);
     const member = parseMember(site, address);
     const call = (until: AbortSignal) => this.#asking.ask(member, question, timeoutMs, until);
     return this.#calls.run(signal, call, {

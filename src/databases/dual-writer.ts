@@ -6,6 +6,7 @@ import type { Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { HostMistakes, silentLogger, systemClock } from '../host/index.ts';
 import {
+  CLOCK,
   checkArgument,
   checkOptions,
   FUNCTION,
@@ -73,7 +74,7 @@ const SYNC = withMethods('caughtUp', 'status');
 const RULES: Rules = {
   ...{ primary: POOL, secondary: POOL, sync: SYNC },
   ...{ mode: oneOf('async', 'strict', 'shadow'), timeoutMs: wholeNumber(0) },
-  ...{ onDifference: FUNCTION, clock: withMethods('now', 'wallMs', 'after', 'soon') },
+  ...{ onDifference: FUNCTION, clock: CLOCK },
 };
 const ANSWER_MS = 5000;
 const ATTEMPTS = 3;

@@ -6,6 +6,7 @@ import type { Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { systemClock } from '../host/index.ts';
 import {
+  CLOCK,
   checkArgument,
   checkOptions,
   FUNCTION,
@@ -78,7 +79,7 @@ const OPTIONS: Rules = {
   servers: SERVERS,
   maxStalenessMs: wholeNumber(0),
   answerMs: wholeNumber(1),
-  clock: withMethods('now', 'wallMs', 'after', 'soon'),
+  clock: CLOCK,
 };
 const TOKEN: Rule = {
   accepted: "a token that 'write' has returned",

@@ -1,7 +1,7 @@
 // What others ask of a running stream. A request stays open over errors and new attempts.
 import type { Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { checkOptions, type Rules, wholeNumber, withMethods } from '../lib/check-arguments.ts';
+import { checkOptions, type Rules, SIGNAL, wholeNumber } from '../lib/check-arguments.ts';
 import type { StreamSession } from './stream-session.ts';
 
 export interface SyncWaitOptions {
@@ -19,7 +19,7 @@ interface Request {
 }
 
 const RULES: Rules = {
-  signal: withMethods('addEventListener', 'throwIfAborted'),
+  signal: SIGNAL,
   timeoutMs: wholeNumber(0),
 };
 

@@ -9,7 +9,9 @@ import type {
 import { invalidOption, silentLogger, systemClock } from '../host/index.ts';
 import {
   BOOLEAN,
+  CLOCK,
   checkOptions,
+  LOGGER,
   oneOf,
   type Rule,
   type Rules,
@@ -149,8 +151,8 @@ const RULES: Rules = {
   maxRowsPerSecond: wholeNumber(1),
   between: BETWEEN,
   copyEveryMs: wholeNumber(1000),
-  logger: withMethods('debug', 'info', 'warn', 'error'),
-  clock: withMethods('now', 'wallMs', 'after', 'soon'),
+  logger: LOGGER,
+  clock: CLOCK,
 };
 
 /**

@@ -1,6 +1,7 @@
 // An event emitter whose listeners are the host's own code: one that throws disturbs neither the
 // emitter nor the other listeners, and its error is reported.
 import { EventEmitter } from 'eventemitter3';
+import type { Logger } from '../contracts/index.ts';
 import { HostMistakes } from './host-mistakes.ts';
 import { silentLogger } from './silent-logger.ts';
 
@@ -12,25 +13,44 @@ interface Listener {
 }
 
 export class HostEmitter<Events extends EventEmitter.ValidEventTypes> extends EventEmitter<Events> {
-  readonly #mistakes = new HostMistakes(silentLogger);
+  readonly #mistakes: HostMistakes;
 
-  /** Calls every listener. An error that one of them throws becomes a warning of the process. */
+  /** Errors of listeners go to `logger.error`. Without it, they become warnings of the process. */
+  constructor(logger?: Partial<Logger>) {
+    super();
+    const canLog = typeof logger?.error === 'function';
+    this.#mistakes = new HostMistakes(canLog ? (logger as Logger) : silentLogger);
+  }
+
+  /** Calls every listener, also when one of them throws. */
   override emit<E extends EventEmitter.EventNames<Events>>(
     event: E,
     ...args: EventEmitter.EventArgs<Events, E>
   ): boolean {
-    const all = Reflect.get(this, '_events') as unknown as object;
-    const kept = Reflect.get(all, event) as Listener | Listener[] | undefined;
-    const listeners = kept === undefined ? [] : [kept].flat();
-    for (const { context, fn, once } of listeners) {
-      if (once) this.off(event, fn as EventEmitter.EventListener<Events, E>, undefined, true);
-      try {
-        Reflect.apply(fn, context, args);
-      } catch (error) {
-        const name = this.constructor.name;
-        this.#mistakes.tell(`a listener of ${name} threw`, error, { event: String(event) });
-      }
-    }
-    return listeners.length > 0;
+    return callListeners(this, event, args, (error) => {
+      const message = `a listener of ${this.constructor.name} threw`;
+      this.#mistakes.tell(message, error, { event: String(event) });
+    });
   }
+}
+
+/** Passes the error of each listener that throws to `failed`. True if the event has listeners. */
+export function callListeners<Events extends EventEmitter.ValidEventTypes>(
+  emitter: EventEmitter<Events>,
+  event: EventEmitter.EventNames<Events>,
+  args: readonly unknown[],
+  failed: (error: unknown) => void,
+): boolean {
+  const all = Reflect.get(emitter, '_events') as unknown as object;
+  const kept = Reflect.get(all, event) as Listener | Listener[] | undefined;
+  const listeners = kept === undefined ? [] : [kept].flat();
+  for (const { context, fn, once } of listeners) {
+    if (once) emitter.off(event, fn as never, undefined, true);
+    try {
+      Reflect.apply(fn, context, args);
+    } catch (error) {
+      failed(error);
+    }
+  }
+  return listeners.length > 0;
 }

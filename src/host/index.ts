@@ -1,4 +1,5 @@
-export { HostEmitter } from './host-emitter.ts';
+export { pause, withDeadline, withWaitOptions } from './deadline.ts';
+export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export {
@@ -11,9 +12,9 @@ export {
   checkText,
   invalidOption,
 } from './option-checks.ts';
-export { pause } from './pause.ts';
 export { silentLogger } from './silent-logger.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
 export { isThenable } from './thenable.ts';
-export { withDeadline } from './with-deadline.ts';
+export { Waits } from './waits.ts';
+export { whenAborted } from './when-aborted.ts';

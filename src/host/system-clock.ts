@@ -1,14 +1,12 @@
 // The system clock. Its timers keep the process alive, as an open node should.
 import { performance } from 'node:perf_hooks';
-import type { Clock } from '../contracts/index.ts';
+import type { Cancel, Clock } from '../contracts/index.ts';
+import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 
 export const systemClock: Clock = {
   now: () => performance.now(),
   wallMs: () => Date.now(),
-  after: (delayMs, callback) => {
-    const timer = setTimeout(callback, delayMs);
-    return () => clearTimeout(timer);
-  },
+  after: (delayMs, callback) => startTimer(delayMs, callback, true),
   soon: (callback) => {
     setImmediate(callback);
   },
@@ -17,8 +15,18 @@ export const systemClock: Clock = {
 /** The same clock, but its timers do not keep the process alive. */
 export const backgroundClock: Clock = {
   ...systemClock,
-  after: (delayMs, callback) => {
-    const timer = setTimeout(callback, delayMs).unref();
-    return () => clearTimeout(timer);
-  },
+  after: (delayMs, callback) => startTimer(delayMs, callback, false),
 };
+
+/** A delay that is too long for one timer takes several, one after the other. */
+function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean): Cancel {
+  let timer: NodeJS.Timeout;
+  const start = (leftMs: number) => {
+    const isLast = !(leftMs > MAX_TIMER_MS);
+    const next = isLast ? callback : () => start(leftMs - MAX_TIMER_MS);
+    timer = setTimeout(next, isLast ? leftMs : MAX_TIMER_MS);
+    if (!keepsAlive) timer.unref();
+  };
+  start(delayMs);
+  return () => clearTimeout(timer);
+}

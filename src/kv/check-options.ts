@@ -8,7 +8,9 @@ import {
   FUNCTION,
   isObject,
   isPlainObject,
+  MILLISECONDS,
   type Rule,
+  SIGNAL,
   TEXT,
   wholeNumber,
   withMethods,
@@ -36,9 +38,9 @@ const FROM_ZERO: Rule = {
 };
 
 const RULES: Readonly<Record<OptionName, Rule>> = {
-  signal: { accepted: 'an AbortSignal', accepts: isSignal },
+  signal: SIGNAL,
   // 2^31 - 1 is the longest time that a timer can wait.
-  timeoutMs: wholeNumber(1, 2 ** 31 - 1),
+  timeoutMs: MILLISECONDS,
   // The member that answers the read checks the level.
   consistency: {
     accepted: "a level such as 'linearizable'",
@@ -98,13 +100,6 @@ export function refused(name: string, value: unknown, accepted: string): Coxswai
 
 export function invalid(message: string): CoxswainError {
   return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
-}
-
-/** Accepts signals from other realms and polyfills, too. */
-function isSignal(value: unknown): boolean {
-  if (!isObject(value)) return false;
-  const listens = typeof Reflect.get(value, 'addEventListener') === 'function';
-  return listens && typeof Reflect.get(value, 'aborted') === 'boolean';
 }
 
 function areLabels(value: unknown): boolean {

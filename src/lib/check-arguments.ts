@@ -38,6 +38,42 @@ export function withMethods(...methods: readonly string[]): Rule {
   };
 }
 
+/** The longest delay of one timer. Node.js takes a longer one for 1 ms. */
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
+
+/** A duration or a `timeoutMs`. */
+export const MILLISECONDS: Rule = wholeNumber(1, MAX_TIMER_MS);
+
+/** The `timeoutMs` of sites and tables, which may also be 0, a fraction, or `Infinity`. */
+export const ANY_TIMEOUT_MS: Rule = {
+  accepted: 'a number of milliseconds from 0',
+  accepts: (value) => typeof value === 'number' && value >= 0,
+};
+
+/** Accepts signals from other realms and polyfills, too. */
+export const SIGNAL: Rule = {
+  accepted: 'an AbortSignal',
+  accepts: (value) =>
+    withMethods('addEventListener').accepts(value) &&
+    typeof Reflect.get(value as object, 'aborted') === 'boolean',
+};
+
+/** The options of every call that waits. */
+export const WAIT: Rules = { signal: SIGNAL, timeoutMs: MILLISECONDS };
+
+/** A whole `Clock`. A part that needs less of it names its methods with `withMethods`. */
+export const CLOCK: Rule = withMethods('now', 'wallMs', 'after', 'soon');
+export const TIMER_CLOCK: Rule = withMethods('now', 'after');
+export const LOGGER: Rule = withMethods('debug', 'info', 'warn', 'error');
+
+/** A number above `least` and up to `most`, fractions included. */
+export function above(least: number, most: number): Rule {
+  return {
+    accepted: `a number above ${least}, up to ${most}`,
+    accepts: (value) => typeof value === 'number' && value > least && value <= most,
+  };
+}
+
 export function oneOf(...choices: readonly string[]): Rule {
   const accepts = (value: unknown) => choices.includes(value as string);
   return { accepted: choices.join(', '), accepts };

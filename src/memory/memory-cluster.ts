@@ -8,6 +8,7 @@ import {
   invalidOption,
   systemClock,
 } from '../host/index.ts';
+import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import {
   type Limits,
   type NodeStatus,
@@ -103,7 +104,7 @@ export class MemoryCluster<C, R, Q = never, A = never> implements AsyncDisposabl
     checkObject('leader: options', options);
     checkKnown('leader: ', options, ['timeoutMs']);
     const { timeoutMs = 10_000 } = options;
-    checkInteger('leader: timeoutMs', timeoutMs, 0, 2 ** 31 - 1);
+    checkInteger('leader: timeoutMs', timeoutMs, 0, MAX_TIMER_MS);
     return new Promise((resolve, reject) => {
       const nodes = this.nodes;
       const end = () => {

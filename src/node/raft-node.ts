@@ -15,6 +15,7 @@ import type {
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import {
+  callListeners,
   checkBoolean,
   checkInteger,
   checkKnown,
@@ -23,11 +24,11 @@ import {
   HostMistakes,
   invalidOption,
 } from '../host/index.ts';
+import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import type { Role } from '../raft/index.ts';
 import { Engine } from './engine.ts';
 import type { BackupTarget } from './machine/backing-up.ts';
 import type { MetricsSnapshot } from './metrics/metrics-snapshot.ts';
-import { callListeners } from './observe/call-listeners.ts';
 import type { NodeEvents } from './observe/events.ts';
 import type { NodeStatus } from './observe/status.ts';
 import { checkChange } from './options/change-checks.ts';
@@ -401,7 +402,7 @@ export class RaftNode<C, R, Q = never, A = never>
     checkObject(`${call}: options`, options);
     checkKnown(`${call}: `, options, known);
     const { signal, timeoutMs = this.#defaultWait.timeoutMs } = options;
-    checkInteger(`${call}: timeoutMs`, timeoutMs, 1, 2 ** 31 - 1);
+    checkInteger(`${call}: timeoutMs`, timeoutMs, 1, MAX_TIMER_MS);
     checkSignal(call, signal);
     if (signal?.aborted === true) {
       throw new CoxswainError('ERR_ABORTED', `${call}: the signal was aborted before the call`, {

@@ -7,15 +7,15 @@ import {
   checkArgument,
   checkOptions,
   isObject,
+  MAX_TIMER_MS,
   oneOf,
   type Rule,
   type Rules,
+  SIGNAL,
   TEXT,
   wholeNumber,
   withMethods,
 } from '../lib/check-arguments.ts';
-
-const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 const OPTIONS: Rules = {
   proposer: withMethods('propose', 'read'),
@@ -27,13 +27,13 @@ const OPTIONS: Rules = {
   detector: withMethods('detect'),
   // `checkResolver` checks it.
   resolver: ANYTHING,
-  resolverTimeoutMs: wholeNumber(1, MAX_TIMEOUT_MS),
+  resolverTimeoutMs: wholeNumber(1, MAX_TIMER_MS),
   clock: withMethods('after'),
 };
 
 const WAIT: { readonly [Name in keyof WaitOptions]-?: Rule } = {
-  signal: { accepted: 'an AbortSignal', accepts: isSignal },
-  timeoutMs: wholeNumber(1, MAX_TIMEOUT_MS),
+  signal: SIGNAL,
+  timeoutMs: wholeNumber(1, MAX_TIMER_MS),
 };
 /** The member that answers the read checks `consistency`. */
 const READ: { readonly [Name in keyof ReadOptions]-?: Rule } = { ...WAIT, consistency: ANYTHING };
@@ -100,9 +100,4 @@ export function checkResolve(stored: unknown, decision: unknown, options: unknow
     checkArgument('resolve: decision.value', 'missing', value);
   }
   checkWait('resolve', options, { reason: TEXT });
-}
-
-function isSignal(value: unknown): boolean {
-  if (!isObject(value)) return false;
-  return typeof Reflect.get(value, 'aborted') === 'boolean' && 'addEventListener' in value;
 }

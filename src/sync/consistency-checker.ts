@@ -8,8 +8,10 @@ import {
   BOOLEAN,
   checkArgument,
   checkOptions,
+  MILLISECONDS,
   oneOf,
   type Rule,
+  TIMER_CLOCK,
   wholeNumber,
   withMethods,
 } from '../lib/check-arguments.ts';
@@ -75,11 +77,11 @@ const ENGINE: Rule = {
 };
 const OPTIONS = {
   engine: ENGINE,
-  checkIntervalMs: wholeNumber(1, 2 ** 31 - 1),
+  checkIntervalMs: MILLISECONDS,
   maxInconsistencies: wholeNumber(1, MOST),
   repair: oneOf('report', 'resolve'),
   maxBytesPerSec: wholeNumber(1),
-  clock: withMethods('now', 'after'),
+  clock: TIMER_CLOCK,
   logger: withMethods('info', 'warn'),
 };
 

@@ -11,6 +11,7 @@ import {
   invalidOption,
   systemClock,
 } from '../host/index.ts';
+import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { parseAddress } from './address.ts';
 import {
   type CertificateSource,
@@ -107,7 +108,6 @@ const OTHERS = [
   'secret',
   'tls',
 ];
-const LONGEST_MS = 2 ** 31 - 1;
 
 /** Throws ERR_INVALID_OPTION. */
 export function checkTcpOptions(options: TcpTransportOptions): TcpSettings {
@@ -120,13 +120,13 @@ export function checkTcpOptions(options: TcpTransportOptions): TcpSettings {
     const value = options[name];
     if (value === undefined) continue;
     const least = name === 'maxFrameBytes' ? 8192 : 1;
-    checkInteger(name, value, least, name.endsWith('Ms') ? LONGEST_MS : 2 ** 32 - 2);
+    checkInteger(name, value, least, name.endsWith('Ms') ? MAX_TIMER_MS : 2 ** 32 - 2);
     Object.assign(numbers, { [name]: value });
   }
   const { clock = systemClock, listen, logger, reconnectMs = [50, 2000] } = options;
   if (!Array.isArray(reconnectMs)) throw invalidOption('reconnectMs', reconnectMs, 'two numbers');
-  checkInteger('reconnectMs[0]', reconnectMs[0], 1, LONGEST_MS);
-  checkInteger('reconnectMs[1]', reconnectMs[1], reconnectMs[0], LONGEST_MS);
+  checkInteger('reconnectMs[0]', reconnectMs[0], 1, MAX_TIMER_MS);
+  checkInteger('reconnectMs[1]', reconnectMs[1], reconnectMs[0], MAX_TIMER_MS);
   if (listen !== undefined) parseAddress('listen', listen);
   checkFunctions('clock', clock, ['now', 'wallMs', 'after', 'soon']);
   if (logger !== undefined) checkFunctions('logger', logger, ['debug', 'info', 'warn', 'error']);

@@ -3,10 +3,12 @@ import type { Change, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import {
+  CLOCK,
   checkArgument,
   checkOptions,
   type Rule,
   type Rules,
+  SIGNAL,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
@@ -44,14 +46,14 @@ export interface RedisEvents {
 
 const RULES: Rules = {
   ...{ redis: withMethods('call'), stream: STREAM, pollMs: wholeNumber(1) },
-  clock: withMethods('now', 'wallMs', 'after', 'soon'),
+  clock: CLOCK,
 };
 const POSITION: Rule = {
   accepted: 'a position that this stream has returned',
   accepts: (value) => typeof value === 'string' && PARTS.test(value),
 };
 const PARTS = /^(\d+-\d+) (\d+) ([0-9a-f]*)$/;
-const READ: Rules = { after: POSITION, signal: withMethods('addEventListener', 'throwIfAborted') };
+const READ: Rules = { after: POSITION, signal: SIGNAL };
 const AT_ONCE = '500';
 
 type Entry = readonly [id: string, fields: readonly string[]];

@@ -9,12 +9,14 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import {
+  CLOCK,
   checkArgument,
   checkOptions,
   FUNCTION,
+  LOGGER,
+  MILLISECONDS,
   type Rule,
   type Rules,
-  wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
@@ -63,11 +65,11 @@ const LIST: Rule = { accepted: 'a list', accepts: Array.isArray };
 const OPTIONS: Rules = {
   rules: LIST,
   sources: LIST,
-  everyMs: wholeNumber(1, 2 ** 31 - 1),
+  everyMs: MILLISECONDS,
   notify: FUNCTION,
   node: withMethods('metrics'),
-  clock: withMethods('now', 'wallMs', 'after', 'soon'),
-  logger: withMethods('debug', 'info', 'warn', 'error'),
+  clock: CLOCK,
+  logger: LOGGER,
 };
 
 /**

@@ -1,6 +1,7 @@
 // Checks the `consistency` of a read.
 import type { Consistency } from '../../contracts/index.ts';
 import { checkInteger, checkKnown, invalidOption } from '../../host/index.ts';
+import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 
 const NAMES: readonly unknown[] = ['linearizable', 'lease', 'local'] satisfies Consistency[];
 const ACCEPTED = `${NAMES.join(', ')}, { maxStalenessMs } or { atLeastIndex }`;
@@ -15,6 +16,6 @@ export function checkConsistency(consistency: Consistency): void {
   checkKnown(`${name}.`, consistency, ['maxStalenessMs', 'atLeastIndex']);
   const [[key, value] = [], second] = Object.entries(consistency);
   if (key === undefined || second !== undefined) throw invalidOption(name, consistency, ACCEPTED);
-  const most = key === 'atLeastIndex' ? Number.MAX_SAFE_INTEGER : 2 ** 31 - 1;
+  const most = key === 'atLeastIndex' ? Number.MAX_SAFE_INTEGER : MAX_TIMER_MS;
   checkInteger(`${name}.${key}`, value, 0, most);
 }

@@ -24,6 +24,7 @@ import {
   silentLogger,
   systemClock,
 } from '../../host/index.ts';
+import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import { type HostMachine, hostMachine } from '../machine/host-machine.ts';
 import type { TraceLine } from '../observe/trace.ts';
 import { checkSnapshotSettings, type SnapshotSettings } from './snapshot-settings.ts';
@@ -248,7 +249,6 @@ export const knownOptions: readonly string[] = [
   'trace',
 ];
 
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 const SNAPSHOT_STORE = ['save', 'latest', 'read', 'receive', 'prune', 'close'] as const;
 
 /** Throws ERR_INVALID_OPTION, which names the option, its value and what is accepted. */
@@ -262,7 +262,7 @@ export function checkOptions<C, R, Q, A>(
   checkStorage(options.storage);
   const maxFrameBytes = checkTransport(options.transport);
   const { electionTimeoutMs = [1000, 2000], heartbeatMs = 100 } = options;
-  checkInteger('heartbeatMs', heartbeatMs, 1, LONGEST_TIMEOUT_MS);
+  checkInteger('heartbeatMs', heartbeatMs, 1, MAX_TIMER_MS);
   const [electionMinMs, electionMaxMs] = checkElection(electionTimeoutMs, heartbeatMs);
   const seed = options.seed ?? Math.floor(Math.random() * 2 ** 32);
   checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
@@ -391,12 +391,12 @@ export function checkHeartbeat(heartbeatMs: number, electionMinMs: number): numb
 }
 
 export function checkRequestTimeout(requestTimeoutMs: number): number {
-  checkInteger('requestTimeoutMs', requestTimeoutMs, 1, LONGEST_TIMEOUT_MS);
+  checkInteger('requestTimeoutMs', requestTimeoutMs, 1, MAX_TIMER_MS);
   return requestTimeoutMs;
 }
 
 export function checkMaxClockOffset(maxClockOffsetMs: number): number {
-  checkInteger('maxClockOffsetMs', maxClockOffsetMs, 1, LONGEST_TIMEOUT_MS);
+  checkInteger('maxClockOffsetMs', maxClockOffsetMs, 1, MAX_TIMER_MS);
   return maxClockOffsetMs;
 }
 
@@ -416,7 +416,7 @@ export function checkStall(given: Partial<StallLimits>, defaultMs: number): Stal
   checkKnown('stall.', given, names);
   const { storeMs = defaultMs, applyMs = defaultMs, loopMs = defaultMs } = given;
   const stall = { storeMs, applyMs, loopMs };
-  for (const name of names) checkInteger(`stall.${name}`, stall[name], 1, LONGEST_TIMEOUT_MS);
+  for (const name of names) checkInteger(`stall.${name}`, stall[name], 1, MAX_TIMER_MS);
   return stall;
 }
 
@@ -426,8 +426,8 @@ function checkElection(range: readonly [number, number], heartbeatMs: number): [
     throw invalidOption('electionTimeoutMs', range, accepted);
   }
   const [min, max] = range;
-  checkInteger('electionTimeoutMs[0]', min, 1, LONGEST_TIMEOUT_MS);
-  checkInteger('electionTimeoutMs[1]', max, 1, LONGEST_TIMEOUT_MS);
+  checkInteger('electionTimeoutMs[0]', min, 1, MAX_TIMER_MS);
+  checkInteger('electionTimeoutMs[1]', max, 1, MAX_TIMER_MS);
   if (min < 2 * heartbeatMs || max <= min)
     throw invalidOption('electionTimeoutMs', range, accepted);
   return [min, max];

@@ -4,6 +4,7 @@ import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode, type Outcome } from '../../errors.ts';
 import type { ForwardedKind } from '../../formats/index.ts';
 import { Body } from '../../formats/index.ts';
+import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import { endingOf } from '../observe/endings.ts';
 import { Call, type CallInit, type GivenUp } from './call.ts';
@@ -41,8 +42,6 @@ export interface SessionCaller {
 }
 
 export type SessionCallInit<T> = CallInit<T> & SessionQuestion<T>;
-
-const LONGEST_ATTEMPT_MS = 2 ** 31 - 1;
 
 export class SessionCall<T> extends Call<T> {
   readonly #init: SessionCallInit<T>;
@@ -130,7 +129,7 @@ export class SessionCall<T> extends Call<T> {
     const isFinal = !retryable || isKnown;
     if (isFinal) return this.fail(this.#error(code, message, { cause, index, retryable }));
     if (code === 'ERR_TIMEOUT' || code === 'ERR_NO_LEADER') {
-      this.#attemptMs = Math.min(2 * this.#attemptMs, LONGEST_ATTEMPT_MS);
+      this.#attemptMs = Math.min(2 * this.#attemptMs, MAX_TIMER_MS);
       return this.attempt();
     }
     const { requests, state } = this.#parts;

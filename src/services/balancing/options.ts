@@ -8,6 +8,7 @@ import {
   type Rule,
   type Rules,
   TEXT,
+  TIMER_CLOCK,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
@@ -101,7 +102,7 @@ const OPTIONS: Rules = {
   ejection: { accepted: 'an object', accepts: isObject },
   isFailure: FUNCTION,
   seed: wholeNumber(0),
-  clock: withMethods('now', 'after'),
+  clock: TIMER_CLOCK,
 };
 
 const EJECTION: Rules = {

@@ -1,10 +1,9 @@
 // Makes one call: on another node after each failure, as long as the call may be made again.
 import type { Clock } from '../../contracts/index.ts';
-import { isObject, type Rules, TEXT, withMethods } from '../../lib/check-arguments.ts';
+import { withWaitOptions } from '../../host/index.ts';
+import { isObject, MILLISECONDS, type Rules, SIGNAL, TEXT } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
-import { MILLISECONDS } from '../resilience/option-rules.ts';
 import { type RetryOptions, retry } from '../resilience/retry.ts';
-import { limited } from '../time-limit.ts';
 import { isSafeToRepeat } from './call-errors.ts';
 import type { Pick } from './calls.ts';
 
@@ -37,7 +36,7 @@ export interface CallParts {
 
 export const CALL_OPTIONS: Rules = {
   key: TEXT,
-  signal: { accepted: 'an AbortSignal', accepts: withMethods('addEventListener').accepts },
+  signal: SIGNAL,
   timeoutMs: MILLISECONDS,
   retry: { accepted: 'an object', accepts: isObject },
 };
@@ -57,7 +56,7 @@ export function runCall<T>(work: NodeCall<T>, options: CallOptions, parts: CallP
     const pick = other ?? select();
     const wait = { signal: context.signal, timeoutMs };
     try {
-      const result = await limited('run', wait, { clock, outcome: 'unknown' }, (stop) => {
+      const result = await withWaitOptions('run', wait, { clock, outcome: 'unknown' }, (stop) => {
         return work(pick.node, stop);
       });
       pick.done('ok');

@@ -2,18 +2,19 @@
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { backgroundClock, HostEmitter, systemClock } from '../../host/index.ts';
 import {
+  above,
+  CLOCK,
   checkArgument,
   checkOptions,
   FUNCTION,
   isObject,
+  MILLISECONDS,
   type Rule,
   type Rules,
   wholeNumber,
-  withMethods,
 } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
 import type { Judge, NodeInfo, NodeStatus, StatusChange } from '../registry/node-info.ts';
-import { above, MILLISECONDS } from '../resilience/option-rules.ts';
 import { decideStatus, type ProbeResult } from './decide-status.ts';
 import { type Probe, probeOnce } from './probe.ts';
 
@@ -84,7 +85,7 @@ const OPTIONS: Rules = {
   concurrency: wholeNumber(1, 10_000),
   degraded: { accepted: 'an object', accepts: isObject },
   random: FUNCTION,
-  clock: withMethods('now', 'wallMs', 'after', 'soon'),
+  clock: CLOCK,
 };
 const DEGRADED: Rules = { latencyMs: MILLISECONDS, errorRate: above(0, 1) };
 

@@ -2,15 +2,18 @@
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { backgroundClock, HostEmitter, systemClock } from '../../host/index.ts';
 import {
+  above,
   checkArgument,
   checkOptions,
+  MAX_TIMER_MS,
+  MILLISECONDS,
   type Rule,
   type Rules,
   TEXT,
+  TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import type { Judge, NodeInfo, NodeStatus } from '../registry/node-info.ts';
-import { above, CLOCK, MILLISECONDS } from '../resilience/option-rules.ts';
 import type { HealthEvents } from './health-checker.ts';
 import { type HeartbeatSettings, Heartbeats } from './heartbeats.ts';
 import { OwnTime } from './own-time.ts';
@@ -49,8 +52,8 @@ const RULES: Rules = {
   recoverAfter: wholeNumber(1, 1000),
   maxSamples: wholeNumber(3, 10_000),
   minDeviationMs: MILLISECONDS,
-  pauseMs: wholeNumber(0, 2 ** 31 - 1),
-  clock: CLOCK,
+  pauseMs: wholeNumber(0, MAX_TIMER_MS),
+  clock: TIMER_CLOCK,
 };
 const AGO: Rule = {
   accepted: 'a number from 0',

@@ -2,7 +2,9 @@
 import type { Clock } from '../../contracts/index.ts';
 import type { GrantWake, KeyName, KvProposer } from '../../kv/index.ts';
 import {
+  CLOCK,
   isObject,
+  MAX_TIMER_MS,
   type Rule,
   type Rules,
   wholeNumber,
@@ -70,7 +72,6 @@ const MAX_BYTES = 1024;
 
 /** Timers and the network are not exact enough for less. */
 const TTL: Rule = wholeNumber(100, DAY_MS);
-const CLOCK: Rule = withMethods('now', 'wallMs', 'after', 'soon');
 const SIGNAL: Rule = {
   accepted: 'an AbortSignal',
   accepts: (value) => isObject(value) && typeof Reflect.get(value, 'aborted') === 'boolean',
@@ -91,7 +92,7 @@ export const LOCKS_RULES: Rules = {
 };
 export const ACQUIRE_RULES: Rules = {
   // 2^31 - 1 is the longest time that a timer can wait.
-  waitMs: wholeNumber(0, 2 ** 31 - 1),
+  waitMs: wholeNumber(0, MAX_TIMER_MS),
   limit: wholeNumber(1, 10_000),
   about: ABOUT,
   signal: SIGNAL,

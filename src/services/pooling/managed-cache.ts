@@ -7,11 +7,13 @@ import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  MILLISECONDS,
   type Rules,
+  SIGNAL,
   TEXT,
+  TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import { CLOCK, MILLISECONDS, SIGNAL } from '../resilience/option-rules.ts';
 import { importPeer } from './import-peer.ts';
 import { type Load, Loads } from './loads.ts';
 
@@ -56,7 +58,7 @@ const RULES: Rules = {
   max: wholeNumber(1, 2 ** 24),
   maxBytes: wholeNumber(1),
   sizeOf: FUNCTION,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 /** The most loads for one call, if the key changes during each of them. */
 const MOST_LOADS = 3;

@@ -8,10 +8,12 @@ import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  MILLISECONDS,
   type Rules,
+  SIGNAL,
+  TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import { CLOCK, MILLISECONDS, SIGNAL } from '../resilience/option-rules.ts';
 import { abortedBefore, fieldOf, throwIfAborted } from '../resilience/waiting.ts';
 import { importPeer } from './import-peer.ts';
 
@@ -58,7 +60,7 @@ const RULES: Rules = {
   idleMs: MILLISECONDS,
   maxAgeMs: MILLISECONDS,
   waitMs: MILLISECONDS,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 
 /** A pool of resources, each of which has one user at a time. It needs the package tarn 3. */

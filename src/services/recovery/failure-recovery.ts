@@ -3,9 +3,8 @@
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostEmitter, systemClock, withDeadline } from '../../host/index.ts';
-import { checkOptions } from '../../lib/check-arguments.ts';
+import { checkOptions, SIGNAL } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
-import { SIGNAL } from '../resilience/option-rules.ts';
 import { pause } from '../resilience/waiting.ts';
 import { LocalLocks } from './local-locks.ts';
 import {

@@ -5,11 +5,12 @@ import {
   BOOLEAN,
   checkArgument,
   checkOptions,
+  MAX_TIMER_MS,
   type Rules,
+  TIMER_CLOCK,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { CLOCK } from '../resilience/option-rules.ts';
 import { chooseRemoval } from './choose-removal.ts';
 import type { MembersNode } from './rejoin-member.ts';
 
@@ -40,10 +41,10 @@ export interface CleanupEvents {
 const NODE = withMethods('members', 'removeMember', 'status');
 const RULES: Rules = {
   node: NODE,
-  afterMs: wholeNumber(10_000, 2 ** 31 - 1),
+  afterMs: wholeNumber(10_000, MAX_TIMER_MS),
   minVoters: wholeNumber(1, 1000),
   dryRun: BOOLEAN,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 const LOOK_EVERY_MS = 5000;
 

@@ -4,12 +4,13 @@ import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  MILLISECONDS,
   type Rules,
+  TIMER_CLOCK,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
-import { CLOCK, MILLISECONDS } from '../resilience/option-rules.ts';
 
 /**
  * A step of a recovery, done by the host. Pass the signal on: it is aborted when the time is up.
@@ -66,7 +67,7 @@ const RULES: Rules = {
   retryIntervalMs: MILLISECONDS,
   graceMs: MILLISECONDS,
   locks: withMethods('run'),
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 
 /** Throws ERR_INVALID_OPTION. */

@@ -3,9 +3,15 @@
 import type { Clock, Member, Membership, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { checkMember, systemClock, withDeadline } from '../../host/index.ts';
-import { checkArgument, checkOptions, withMethods } from '../../lib/check-arguments.ts';
+import {
+  checkArgument,
+  checkOptions,
+  MILLISECONDS,
+  SIGNAL,
+  TIMER_CLOCK,
+  withMethods,
+} from '../../lib/check-arguments.ts';
 import type { RaftNode } from '../../node/index.ts';
-import { CLOCK, MILLISECONDS, SIGNAL } from '../resilience/option-rules.ts';
 import { codeOf, pause } from '../resilience/waiting.ts';
 
 /** The part of a `RaftNode` that changes members. */
@@ -49,7 +55,7 @@ export async function rejoinMember(
   const methods = withMethods('changeMembers', 'members', 'removeMember', 'status');
   checkArgument('rejoinMember: leader', leader, methods);
   checkMember('rejoinMember: member', member);
-  const rules = { signal: SIGNAL, timeoutMs: MILLISECONDS, clock: CLOCK };
+  const rules = { signal: SIGNAL, timeoutMs: MILLISECONDS, clock: TIMER_CLOCK };
   checkOptions('rejoinMember', options, rules);
   const { clock = systemClock, signal, timeoutMs: ms = DEFAULT_MS } = options;
   const progress: { need: Need } = { need: 'time' };

@@ -4,12 +4,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostEmitter } from '../../host/index.ts';
+import { HostEmitter, withWaitOptions } from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { KeptLease } from '../locks/kept-lease.ts';
 import { pause } from '../resilience/waiting.ts';
-import { limited } from '../time-limit.ts';
 import type { NodeInfo } from './node-info.ts';
 import {
   checkChanges,
@@ -170,7 +169,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
       });
     };
     try {
-      await limited(call, { timeoutMs: TIMEOUT_MS, ...options }, limits, written);
+      await withWaitOptions(call, { timeoutMs: TIMEOUT_MS, ...options }, limits, written);
     } finally {
       if (waiting !== undefined) this.#waiting.delete(waiting);
     }

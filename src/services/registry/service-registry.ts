@@ -5,6 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { backgroundClock, systemClock } from '../../host/index.ts';
 import { KvClient, type KvClientOptions, type KvProposer } from '../../kv/index.ts';
 import {
+  CLOCK,
   checkArgument,
   checkOptions,
   wholeNumber,
@@ -42,7 +43,7 @@ const OPTIONS = {
   proposer: PROPOSER,
   machine: withMethods('changeAfter', 'onChange'),
   ttlMs: wholeNumber(100, 86_400_000),
-  clock: withMethods('now', 'wallMs', 'after', 'soon'),
+  clock: CLOCK,
 };
 
 /** The nodes of all services that are registered in one cluster. */

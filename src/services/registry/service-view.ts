@@ -2,11 +2,10 @@
 // looking at them costs nothing, and they stay while the registry is away.
 import type { Cancel, Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostMistakes, Interruptible, silentLogger } from '../../host/index.ts';
+import { HostMistakes, Interruptible, silentLogger, withWaitOptions } from '../../host/index.ts';
 import type { KvClient, KvVersion } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { pause } from '../resilience/waiting.ts';
-import { limited } from '../time-limit.ts';
 import { isServing, isWell } from './fitness.ts';
 import { Members, type ViewChange } from './members.ts';
 import type { Judge, NodeInfo } from './node-info.ts';
@@ -60,7 +59,7 @@ export class ServiceView {
    * option it waits for as long as the cluster is away.
    */
   ready(options: WaitOptions = {}): Promise<void> {
-    return limited('ready', options, this.#parts, () => this.#ready);
+    return withWaitOptions('ready', options, this.#parts, () => this.#ready);
   }
 
   /** All nodes, sorted by id. It is another list when one has changed. */

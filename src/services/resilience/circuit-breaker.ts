@@ -3,14 +3,16 @@
 import type { Clock } from '../../contracts/index.ts';
 import { HostEmitter, systemClock } from '../../host/index.ts';
 import {
+  above,
   checkOptions,
   FUNCTION,
+  MILLISECONDS,
   type Rules,
   TEXT,
+  TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { CallWindow } from './call-window.ts';
-import { above, CLOCK, MILLISECONDS } from './option-rules.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { codeOf, fieldOf, isGivenUp, outcomeOf, rejected, throwIfAborted } from './waiting.ts';
 
@@ -74,7 +76,7 @@ const RULES: Rules = {
   probes: wholeNumber(1),
   isFailure: FUNCTION,
   name: TEXT,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 
 /** A policy that refuses calls with ERR_REJECTED while most of them fail. */

@@ -8,10 +8,10 @@ import {
   checkOptions,
   type Rules,
   TEXT,
+  TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { type AdaptiveState, adapt } from './adaptive-limit.ts';
-import { CLOCK } from './option-rules.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { abortedBefore, isGivenUp, rejected, throwIfAborted } from './waiting.ts';
 import { WaitingLine } from './waiting-line.ts';
@@ -41,7 +41,7 @@ const RULES: Rules = {
   adaptive: BOOLEAN,
   min: wholeNumber(1, 1e6),
   name: TEXT,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 
 /** The fewest calls in a sample, and the shortest time that it takes. */

@@ -3,13 +3,14 @@
 import type { Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
 import {
+  above,
   checkArgument,
   checkOptions,
   type Rules,
   TEXT,
+  TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import { above, CLOCK } from './option-rules.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { rejected, throwIfAborted } from './waiting.ts';
 
@@ -34,7 +35,7 @@ const RULES: Rules = {
   burst: wholeNumber(1, 1e9),
   maxKeys: wholeNumber(2, 1e7),
   name: TEXT,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 
 /** Sums of fractions of a millisecond are not exact. */

@@ -3,8 +3,7 @@
 // several layers retry, their attempts multiply: three layers of three make 27 calls of one.
 import type { Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
-import { checkOptions } from '../../lib/check-arguments.ts';
-import { above, CLOCK } from './option-rules.ts';
+import { above, checkOptions, TIMER_CLOCK } from '../../lib/check-arguments.ts';
 
 export interface RetryBudgetOptions {
   /** How many retries each call allows, as a fraction. Default 0.1: one retry for ten calls. */
@@ -29,7 +28,7 @@ export class RetryBudget {
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: RetryBudgetOptions = {}) {
-    const rules = { ratio: above(0, 1), perSecond: above(0, 1000), clock: CLOCK };
+    const rules = { ratio: above(0, 1), perSecond: above(0, 1000), clock: TIMER_CLOCK };
     checkOptions('RetryBudget', options, rules);
     const { clock = systemClock, perSecond = 1, ratio = 0.1 } = options;
     this.#clock = clock;

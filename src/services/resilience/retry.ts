@@ -5,12 +5,13 @@ import { systemClock } from '../../host/index.ts';
 import {
   checkOptions,
   FUNCTION,
+  MILLISECONDS,
   type Rules,
+  TIMER_CLOCK,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { CLOCK, MILLISECONDS } from './option-rules.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { fieldOf, outcomeOf, pause, throwIfAborted } from './waiting.ts';
@@ -49,7 +50,7 @@ const RULES: Rules = {
   retryIf: FUNCTION,
   budget: withMethods('count', 'spend'),
   random: FUNCTION,
-  clock: CLOCK,
+  clock: TIMER_CLOCK,
 };
 
 /** Layers that know nothing of each other retry the same calls, so they share this budget. */

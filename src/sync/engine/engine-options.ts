@@ -3,6 +3,7 @@ import type { Clock, Logger, SyncCarrier } from '../../contracts/index.ts';
 import type { KvMachine, KvProposer } from '../../kv/index.ts';
 import {
   ANYTHING,
+  CLOCK,
   checkArgument,
   checkOptions,
   FUNCTION,
@@ -116,7 +117,7 @@ const OPTIONS: Rules = {
   peers: LIST,
   maxDeadLetters: wholeNumber(1),
   maxTombstones: wholeNumber(1),
-  clock: withMethods('now', 'after', 'wallMs', 'soon'),
+  clock: CLOCK,
   logger: withMethods('info', 'warn'),
   random: FUNCTION,
 };

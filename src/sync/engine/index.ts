@@ -19,4 +19,3 @@ export {
 } from './sync-engine.ts';
 export { type SyncTaskFilter, type SyncTaskOptions, SyncTasks } from './sync-tasks.ts';
 export type { SyncTask } from './task-run.ts';
-export { Waits } from './waits.ts';

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { EventEmitter } from 'eventemitter3';
 import type { Cancel, Clock, SyncAnswer, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { guardLogger, HostMistakes, silentLogger, systemClock } from '../../host/index.ts';
+import { guardLogger, HostMistakes, silentLogger, systemClock, Waits } from '../../host/index.ts';
 import { DEFAULT_SITE } from '../../kv/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
@@ -39,7 +39,6 @@ import { SyncTasks } from './sync-tasks.ts';
 import { Taker } from './taker.ts';
 import type { SyncTask } from './task-run.ts';
 import { Upkeep } from './upkeep.ts';
-import { Waits } from './waits.ts';
 
 export interface SyncEvents {
   /** The state of a peer has changed. */

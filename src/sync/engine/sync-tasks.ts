@@ -2,13 +2,13 @@
 // engine does by itself.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import type { Waits } from '../../host/index.ts';
 import { checkArgument, checkOptions, oneOf, TEXT } from '../../lib/check-arguments.ts';
 import { checkWait } from '../check-calls.ts';
 import { isEnded, type SyncStrategy, type SyncTaskState, type TaskCall } from '../stream/index.ts';
 import { noAddress, type PeerLink } from './peer-link.ts';
 import { batchOf, STRATEGY_RULES, type StrategyOptions } from './strategies.ts';
 import { type SyncTask, TaskRun } from './task-run.ts';
-import type { Waits } from './waits.ts';
 
 export interface SyncTaskOptions extends StrategyOptions {
   /** `pull` asks for what is new at the peer, and `push` sends what is new here. Default `pull`. */

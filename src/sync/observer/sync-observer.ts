@@ -2,13 +2,19 @@
 import { EventEmitter } from 'eventemitter3';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { guardLogger, HostMistakes, pause, silentLogger, systemClock } from '../../host/index.ts';
+import {
+  guardLogger,
+  HostMistakes,
+  pause,
+  silentLogger,
+  systemClock,
+  Waits,
+} from '../../host/index.ts';
 import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Version } from '../../versions/index.ts';
 import { checkWait } from '../check-calls.ts';
-import { Waits } from '../engine/index.ts';
 import { ObservedKeys } from './observed-keys.ts';
 import { checkObserver, type SyncObserverOptions } from './observer-options.ts';
 import { type Shown, type SourcePlace, SourceReader } from './source-reader.ts';
