@@ -136,6 +136,27 @@ describe('a hunt', () => {
     await expect(tryExpecting(3)).rejects.toThrow('fails without a planted bug: it is one');
   });
 
+  it('neither stops at a test that runs out of time, nor counts it as a catch', async () => {
+    const copy = new Copy();
+    onTestFinished(() => copy.remove());
+    const folder = join(copy.root, 'test/unit/services');
+    rmSync(folder, { recursive: true });
+    mkdirSync(folder);
+    const file = 'src/services/one.ts';
+    writeFileSync(join(copy.root, file), 'export const one = 1;');
+    const tryWith = async (body: string) => {
+      const text = `import { test } from 'vitest'; import { one } from '../../../${file}';
+        test('it ends', () => new Promise((resolve) => { ${body} }));`;
+      writeFileSync(join(folder, 'one.test.ts'), text);
+      const mutant = { ...BASE, edits: [{ file, find: '1', replace: '2' }] };
+      const wanted = { ...SIM, layers: ['services'], testSeconds: 1 } as const;
+      return (await tryMutant(copy, mutant, wanted)).verdicts;
+    };
+    expect(await tryWith('')).toMatchObject([{ caught: false }]);
+    // This test hangs because of the planted bug.
+    expect(await tryWith('if (one === 1) resolve();')).toMatchObject([{ caught: true }]);
+  });
+
   it('runs of the layers those that run the mutated code, the core ones first', () => {
     const of = (file: string) => layersFor({ ...BASE, edits: [{ file, find: '', replace: '' }] });
     expect(of('src/raft/log.ts')).toEqual(['sim', 'core', 'explorer', 'cluster']);

@@ -1,9 +1,10 @@
 // The layers of tests that can catch a planted bug: how each is run, for how long, and what it
 // reports.
-import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { type Outcome, runNode } from './child.ts';
 import type { Mutant } from './mutant.ts';
+import { failedTest } from './test-report.ts';
 
 export const LAYERS = [
   'sim',
@@ -31,11 +32,25 @@ export interface Verdict {
   readonly seed?: number;
   /** The file of the test that failed. */
   readonly file?: string;
+  /** True if it failed with the long tests, which have more seeds. */
+  readonly isLong?: boolean;
+  /** The time limit that was reached, if nothing else failed. */
+  readonly limitSeconds?: number;
+}
+
+export interface LayerOptions {
+  /** How many seconds the simulator searches. */
+  readonly huntSeconds: number;
+  /** The time limit of a quick test. Default: `TEST_SECONDS`. */
+  readonly testSeconds?: number | undefined;
+  /** Test files to leave out. */
+  readonly without?: readonly string[];
 }
 
 /** How many seconds the workers search. The tests take as long as they take. */
 export const HUNT_SECONDS = 15;
 const EXPLORER_SECONDS = 12;
+const TEST_SECONDS = 40;
 /**
  * After that time a process counts as hanging: several times what each layer takes without a bug.
  */
@@ -72,57 +87,38 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   return isIn('src/raft/') ? ['sim', 'core', 'explorer', 'cluster'] : ['cluster'];
 }
 
+const TESTS = {
+  core: ['test/scenarios', 'test/unit/raft'],
+  cluster: ['test/unit/node', 'test/unit/formats', 'test/unit/host', 'test/cluster'],
+  stores: ['test/unit/disk', 'test/unit/file', 'test/unit/level', 'test/contracts/disk-stores'],
+  disks: ['test/sim/disks'],
+  tcp: ['test/unit/tcp', 'test/contracts/tcp'],
+  sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
+  services: ['test/unit/services'],
+} as const;
+
 export async function runLayer(
   layer: Layer,
   root: string,
-  huntSeconds: number = HUNT_SECONDS,
+  options: LayerOptions,
 ): Promise<Verdict> {
-  switch (layer) {
-    case 'sim':
-      return runWorker(layer, root, 'hunt-worker.ts', [huntSeconds]);
-    case 'explorer':
-      return runWorker(layer, root, 'explorer-worker.ts', [EXPLORER_SECONDS]);
-    case 'core':
-      return runTests(layer, root, ['test/scenarios', 'test/unit/raft']);
-    case 'cluster':
-      return runTests(layer, root, [
-        'test/unit/node',
-        'test/unit/formats',
-        'test/unit/host',
-        'test/cluster',
-      ]);
-    case 'stores':
-      return runTests(layer, root, [
-        ...['disk', 'file', 'level'].map((folder) => `test/unit/${folder}`),
-        'test/contracts/disk-stores',
-      ]);
-    case 'disks':
-      return runTests(layer, root, ['test/sim/disks']);
-    case 'tcp':
-      return runTests(layer, root, ['test/unit/tcp', 'test/contracts/tcp']);
-    case 'sync':
-      return runTests(
-        layer,
-        root,
-        ['sync', 'kv', 'versions', 'conflicts'].map((folder) => `test/unit/${folder}`),
-      );
-    case 'services':
-      return runTests(layer, root, ['test/unit/services']);
-    case 'sites':
-      return runSites(root, 1, SITES_SEEDS);
-    default:
-      return layer satisfies never;
-  }
+  if (layer === 'sim') return runWorker(layer, root, 'hunt-worker.ts', [options.huntSeconds]);
+  if (layer === 'explorer') return runWorker(layer, root, 'explorer-worker.ts', [EXPLORER_SECONDS]);
+  if (layer === 'sites') return runSites(root, 1, SITES_SEEDS);
+  const quick = await runTests(layer, root, TESTS[layer], false, options);
+  if (quick.caught) return quick;
+  const long = await runTests(layer, root, TESTS[layer], true, options);
+  return { ...long, seconds: quick.seconds + long.seconds };
 }
 
 /** Runs the seed or the file that has failed. After a crash or a hang, that is the whole layer. */
 export async function runAgain(
-  { file, layer, seed }: Verdict,
+  { file, isLong = false, layer, seed }: Verdict,
   root: string,
-  huntSeconds: number,
+  options: LayerOptions,
 ): Promise<Verdict> {
-  if (file !== undefined) return runTests(layer, root, [file]);
-  if (seed === undefined) return runLayer(layer, root, huntSeconds);
+  if (file !== undefined) return runTests(layer, root, [file], isLong, options);
+  if (seed === undefined) return runLayer(layer, root, options);
   if (layer === 'sites') return runSites(root, seed, 1);
   return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
 }
@@ -151,24 +147,36 @@ async function runSites(root: string, from: number, count: number): Promise<Verd
   return { ...verdictOf('sites', outcome, `seed ${seed}`, failure), seed: Number(seed) };
 }
 
-async function runTests(layer: Layer, root: string, folders: readonly string[]): Promise<Verdict> {
+/** Long tests keep their own time limit. */
+async function runTests(
+  layer: Layer,
+  root: string,
+  paths: readonly string[],
+  isLong: boolean,
+  { testSeconds = TEST_SECONDS, without = [] }: LayerOptions,
+): Promise<Verdict> {
   const report = join(root, 'report.json');
   rmSync(report, { force: true });
   const args = [
-    ...['node_modules/vitest/vitest.mjs', 'run', ...folders, '--bail=1', '--no-cache'],
-    ...['--testTimeout=40000', '--hookTimeout=40000', '--typecheck.enabled=false'],
-    ...['--reporter=json', `--outputFile=${report}`],
+    ...['node_modules/vitest/vitest.mjs', 'run', ...paths, '--bail=1', '--no-cache'],
+    ...(isLong ? ['--project=long'] : ['--project=!long', `--testTimeout=${testSeconds * 1000}`]),
+    ...without.map((file) => `--exclude=${relative(root, file)}`),
+    ...['--passWithNoTests', '--reporter=json', `--outputFile=${report}`],
   ];
   const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
   const failed = failedTest(report);
   if (failed === undefined) return verdictOf(layer, outcome, '', lastLine(outcome));
-  return { ...verdictOf(layer, outcome, '', failed.title), file: failed.file };
+  const { file, isTimeout, title } = failed;
+  const verdict = { ...verdictOf(layer, outcome, '', title), file, isLong };
+  return isTimeout ? { ...verdict, limitSeconds: testSeconds } : verdict;
 }
 
 function verdictOf(layer: Layer, outcome: Outcome, effort: string, rule: string): Verdict {
   const { code, seconds } = outcome;
   if (code === 0) return { layer, caught: false, seconds, effort, rule: '' };
-  return { layer, caught: true, seconds, effort, rule: code === undefined ? 'does not end' : rule };
+  const failed = { layer, caught: true, seconds, effort, rule };
+  if (code !== undefined) return failed;
+  return { ...failed, rule: 'does not end', limitSeconds: LIMIT_SECONDS[layer] };
 }
 
 interface Said {
@@ -183,29 +191,6 @@ function workerSaid(output: string): Said | undefined {
   } catch {
     return undefined;
   }
-}
-
-interface Report {
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly message: string;
-    readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
-  }[];
-}
-
-function failedTest(path: string): { readonly file: string; readonly title: string } | undefined {
-  let report: Report;
-  try {
-    report = JSON.parse(readFileSync(path, 'utf8'));
-  } catch {
-    return undefined;
-  }
-  for (const { assertionResults, name } of report.testResults) {
-    const failed = assertionResults.find(({ status }) => status === 'failed');
-    if (failed !== undefined) return { file: name, title: failed.fullName };
-  }
-  const broken = report.testResults.find(({ message }) => message !== '');
-  return broken && { file: broken.name, title: broken.message.split('\n')[0] ?? '' };
 }
 
 /** The last line that a crashed process has printed. */

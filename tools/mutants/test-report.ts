@@ -1,0 +1,44 @@
+// Reads the first failure from a JSON report of vitest.
+import { readFileSync } from 'node:fs';
+
+export interface FailedTest {
+  readonly file: string;
+  readonly title: string;
+  /** True if the test, or one of its hooks, has only run out of time. */
+  readonly isTimeout: boolean;
+}
+
+interface Report {
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly message: string;
+    readonly assertionResults: readonly {
+      readonly status: string;
+      readonly fullName: string;
+      readonly failureMessages: readonly string[];
+    }[];
+  }[];
+}
+
+/** For a timeout, the report has a stack that vitest captured when the test was defined. */
+const TIMEOUT = /^(Error: )?(STACK_TRACE_ERROR|(Test|Hook) timed out)/;
+
+/** Prefers a real failure to a timeout. Undefined if nothing failed, or there is no report. */
+export function failedTest(path: string): FailedTest | undefined {
+  let report: Report;
+  try {
+    report = JSON.parse(readFileSync(path, 'utf8'));
+  } catch {
+    return undefined;
+  }
+  const failures = report.testResults.flatMap(({ assertionResults, message, name: file }) => {
+    const tests = assertionResults
+      .filter(({ status }) => status === 'failed')
+      .map(({ failureMessages, fullName: title }) => {
+        return { file, title, isTimeout: failureMessages.every((text) => TIMEOUT.test(text)) };
+      });
+    if (tests.length > 0 || message === '') return tests;
+    return [{ file, title: message.split('\n')[0] ?? '', isTimeout: TIMEOUT.test(message) }];
+  });
+  return failures.find(({ isTimeout }) => !isTimeout) ?? failures[0];
+}
