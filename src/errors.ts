@@ -340,7 +340,10 @@ export interface ErrorDetails {
   readonly cause?: unknown;
 }
 
-/** Every error that this library throws. `code` says which one; see `ErrorCode`. */
+/**
+ * Every error that this library throws. `code` says which one; see `ErrorCode`. The message is one
+ * line, in which control characters are written as escapes.
+ */
 export class CoxswainError extends Error {
   override readonly name = 'CoxswainError';
   readonly code: ErrorCode;
@@ -352,7 +355,8 @@ export class CoxswainError extends Error {
   readonly retryAfterMs: number | undefined;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
-    super(message, details.cause === undefined ? undefined : { cause: details.cause });
+    const options = details.cause === undefined ? undefined : { cause: details.cause };
+    super(typeof message === 'string' ? printable(message) : message, options);
     this.code = code;
     this.retryable = details.retryable ?? false;
     this.outcome = details.outcome;
@@ -361,4 +365,20 @@ export class CoxswainError extends Error {
     this.leader = details.leader;
     this.retryAfterMs = details.retryAfterMs;
   }
+}
+
+/** C0 and C1 controls, the line and paragraph separators, and the overrides of text direction. */
+const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+const SHORT_FORMS: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
+
+/**
+ * Writes control characters as the escapes of JSON; its own result passes through unchanged. Ids
+ * and keys may hold any characters. In a message, a line break would forge a line of the log, and
+ * an escape sequence would steer the terminal.
+ */
+export function printable(text: string): string {
+  return text.replace(
+    CONTROLS,
+    (found) => SHORT_FORMS[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 }

@@ -6,7 +6,7 @@ import type {
   Logger,
   SourceDescription,
 } from '../contracts/index.ts';
-import { invalidOption, silentLogger, systemClock } from '../host/index.ts';
+import { guardLogger, invalidOption, silentLogger, systemClock } from '../host/index.ts';
 import {
   BOOLEAN,
   CLOCK,
@@ -162,7 +162,8 @@ const RULES: Rules = {
  */
 export async function syncTables(options: SyncTablesOptions): Promise<TableSync> {
   checkOptions('syncTables', options, RULES);
-  const { clock = systemClock, install = true, logger = silentLogger, takeOver = false } = options;
+  const { clock = systemClock, install = true, takeOver = false } = options;
+  const logger = guardLogger(options.logger ?? silentLogger);
   const tables = readTableOptions(options.tables);
   const isMysql = isMysqlDatabase(options.from);
   const source = sourceOf(options, tables, { clock, install, logger });

@@ -2,6 +2,7 @@
 // must not stop the library, but must not be hidden either. It is logged or, without a logger,
 // becomes a warning of the process.
 import type { Logger } from '../contracts/index.ts';
+import { printable } from '../errors.ts';
 import { silentLogger } from './silent-logger.ts';
 
 export class HostMistakes {
@@ -14,7 +15,7 @@ export class HostMistakes {
 
   /** Logs each error, but emits each warning only once: some functions are called all the time. */
   tell(message: string, err: unknown, fields: object = {}): void {
-    this.#logger.error({ err, ...fields }, message);
+    this.#logger.error({ err, ...fields }, printable(message));
     const warning = [message, ...Object.values(fields)].join(': ');
     if (this.#logger !== silentLogger || this.#warned.has(warning)) return;
     this.#warned.add(warning);
@@ -22,12 +23,12 @@ export class HostMistakes {
   }
 }
 
-/** Wraps the host's logger so that it never throws. */
+/** Wraps the host's logger so that it never throws, and gets each message as one safe line. */
 export function guardLogger(logger: Logger): Logger {
   let hasWarned = false;
   const guard = (level: keyof Logger) => (fields: object, message: string) => {
     try {
-      logger[level](fields, message);
+      logger[level](fields, printable(message));
     } catch (error) {
       if (!hasWarned) warn(`logger.${level} threw`, error);
       hasWarned = true;
@@ -42,7 +43,14 @@ export function guardLogger(logger: Logger): Logger {
 }
 
 function warn(what: string, error: unknown): void {
-  const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  const message = `${what}; this is said only once. ${text}`;
+  const message = `${printable(what)}; this is said only once. ${textOf(error)}`;
   process.emitWarning(message, { type: 'CoxswainWarning' });
+}
+
+/** The line breaks of a stack stay, but not those of the message at its top. */
+function textOf(error: unknown): string {
+  if (!(error instanceof Error)) return printable(String(error));
+  const message = String(error.message);
+  const stack = String(error.stack ?? message).replace(message, () => printable(message));
+  return stack.split('\n').map(printable).join('\n');
 }

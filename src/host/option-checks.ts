@@ -10,7 +10,8 @@ const HALF_PAIR = /\p{Surrogate}/u;
 export function invalidOption(name: string, value: unknown, accepted: string): CoxswainError {
   const shown = inspect(value, {
     depth: 1,
-    breakLength: 120,
+    breakLength: Infinity,
+    compact: true,
     maxArrayLength: 5,
     maxStringLength: 80,
   });

@@ -1,4 +1,5 @@
 // Follows one rule for everything that it is about: each member, peer or task has its own alert.
+import { printable } from '../../errors.ts';
 import type { Moment } from '../moment.ts';
 import type { AlertRule } from './alert-rule.ts';
 import {
@@ -13,7 +14,10 @@ import { ReadingWindow } from './reading-window.ts';
 
 export interface Alert {
   readonly rule: AlertRule;
-  /** What it is about, such as a member or a task; undefined if the reading does not say. */
+  /**
+   * What it is about, such as a member or a task; undefined if the reading does not say. Control
+   * characters are written as escapes, so that it can go into a notice as it is.
+   */
   readonly of: string | undefined;
   /** The last reading, or what `over` makes of the last ones. Undefined if there is none now. */
   readonly value: number | undefined;
@@ -99,7 +103,12 @@ export class RuleWatch {
     watched.value = value === 'gone' ? undefined : value;
     if (isOver(watched, reading, nowMs)) this.#watched.delete(of);
     const firedAt = before?.firedAt ?? wallMs;
-    const now = { rule, of, value: watched.value, firedAt };
+    const now = {
+      rule,
+      of: of === undefined ? of : printable(String(of)),
+      value: watched.value,
+      firedAt,
+    };
     if (isActive(state)) {
       watched.alert = { ...now, resolvedAt: undefined };
       return tell && { alert: watched.alert, isTold: true };

@@ -1,5 +1,6 @@
 // Keeps count of what is replicated: how far each peer is, what has failed, and what stands still.
 import type { Cancel, Clock } from '../../contracts/index.ts';
+import { printable } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import {
   checkArgument,
@@ -325,5 +326,5 @@ function textOf(error: unknown): Pick<SyncError, 'code' | 'message'> {
   const { code = 'unknown', message = String(error) } = isObject
     ? (error as Partial<SyncError>)
     : {};
-  return { code: String(code), message: String(message).slice(0, MOST_TEXT) };
+  return { code: String(code), message: printable(String(message).slice(0, MOST_TEXT)) };
 }
