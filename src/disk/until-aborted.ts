@@ -1,4 +1,6 @@
 // Reads from a source until a signal aborts, even if that happens while it waits for the next item.
+import type { Cancel } from '../contracts/index.ts';
+import { whenAborted } from '../host/index.ts';
 
 /**
  * Throws the reason of the signal when it aborts. It closes the source then, and also when the
@@ -31,15 +33,14 @@ async function nextOf<T>(
   iterator: AsyncIterator<T>,
   signal: AbortSignal,
 ): Promise<IteratorResult<T>> {
-  let abort = (): void => undefined;
-  // Each item gets a promise of its own. A shared one would keep all results in memory.
-  const aborted = new Promise<never>((_, reject) => {
-    abort = () => reject(signal.reason);
-  });
-  signal.addEventListener('abort', abort);
+  let leave: Cancel | undefined;
   try {
-    return await Promise.race([iterator.next(), aborted]);
+    // Each item gets a promise of its own. A shared one would keep all results in memory.
+    return await new Promise((resolve, reject) => {
+      leave = whenAborted(signal, () => reject(signal.reason));
+      Promise.resolve(iterator.next()).then(resolve, reject);
+    });
   } finally {
-    signal.removeEventListener('abort', abort);
+    leave?.();
   }
 }

@@ -2,6 +2,7 @@ export { pause, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
+export { isTimeout } from './is-timeout.ts';
 export {
   checkBoolean,
   checkFunctions,
@@ -16,5 +17,6 @@ export { silentLogger } from './silent-logger.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
 export { isThenable } from './thenable.ts';
+export { TimeWindow } from './time-window.ts';
 export { Waits } from './waits.ts';
 export { whenAborted } from './when-aborted.ts';

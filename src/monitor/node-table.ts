@@ -53,6 +53,7 @@ export const COUNTERS: readonly Row<MetricsCounters>[] = [
   ['readsBegun', 'Reads, by the consistency that the caller asked for'],
   ['readsAnswered', 'Answered reads, by what the answer is based on'],
   ['readsFailed', 'Failed reads, by the code of the error; other for exceptions of the machine'],
+  ['deadlineAborts', 'Proposals and reads that were aborted because their deadline had passed'],
   ['sentFrames', 'Frames handed to the transport'],
   ['sentBytes', 'Size of the frames handed to the transport'],
   ['refusedFrames', 'Frames that the transport dropped at once'],

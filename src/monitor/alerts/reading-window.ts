@@ -1,5 +1,5 @@
 // Sums up the readings of a while: how much a counter has risen, or the mean of a gauge.
-import { TimeWindow } from '../time-window.ts';
+import { TimeWindow } from '../../host/index.ts';
 import type { AlertWindow } from './alert-rule.ts';
 
 interface Part {

@@ -1,6 +1,6 @@
 // How the host's own requests go: how many there are, how long they take, and how many fail.
 import type { Clock } from '../../contracts/index.ts';
-import { systemClock } from '../../host/index.ts';
+import { isTimeout, systemClock, TimeWindow } from '../../host/index.ts';
 import {
   checkArgument,
   checkOptions,
@@ -21,7 +21,6 @@ import type { Reading, Readings } from '../alerts/alert-rule.ts';
 import { Lookback } from '../lookback.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
-import { TimeWindow } from '../time-window.ts';
 import { BUSINESS, type MonitorPart, metricsOf, REQUESTS, readingsOf } from './monitor-table.ts';
 
 export interface BusinessMonitorOptions {
@@ -66,7 +65,7 @@ interface Requests {
 const MOST_NAMES = 100;
 const OTHERS = 'other';
 /** Somebody asked for something and got an answer, though not the one that was hoped for. */
-const ANSWERS: readonly unknown[] = ['ERR_CONDITION', 'ERR_ABORTED', 'ERR_LOCK_HELD', 'ABORT_ERR'];
+const ANSWERS: readonly unknown[] = ['ERR_CONDITION', 'ERR_ABORTED', 'ERR_LOCK_HELD'];
 const OPTIONS: Rules = {
   node: withMethods('metrics'),
   machine: {
@@ -99,7 +98,7 @@ export class BusinessMonitor implements MetricSource, Readings {
   /**
    * Does the work, and counts it as a request with this name. Give requests of one kind the same
    * name, such as the route: after 100 names, all others are `other`. Refused conditions and
-   * aborted calls do not count as errors.
+   * aborted calls do not count as errors, unless a deadline has aborted them.
    */
   async measure<T>(name: string, work: () => T | Promise<T>): Promise<T> {
     checkArgument('BusinessMonitor.measure: name', name, TEXT);
@@ -199,7 +198,7 @@ function totalsOf(node: MonitoredNode | undefined): Totals {
   const answered = [counters.proposalsAnswered, ...Object.values(counters.readsAnswered)];
   return {
     count: sum(answered) + sum(failures.map(([, count]) => count)),
-    errors: sum(errors),
+    errors: sum(errors) + counters.deadlineAborts,
     durations: histogramOfBoth(histograms.proposeMs, histograms.readMs),
   };
 }
@@ -207,5 +206,6 @@ function totalsOf(node: MonitoredNode | undefined): Totals {
 function isAnswer(error: unknown): boolean {
   if (typeof error !== 'object' || error === null) return false;
   const { code, name } = error as { readonly code?: unknown; readonly name?: unknown };
-  return ANSWERS.includes(code) || name === 'AbortError';
+  const isAbort = code === 'ERR_ABORTED' || code === 'ABORT_ERR' || name === 'AbortError';
+  return isAbort ? !isTimeout(error) : ANSWERS.includes(code);
 }

@@ -1,6 +1,7 @@
 // What is known of one peer over all runs: totals only rise, and a new run forgets nothing.
+
+import { TimeWindow } from '../../host/index.ts';
 import type { Moment } from '../moment.ts';
-import { TimeWindow } from '../time-window.ts';
 import type { SyncTask, SyncTaskAbout } from './sync-task.ts';
 
 export interface SyncMetrics {

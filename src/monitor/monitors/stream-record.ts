@@ -1,6 +1,7 @@
 // What is known of one direction of a synchronisation over all its runs, also while it is paused.
+
+import { TimeWindow } from '../../host/index.ts';
 import type { Moment } from '../moment.ts';
-import { TimeWindow } from '../time-window.ts';
 import type { SyncTask, SyncTaskAbout } from './sync-task.ts';
 
 export interface SyncError {

@@ -1,7 +1,8 @@
 // One run of a synchronisation: how far it is, how fast it goes, and whether it stands still.
+
+import { TimeWindow } from '../../host/index.ts';
 import { checkArgument, isObject, oneOf, type Rule, TEXT } from '../../lib/check-arguments.ts';
 import type { Moment } from '../moment.ts';
-import { TimeWindow } from '../time-window.ts';
 
 export interface SyncTaskAbout {
   /** The site or the database at the other end. */

@@ -52,6 +52,8 @@ export interface PlainCounters {
    */
   readonly proposalsBegun: number;
   readonly proposalsAnswered: number;
+  /** Proposals and reads that failed with ERR_ABORTED because the caller's deadline had passed. */
+  readonly deadlineAborts: number;
   /**
    * Proposals forwarded to a leader; received by this leader; and of those, the ones not repeated.
    */
@@ -108,6 +110,7 @@ export function createCounting(): Counting {
     appendRejectsReceived: 0,
     proposalsBegun: 0,
     proposalsAnswered: 0,
+    deadlineAborts: 0,
     forwardsSent: 0,
     forwardsReceived: 0,
     forwardsTaken: 0,

@@ -1,6 +1,8 @@
 // What callers of this member ask for, and how it ends. Of all that come in one turn the first is
 // timed: it waits for the turn as the others do, and the clock is not asked for each of them.
 import type { Clock, Consistency } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { isTimeout } from '../../host/index.ts';
 import { type Counting, FailureCounts, type ReadBasis, type ReadKind } from './counters.ts';
 import { type Histogram, latencyHistogram } from './histogram.ts';
 
@@ -48,7 +50,7 @@ export class RequestMeter {
 
   /** `failure` is undefined when it was answered. */
   proposalSettled(begunMs: number | undefined, failure: unknown): void {
-    if (failure !== undefined) return this.proposalFailures.add(failure);
+    if (failure !== undefined) return this.#failed(this.proposalFailures, failure);
     this.#counting.proposalsAnswered++;
     if (begunMs !== undefined) this.proposeMs.record(this.#clock.now() - begunMs);
   }
@@ -56,7 +58,7 @@ export class RequestMeter {
   /** It was refused before anything waited for it. */
   proposalRefused(error: unknown): void {
     this.#counting.proposalsBegun++;
-    this.proposalFailures.add(error);
+    this.#failed(this.proposalFailures, error);
   }
 
   /** Gives when it began, for `readAnswered`; undefined if it is not timed. */
@@ -73,7 +75,7 @@ export class RequestMeter {
   }
 
   readFailed(error: unknown): void {
-    this.readFailures.add(error);
+    this.#failed(this.readFailures, error);
   }
 
   forwarded(count: number): void {
@@ -88,6 +90,12 @@ export class RequestMeter {
   /** It had not asked for this one. */
   taken(): void {
     this.#counting.forwardsTaken++;
+  }
+
+  #failed(counts: FailureCounts, error: unknown): void {
+    counts.add(error);
+    const isAborted = error instanceof CoxswainError && error.code === 'ERR_ABORTED';
+    if (isAborted && isTimeout(error)) this.#counting.deadlineAborts++;
   }
 }
 

@@ -25,7 +25,7 @@ export abstract class Call<T> implements Expiring {
     this.#reject = reject;
     this.#signal = signal;
     if (signal === undefined) return;
-    this.#abort = () => this.fail(this.errorOf('ERR_ABORTED'));
+    this.#abort = () => this.fail(this.errorOf('ERR_ABORTED', signal.reason));
     signal.addEventListener('abort', this.#abort, { once: true });
   }
 
@@ -49,7 +49,8 @@ export abstract class Call<T> implements Expiring {
     this.fail(this.errorOf('ERR_TIMEOUT'));
   }
 
-  protected abstract errorOf(code: GivenUp): CoxswainError;
+  /** `cause` is the reason of an aborted signal. */
+  protected abstract errorOf(code: GivenUp, cause?: unknown): CoxswainError;
 
   /** Called once, just before the promise of the caller settles. */
   protected onSettled(): void {}

@@ -276,9 +276,9 @@ class ReadCall<Q, A> extends Call<A> {
     super.fail(error);
   }
 
-  protected override errorOf(code: GivenUp): CoxswainError {
+  protected override errorOf(code: GivenUp, cause?: unknown): CoxswainError {
     const { isLeaderless, text, trouble } = this.#owner.describe(this.consistency);
-    const details = { outcome: 'not-applied', retryable: true } as const;
+    const details = { cause, outcome: 'not-applied', retryable: true } as const;
     if (code === 'ERR_ABORTED') {
       return new CoxswainError(code, `the caller stopped waiting: ${text}${trouble}`, details);
     }

@@ -52,6 +52,8 @@ export class SessionCall<T> extends Call<T> {
   /** True while no attempt can have left an entry that may still be applied. */
   #isSure: boolean;
   #isAnswered = false;
+  /** The metrics count an attempt that is still under way as failed with this error. */
+  #failure: unknown;
 
   constructor(init: SessionCallInit<T>, parts: SessionCallParts) {
     super(init);
@@ -83,8 +85,13 @@ export class SessionCall<T> extends Call<T> {
     this.fail(this.#error(error.code, message, { retryable }));
   }
 
-  protected override errorOf(code: GivenUp): CoxswainError {
-    if (code === 'ERR_ABORTED') return this.#error(code, 'the caller stopped waiting');
+  override fail(error: unknown): void {
+    if (!this.settled) this.#failure = error;
+    super.fail(error);
+  }
+
+  protected override errorOf(code: GivenUp, cause?: unknown): CoxswainError {
+    if (code === 'ERR_ABORTED') return this.#error(code, 'the caller stopped waiting', { cause });
     const { requests } = this.#parts;
     const { trouble } = requests;
     if (this.#outcome() === 'unknown' || requests.knowsLeader()) {
@@ -98,7 +105,7 @@ export class SessionCall<T> extends Call<T> {
     const ticket = this.#ticket;
     this.#ticket = undefined;
     // If the entry still waits in a queue, it must not enter the log any more.
-    ticket?.fail(undefined);
+    ticket?.fail(this.#failure);
   }
 
   #answered(answer: Proposed<unknown>): void {

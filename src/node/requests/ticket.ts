@@ -141,13 +141,13 @@ export class LocalTicket<R> implements Ticket, Expiring {
   }
 
   #listen(signal: AbortSignal): () => void {
-    const abort = () => this.fail(this.#errorOf('ERR_ABORTED'));
+    const abort = () => this.fail(this.#errorOf('ERR_ABORTED', signal.reason));
     signal.addEventListener('abort', abort, { once: true });
     return () => signal.removeEventListener('abort', abort);
   }
 
-  #errorOf(code: GivenUp): CoxswainError {
-    if (code === 'ERR_ABORTED') return ticketError(this, code, 'the caller stopped waiting');
+  #errorOf(code: GivenUp, cause?: unknown): CoxswainError {
+    if (code === 'ERR_ABORTED') return ticketError(this, code, 'the caller stopped waiting', cause);
     const { trouble = '' } = this.#owner;
     if (this.place !== 'queued' || this.#owner.knowsLeader()) {
       return ticketError(this, code, `no answer in time${trouble}`);

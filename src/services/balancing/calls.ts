@@ -7,7 +7,7 @@ import type { Target } from './target.ts';
 
 /**
  * How a call ended. `failed` speaks against the node. `ignored` says nothing about it: the caller
- * gave up, or was wrong.
+ * lost interest, or was wrong. A call that ran out of time has `failed`.
  */
 export type CallOutcome = 'ok' | 'failed' | 'ignored';
 
@@ -38,7 +38,7 @@ export class Calls {
   targets: readonly Target[] = [];
   /** The calls under way. */
   active = 0;
-  /** True once a node was ejected, until the balancer has taken note of it. */
+  /** True once a node was ejected, or taken back early, until the balancer has noted it. */
   hasEjected = false;
 
   constructor(rules: EjectionRules, clock: Clock) {
@@ -52,10 +52,27 @@ export class Calls {
     return new Call(this, target);
   }
 
+  /**
+   * A call to an ejected node, after all others have failed it. If it succeeds, the ejection ends:
+   * in a rolling restart, the node that was down is back when the next one goes.
+   */
+  beginLastResort(target: Target): Pick {
+    const pick = this.begin(target);
+    const done = (outcome: CallOutcome) => {
+      pick.done(outcome);
+      if (outcome !== 'ok' || !target.isEjected) return;
+      target.ejectedUntilMs = this.#clock.now();
+      this.hasEjected = true;
+    };
+    return { node: pick.node, done };
+  }
+
   /** `ejections` is how often the node had been ejected when the call began. */
   end(target: Target, ejections: number, outcome: CallOutcome): void {
     target.active--;
     this.active--;
+    if (outcome === 'ok') target.failedAtMs = Number.NEGATIVE_INFINITY;
+    if (outcome === 'failed') target.failedAtMs = this.#clock.now();
     // After an ejection, calls from before it can still fail. They say nothing new.
     if (outcome === 'ignored' || target.isEjected || ejections !== target.ejections) return;
     target.failures = outcome === 'ok' ? 0 : target.failures + 1;

@@ -6,7 +6,7 @@ import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import { checkArgument, checkOptions, FUNCTION, isObject } from '../../lib/check-arguments.ts';
 import { createPrng, nextFloat, type Prng } from '../../lib/prng.ts';
-import { isWell } from '../registry/fitness.ts';
+import { isServing, isWell } from '../registry/fitness.ts';
 import type { Judge, NodeInfo } from '../registry/node-info.ts';
 import { isNodeFault } from './call-errors.ts';
 import { Calls, type Pick } from './calls.ts';
@@ -27,6 +27,8 @@ export interface SelectOptions {
 const NO_OPTIONS: SelectOptions = {};
 /** How soon a node can be used again after a judge has changed its mind. */
 const ASK_AGAIN_MS = 1000;
+/** For so long after a failed call, a node is expected to fail the next one, too. */
+const FAILING_MS = 1000;
 /** A slow start rises in so many steps. */
 const STEPS = 20;
 
@@ -90,7 +92,8 @@ export class LoadBalancer {
     checkOptions('run', options, CALL_OPTIONS);
     return runCall(work, options, {
       select: () => this.selectNode({ key: options.key }),
-      selectOther: (exclude) => this.#select(options.key, exclude),
+      selectOther: (exclude) => this.#select(options.key, exclude) ?? this.#lastResort(exclude),
+      hasWorking: (exclude) => this.#targets.some((target) => this.#mayWork(target, exclude)),
       isFailure: this.#options.isFailure ?? isNodeFault,
       random: () => nextFloat(this.#prng),
       clock: this.#clock,
@@ -112,6 +115,17 @@ export class LoadBalancer {
       if (!isKnown) target = this.#choose(hash, exclude);
     }
     return target && this.#calls.begin(target);
+  }
+
+  #lastResort(exclude: ReadonlySet<string>): Pick | undefined {
+    const target = this.#targets.find((each) => each.isEjected && this.#mayWork(each, exclude));
+    return target && this.#calls.beginLastResort(target);
+  }
+
+  /** True for a node that has not failed lately, and that only an ejection may keep from calls. */
+  #mayWork({ failedAtMs, node, rank, status }: Target, exclude: ReadonlySet<string>): boolean {
+    const isUsable = rank > 0 || (isServing(node, status) && isWell(status));
+    return isUsable && !exclude.has(node.id) && this.#clock.now() - failedAtMs >= FAILING_MS;
   }
 
   #choose(hash: number, exclude: ReadonlySet<string> | undefined): Target | undefined {

@@ -1,10 +1,13 @@
 // Makes one call: on another node after each failure, as long as the call may be made again.
+// The retry budget protects a service that fails as a whole. So it applies only when all other
+// nodes have just failed, too: while one of them works, the fault is that of single nodes.
 import type { Clock } from '../../contracts/index.ts';
 import { withWaitOptions } from '../../host/index.ts';
 import { isObject, MILLISECONDS, type Rules, SIGNAL, TEXT } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
-import { type RetryOptions, retry } from '../resilience/retry.ts';
-import { isSafeToRepeat } from './call-errors.ts';
+import { type NextAttempt, type RetryOptions, retryOrFailOver } from '../resilience/retry.ts';
+import { isGivenUp } from '../resilience/waiting.ts';
+import { isNotConnected, isSafeToRepeat } from './call-errors.ts';
 import type { Pick } from './calls.ts';
 
 /** Makes the call to `node`. `signal` aborts when its result is no longer of interest. */
@@ -13,13 +16,14 @@ export type NodeCall<T> = (node: NodeInfo, signal: AbortSignal) => T | PromiseLi
 export interface CallOptions {
   /** Calls with the same key go to the same node. Only strategies that hash need it. */
   readonly key?: string | undefined;
-  /** Ends the call with ERR_ABORTED. */
+  /** Ends the call with ERR_ABORTED. A deadline, such as `AbortSignal.timeout`, blames the node. */
   readonly signal?: AbortSignal | undefined;
   /** How long each attempt may take, in ms. Default: as long as it takes. */
   readonly timeoutMs?: number | undefined;
   /**
    * When the call is made again, and how often: see `retry`. For a call that does no harm when it
-   * is made twice, pass `{ retryIf: () => true }`. Default: 3 attempts, with `isSafeToRepeat`.
+   * is made twice, pass `{ retryIf: () => true }`. Default: `isSafeToRepeat`, and 3 attempts.
+   * Unless `attempts` is given, those that could not connect do not count while other nodes work.
    */
   readonly retry?: RetryOptions | undefined;
 }
@@ -29,6 +33,8 @@ export interface CallParts {
   readonly select: () => Pick;
   /** Undefined if no other node can take the call. */
   readonly selectOther: (exclude: ReadonlySet<string>) => Pick | undefined;
+  /** True if another node could take the call, and has not failed its own calls lately. */
+  readonly hasWorking: (exclude: ReadonlySet<string>) => boolean;
   readonly isFailure: (error: unknown) => boolean;
   readonly random: () => number;
   readonly clock: Clock;
@@ -45,11 +51,20 @@ export const CALL_OPTIONS: Rules = {
 const BASE_MS = 10;
 
 export function runCall<T>(work: NodeCall<T>, options: CallOptions, parts: CallParts): Promise<T> {
-  const { clock, isFailure, random, select, selectOther } = parts;
+  const { clock, hasWorking, isFailure, random, select, selectOther } = parts;
   const { signal, timeoutMs } = options;
   const failed = new Set<string>();
+  const tried = new Set<string>();
+  let isBlamed = false;
+  const nextAfter = (error: unknown): NextAttempt => {
+    if (!isBlamed || !hasWorking(tried)) return 'retry';
+    return isNotConnected(error) ? 'reconnect' : 'failover';
+  };
   const own = { baseMs: BASE_MS, retryIf: isSafeToRepeat, clock, random };
-  return retry({ ...own, ...options.retry }).execute(async (context) => {
+  const given = Object.entries(options.retry ?? {}).filter(([, value]) => value !== undefined);
+  const policy = retryOrFailOver({ ...own, ...Object.fromEntries(given) }, nextAfter);
+  return policy.execute(async (context) => {
+    isBlamed = false;
     const other = failed.size === 0 ? undefined : selectOther(failed);
     // When every node has failed once, they are all tried again.
     if (other === undefined) failed.clear();
@@ -63,8 +78,12 @@ export function runCall<T>(work: NodeCall<T>, options: CallOptions, parts: CallP
       return result;
     } catch (error) {
       failed.add(pick.node.id);
-      pick.done(!context.signal.aborted && isFailure(error) ? 'failed' : 'ignored');
+      tried.add(pick.node.id);
+      isBlamed = !isGivenUp(context.signal) && isFailure(error);
       throw error;
+    } finally {
+      // This does nothing after a success. It also ends the call if `isFailure` throws.
+      pick.done(isBlamed ? 'failed' : 'ignored');
     }
   }, signal);
 }

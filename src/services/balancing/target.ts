@@ -16,6 +16,8 @@ export interface Target {
   upSinceMs: number | undefined;
   /** Failed calls since the last one that succeeded. */
   failures: number;
+  /** When its last call failed; -Infinity if that call succeeded. */
+  failedAtMs: number;
   /** How often it was ejected. */
   ejections: number;
   /** The duration of the last ejection, or 0. */
@@ -34,6 +36,7 @@ export function createTarget(node: NodeInfo): Target {
     rank: 0,
     upSinceMs: undefined,
     failures: 0,
+    failedAtMs: Number.NEGATIVE_INFINITY,
     ejections: 0,
     ejectedForMs: 0,
     ejectedUntilMs: Number.NEGATIVE_INFINITY,

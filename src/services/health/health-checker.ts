@@ -25,9 +25,10 @@ export interface NodeList {
 
 export interface HealthCheckerOptions {
   /**
-   * Asks a node how it is, for example with a request to its address. It throws if the node does
-   * not work, and returns `{ degraded: reason }` if it does not work well. Pass on the signal,
-   * which is aborted when the time is up.
+   * Asks a node how it is, for example with a request to its address. The node does not work if
+   * the probe throws, or returns `false`, an error, a response with a status from 400, or an object
+   * such as `{ ok: false }` or `{ status: 'down' }`. Return `{ degraded: reason }` if it works, but
+   * not well. Pass on the signal, which is aborted when the time is up.
    */
   readonly probe: Probe;
   /** How often each node is asked, in ms, up to a tenth more or less. Default 5000. */

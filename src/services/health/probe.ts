@@ -6,16 +6,15 @@ import { CoxswainError } from '../../errors.ts';
 import { withDeadline } from '../../host/index.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
 import type { ProbeResult } from './decide-status.ts';
+import { readAnswer } from './read-answer.ts';
 
+/** What a probe returns for a node that works, but not well. */
 export interface Degraded {
   readonly degraded: string;
 }
 
-/** Returns a reason if the node works, but not well. Throws if it does not work. */
-export type Probe = (
-  node: NodeInfo,
-  signal: AbortSignal,
-) => PromiseLike<void> | PromiseLike<Degraded | undefined>;
+/** Says how the node is, by what it returns or throws: see `probe` of `HealthCheckerOptions`. */
+export type Probe = (node: NodeInfo, signal: AbortSignal) => unknown;
 
 export interface ProbeLimits {
   readonly timeoutMs: number;
@@ -35,13 +34,12 @@ export async function probeOnce(
     return new CoxswainError('ERR_TIMEOUT', message, { retryable: true });
   };
   try {
-    const answer = await withDeadline(
-      { clock, ms: timeoutMs, late },
-      async (signal): Promise<Degraded | undefined> => (await probe(node, signal)) ?? undefined,
+    const reason = await withDeadline({ clock, ms: timeoutMs, late }, async (signal) =>
+      readAnswer(node.id, await probe(node, signal)),
     );
     const latencyMs = clock.now() - sinceMs;
     const slow = latencyMs > mostMs ? `it took ${Math.round(latencyMs)} ms to answer` : undefined;
-    const degraded = answer?.degraded ?? slow;
+    const degraded = reason ?? slow;
     const result = { atMs, latencyMs, isHealthy: true };
     return degraded === undefined ? result : { ...result, degraded };
   } catch (error) {

@@ -1,5 +1,7 @@
 // The loads of a cache that are under way: one for all who ask for the same key. Each caller can
 // give up on its own, and a load is aborted when nobody waits for it any more.
+import type { Cancel } from '../../contracts/index.ts';
+import { whenAborted } from '../../host/index.ts';
 import { throwIfAborted } from '../resilience/waiting.ts';
 
 export type Load<V> = (key: string, signal: AbortSignal) => PromiseLike<V | undefined>;
@@ -33,17 +35,16 @@ export class Loads<V> {
     throwIfAborted('get', signal);
     const loading = this.#loading.get(key) ?? this.#begin(key);
     loading.callers += 1;
-    let abort: () => void = () => undefined;
-    const aborted = new Promise<undefined>((resolve) => {
-      abort = () => resolve(undefined);
-      signal.addEventListener('abort', abort, { once: true });
-    });
+    let leave: Cancel | undefined;
     try {
-      const value = await Promise.race([loading.value, aborted]);
+      const value = await new Promise<V | undefined>((resolve, reject) => {
+        leave = whenAborted(signal, () => resolve(undefined));
+        loading.value.then(resolve, reject);
+      });
       throwIfAborted('get', signal);
       return { value, isOutdated: loading.isOutdated };
     } finally {
-      signal.removeEventListener('abort', abort);
+      leave?.();
       loading.callers -= 1;
       if (loading.callers === 0 && !loading.isOver) {
         this.#end(key, loading);

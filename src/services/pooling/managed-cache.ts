@@ -2,11 +2,12 @@
 // decides what is loaded, when, and what must not be kept because it has changed.
 import type { LRUCache } from 'lru-cache';
 import type { Clock } from '../../contracts/index.ts';
-import { systemClock } from '../../host/index.ts';
+import { HostMistakes, silentLogger, systemClock } from '../../host/index.ts';
 import {
   checkArgument,
   checkOptions,
   FUNCTION,
+  isObject,
   MILLISECONDS,
   type Rules,
   SIGNAL,
@@ -14,8 +15,8 @@ import {
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import { importPeer } from './import-peer.ts';
 import { type Load, Loads } from './loads.ts';
+import { missingPeer } from './missing-peer.ts';
 
 export interface ManagedCacheOptions<V> {
   /**
@@ -30,7 +31,10 @@ export interface ManagedCacheOptions<V> {
   readonly max?: number;
   /** The most bytes of all values together, as `sizeOf` counts them. Default: no limit. */
   readonly maxBytes?: number;
-  /** The size of a value in bytes, for `maxBytes`. Default: its length, or that of its JSON. */
+  /**
+   * The size of a value in bytes, for `maxBytes`. A value without a size is returned but not kept,
+   * with a warning. Default: its length, or that of its JSON.
+   */
   readonly sizeOf?: (value: V) => number;
   /** Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>;
@@ -63,10 +67,18 @@ const RULES: Rules = {
 /** The most loads for one call, if the key changes during each of them. */
 const MOST_LOADS = 3;
 
+interface Entry<V> {
+  readonly value: V;
+  /** Kept here, because lru-cache before 11.2 cannot go by another clock than the system's. */
+  readonly expiresMs: number;
+}
+
 /** A cache of values by key. It needs the package lru-cache 11. */
 export class ManagedCache<V> {
-  readonly #cache: LRUCache<string, { readonly value: V }>;
-  readonly #hasBytes: boolean;
+  readonly #cache: LRUCache<string, Entry<V>>;
+  readonly #options: ManagedCacheOptions<V>;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #mistakes = new HostMistakes(silentLogger);
   readonly #loads: Loads<V>;
   #hits = 0;
   #misses = 0;
@@ -76,30 +88,17 @@ export class ManagedCache<V> {
     const call = 'ManagedCache.create';
     checkOptions(call, options, RULES);
     checkArgument(`${call}: load`, options.load, FUNCTION);
-    const { clock = systemClock, max = 10_000, maxBytes, sizeOf = sizeInBytes } = options;
-    const { LRUCache } = await importPeer(call, 'lru-cache', 11, () => import('lru-cache'));
-    const cache = new LRUCache<string, { readonly value: V }>({
-      max,
-      ttl: options.ttlMs ?? 60_000,
-      // With a resolution above 0, lru-cache remembers the time until a timer of the system fires.
-      ttlResolution: 0,
-      // Some releases take an entry of the time 0 for one that does not expire.
-      perf: { now: () => clock.now() + 1 },
-      ...(maxBytes === undefined
-        ? undefined
-        : { maxSize: maxBytes, sizeCalculation: ({ value }) => Math.max(1, sizeOf(value)) }),
-    });
-    return new ManagedCache(cache, options.load, maxBytes !== undefined);
+    const { max = 10_000, maxBytes } = options;
+    const { LRUCache } = await import('lru-cache').catch(missingPeer(call, 'lru-cache', 11));
+    const limits = maxBytes === undefined ? { max } : { max, maxSize: maxBytes };
+    return new ManagedCache(new LRUCache<string, Entry<V>>(limits), { ...options });
   }
 
-  private constructor(
-    cache: LRUCache<string, { readonly value: V }>,
-    load: Load<V>,
-    hasBytes: boolean,
-  ) {
+  private constructor(cache: LRUCache<string, Entry<V>>, options: ManagedCacheOptions<V>) {
     this.#cache = cache;
-    this.#hasBytes = hasBytes;
-    this.#loads = new Loads(load, (key, value) => void cache.set(key, { value }));
+    this.#options = options;
+    this.#clock = options.clock ?? systemClock;
+    this.#loads = new Loads(options.load, (key, value) => this.#keep(key, value));
   }
 
   /**
@@ -113,7 +112,7 @@ export class ManagedCache<V> {
     checkArgument('get: key', key, TEXT);
     checkOptions('get', options, { signal: SIGNAL });
     const { signal = new AbortController().signal } = options;
-    const known = this.#cache.get(key);
+    const known = this.#fresh(key, this.#cache.get(key));
     if (known === undefined) this.#misses += 1;
     else this.#hits += 1;
     return known === undefined ? this.#loadNew(key, signal) : known.value;
@@ -136,7 +135,9 @@ export class ManagedCache<V> {
    * may be a newer one.
    */
   warm(entries: Iterable<readonly [key: string, value: V]>): void {
-    for (const [key, value] of entries) if (!this.#cache.has(key)) this.#cache.set(key, { value });
+    for (const [key, value] of entries) {
+      if (this.#fresh(key, this.#cache.peek(key)) === undefined) this.#keep(key, value);
+    }
   }
 
   /**
@@ -158,7 +159,8 @@ export class ManagedCache<V> {
     const [hits, misses] = [this.#hits, this.#misses];
     const { calculatedSize, size: entries } = this.#cache;
     const hitRate = hits === 0 ? 0 : hits / (hits + misses);
-    return { hits, misses, hitRate, entries, bytes: this.#hasBytes ? calculatedSize : undefined };
+    const bytes = this.#options.maxBytes === undefined ? undefined : calculatedSize;
+    return { hits, misses, hitRate, entries, bytes };
   }
 
   /** Loads again if the key has changed meanwhile, unless somebody else has done so. */
@@ -166,13 +168,48 @@ export class ManagedCache<V> {
     for (let loads = 1; ; loads++) {
       const { isOutdated, value } = await this.#loads.join(key, signal);
       if (!isOutdated || loads === MOST_LOADS) return value;
-      const known = this.#cache.get(key);
+      const known = this.#fresh(key, this.#cache.get(key));
       if (known !== undefined) return known.value;
+    }
+  }
+
+  /** Returns the entry, or drops it if it has expired. */
+  #fresh(key: string, entry: Entry<V> | undefined): Entry<V> | undefined {
+    if (entry === undefined || this.#clock.now() <= entry.expiresMs) return entry;
+    this.#cache.delete(key);
+    return undefined;
+  }
+
+  #keep(key: string, value: V): void {
+    const { maxBytes, sizeOf = sizeInBytes, ttlMs = 60_000 } = this.#options;
+    const entry = { value, expiresMs: this.#clock.now() + ttlMs };
+    try {
+      // lru-cache takes only whole sizes from 1, and leaves out a value above `maxBytes`.
+      const whole = (most: number) => Math.min(most + 1, Math.max(1, Math.ceil(sizeOf(value))));
+      this.#cache.set(key, entry, maxBytes === undefined ? {} : { size: whole(maxBytes) });
+    } catch (error) {
+      this.#mistakes.tell('a ManagedCache cannot keep a value: sizeOf gives no size for it', error);
     }
   }
 }
 
 function sizeInBytes(value: unknown): number {
-  if (ArrayBuffer.isView(value)) return value.byteLength;
-  return typeof value === 'string' ? value.length : JSON.stringify(value).length;
+  if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return value.byteLength;
+  if (typeof value === 'string') return value.length;
+  try {
+    return JSON.stringify(value).length;
+  } catch {
+    return looseJson(value).length;
+  }
+}
+
+/** JSON has no form for a bigint, or for an object that contains itself. */
+function looseJson(value: unknown): string {
+  const seen = new Set<object>();
+  return JSON.stringify([value], (_key, each: unknown) => {
+    if (!isObject(each)) return typeof each === 'bigint' ? String(each) : each;
+    const isRepeated = seen.has(each);
+    seen.add(each);
+    return isRepeated ? null : each;
+  });
 }

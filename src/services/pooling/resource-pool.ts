@@ -3,7 +3,13 @@
 import type { Pool } from 'tarn';
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostMistakes, silentLogger, systemClock, withDeadline } from '../../host/index.ts';
+import {
+  HostMistakes,
+  silentLogger,
+  systemClock,
+  whenAborted,
+  withDeadline,
+} from '../../host/index.ts';
 import {
   checkArgument,
   checkOptions,
@@ -15,7 +21,7 @@ import {
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { abortedBefore, fieldOf, throwIfAborted } from '../resilience/waiting.ts';
-import { importPeer } from './import-peer.ts';
+import { missingPeer } from './missing-peer.ts';
 
 export interface ResourcePoolOptions<R> {
   readonly create: () => R | PromiseLike<R>;
@@ -50,6 +56,7 @@ interface Item<R> {
 }
 
 const VALIDATE_MS = 5000;
+const DEFAULT_WAIT_MS = 30_000;
 
 const RULES: Rules = {
   create: FUNCTION,
@@ -68,7 +75,7 @@ export class ResourcePool<R> implements AsyncDisposable {
   readonly #pool: Pool<Item<R>>;
   readonly #validate: (resource: R) => boolean | PromiseLike<boolean>;
   readonly #isTimeout: (error: unknown) => boolean;
-  /** Ends the wait of each caller. (Node.js warns when a signal has more than ten listeners.) */
+  /** Ends the wait of each caller. */
   readonly #waiting = new Set<(error: Error) => void>();
   #closed: Promise<void> | undefined;
 
@@ -81,10 +88,16 @@ export class ResourcePool<R> implements AsyncDisposable {
     const { clock = systemClock, create, destroy, maxAgeMs = Infinity, min = 0 } = options;
     const { idleMs = 30_000, max = Math.max(10, min), validate = () => true } = options;
     checkArgument(`${call}: max`, max, wholeNumber(Math.max(1, min)));
-    const tarn = await importPeer(call, 'tarn', 3, () => import('tarn'));
+    const tarn = await import('tarn').catch(missingPeer(call, 'tarn', 3));
+    const { waitMs = DEFAULT_WAIT_MS } = options;
     const mistakes = new HostMistakes(silentLogger);
     const pool = new tarn.Pool<Item<R>>({
-      ...{ min, max, idleTimeoutMillis: idleMs, acquireTimeoutMillis: options.waitMs ?? 30_000 },
+      min,
+      max,
+      idleTimeoutMillis: idleMs,
+      acquireTimeoutMillis: waitMs,
+      // A resource that comes too late for an impatient caller still serves the next one.
+      createTimeoutMillis: Math.max(waitMs, DEFAULT_WAIT_MS),
       // tarn would pass a callback, which `create` could take for an option.
       create: async () => ({
         resource: await create(),
@@ -166,15 +179,14 @@ export class ResourcePool<R> implements AsyncDisposable {
     if (this.#closed !== undefined) throw closed();
     const pending = this.#pool.acquire();
     const end = (error: Error) => pending.reject(error);
-    const abort = () => end(abortedBefore('use', signal.reason));
-    signal.addEventListener('abort', abort, { once: true });
+    const leave = whenAborted(signal, () => end(abortedBefore('use', signal.reason)));
     this.#waiting.add(end);
     try {
       return await pending.promise;
     } catch (error) {
       throw this.#isTimeout(error) ? tooLate(error) : error;
     } finally {
-      signal.removeEventListener('abort', abort);
+      leave();
       this.#waiting.delete(end);
       this.#letProcessEnd();
     }
@@ -206,6 +218,8 @@ function closed(): CoxswainError {
 function tooLate(cause: unknown): CoxswainError {
   const message = 'no resource of the pool was free in time, or one could not be created';
   return new CoxswainError('ERR_TIMEOUT', message, {
-    ...{ cause, outcome: 'not-applied', retryable: true },
+    cause,
+    outcome: 'not-applied',
+    retryable: true,
   });
 }

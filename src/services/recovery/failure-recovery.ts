@@ -2,10 +2,9 @@
 // host's own work. Nothing here sends a request to a node or changes a cluster by itself.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostEmitter, systemClock, withDeadline } from '../../host/index.ts';
+import { HostEmitter, pause, systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, SIGNAL } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
-import { pause } from '../resilience/waiting.ts';
 import { LocalLocks } from './local-locks.ts';
 import {
   checkRecovery,
@@ -77,15 +76,15 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
     const { signal } = options;
     const deadline = { clock: this.#clock, ms, late };
     // The inner deadline releases the lock, even if a step hangs and ignores its signal.
-    const recover = (held: AbortSignal) =>
-      withDeadline({ ...deadline, signal: held }, (until) => this.#recover(progress, until));
+    const recover = (outer: AbortSignal, held: AbortSignal) =>
+      withDeadline({ ...deadline, signal: outer, closing: held }, (until) =>
+        this.#recover(progress, until),
+      );
     try {
       await withDeadline({ ...deadline, signal }, (until) =>
-        this.#locks.run(
-          `recover/${node.id}`,
-          (held) => recover(AbortSignal.any([until, held.signal])),
-          { signal: until },
-        ),
+        this.#locks.run(`recover/${node.id}`, (held) => recover(until, held.signal), {
+          signal: until,
+        }),
       );
     } catch (cause) {
       const isGivenUp = signal?.aborted === true;

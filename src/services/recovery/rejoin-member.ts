@@ -2,7 +2,7 @@
 // with its old store only has to catch up, one with an empty store is a new member.
 import type { Clock, Member, Membership, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { checkMember, systemClock, withDeadline } from '../../host/index.ts';
+import { checkMember, pause, systemClock, withDeadline } from '../../host/index.ts';
 import {
   checkArgument,
   checkOptions,
@@ -12,7 +12,7 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import type { RaftNode } from '../../node/index.ts';
-import { codeOf, pause } from '../resilience/waiting.ts';
+import { codeOf } from '../resilience/waiting.ts';
 
 /** The part of a `RaftNode` that changes members. */
 export type MembersNode = Pick<

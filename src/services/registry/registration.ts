@@ -4,11 +4,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostEmitter, withWaitOptions } from '../../host/index.ts';
+import { HostEmitter, pause, whenAborted, withWaitOptions } from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
+import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { KeptLease } from '../locks/kept-lease.ts';
-import { pause } from '../resilience/waiting.ts';
 import type { NodeInfo } from './node-info.ts';
 import {
   checkChanges,
@@ -84,6 +84,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     node: NodeRegistration,
     options: WaitOptions,
   ): Promise<Registration> {
+    checkOptions('register', options, WAIT);
     const registration = new Registration(parts, node);
     if (parts.canWatch) void registration.#guard();
     void registration.#keep();
@@ -124,6 +125,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
    */
   async update(changes: NodeChanges, options: WaitOptions = {}): Promise<void> {
     checkChanges(changes);
+    checkOptions('update', options, WAIT);
     const given = Object.entries(changes).filter(([, value]) => value !== undefined);
     this.#wanted = { ...this.#wanted, ...Object.fromEntries(given) };
     this.#change++;
@@ -169,7 +171,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
       });
     };
     try {
-      await withWaitOptions(call, { timeoutMs: TIMEOUT_MS, ...options }, limits, written);
+      const timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
+      await withWaitOptions(call, { ...options, timeoutMs }, limits, written);
     } finally {
       if (waiting !== undefined) this.#waiting.delete(waiting);
     }
@@ -249,7 +252,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     const lease = await KeptLease.grant(proposer, { ttlMs, clock: given, signal });
     this.#lease = lease;
     if (signal.aborted) void lease.revoke();
-    lease.signal.addEventListener('abort', () => {
+    whenAborted(lease.signal, () => {
       if (this.#lease === lease) this.#lose(lease.signal.reason);
     });
     return lease;

@@ -2,10 +2,17 @@
 // looking at them costs nothing, and they stay while the registry is away.
 import type { Cancel, Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostMistakes, Interruptible, silentLogger, withWaitOptions } from '../../host/index.ts';
+import {
+  HostMistakes,
+  Interruptible,
+  pause,
+  silentLogger,
+  whenAborted,
+  withWaitOptions,
+} from '../../host/index.ts';
 import type { KvClient, KvVersion } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { pause } from '../resilience/waiting.ts';
+import { checkSignal } from '../resilience/waiting.ts';
 import { isServing, isWell } from './fitness.ts';
 import { Members, type ViewChange } from './members.ts';
 import type { Judge, NodeInfo } from './node-info.ts';
@@ -33,7 +40,7 @@ export class ServiceView {
   readonly #service: string;
   readonly #parts: ViewParts;
   readonly #members: Members;
-  readonly #watches = new Set<ViewWatch>();
+  readonly #watches = new Map<ViewWatch, () => void>();
   readonly #mistakes = new HostMistakes(silentLogger);
   #revision = 0;
   /** When nodes that are kept for a while have to go, and what cancels the timer for it. */
@@ -50,7 +57,7 @@ export class ServiceView {
     this.#service = service;
     this.#parts = parts;
     this.#members = new Members(parts.ttlMs);
-    parts.closing.addEventListener('abort', () => this.#end(), { once: true });
+    whenAborted(parts.closing, () => this.#end());
     void this.#follow();
   }
 
@@ -98,15 +105,17 @@ export class ServiceView {
    */
   watch(options: Pick<WaitOptions, 'signal'> = {}): AsyncGenerator<ViewChange, void, undefined> {
     const { signal } = options;
+    if (signal !== undefined) checkSignal('watch', signal);
     const watch = new ViewWatch(this.nodes);
+    let leave: Cancel | undefined;
     const end = () => {
       watch.end();
       this.#watches.delete(watch);
-      signal?.removeEventListener('abort', end);
+      leave?.();
     };
-    this.#watches.add(watch);
-    signal?.addEventListener('abort', end, { once: true });
-    if (signal?.aborted === true || this.#parts.closing.aborted) end();
+    this.#watches.set(watch, end);
+    leave = whenAborted(signal, end);
+    if (this.#parts.closing.aborted) end();
     return new Interruptible(watch.changes(), end);
   }
 
@@ -166,7 +175,7 @@ export class ServiceView {
   }
 
   #tell(changes: readonly ViewChange[]): void {
-    for (const change of changes) for (const watch of this.#watches) watch.push(change);
+    for (const change of changes) for (const watch of this.#watches.keys()) watch.push(change);
     const { background, closing } = this.#parts;
     const { dueMs } = this.#members;
     if (dueMs === this.#dueMs || closing.aborted) return;
@@ -181,8 +190,7 @@ export class ServiceView {
   }
 
   #end(): void {
-    for (const watch of this.#watches) watch.end();
-    this.#watches.clear();
+    for (const end of this.#watches.values()) end();
     this.#isFollowing = false;
     this.#cancel?.();
   }

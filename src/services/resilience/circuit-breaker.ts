@@ -1,7 +1,7 @@
 // Refuses calls to a service that fails most of them, so that callers do not wait for nothing and
 // the service can recover. After a while, a few calls find out whether it has.
-import type { Clock } from '../../contracts/index.ts';
-import { HostEmitter, systemClock } from '../../host/index.ts';
+import type { Cancel, Clock } from '../../contracts/index.ts';
+import { backgroundClock, HostEmitter, TimeWindow } from '../../host/index.ts';
 import {
   above,
   checkOptions,
@@ -12,7 +12,6 @@ import {
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import { CallWindow } from './call-window.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { codeOf, fieldOf, isGivenUp, outcomeOf, rejected, throwIfAborted } from './waiting.ts';
 
@@ -57,12 +56,13 @@ export interface CircuitEvents {
 interface Period {
   readonly state: CircuitState;
   readonly openMs: number;
-  /** Open: when probes are let through. Half open: when probes without a result are given up. */
-  readonly untilMs: number;
-  readonly window: CallWindow;
-  /** Half open: how many more calls may be made, and how many have to succeed. */
-  places: number;
+  /** Open: when probes are let through. Half open: when slow probes give up their places. */
+  untilMs: number;
+  readonly window: TimeWindow<{ calls: number; failures: number }>;
+  /** Half open: how many more probes have to succeed, however long they take or lie apart. */
   needed: number;
+  /** Half open: the probes under way that take up a place. There are `needed` places. */
+  readonly probes: Set<symbol>;
 }
 
 type Verdict = 'success' | 'failure' | 'nothing';
@@ -83,23 +83,32 @@ const RULES: Rules = {
 export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy {
   readonly #options: Required<CircuitBreakerOptions>;
   #period: Period;
+  #cancelTimer: Cancel | undefined;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: CircuitBreakerOptions = {}) {
     super();
     checkOptions('circuitBreaker', options, RULES);
-    const { clock = systemClock, failureRatio = 0.5, isFailure = speaksAgainst } = options;
+    const { clock = backgroundClock, failureRatio = 0.5, isFailure = speaksAgainst } = options;
     const { maxOpenMs = 60_000, minCalls = 20, name = '', openMs = 5000 } = options;
     const { probes = 3, windowMs = 10_000 } = options;
     this.#options = {
-      ...{ clock, failureRatio, isFailure, minCalls, name, openMs, probes, windowMs },
+      clock,
+      failureRatio,
+      isFailure,
+      minCalls,
+      name,
+      openMs,
+      probes,
+      windowMs,
       maxOpenMs: Math.max(openMs, maxOpenMs),
     };
     this.#period = this.#begin('closed', openMs);
   }
 
+  /** An open breaker becomes `halfOpen` when its time is over, whether or not it is called. */
   get state(): CircuitState {
-    return this.#period.state;
+    return this.#current().state;
   }
 
   async execute<T>(
@@ -107,27 +116,42 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
     signal: AbortSignal = new AbortController().signal,
   ): Promise<T> {
     throwIfAborted('circuitBreaker', signal);
-    const period = this.#admit();
+    const period = this.#current();
+    const probe = period.state === 'closed' ? undefined : this.#admit(period);
     let verdict: Verdict = 'success';
     try {
       return await work({ signal });
     } catch (error) {
+      // This verdict stands if `isFailure` throws.
+      verdict = 'failure';
       verdict = this.#judge(error, signal);
       throw error;
     } finally {
+      if (probe !== undefined) period.probes.delete(probe);
       this.#settle(period, verdict);
     }
   }
 
-  /** Returns the period in which a call begins, or throws ERR_REJECTED. */
-  #admit(): Period {
-    const period = this.#period;
-    if (period.state === 'closed') return period;
-    if (this.#options.clock.now() >= period.untilMs) this.#change('halfOpen', period.openMs);
-    else if (period.state === 'open') throw this.#refusal(period.untilMs);
-    if (this.#period.places === 0) throw this.#refusal();
-    this.#period.places -= 1;
+  /** The period at this moment. The timer that ends an open one may be late. */
+  #current(): Period {
+    const { openMs, state, untilMs } = this.#period;
+    if (state === 'open' && this.#options.clock.now() >= untilMs) this.#change('halfOpen', openMs);
     return this.#period;
+  }
+
+  /**
+   * Takes a place for a probe, or throws ERR_REJECTED. Probes that hang must not block all others,
+   * so they lose their places after `openMs`. Their results still count: they may only be slow.
+   */
+  #admit(period: Period): symbol {
+    if (period.state === 'open') throw this.#refusal(period.untilMs);
+    const now = this.#options.clock.now();
+    if (now >= period.untilMs) period.probes.clear();
+    if (period.probes.size >= period.needed) throw this.#refusal();
+    const probe = Symbol('probe');
+    period.probes.add(probe);
+    period.untilMs = now + period.openMs;
+    return probe;
   }
 
   #judge(error: unknown, signal: AbortSignal): Verdict {
@@ -137,10 +161,9 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
   }
 
   #settle(period: Period, verdict: Verdict): void {
-    if (period !== this.#period) return;
+    if (period !== this.#period || verdict === 'nothing') return;
     if (period.state === 'closed') return this.#count(period, verdict);
-    if (verdict === 'nothing') period.places += 1;
-    else if (verdict === 'failure') {
+    if (verdict === 'failure') {
       this.#change('open', Math.min(period.openMs * 2, this.#options.maxOpenMs));
     } else {
       period.needed -= 1;
@@ -149,25 +172,33 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
   }
 
   #count({ openMs, window }: Period, verdict: Verdict): void {
-    if (verdict === 'nothing') return;
     const { clock, failureRatio, minCalls } = this.#options;
-    window.add(clock.now(), verdict === 'failure');
+    const now = clock.now();
+    const part = window.current(now);
+    part.calls += 1;
     if (verdict === 'success') return;
-    const { calls, failures } = window.totals();
+    part.failures += 1;
+    const parts = window.parts(now);
+    const calls = parts.reduce((sum, each) => sum + each.calls, 0);
+    const failures = parts.reduce((sum, each) => sum + each.failures, 0);
     if (calls >= minCalls && failures >= failureRatio * calls) this.#change('open', openMs);
   }
 
   #change(to: CircuitState, openMs: number): void {
     const from = this.#period.state;
     this.#period = this.#begin(to, openMs);
-    if (from !== to) this.emit('state', { from, to });
+    this.#cancelTimer?.();
+    // Without the timer, a host that waits for the event before it calls again would wait for ever.
+    const endOpen = () => this.#change('halfOpen', openMs);
+    this.#cancelTimer = to === 'open' ? this.#options.clock.after(openMs, endOpen) : undefined;
+    this.emit('state', { from, to });
   }
 
   #begin(state: CircuitState, openMs: number): Period {
     const { clock, probes, windowMs } = this.#options;
     const untilMs = clock.now() + openMs;
-    const window = new CallWindow(windowMs);
-    return { state, openMs, untilMs, window, places: probes, needed: probes };
+    const window = new TimeWindow(windowMs, () => ({ calls: 0, failures: 0 }));
+    return { state, openMs, untilMs, window, needed: probes, probes: new Set() };
   }
 
   #refusal(untilMs?: number): Error {

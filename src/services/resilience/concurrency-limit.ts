@@ -13,7 +13,7 @@ import {
 } from '../../lib/check-arguments.ts';
 import { type AdaptiveState, adapt } from './adaptive-limit.ts';
 import type { Policy, PolicyWork } from './policy.ts';
-import { abortedBefore, isGivenUp, rejected, throwIfAborted } from './waiting.ts';
+import { isGivenUp, rejected, throwIfAborted } from './waiting.ts';
 import { WaitingLine } from './waiting-line.ts';
 
 export interface ConcurrencyLimitOptions {
@@ -123,17 +123,7 @@ export class ConcurrencyLimit implements Policy {
     if (this.#waiting.length >= this.#queue) {
       throw rejected(`${this.#subject} is reached: ${this.#active} calls are under way`);
     }
-    return new Promise((resolve, reject) => {
-      const abort = () => {
-        leave();
-        reject(abortedBefore('concurrencyLimit', signal.reason));
-      };
-      const leave = this.#waiting.join(() => {
-        signal.removeEventListener('abort', abort);
-        resolve();
-      });
-      signal.addEventListener('abort', abort, { once: true });
-    });
+    return this.#waiting.wait('concurrencyLimit', signal);
   }
 
   #admit(): void {

@@ -1,7 +1,7 @@
 // Answers in place of work that failed.
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import type { Policy, PolicyContext } from './policy.ts';
-import { isGivenUp, outcomeOf } from './waiting.ts';
+import { checkSignal, isGivenUp, outcomeOf } from './waiting.ts';
 
 /**
  * Answers with what `work` returns when the inner policies or the call itself fail; `work` is told
@@ -17,6 +17,7 @@ export function fallback<F>(
   checkArgument('fallback: work', work, FUNCTION);
   return {
     execute: async (inner, signal = new AbortController().signal) => {
+      checkSignal('fallback', signal);
       try {
         return await inner({ signal });
       } catch (error) {

@@ -1,5 +1,6 @@
 // What all policies have in common, and how several become one.
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
+import { checkSignal } from './waiting.ts';
 
 export interface PolicyContext {
   /** Aborted when the caller gives up. Pass it on to whatever the work waits for. */
@@ -32,7 +33,10 @@ export function wrap<F = never>(...policies: readonly Policy<F>[]): Policy<F> {
 }
 
 const NO_POLICY: Policy = {
-  execute: async (work, signal = new AbortController().signal) => work({ signal }),
+  execute: async (work, signal = new AbortController().signal) => {
+    checkSignal('wrap', signal);
+    return work({ signal });
+  },
 };
 
 function nest<F>(inner: Policy<F>, outer: Policy<F>): Policy<F> {

@@ -1,6 +1,7 @@
 // Limits the number of calls a second, by the generic cell rate algorithm (ITU-T I.371): each key
-// has one number, the time at which its bucket is empty again, and needs no timer.
-import type { Clock } from '../../contracts/index.ts';
+// has one number, the time at which its bucket is empty again, and needs a timer only while
+// calls wait.
+import type { Cancel, Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
 import {
   above,
@@ -13,12 +14,18 @@ import {
 } from '../../lib/check-arguments.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { rejected, throwIfAborted } from './waiting.ts';
+import { WaitingLine } from './waiting-line.ts';
 
 export interface RateLimitOptions {
   /** The calls a second that are allowed in the long run. It can be a fraction. */
   readonly perSecond: number;
   /** How many calls may be made at once after a pause. Default: `perSecond`, at least 1. */
   readonly burst?: number;
+  /**
+   * The most calls that wait for their turn, in order, for each key. Further ones are refused.
+   * Default 0.
+   */
+  readonly queue?: number;
   /**
    * How many keys are remembered. If more are in use, those that were used least recently start
    * again with a full burst. Default 100 000.
@@ -33,6 +40,7 @@ export interface RateLimitOptions {
 const RULES: Rules = {
   perSecond: above(0, 1e6),
   burst: wholeNumber(1, 1e9),
+  queue: wholeNumber(0, 1e6),
   maxKeys: wholeNumber(2, 1e7),
   name: TEXT,
   clock: TIMER_CLOCK,
@@ -41,15 +49,26 @@ const RULES: Rules = {
 /** Sums of fractions of a millisecond are not exact. */
 const ROUNDING_MS = 1e-3;
 
+/** The calls of one key that wait. It exists only while there are any. */
+interface Queue {
+  readonly line: WaitingLine;
+  /** When the key has its full burst again. It is kept here, where `maxKeys` does not reach it. */
+  fullMs: number;
+  cancelTimer: Cancel | undefined;
+}
+
 /**
- * A policy that refuses calls with ERR_REJECTED when there are too many, and says when to return.
+ * A policy that makes calls wait for their turn when there are too many, or refuses them with
+ * ERR_REJECTED and says when to return.
  */
 export class RateLimit implements Policy {
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #clock: Pick<Clock, 'now' | 'after'>;
   readonly #eachMs: number;
   readonly #burstMs: number;
   readonly #maxKeys: number;
+  readonly #maxWaiting: number;
   readonly #subject: string;
+  readonly #queues = new Map<string, Queue>();
   /** When each key will have its full burst again. */
   #fullMs = new Map<string, number>();
   /** The same for keys that were used before `#sinceMs`, unless they have been used since. */
@@ -66,6 +85,7 @@ export class RateLimit implements Policy {
     this.#eachMs = 1000 / perSecond;
     this.#burstMs = burst * this.#eachMs + ROUNDING_MS;
     this.#maxKeys = maxKeys;
+    this.#maxWaiting = options.queue ?? 0;
     this.#sinceMs = clock.now();
     this.#subject = name === undefined ? 'the rate limit' : `the rate limit '${name}'`;
   }
@@ -87,7 +107,11 @@ export class RateLimit implements Policy {
     signal: AbortSignal = new AbortController().signal,
   ): Promise<T> {
     throwIfAborted('rateLimit', signal);
-    this.#take(key);
+    const turn = this.#take(key, signal);
+    if (turn !== undefined) {
+      await turn;
+      throwIfAborted('rateLimit', signal);
+    }
     return work({ signal });
   }
 
@@ -96,14 +120,55 @@ export class RateLimit implements Policy {
     return this.#fullMs.size + this.#earlier.size;
   }
 
-  #take(key: string): void {
+  /** Returns undefined if the call may be made now, or else a promise of its turn. */
+  #take(key: string, signal: AbortSignal): Promise<void> | undefined {
     const now = this.#clock.now();
     this.#forget(now);
-    const knownMs = this.#fullMs.get(key) ?? this.#earlier.get(key) ?? 0;
-    const fullMs = Math.max(knownMs, now) + this.#eachMs;
-    const waitMs = fullMs - now - this.#burstMs;
-    if (waitMs > 0) throw rejected(`${this.#subject} is reached`, waitMs);
-    this.#fullMs.set(key, fullMs);
+    const queue = this.#queues.get(key);
+    const fullMs = queue?.fullMs ?? this.#fullMs.get(key) ?? this.#earlier.get(key) ?? 0;
+    const waitMs = this.#waitMs(fullMs, now);
+    if (queue === undefined && waitMs <= 0) {
+      this.#fullMs.set(key, Math.max(fullMs, now) + this.#eachMs);
+      return undefined;
+    }
+    const waiting = queue?.line.length ?? 0;
+    if (waiting >= this.#maxWaiting) {
+      const full = waiting === 0 ? '' : `, and its queue of ${waiting} is full`;
+      throw rejected(`${this.#subject} is reached${full}`, waitMs);
+    }
+    const joined = queue ?? { line: new WaitingLine(), fullMs, cancelTimer: undefined };
+    const turn = joined.line.wait('rateLimit', signal, () => this.#endIfEmpty(key, joined));
+    if (queue === undefined) {
+      this.#queues.set(key, joined);
+      this.#admitLater(key, joined, now);
+    }
+    return turn;
+  }
+
+  /** How long the next call has to wait. At most 0 if it need not. */
+  #waitMs(fullMs: number, now: number): number {
+    return Math.max(fullMs, now) + this.#eachMs - now - this.#burstMs;
+  }
+
+  /** A turn is used up only when it is taken, so a caller that leaves the queue delays nobody. */
+  #admitLater(key: string, queue: Queue, sinceMs: number): void {
+    queue.cancelTimer = this.#clock.after(Math.ceil(this.#waitMs(queue.fullMs, sinceMs)), () => {
+      const now = this.#clock.now();
+      while (queue.line.length > 0 && this.#waitMs(queue.fullMs, now) <= 0) {
+        queue.fullMs = Math.max(queue.fullMs, now) + this.#eachMs;
+        queue.line.admit();
+      }
+      if (queue.line.length > 0) this.#admitLater(key, queue, now);
+      this.#endIfEmpty(key, queue);
+    });
+  }
+
+  #endIfEmpty(key: string, queue: Queue): void {
+    if (queue.line.length > 0) return;
+    queue.cancelTimer?.();
+    this.#queues.delete(key);
+    this.#forget(this.#clock.now());
+    this.#fullMs.set(key, queue.fullMs);
   }
 
   /** A key that was not used for `#burstMs` has its full burst again, and needs no memory. */

@@ -3,7 +3,7 @@
 // several layers retry, their attempts multiply: three layers of three make 27 calls of one.
 import type { Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
-import { above, checkOptions, TIMER_CLOCK } from '../../lib/check-arguments.ts';
+import { above, checkOptions, isObject, TIMER_CLOCK } from '../../lib/check-arguments.ts';
 
 export interface RetryBudgetOptions {
   /** How many retries each call allows, as a fraction. Default 0.1: one retry for ten calls. */
@@ -55,4 +55,28 @@ export class RetryBudget {
   #add(retries: number): void {
     this.#retries = Math.min(MOST, this.#retries + retries);
   }
+}
+
+const NOTE = ' (not retried: the retry budget is used up; see RetryBudget)';
+
+/**
+ * Says in the message of `error` that the budget has ended its call. The error is not wrapped,
+ * because callers tell errors apart by their class and fields.
+ */
+export function noteEmptyBudget(error: unknown): unknown {
+  if (!isObject(error)) return error;
+  const { message, stack } = error as Partial<Error>;
+  if (typeof message !== 'string' || message.endsWith(NOTE)) return error;
+  const noted: object = Object.isExtensible(error) ? error : Object.create(error);
+  const set = (name: string, value: string) =>
+    Reflect.defineProperty(noted, name, { value, configurable: true, writable: true });
+  set('message', message + NOTE);
+  // Loggers print the stack, which begins with the message that the error was created with.
+  if (typeof stack === 'string' && message !== '') {
+    set(
+      'stack',
+      stack.replace(`: ${message}`, (found) => found + NOTE),
+    );
+  }
+  return noted;
 }

@@ -1,7 +1,7 @@
 // Repeats calls that failed, if a repetition can help and does no harm.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
+import { pause, systemClock } from '../../host/index.ts';
 import {
   checkOptions,
   FUNCTION,
@@ -13,8 +13,8 @@ import {
 } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Policy, PolicyWork } from './policy.ts';
-import { RetryBudget } from './retry-budget.ts';
-import { fieldOf, outcomeOf, pause, throwIfAborted } from './waiting.ts';
+import { noteEmptyBudget, RetryBudget } from './retry-budget.ts';
+import { fieldOf, outcomeOf, throwIfAborted } from './waiting.ts';
 
 export interface RetryOptions {
   /** The most attempts, including the first one. Default 3. */
@@ -43,8 +43,19 @@ export interface RetryOptions {
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
+/**
+ * What the next attempt after a failure is.
+ * - `retry`: more load on a service that has just failed. It is taken from the budget.
+ * - `failover`: it goes to a node that works, and needs no budget.
+ * - `reconnect`: a failover after an attempt that has reached no server. It is made at once, and
+ *   counts as an attempt only if `attempts` is given.
+ */
+export type NextAttempt = 'retry' | 'failover' | 'reconnect';
+
+const MAX_ATTEMPTS = 100;
+
 const RULES: Rules = {
-  attempts: wholeNumber(1, 100),
+  attempts: wholeNumber(1, MAX_ATTEMPTS),
   baseMs: MILLISECONDS,
   maxMs: MILLISECONDS,
   retryIf: FUNCTION,
@@ -61,27 +72,41 @@ const processBudget: RetryBudget = new RetryBudget();
  * whose outcome is not `unknown`, so no command is applied twice.
  *
  * A call rejects with the error of the last attempt. If an earlier attempt may have been applied,
- * it rejects with that one's error. When `signal` ends the wait for the next attempt, it rejects
- * with ERR_ABORTED, and `cause` is the failure before. Throws ERR_INVALID_OPTION for a wrong
- * option.
+ * it rejects with that one's error. If the budget has prevented a retry, the error's message says
+ * so. When `signal` ends the wait for the next attempt, it rejects with ERR_ABORTED, and `cause` is
+ * the failure before. Throws ERR_INVALID_OPTION for a wrong option.
  */
 export function retry(options: RetryOptions = {}): Policy {
+  return retryOrFailOver(options, () => 'retry');
+}
+
+/** `retry` for a caller that has several nodes, and knows where the next attempt would go. */
+export function retryOrFailOver(
+  options: RetryOptions,
+  nextAfter: (error: unknown) => NextAttempt,
+): Policy {
   checkOptions('retry', options, RULES);
-  const { attempts = 3, budget = processBudget, clock = systemClock } = options;
+  const { attempts, budget = processBudget, clock = systemClock } = options;
   const delayMs = delays(options);
   const run = async <T>(work: PolicyWork<T>, signal: AbortSignal): Promise<T> => {
     throwIfAborted('retry', signal);
     budget.count();
     let unclear: unknown;
-    for (let attempt = 1; ; attempt++) {
+    for (let attempt = 1, failures = 0; ; attempt++) {
       try {
         return await work({ signal });
       } catch (error) {
         if (outcomeOf(error) === 'unknown') unclear ??= error;
-        const ms = signal.aborted || attempt >= attempts ? undefined : delayMs(error, attempt);
-        if (ms === undefined || !budget.spend()) throw unclear ?? error;
-        await pause(clock, ms, signal);
-        if (signal.aborted) throw gaveUp(attempt, unclear ?? error);
+        const reported = unclear ?? error;
+        const next = nextAfter(error);
+        if (next !== 'reconnect') failures += 1;
+        const counted = attempts === undefined && next !== 'retry' ? failures : attempt;
+        const isLast = counted >= (attempts ?? 3) || attempt >= MAX_ATTEMPTS;
+        const ms = signal.aborted || isLast ? undefined : delayMs(error, failures);
+        if (ms === undefined) throw reported;
+        if (next === 'retry' && !budget.spend()) throw noteEmptyBudget(reported);
+        if (next !== 'reconnect') await pause(clock, ms, signal);
+        if (signal.aborted) throw gaveUp(attempt, reported);
       }
     }
   };
@@ -114,7 +139,8 @@ function gaveUp(failures: number, cause: unknown): CoxswainError {
   const message = `retry: the signal was aborted after ${times}: ${reason}`;
   const outcome = outcomeOf(cause);
   return new CoxswainError('ERR_ABORTED', message, {
-    ...{ cause, retryable: true },
+    cause,
+    retryable: true,
     ...(outcome === undefined ? undefined : { outcome }),
   });
 }

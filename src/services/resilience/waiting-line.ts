@@ -1,7 +1,9 @@
 // Callers that wait for a place, in order. Each can leave at any time. (A Set would do, but V8
 // walks past everything that was removed from its front: with 100,000 waiting, each step takes 17
 // µs.)
+import { whenAborted } from '../../host/index.ts';
 import { Deque } from '../../lib/deque.ts';
+import { abortedBefore } from './waiting.ts';
 
 interface Waiter {
   readonly enter: () => void;
@@ -14,6 +16,24 @@ export class WaitingLine {
 
   get length(): number {
     return this.#length;
+  }
+
+  /**
+   * Resolves when the caller is admitted. If the signal aborts first, the caller leaves the line,
+   * `left` is called, and this rejects with ERR_ABORTED. The signal must not be aborted yet.
+   */
+  wait(call: string, signal: AbortSignal, left?: () => void): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const leave = this.join(() => {
+        stopListening();
+        resolve();
+      });
+      const stopListening = whenAborted(signal, () => {
+        leave();
+        left?.();
+        reject(abortedBefore(call, signal.reason));
+      });
+    });
   }
 
   /** Returns a function with which the caller leaves the line. Call it at most once. */

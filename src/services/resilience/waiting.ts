@@ -1,17 +1,25 @@
-// Waits that end as soon as the caller gives up, and the errors of policies.
-import type { Clock } from '../../contracts/index.ts';
+// How policies treat the caller's signal, and their errors.
 import { CoxswainError, type Outcome } from '../../errors.ts';
-import { isObject } from '../../lib/check-arguments.ts';
+import { isTimeout } from '../../host/index.ts';
+import { checkArgument, isObject, SIGNAL } from '../../lib/check-arguments.ts';
+
+/** Throws ERR_INVALID_OPTION unless `signal` is an AbortSignal. */
+export function checkSignal(call: string, signal: unknown): void {
+  if (!(signal instanceof AbortSignal)) checkArgument(`${call}: signal`, signal, SIGNAL);
+}
 
 /** Throws ERR_ABORTED if the signal is aborted. Nothing of the work may have begun. */
 export function throwIfAborted(call: string, signal: AbortSignal): void {
+  checkSignal(call, signal);
   if (signal.aborted) throw abortedBefore(call, signal.reason);
 }
 
 export function abortedBefore(call: string, cause: unknown): CoxswainError {
   const message = `${call}: the signal was aborted before the work began`;
   return new CoxswainError('ERR_ABORTED', message, {
-    ...{ cause, outcome: 'not-applied', retryable: true },
+    cause,
+    outcome: 'not-applied',
+    retryable: true,
   });
 }
 
@@ -19,27 +27,15 @@ export function rejected(message: string, retryAfterMs?: number): CoxswainError 
   const wait = retryAfterMs === undefined ? undefined : Math.max(1, Math.ceil(retryAfterMs));
   const text = wait === undefined ? message : `${message}; try again in ${wait} ms`;
   return new CoxswainError('ERR_REJECTED', text, {
-    ...{ outcome: 'not-applied', retryable: true, retryAfterMs: wait },
-  });
-}
-
-/** Resolves after `ms`, or as soon as the signal is aborted: look at it afterwards. */
-export function pause(clock: Pick<Clock, 'after'>, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const end = () => {
-      cancel();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const cancel = clock.after(ms, end);
-    signal.addEventListener('abort', end, { once: true });
+    outcome: 'not-applied',
+    retryable: true,
+    retryAfterMs: wait,
   });
 }
 
 /** True if the caller itself has given up. A caller that ran out of time has waited long enough. */
 export function isGivenUp({ aborted, reason }: AbortSignal): boolean {
-  return aborted && fieldOf(reason, 'name') !== 'TimeoutError' && codeOf(reason) !== 'ERR_TIMEOUT';
+  return aborted && !isTimeout(reason);
 }
 
 export function codeOf(error: unknown): unknown {

@@ -5,9 +5,12 @@
 import { mayTake, type Target } from '../target.ts';
 import { hashText, scramble } from './hash-text.ts';
 
-/** While points are sorted, a position and the number of its point share one exact number. */
-const POINTS = 2 ** 24;
 const POSITION_SHIFT = 3;
+/** Weights go up to 1000. */
+const WEIGHT_BITS = 10;
+const WEIGHT_MASK = 2 ** WEIGHT_BITS - 1;
+/** Positions are sorted by digits of this many bits. */
+const DIGIT_BITS = 10;
 /** With more points, every node gets half of them. */
 const MANY_POINTS = 2 ** 20;
 
@@ -17,10 +20,8 @@ export interface HashRing {
   readonly sizes: readonly number[];
   /** Where the points are, in ascending order. */
   readonly positions: Uint32Array;
-  /** For each point, the place in `targets`. */
+  /** For each point, the place in `targets`; in the low bits, the weight from which it has it. */
   readonly owners: Uint32Array;
-  /** For each point, the weight from which on the node has it. */
-  readonly weights: Uint32Array;
 }
 
 /** `targets` must be sorted by id: where two points have one position, the first one counts. */
@@ -28,27 +29,70 @@ export function createHashRing(targets: readonly Target[]): HashRing {
   let halvings = 0;
   const total = targets.reduce((sum, { node }) => sum + node.weight, 0);
   while (total / 2 ** halvings > MANY_POINTS) halvings++;
-  const numbered: number[] = [];
-  const owner: number[] = [];
-  const weight: number[] = [];
+  const counts = targets.map(({ node }) => Math.max(1, node.weight >> halvings));
+  const points = createPoints(counts.reduce((sum, count) => sum + count, 0));
+  let point = 0;
   for (const [at, { node }] of targets.entries()) {
-    const start = hashText(node.id, 1);
-    const stride = hashText(node.id, 2) | 1;
-    for (let turn = 0; turn === 0 || turn < node.weight >> halvings; turn++) {
-      const position = scramble(start + Math.imul(turn, stride)) >>> POSITION_SHIFT;
-      numbered.push(position * POINTS + owner.length);
-      owner.push(at);
-      weight.push(turn * 2 ** halvings);
-    }
+    const count = counts[at] ?? 0;
+    addPoints(points, point, { id: node.id, at, count, halvings });
+    point += count;
   }
-  const points = Float64Array.from(numbered).sort();
-  return {
-    targets,
-    sizes: targets.map(({ node }) => node.weight),
-    positions: Uint32Array.from(points, (point) => Math.floor(point / POINTS)),
-    owners: Uint32Array.from(points, (point) => owner[point % POINTS] ?? 0),
-    weights: Uint32Array.from(points, (point) => weight[point % POINTS] ?? 0),
-  };
+  return { targets, sizes: targets.map(({ node }) => node.weight), ...sortPoints(points) };
+}
+
+interface Owner {
+  readonly id: string;
+  readonly at: number;
+  readonly count: number;
+  readonly halvings: number;
+}
+
+function addPoints({ owners, positions }: Points, first: number, owner: Owner): void {
+  const { at, count, halvings, id } = owner;
+  const start = hashText(id, 1) | 0;
+  const stride = hashText(id, 2) | 1;
+  for (let turn = 0; turn < count; turn++) {
+    positions[first + turn] = scramble((start + Math.imul(turn, stride)) | 0) >>> POSITION_SHIFT;
+    owners[first + turn] = (at << WEIGHT_BITS) | (turn << halvings);
+  }
+}
+
+type Points = Pick<HashRing, 'positions' | 'owners'>;
+
+function createPoints(count: number): Points {
+  const create = () => new Uint32Array(count);
+  return { positions: create(), owners: create() };
+}
+
+/** A radix sort: its cost is linear, and points with the same position keep their order. */
+function sortPoints(points: Points): Points {
+  let [from, to] = [points, createPoints(points.positions.length)];
+  for (let shift = 0; shift < 32 - POSITION_SHIFT; shift += DIGIT_BITS) {
+    sortByDigit(from, to, shift);
+    [from, to] = [to, from];
+  }
+  return from;
+}
+
+function sortByDigit({ owners, positions }: Points, to: Points, shift: number): void {
+  const mask = (1 << DIGIT_BITS) - 1;
+  // For each digit: where its next point goes. First, each digit is counted one place further on.
+  const next = new Int32Array(mask + 2);
+  for (let at = 0; at < positions.length; at++) {
+    const after = (((positions[at] ?? 0) >>> shift) & mask) + 1;
+    next[after] = (next[after] ?? 0) + 1;
+  }
+  for (let digit = 1; digit <= mask; digit++) {
+    next[digit] = (next[digit] ?? 0) + (next[digit - 1] ?? 0);
+  }
+  for (let at = 0; at < positions.length; at++) {
+    const position = positions[at] ?? 0;
+    const digit = (position >>> shift) & mask;
+    const place = next[digit] ?? 0;
+    next[digit] = place + 1;
+    to.positions[place] = position;
+    to.owners[place] = owners[at] ?? 0;
+  }
 }
 
 /** The same points for other targets, if these have the same ids and weights. */
@@ -71,14 +115,15 @@ export function findOnRing(
   most: number,
   exclude?: ReadonlySet<string>,
 ): Target | undefined {
-  const { owners, positions, targets, weights } = ring;
+  const { owners, positions, targets } = ring;
   const count = positions.length;
   let at = firstFrom(positions, hash >>> POSITION_SHIFT);
   for (let step = 0; step < count; step++, at++) {
     if (at === count) at = 0;
-    const target = targets[owners[at] ?? 0];
+    const owner = owners[at] ?? 0;
+    const target = targets[owner >>> WEIGHT_BITS];
     // During its slow start a node has a part of its points.
-    if (target === undefined || (weights[at] ?? 0) >= target.weight) continue;
+    if (target === undefined || (owner & WEIGHT_MASK) >= target.weight) continue;
     if (mayTake(target, rank, most, exclude)) return target;
   }
   return undefined;

@@ -51,6 +51,7 @@ describe('a SystemMonitor', () => {
 });
 
 describe('a BusinessMonitor', () => {
+  const deadline = new DOMException('too late', 'TimeoutError');
   const take = (monitor: BusinessMonitor, ms: number) => {
     return monitor.measure('order', async () => void (await clock.advance(ms)));
   };
@@ -85,6 +86,34 @@ describe('a BusinessMonitor', () => {
       await expect(monitor.measure('set', () => Promise.reject(error))).rejects.toBe(error);
     }
     expect(monitor.metrics().error_rate).toBeCloseTo(1 / 3);
+  });
+
+  test.each([
+    new CoxswainError('ERR_ABORTED', 'aborted', { cause: deadline }),
+    Object.assign(new Error('aborted', { cause: deadline }), { name: 'AbortError' }),
+  ])('counts a $name that a deadline has caused as an error', async (error) => {
+    const monitor = new BusinessMonitor({ clock });
+    await expect(monitor.measure('set', () => Promise.reject(error))).rejects.toBe(error);
+    expect(monitor.metrics().error_rate).toBe(1);
+  });
+
+  test.each([
+    ['a deadline', deadline, 3],
+    ['their callers', undefined, 0],
+  ])('counts the calls of a node that %s aborted', async (_, reason, errors) => {
+    const world = new World('abc');
+    for (const id of 'abc') await world.open(id);
+    const node = await world.elect('a');
+    const session = await world.value(node.openSession());
+    const monitor = new BusinessMonitor({ node, clock: world.clock });
+    const caller = new AbortController();
+    const wait = { signal: caller.signal };
+    const calls = [node.propose('x', wait), session.propose('y', wait), node.read(undefined, wait)];
+    caller.abort(reason);
+    await Promise.allSettled(calls);
+    const { error_rate = 0, request_count } = monitor.metrics();
+    expect(error_rate * request_count).toBeCloseTo(errors);
+    await world.close();
   });
 
   test('has at most a hundred names, whatever callers pass', async () => {

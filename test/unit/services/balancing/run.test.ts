@@ -172,3 +172,88 @@ test('isSafeToRepeat goes by what an error says of the call', () => {
   loop.cause = loop;
   expect(isSafeToRepeat(loop)).toBe(false);
 });
+
+describe('with dead nodes', () => {
+  const ids = (count: number) => Array.from({ length: count }, (_, at) => `n${at}`);
+  const empty = { count: () => undefined, spend: () => false };
+
+  /** Makes calls at once, and returns their errors and the number of all attempts. */
+  async function burst({ balancer, clock }, count, answer, options: CallOptions = retrying()) {
+    let attempts = 0;
+    const work = async ({ id }) => {
+      attempts++;
+      return answer(id);
+    };
+    const calls = Array.from({ length: count }, () => balancer.run(work, options));
+    const settled = await endOf(clock, Promise.allSettled(calls));
+    return { attempts, errors: settled.flatMap((each) => ('reason' in each ? [each.reason] : [])) };
+  }
+  const only = (living: string) => (id: string) => id === living || Promise.reject(refused());
+
+  test.each(['leastConn', 'roundRobin', 'consistentHash'] as const)(
+    'one living node of ten answers every call by %s, without any budget',
+    async (strategy) => {
+      const options = { key: 'lamp', retry: { budget: empty } };
+      const world = setUp(ids(10), { strategy });
+      expect((await burst(world, 50, only('n4'), options)).errors).toEqual([]);
+      expect((await burst(world, 50, only('n4'), options)).errors).toEqual([]);
+    },
+  );
+
+  test('calls that may be repeated leave a hanging node, without any budget', async () => {
+    const options = { timeoutMs: 100, retry: { budget: empty, retryIf: always } };
+    const answer = (id: string) => id !== 'n0' || never();
+    expect((await burst(setUp(ids(3)), 60, answer, options)).errors).toEqual([]);
+  });
+
+  test('an ejected node that is back takes over when the other one dies', async () => {
+    const world = setUp(ids(2));
+    await burst(world, 20, only('n1'));
+    expect(await burst(world, 20, only('n1'))).toEqual({ attempts: 20, errors: [] });
+    expect((await burst(world, 20, only('n0'))).errors).toEqual([]);
+    expect(world.balancer.selectNode({ exclude: new Set(['n1']) }).node.id).toBe('n0');
+  });
+
+  test('when all nodes fail, the budget limits the retries, and the errors say so', async () => {
+    const { attempts, errors } = await burst(setUp(ids(3)), 150, only('none'));
+    expect(attempts).toBeLessThan(200);
+    const named = errors.filter(({ message }) => message.includes('retry budget is used up'));
+    expect(named.length).toBeGreaterThan(120);
+    expect(named[0]).toMatchObject({ name: 'TypeError', cause: { code: 'ECONNREFUSED' } });
+  });
+
+  test.each([
+    [ids(3), {}, 3],
+    [ids(10), {}, 10],
+    [ids(300), {}, 100],
+    [ids(10), { attempts: 2 }, 2],
+    [ids(10), { retryIf: () => false }, 1],
+  ])('the attempts of a call to dead nodes are bounded (%#)', async (all, more, most) => {
+    expect((await burst(setUp(all), 1, only('none'), retrying(more))).attempts).toBe(most);
+  });
+
+  test('a call that all servers refuse as busy is made only three times', async () => {
+    const busy = () => Promise.reject(new CoxswainError('ERR_QUEUE_FULL', '', { retryable: true }));
+    expect((await burst(setUp(ids(10)), 1, busy)).attempts).toBe(3);
+  });
+
+  test('a node at which the deadlines of callers pass is ejected', async () => {
+    const { balancer } = setUp(['a', 'b'], { strategy: 'roundRobin' });
+    const answers: string[] = [];
+    for (let call = 0; call < 20; call++) {
+      const caller = new AbortController();
+      const work = ({ id }) => {
+        if (id === 'b') caller.abort(new DOMException('too late', 'TimeoutError'));
+        return id === 'b' ? never() : id;
+      };
+      answers.push(await balancer.run(work, { signal: caller.signal }).catch(() => 'late'));
+    }
+    expect(answers.filter((each) => each === 'late')).toHaveLength(5);
+  });
+});
+
+test('a timeout is safe to repeat only if it is that of connecting', () => {
+  const late = (syscall: string) => Object.assign(new Error(), { code: 'ETIMEDOUT', syscall });
+  const both = new AggregateError([late('connect'), late('connect')]);
+  expect([late('connect'), both, late('read')].map(isSafeToRepeat)).toEqual([true, true, false]);
+});

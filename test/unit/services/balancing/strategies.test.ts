@@ -1,4 +1,5 @@
 // How calls are spread over nodes that are all well.
+import { createHash } from 'node:crypto';
 import { LoadBalancer, type NodeInfo, type Pick, type Strategy } from 'coxswain/services';
 import { describe, expect, test } from 'vitest';
 import { countCalls, nodesOf } from '../../../support/services/balancers.ts';
@@ -163,4 +164,17 @@ describe.each(['consistentHash', 'rendezvous'] as const)('%s', (strategy) => {
   test('a call without a key is refused', () => {
     expect(() => balancerOf(strategy, ten).selectNode()).toThrow(`${strategy} needs a 'key'`);
   });
+});
+
+// Clients of different releases run side by side. The digests are those of the first release.
+test.each([
+  [30, 'dde80f7bc686c254'],
+  [4000, '2c1d6ce5dbcb6f42'],
+])('consistentHash gives keys the same nodes in every release, of %i', (count, digest) => {
+  const weightOf = (at: number) => 1 + ((at * 37) % 1000);
+  const nodes = Array.from({ length: count }, (_, at) =>
+    nodeOf(`n${at}`, { weight: weightOf(at) }),
+  );
+  const owners = ownersOf(balancerOf('consistentHash', nodes), 2000).join();
+  expect(createHash('sha256').update(owners).digest('hex').slice(0, 16)).toBe(digest);
 });

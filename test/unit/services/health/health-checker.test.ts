@@ -187,3 +187,29 @@ test.each([
 ])('new HealthChecker(%j) names the wrong option', (options, message) => {
   expect(() => new HealthChecker(options)).toThrow(message);
 });
+
+test.each([
+  ['false', false, 'failed'],
+  ['a Response with status 500', new Response('', { status: 500 }), 'failed'],
+  ['an answer of node:http with status 404', { statusCode: 404 }, 'failed'],
+  ['ok: false', { ok: false }, 'failed'],
+  ['healthy: false', { healthy: false }, 'failed'],
+  ['the status DOWN', { status: 'DOWN' }, 'failed'],
+  ['an error', new Error('no database'), 'failed'],
+  ['true', true, 'healthy'],
+  ['a Response with status 204', new Response(null, { status: 204 }), 'healthy'],
+  ['a redirect', new Response(null, { status: 302 }), 'healthy'],
+  ['the result of a query', { rows: [], status: 'ok' }, 'healthy'],
+])('the status of a node follows a probe that returns %s', async (_, answer, status) => {
+  const { answers, clock, statusOf } = setUp(['a']);
+  answers.a = () => answer;
+  await clock.advance(20_000);
+  expect(statusOf('a')).toBe(status);
+});
+
+test('the response of a probe gives up its connection, and its status is named', async () => {
+  const response = new Response('busy', { status: 503 });
+  const result = await new HealthChecker({ probe: async () => response }).checkNode(node('a'));
+  expect(result.error).toMatchObject({ message: expect.stringContaining('the status 503') });
+  expect(response.bodyUsed).toBe(true);
+});

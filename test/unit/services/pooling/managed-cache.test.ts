@@ -2,8 +2,8 @@
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { ManagedCache } from 'coxswain/services';
 import { ManualClock } from 'coxswain/testkit';
-import { expect, test } from 'vitest';
-import { importPeer } from '../../../../src/services/pooling/import-peer.ts';
+import { expect, test, vi } from 'vitest';
+import { missingPeer } from '../../../../src/services/pooling/missing-peer.ts';
 import { TestMachine } from '../../../support/kv/machine.ts';
 import { proposerOf } from '../../../support/kv/proposer.ts';
 import { deferred, errorOf } from '../../../support/services/policies.ts';
@@ -170,13 +170,13 @@ test('a watch that fails may have missed changes, so the cache is emptied', asyn
 
 test('without its package, a call fails, and says what to install', async () => {
   const missing = Object.assign(new Error('not found'), { code: 'ERR_MODULE_NOT_FOUND' });
-  const call = importPeer('ManagedCache.create', 'lru-cache', 11, () => Promise.reject(missing));
+  const call = Promise.reject(missing).catch(missingPeer('ManagedCache.create', 'lru-cache', 11));
   expect(await errorOf(call)).toMatchObject({
     code: 'ERR_INVALID_OPTION',
     message: 'ManagedCache.create needs the package lru-cache: npm install lru-cache@11',
   });
   const broken = new SyntaxError('broken');
-  const other = importPeer('ManagedCache.create', 'lru-cache', 11, () => Promise.reject(broken));
+  const other = Promise.reject(broken).catch(missingPeer('ManagedCache.create', 'lru-cache', 11));
   expect(await errorOf(other)).toBe(broken);
 });
 
@@ -186,4 +186,32 @@ test.each([
   [{ load: () => 1, max: 0 }, 'max is 0'],
 ])('ManagedCache.create(%j) names the wrong option', async (options, message) => {
   expect((await errorOf(ManagedCache.create(options))).message).toContain(message);
+});
+
+const circular: { self?: unknown } = {};
+circular.self = circular;
+
+test.each([
+  ['a size with a fraction', 'text', () => 2.5, 3],
+  ['a bigint', { id: 12n }, undefined, '[{"id":"12"}]'.length],
+  ['a value that contains itself', circular, undefined, '[{"self":null}]'.length],
+  ['an ArrayBuffer', new ArrayBuffer(70), undefined, 70],
+  ['a value of infinite size', 'text', () => Infinity, 0],
+])('with maxBytes, get returns %s', async (_, value, sizeOf, bytes) => {
+  const cache = await ManagedCache.create({ load: async () => value, maxBytes: 100, sizeOf });
+  expect(await cache.get('a')).toBe(value);
+  expect(cache.stats().bytes).toBe(bytes);
+});
+
+test('a value for which sizeOf gives no number is returned, not kept, and warned of', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const options = { load: async () => 'A', maxBytes: 100, sizeOf: () => Number.NaN };
+  const cache = await ManagedCache.create(options);
+  expect([await cache.get('a'), await cache.get('a'), cache.stats().entries]).toEqual([
+    'A',
+    'A',
+    0,
+  ]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('sizeOf'), expect.anything()]]);
+  warn.mockRestore();
 });

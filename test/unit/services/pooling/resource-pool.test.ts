@@ -167,3 +167,18 @@ test.each([
 ])('ResourcePool.create(%j) names the wrong option', async (options, message) => {
   expect((await errorOf(ResourcePool.create(options))).message).toContain(message);
 });
+
+test.each([
+  [120_000, 100_000],
+  [1000, 5000],
+])('with waitMs %i, a resource that takes %i ms to create is used', async (waitMs, createMs) => {
+  const created = deferred<number>();
+  const { destroyed, pool } = await setUp({ create: () => created.promise, waitMs });
+  vi.useFakeTimers();
+  const first = pool.use(same).catch(({ code }) => code);
+  await vi.advanceTimersByTimeAsync(createMs);
+  created.resolve(7);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(await first).toBe(waitMs > createMs ? 7 : 'ERR_TIMEOUT');
+  expect([pool.load.idle, destroyed]).toEqual([1, []]);
+});

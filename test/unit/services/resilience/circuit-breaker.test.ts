@@ -138,6 +138,7 @@ const refusal = new CoxswainError('ERR_REJECTED', 'full', failure());
 
 test.each([
   ['a call that ran out of time', 'open', timeout, timeout],
+  ['a deadline of an outer call', 'open', new Error('aborted', { cause: timeout }), failure()],
   ['a call that its caller aborted', 'closed', new Error('closed the page'), failure()],
   ['a healthy refusal, such as a condition that does not hold', 'closed', undefined, answer],
   ['a call that an inner policy refused', 'closed', undefined, refusal],
@@ -166,4 +167,58 @@ test('a listener that throws disturbs neither the call nor other listeners', asy
   expect(await run(4, fails)).toEqual(Array(4).fill('ERR_NO_LEADER'));
   expect(states).toEqual(['open']);
   expect(await warned).toMatchObject({ message: expect.stringContaining('a mistake of the host') });
+});
+
+test('probes that take longer than openMs close it', async () => {
+  const { breaker, clock, run } = setUp();
+  await run(4, fails);
+  const slow = () => new Promise((resolve) => clock.after(60_000, () => resolve('ok')));
+  for (let second = 0; second < 64; second++) {
+    await clock.advance(1000);
+    void run(1, slow);
+  }
+  expect(breaker.state).toBe('halfOpen');
+  await clock.advance(3000);
+  expect(breaker.state).toBe('closed');
+});
+
+test('a probe that fails only after openMs opens it again', async () => {
+  const { breaker, clock, run } = setUp({ probes: 1 });
+  await run(4, fails);
+  await clock.advance(5000);
+  const slow = deferred();
+  const first = run(1, () => slow.promise);
+  await clock.advance(5000);
+  void run(1, () => deferred().promise);
+  slow.reject(failure());
+  await first;
+  expect(breaker.state).toBe('open');
+});
+
+test('three calls that are an hour apart close it', async () => {
+  const { clock, run, states } = setUp();
+  await run(4, fails);
+  for (let call = 0; call < 3; call++) {
+    await clock.advance(3_600_000);
+    await run(1, works);
+  }
+  expect(states).toEqual(['open', 'halfOpen', 'closed']);
+});
+
+test('without a call, it becomes half open after openMs, and says so', async () => {
+  const { breaker, clock, run, states } = setUp();
+  await run(4, fails);
+  await clock.advance(4999);
+  expect(breaker.state).toBe('open');
+  await clock.advance(1);
+  expect(states).toEqual(['open', 'halfOpen']);
+  expect(clock.pendingTimers).toBe(0);
+});
+
+test('its state follows time even if its timer is late', async () => {
+  let nowMs = 0;
+  const { breaker, run } = setUp({ clock: { now: () => nowMs, after: () => () => undefined } });
+  await run(4, fails);
+  nowMs = 5000;
+  expect(breaker.state).toBe('halfOpen');
 });

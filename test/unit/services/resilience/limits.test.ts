@@ -213,3 +213,48 @@ test.each([
 ])('a limit with a wrong option is refused, case %#', (create, message) => {
   expect(create).toThrow(message);
 });
+
+/** Notes at which time each call of a rate limit is made. */
+function queued(options) {
+  const clock = new ManualClock();
+  const limit = rateLimit({ clock, ...options });
+  const made: string[] = [];
+  const call = (key, name = key, signal = undefined) =>
+    limit.for(key).execute(() => made.push(`${name}@${clock.now()}`), signal);
+  return { call, clock, made };
+}
+
+test('with a queue, calls above the rate wait in order, and each key has its own', async () => {
+  const { call, clock, made } = queued({ perSecond: 10, burst: 2, queue: 2 });
+  for (const name of ['a1', 'a2', 'a3', 'a4']) void call('a', name);
+  expect(await errorOf(call('a'))).toMatchObject({ code: 'ERR_REJECTED', retryAfterMs: 100 });
+  for (const name of ['b1', 'b2', 'b3']) void call('b', name);
+  await clock.advance(150);
+  void call('a', 'a5');
+  await clock.advance(1000);
+  expect(made.join(' ')).toBe('a1@0 a2@0 b1@0 b2@0 a3@100 b3@100 a4@200 a5@300');
+  expect(clock.pendingTimers).toBe(0);
+});
+
+test('a caller that leaves the queue of a rate limit uses up no turn', async () => {
+  const { call, clock, made } = queued({ perSecond: 1, queue: 2 });
+  const caller = new AbortController();
+  await call('a', 'first');
+  const left = errorOf(call('a', 'left', caller.signal));
+  caller.abort();
+  expect(await left).toMatchObject({ code: 'ERR_ABORTED', outcome: 'not-applied' });
+  expect(clock.pendingTimers).toBe(0);
+  void call('a', 'next');
+  await clock.advance(5000);
+  expect(made).toEqual(['first@0', 'next@1000']);
+});
+
+test('a flood of keys does not speed up the calls that wait for a rate limit', async () => {
+  const { call, clock, made } = queued({ perSecond: 1, queue: 5, maxKeys: 2 });
+  for (let at = 0; at < 3; at++) void call('a');
+  for (let key = 0; key < 10; key++) await call(`flood-${key}`);
+  await clock.advance(2500);
+  void call('a');
+  await clock.advance(5000);
+  expect(made.filter((each) => each.startsWith('a')).join(' ')).toBe('a@0 a@1000 a@2000 a@3000');
+});

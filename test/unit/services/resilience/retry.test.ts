@@ -136,3 +136,24 @@ test.each([
 ])('retry(%j) names the wrong option', (options, message) => {
   expect(() => retry(options)).toThrow(message);
 });
+
+class HttpError extends Error {
+  readonly status = 503;
+}
+
+test.each([
+  ['an error of this package', failure()],
+  ['an error of another class', new HttpError('busy')],
+  ['a frozen error', Object.freeze(new HttpError('busy'))],
+  ['a DOMException', new DOMException('busy', 'NetworkError')],
+])('%s says once that the budget has ended its call, and keeps its class', async (_, thrown) => {
+  const budget = { count: () => undefined, spend: () => false };
+  const { policy } = setUp({ budget, retryIf: () => true });
+  const message = `${thrown.message} (not retried: the retry budget is used up; see RetryBudget)`;
+  for (let call = 0; call < 2; call++) {
+    const error = await errorOf(policy.execute(failing(thrown)));
+    expect(error).toBeInstanceOf(thrown.constructor);
+    expect([error.message, error.code]).toEqual([message, Reflect.get(thrown, 'code')]);
+    expect(error.stack).toContain(message);
+  }
+});

@@ -1,0 +1,23 @@
+// The error for a package that the host has to install itself. Such a package is imported when it
+// is first used, so that the rest of `coxswain/services` works without it.
+import { CoxswainError } from '../../errors.ts';
+import { codeOf } from '../resilience/waiting.ts';
+
+/** In a CommonJS bundle, `import()` has become `require`, which has a code of its own. */
+const NOT_FOUND: readonly unknown[] = ['ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND'];
+
+/**
+ * Returns a handler for `import(name).catch(…)`. Bundlers take a package for optional only if the
+ * `catch` stands directly on its `import()`.
+ */
+export function missingPeer(
+  call: string,
+  name: string,
+  version: number,
+): (cause: unknown) => never {
+  return (cause) => {
+    if (!NOT_FOUND.includes(codeOf(cause))) throw cause;
+    const message = `${call} needs the package ${name}: npm install ${name}@${version}`;
+    throw new CoxswainError('ERR_INVALID_OPTION', message, { cause, outcome: 'not-applied' });
+  };
+}
