@@ -37,7 +37,7 @@ const NO_TYPE = 'there is no such type of command';
 /** A write with only these fields deletes the key. Any other field shows that content was meant. */
 const NO_CONTENT: readonly string[] = ['namespace', 'key', 'received', 'by', 'reason', 'labels'];
 /** Clients check commands by the newest version. Where it is not in force, the machine refuses. */
-const NEWEST = 6;
+const NEWEST = 7;
 
 /**
  * Throws ERR_INVALID_OPTION for a command that every member would refuse, whatever its state. The
@@ -64,6 +64,7 @@ function faultOfKnown(command: KvCommand, machineVersion: number): string | unde
   if (machineVersion >= 3 && command?.type === 'epoch') return faultOfEpoch(command);
   if (machineVersion >= 3 && command?.type === 'forget') return faultOfForget(command);
   if (machineVersion >= 4 && command?.type === 'acquire') return faultOfAcquire(command);
+  if (machineVersion >= 7 && command?.type === 'evict') return faultOfEvict(command);
   if (machineVersion >= 4 && command?.type === 'renew' && 'leases' in command) {
     const isValid =
       isList(command.leases, 1, MAX_LEASES) && command.leases.every((lease) => isCount(lease));
@@ -82,7 +83,7 @@ function faultOfParts(
     const unnamed = faultOfName(write);
     if (unnamed !== undefined) return `writes[${at}]: ${unnamed}`;
     const strange = strangeInWrite(write, machineVersion) ?? faultOfIntent(write);
-    const fault = strange ?? faultOfWrite(write) ?? faultOfOrigin(write);
+    const fault = strange ?? faultOfWrite(write) ?? faultOfOrigin(write) ?? faultOfKeep(write);
     if (fault !== undefined) return `${write.namespace}/${write.key}: ${fault}`;
   }
   if (!isList(conditions, 0, most)) return `conditions are a list of at most ${most}`;
@@ -136,6 +137,16 @@ function faultOfAcquire({
   if (wait !== undefined && typeof wait !== 'boolean') return 'wait is true or false';
   if (about === undefined || isText(about)) return undefined;
   return `about is a text of at most ${MAX_TEXT_BYTES} bytes`;
+}
+
+function faultOfEvict({ lock, token }: KvCommand & { type: 'evict' }): string | undefined {
+  const isToken = token === undefined || isCount(token);
+  return faultOfLock(lock) ?? (isToken ? undefined : 'token is the one of a lock');
+}
+
+function faultOfKeep({ keepMs }: Write): string | undefined {
+  const isValid = keepMs === undefined || isCount(keepMs, MAX_TTL_MS);
+  return isValid ? undefined : `keepMs is 1 to ${MAX_TTL_MS}`;
 }
 
 function faultOfLock(lock: unknown): string | undefined {

@@ -21,6 +21,11 @@ export interface Write extends KeyName {
   readonly rollbackTo?: number;
   /** The id of a lease. The key is deleted when the lease ends. */
   readonly lease?: number;
+  /**
+   * Deletes the key after this many ms of log time, unless it is written again before. It needs no
+   * lease. From machine version 7 on: versions 2 to 6 refuse the field, and version 1 ignores it.
+   */
+  readonly keepMs?: number;
   /** A version from another site that this write takes into account. */
   readonly received?: Received;
   /** Who wrote this, why, and with which labels. Each replaces the one of the transaction. */
@@ -148,6 +153,12 @@ export type KvCommand =
       readonly about?: string;
     }
   /**
+   * Evicts the holders of a lock, or the one with `token`: their leases cannot be renewed any more.
+   * They keep their places until those leases end or are revoked. The result has them as `evicted`.
+   * From machine version 7 on.
+   */
+  | { readonly type: 'evict'; readonly lock: string; readonly token?: number }
+  /**
    * Changes settings on all members at once. With `adopts`, a member asks for the settings that it
    * was started with. That has an effect only if exactly `adopts` such commands had one before.
    */
@@ -198,7 +209,7 @@ export type KvCommand =
  * - `condition`: a condition does not hold. `revision` is the present one of the key, or 0 if it
  *   does not exist.
  * - `missing`: the key or version to delete, restore or pin does not exist.
- * - `no-lease`: the lease has ended.
+ * - `no-lease`: the lease has ended. For a renewal, also if its holder was evicted.
  * - `held`: all places of the lock are taken, and the command does not wait.
  * - `limit`: the lock is in use with another number of places.
  * - `not-held`: nobody holds the lock under this token any more.
@@ -225,8 +236,10 @@ export type KvResult =
       readonly lease?: number;
       /** After `acquire`: the fencing token. Undefined while the claim waits. */
       readonly token?: number;
-      /** After `renew` with a list: the leases that have ended. */
+      /** After `renew` with a list: the leases that have ended, or cannot be renewed. */
       readonly ended?: readonly number[];
+      /** After `evict`: the tokens of the holders that were evicted. */
+      readonly evicted?: readonly number[];
       /**
        * After `prune`: the number of removed versions. If more keys follow, `after` is for the next
        * command. After `forget`: the number of removed deletions.
@@ -276,6 +289,8 @@ export interface LockState {
     readonly lease: number;
     readonly token: number;
     readonly about?: string;
+    /** It was evicted, and keeps its place only until its lease ends. */
+    readonly isEvicted?: true;
   }[];
   /** The number of claims that wait. */
   readonly waiting: number;

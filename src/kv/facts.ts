@@ -6,6 +6,8 @@ export interface Lease {
   readonly id: number;
   readonly ttlMs: number;
   readonly expiresMs: number;
+  /** Its holder was evicted from a lock, so it cannot be renewed. */
+  readonly isEvicted?: true;
 }
 
 /** Somebody's claim to a place in a lock. */

@@ -39,9 +39,15 @@ const COMMANDS: {
   epoch: { type: true, from: true, epoch: true, since: true, cluster: true },
   forget: { type: true, revision: true, known: true },
   acquire: {
-    ...{ type: true, lock: true, claim: true, ttlMs: true },
-    ...{ limit: true, wait: true, about: true },
+    type: true,
+    lock: true,
+    claim: true,
+    ttlMs: true,
+    limit: true,
+    wait: true,
+    about: true,
   },
+  evict: { type: true, lock: true, token: true },
 };
 /** From machine version 4 on. */
 const RENEW_LIST: FieldsOf<KvCommand & { leases: unknown }> = { type: true, leases: true };
@@ -62,7 +68,7 @@ const QUERIES: { readonly [T in KvQuery['type']]: FieldsOf<KvQuery & { type: T }
 };
 
 /** In machine version 2. */
-const WRITE_2: Omit<FieldsOf<Write>, 'by' | 'reason' | 'labels'> = {
+const WRITE_2: Omit<FieldsOf<Write>, 'by' | 'reason' | 'labels' | 'keepMs'> = {
   ...NAME,
   content: true,
   contentType: true,
@@ -71,7 +77,9 @@ const WRITE_2: Omit<FieldsOf<Write>, 'by' | 'reason' | 'labels'> = {
   received: true,
   rollbackTo: true,
 };
-const WRITE: FieldsOf<Write> = { ...WRITE_2, by: true, reason: true, labels: true };
+/** In machine versions 3 to 6. */
+const WRITE_3 = { ...WRITE_2, by: true, reason: true, labels: true } as const;
+const WRITE: FieldsOf<Write> = { ...WRITE_3, keepMs: true };
 const RECEIVED: FieldsOf<Received> = { version: true, take: true, seen: true };
 const KEY_CONDITION: FieldsOf<KeyCondition> = { ...NAME, revision: true };
 const ROOM_CONDITION: FieldsOf<RoomCondition> = { namespace: true, fewerThan: true };
@@ -91,8 +99,9 @@ export function strangeInQuery(query: KvQuery): string | undefined {
 export function strangeInWrite(write: Write, machineVersion: number): string | undefined {
   const { received } = write;
   const isObject = typeof received === 'object' && received !== null;
+  const earlier = machineVersion < 3 ? WRITE_2 : WRITE_3;
   return (
-    strangeIn(write, machineVersion < 3 ? WRITE_2 : WRITE, 'a write') ??
+    strangeIn(write, machineVersion < 7 ? earlier : WRITE, 'a write') ??
     (isObject ? strangeIn(received, RECEIVED, "'received'") : undefined)
   );
 }

@@ -35,6 +35,10 @@ type PinCommand = KvCommand & { readonly type: 'pin' };
 type ConfigureCommand = KvCommand & { readonly type: 'configure' };
 type AcquireCommand = KvCommand & { readonly type: 'acquire' };
 
+/** One tick deletes expired keys in at most so many transactions, of at most so many writes. */
+const EXPIRY_TRANSACTIONS = 4;
+const EXPIRY_WRITES = 1024;
+
 /** The two times of an entry. */
 interface Times {
   readonly timeMs: number;
@@ -43,7 +47,7 @@ interface Times {
 
 /** A state machine that stores keys with their history. `KvClient` reads and writes them. */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
-  readonly version: number = 6;
+  readonly version: number = 7;
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;
@@ -116,6 +120,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
       case 'revoke':
         this.#handOn([this.#endLease(command.lease, dateMs, 'revoked')], { timeMs, dateMs });
         return this.#done();
+      case 'evict':
+        return this.#evict(command.lock, command.token);
       case 'configure':
         this.#configure(command);
         return this.#done();
@@ -143,7 +149,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   }
 
   nextDeadlineMs(): number | undefined {
-    return this.#state.leases.nextMs;
+    return this.#state.nextDeadlineMs;
   }
 
   tick(context: ApplyContext): void {
@@ -154,6 +160,11 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     // First all that are due end. Otherwise a lock could be given to one of them.
     const locks = due.map(({ id }) => this.#endLease(id, dateMs, 'over'));
     this.#handOn(locks, { timeMs, dateMs });
+    for (let count = 0; count < EXPIRY_TRANSACTIONS; count++) {
+      const names = this.#state.expiries.due(timeMs, EXPIRY_WRITES);
+      this.#delete(names, { timeMs: dateMs, by: 'expiry', reason: 'keepMs is over' });
+      if (names.length < EXPIRY_WRITES) break;
+    }
   }
 
   /**
@@ -306,7 +317,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   }
 
   #renewAll(ids: readonly number[], timeMs: number): KvResult {
-    const isOver = (id: number) => this.#state.leases.get(id) === undefined;
+    const isOver = (id: number) => !this.#state.leases.canRenew(id);
     const ended = ids.filter(isOver);
     for (const id of ids) if (!isOver(id)) this.#renew(id, timeMs);
     return { ...this.#done(), ended };
@@ -325,6 +336,18 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return { ...this.#done(), lease, ...(token > 0 ? { token } : {}) };
   }
 
+  #evict(lock: string, token: number | undefined): KvResult {
+    const { leases, locks } = this.#state;
+    const holders = locks
+      .holders(lock)
+      .filter((holder) => (token ?? holder.token) === holder.token);
+    for (const holder of holders) {
+      const lease = leases.get(holder.lease);
+      if (lease !== undefined) leases.put({ ...lease, isEvicted: true });
+    }
+    return { ...this.#done(), evicted: holders.map((holder) => holder.token) };
+  }
+
   /** Gives the free places of these locks to those who have waited longest and still live. */
   #handOn(locks: readonly (string | undefined)[], { dateMs, timeMs }: Times): void {
     const { leases, locks: table } = this.#state;
@@ -341,16 +364,18 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   /** Returns the lock that was held with the lease, or that its owner waited for. */
   #endLease(id: number, timeMs: number, how: string): string | undefined {
     const lock = this.#state.locks.end(id);
-    const names = [...this.#state.leases.end(id)];
+    const origin = { timeMs, by: `lease ${id}`, reason: `the lease is ${how}` };
+    this.#delete(this.#state.leases.end(id), origin);
+    return lock;
+  }
+
+  #delete(names: readonly string[], origin: Origin): void {
+    if (names.length === 0) return;
     const writes = names.map((name) => {
       const at = name.indexOf('/');
       return { namespace: name.slice(0, at), key: name.slice(at + 1) };
     });
-    if (writes.length > 0) {
-      const origin = { timeMs, by: `lease ${id}`, reason: `the lease is ${how}` };
-      this.#commit(writes, origin, { own: 0, names, received: [] });
-    }
-    return lock;
+    this.#commit(writes, origin, { own: 0, names: [...names], received: [] });
   }
 
   #done(): KvResult & { readonly ok: true } {

@@ -6,6 +6,7 @@ import { MsgpackReader, MsgpackWriter } from '../msgpack/index.ts';
 import { HybridClock, type HybridTime, type Version } from '../versions/index.ts';
 import { ChangeLog } from './change-log.ts';
 import { contentChecksum } from './content-checksum.ts';
+import type { Expiry } from './expiries.ts';
 import type { Epochs, Lease, Pin } from './facts.ts';
 import type { History } from './history.ts';
 import { type KvState, nameOf } from './kv-state.ts';
@@ -17,8 +18,9 @@ import type { KvSettings } from './settings.ts';
 import type { StateHash } from './state-hash.ts';
 import type { Forgotten } from './tombstones.ts';
 
-/** Each machine version up to this one has a format of its own, which older ones cannot read. */
-const NEWEST_FORMAT = 4;
+/** Machine versions 1 to 4 and 7 each have a new format, which older releases cannot read. */
+const NEWEST_FORMAT = 5;
+const EXPIRIES_PER_BLOCK = 1024;
 /** The length of a block: of the contents in it, with a little more for each version. */
 const BLOCK_BYTES = 128 * 1024;
 const VERSION_BYTES = 256;
@@ -45,6 +47,9 @@ interface More extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
   readonly sites?: Sites;
   /** From format 4 on. */
   readonly locks?: StoredLocks;
+  /** From format 5 on: the log time of the state, and the number of keys that expire. */
+  readonly timeMs?: number | undefined;
+  readonly expiries?: number;
 }
 
 interface Sites {
@@ -61,7 +66,7 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
   const { clock, log, machineVersion, revision } = state;
   const [leases, pins] = [state.leases.all(), state.pins.all()];
   const head: Head = {
-    format: Math.min(machineVersion, NEWEST_FORMAT),
+    format: machineVersion < 7 ? Math.min(machineVersion, 4) : NEWEST_FORMAT,
     revision,
     floor: log.floor,
     clock: clock.last,
@@ -73,7 +78,7 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
   };
   const versions: KeptVersion[] = [];
   for (const history of state.histories.values()) history.appendTo(versions);
-  return blocks(head, pins, versions);
+  return blocks(head, pins, state.expiries.all(), versions);
 }
 
 function moreOf(state: KvState): More {
@@ -82,16 +87,23 @@ function moreOf(state: KvState): More {
   if (machineVersion < 3) return more;
   const { forgotten } = tombstones;
   const sites = { epochs, mark: log.marks?.first, forgotten };
-  return machineVersion < 4 ? { ...more, sites } : { ...more, sites, locks: state.locks.all() };
+  if (machineVersion < 4) return { ...more, sites };
+  const withLocks = { ...more, sites, locks: state.locks.all() };
+  if (machineVersion < 7) return withLocks;
+  return { ...withLocks, timeMs: state.timeMs, expiries: state.expiries.size };
 }
 
 function* blocks(
   head: Head,
   pins: readonly Pin[],
+  expiries: readonly Expiry[],
   versions: readonly KeptVersion[],
 ): Generator<Uint8Array, void, undefined> {
   yield block(head);
   yield* inBlocks(pins, ({ version }) => version);
+  for (let at = 0; at < expiries.length; at += EXPIRIES_PER_BLOCK) {
+    yield block(expiries.slice(at, at + EXPIRIES_PER_BLOCK));
+  }
   yield* inBlocks(allUnpacked(versions), (version) => version);
 }
 
@@ -129,6 +141,7 @@ export async function readState(
   if (head.format > 1 && head.more !== undefined) {
     const { adopted, machineVersion, settings, term } = head.more;
     Object.assign(state, { adopted, machineVersion, term });
+    if (head.format > 4) state.timeMs = head.more.timeMs;
     state.settings = { ...state.settings, ...settings };
     state.hash.loose = undefined;
   }
@@ -136,6 +149,9 @@ export async function readState(
     for (const pin of (await next()) as readonly Pin[]) {
       state.pins.put(nameOf(pin.version), pin, checksumOf(state, pin.version));
     }
+  }
+  while (state.expiries.size < (head.more?.expiries ?? 0)) {
+    for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
   }
   const recent: [version: Version, History][] = [];
   for await (const versions of values) {

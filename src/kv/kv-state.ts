@@ -14,6 +14,7 @@ import { SYNC_NAMESPACE } from './check-command.ts';
 import type { CheckedWrites } from './checked-writes.ts';
 import type { KeyName, Write } from './commands.ts';
 import { contentChecksum } from './content-checksum.ts';
+import { Expiries } from './expiries.ts';
 import type { Epochs } from './facts.ts';
 import { History } from './history.ts';
 import { Leases } from './leases.ts';
@@ -28,6 +29,11 @@ import { StateHash } from './state-hash.ts';
 import { type Forgotten, Tombstones } from './tombstones.ts';
 
 const VERSION_BYTES = 256;
+/**
+ * An outage is measured from the last entry before it. An idle cluster with long leases logs a tick
+ * this often, so that its idle time does not count as an outage.
+ */
+const IDLE_TICK_MS = 10_000;
 /** After so many, `forget` leaves the rest for the next command. */
 const MANY_DELETIONS = 4096;
 
@@ -59,11 +65,14 @@ export class KvState {
   machineVersion = 1;
   /** The term of the leader that logged the last command. 0 before machine version 2. */
   term = 0;
+  /** The log time of the last change or tick. Undefined before machine version 7. */
+  timeMs: number | undefined;
   epochs: Epochs = { closed: [], cluster: undefined };
   readonly checksum: Checksum;
   readonly hash: StateHash = new StateHash();
   readonly leases: Leases;
   readonly locks: LockTable = new LockTable(this.hash);
+  readonly expiries: Expiries = new Expiries(this.hash);
   readonly pins: Pins;
   readonly tombstones: Tombstones = new Tombstones();
   /** The histories of all keys, by name. */
@@ -86,8 +95,8 @@ export class KvState {
   }
 
   /**
-   * Is called before anything else that an entry changes. Under a new leader all leases get their
-   * whole time again: while there was no leader, their owners could not renew them.
+   * Is called before anything else that an entry changes. A new leader extends all leases by the
+   * outage. Before machine version 7 its length is unknown, and they get their whole time again.
    */
   begin({ machineVersion, term, timeMs }: Omit<ApplyContext, 'random'>): void {
     if (machineVersion < 2) return;
@@ -96,9 +105,21 @@ export class KvState {
     if (machineVersion >= 3 && this.log.marks === undefined) {
       this.log.markFrom({ revision: this.revision, mark: 0 });
     }
+    const lastMs = this.timeMs ?? Number.NEGATIVE_INFINITY;
+    if (machineVersion >= 7) this.timeMs = timeMs;
     if (term === this.term) return;
     this.term = term;
-    this.leases.renewAll(timeMs);
+    this.leases.extendAll(timeMs, timeMs - lastMs);
+  }
+
+  /** When the next tick is needed, in log time. */
+  get nextDeadlineMs(): number | undefined {
+    const { expiries, leases, timeMs } = this;
+    if (timeMs === undefined) return leases.nextMs;
+    const never = Number.POSITIVE_INFINITY;
+    const idleMs = leases.hasLong ? timeMs + IDLE_TICK_MS : never;
+    const nextMs = Math.min(leases.nextMs ?? never, expiries.nextMs ?? never, idleMs);
+    return nextMs === never ? undefined : nextMs;
   }
 
   /** Covers everything that can affect an answer, present or future. */
@@ -119,6 +140,7 @@ export class KvState {
     const ofMarks = marks && [marks.first.revision, marks.last];
     const more: unknown[] = ofMarks === undefined ? [] : [ofMarks, epochs, tombstones.forgotten];
     if (machineVersion >= 4) more.push(this.locks.lastToken);
+    if (machineVersion >= 7) more.push(leases.hasLong ? this.timeMs : 0);
     const text = JSON.stringify([...rest, ...fields, ...more]);
     return `${start}-${hash.text}-${digestOf(text, this.checksum)}`;
   }
@@ -293,11 +315,17 @@ export class KvState {
     }
     this.add(history, version);
     this.log.push(history, version, end);
-    // A version that only stays keeps its lease.
+    // A version that only stays keeps its lease and its expiry.
     if (received?.take !== 'target') {
       this.leases.attach(name, version.deleted ? undefined : write.lease);
+      this.#expire(name, version.deleted ? undefined : write.keepMs);
     }
     return version;
+  }
+
+  #expire(name: string, keepMs: number | undefined): void {
+    if (this.timeMs === undefined) return;
+    this.expiries.set(name, keepMs === undefined ? undefined : Math.ceil(this.timeMs + keepMs));
   }
 
   /**

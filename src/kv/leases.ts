@@ -3,6 +3,9 @@
 import type { Lease } from './facts.ts';
 import type { StateHash } from './state-hash.ts';
 
+/** After an election, a holder has at least this long to renew, or its whole `ttlMs` if less. */
+const GRACE_MS = 60_000;
+
 export class Leases {
   readonly #hash: StateHash;
   readonly #leases = new Map<number, Lease>();
@@ -13,6 +16,7 @@ export class Leases {
    * is part of the state, because it decides when ticks are written.
    */
   #nextMs = Number.POSITIVE_INFINITY;
+  #longCount = 0;
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -26,6 +30,17 @@ export class Leases {
     return this.#leases.size === 0 ? undefined : this.#nextMs;
   }
 
+  /** True if the length of an outage matters to some lease: see `extendAll`. */
+  get hasLong(): boolean {
+    return this.#longCount > 0;
+  }
+
+  /** False if the lease has ended, or its holder was evicted. */
+  canRenew(id: number): boolean {
+    const lease = this.#leases.get(id);
+    return lease !== undefined && lease.isEvicted !== true;
+  }
+
   get(id: number): Lease | undefined {
     return this.#leases.get(id);
   }
@@ -35,6 +50,7 @@ export class Leases {
     this.#forget(lease.id);
     this.#hash.lease(1, lease);
     this.#leases.set(lease.id, lease);
+    if (lease.ttlMs > GRACE_MS) this.#longCount++;
     this.#nextMs = Math.min(this.#nextMs, lease.expiresMs);
   }
 
@@ -43,11 +59,16 @@ export class Leases {
     this.#nextMs = Math.min(this.#nextMs, nextMs);
   }
 
-  /** Gives every lease its whole time again. */
-  renewAll(nowMs: number): void {
+  /**
+   * Extends every lease by an outage, in which nobody could renew it, but not beyond its whole
+   * time. Log time may also jump with a new leader's clock. The jump is part of `outageMs`, so no
+   * lease ends earlier than its holder has reckoned.
+   */
+  extendAll(nowMs: number, outageMs: number): void {
     this.#nextMs = Number.POSITIVE_INFINITY;
     for (const lease of [...this.#leases.values()]) {
-      this.put({ ...lease, expiresMs: nowMs + lease.ttlMs });
+      const extendedMs = Math.max(lease.expiresMs + outageMs, nowMs + GRACE_MS);
+      this.put({ ...lease, expiresMs: Math.min(extendedMs, nowMs + lease.ttlMs) });
     }
   }
 
@@ -99,7 +120,9 @@ export class Leases {
 
   #forget(id: number): void {
     const lease = this.#leases.get(id);
-    if (lease !== undefined) this.#hash.lease(-1, lease);
+    if (lease === undefined) return;
+    this.#hash.lease(-1, lease);
+    if (lease.ttlMs > GRACE_MS) this.#longCount--;
     this.#leases.delete(id);
   }
 }

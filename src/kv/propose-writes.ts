@@ -9,6 +9,13 @@ type WriteCommand = KvCommand & { readonly type: 'write' };
 
 const BYTES = '[object Uint8Array]';
 
+const REMEDIES: Readonly<Record<string, string>> = {
+  leases:
+    ': each holder of a lock, each waiter and each registration has one. End some, or raise the ' +
+    'setting maxLeases with changeSettings',
+  pins: ': unpin some versions, or raise the setting maxPins with changeSettings',
+};
+
 /** A `RaftNode` whose state machine is a `KvMachine`, or a `LevelVersionStore`. */
 export type KvProposer = Proposer<KvCommand, KvResult, KvQuery, KvAnswer>;
 
@@ -89,7 +96,7 @@ export function refusalError(refusal: KvRefusal): CoxswainError {
     case 'malformed':
       return new CoxswainError('ERR_VERSION_RECORD', refusal.message, details);
     case 'full': {
-      const message = `the limit of ${refusal.what} is reached`;
+      const message = `the limit of ${refusal.what} is reached${REMEDIES[refusal.what] ?? ''}`;
       return new CoxswainError('ERR_QUEUE_FULL', message, { ...details, retryable: true });
     }
     case 'no-lease':

@@ -25,7 +25,8 @@ function ofLocks(state: KvState, query: QueryOf<'lock'> | QueryOf<'lease'>): KvA
   const nothing = { revision, versions: [], more: false };
   if (query.type === 'lock') {
     const holders = locks.holders(query.lock).map(({ about, lease, token }) => {
-      return { lease, token, ...(about === '' ? {} : { about }) };
+      const evicted = leases.canRenew(lease) ? {} : ({ isEvicted: true } as const);
+      return { lease, token, ...(about === '' ? {} : { about }), ...evicted };
     });
     const limit = locks.limitOf(query.lock) ?? 0;
     return { ...nothing, lock: { limit, holders, waiting: locks.waiting(query.lock) } };

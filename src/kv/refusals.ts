@@ -39,7 +39,8 @@ export function findRefusal(
       // Machine version 1 ignores unknown fields, and `lease` is required there.
       if (!('lease' in command)) return undefined;
       const { lease } = command;
-      return leases.get(lease) === undefined ? { reason: 'no-lease', lease } : undefined;
+      const isLive = command.type === 'renew' ? leases.canRenew(lease) : leases.get(lease);
+      return isLive ? undefined : { reason: 'no-lease', lease };
     }
     case 'pin': {
       const { key, namespace, version } = command;
@@ -60,7 +61,9 @@ function refuseLock(
   { leases, locks, settings }: KvState,
   { claim, limit = 1, lock, wait = false }: KvCommand & { readonly type: 'acquire' },
 ): KvRefusal | undefined {
-  if (locks.find(lock, claim) !== undefined) return undefined;
+  const { lease } = locks.find(lock, claim) ?? {};
+  if (lease !== undefined)
+    return leases.canRenew(lease) ? undefined : { reason: 'no-lease', lease };
   const inUse = locks.limitOf(lock) ?? limit;
   if (inUse !== limit) return { reason: 'limit', lock, limit: inUse };
   if (!wait && locks.isFull(lock)) return { reason: 'held', lock };

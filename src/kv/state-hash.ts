@@ -8,6 +8,7 @@ import { lengthOf } from './parted-version.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
 const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
+const [EVICTED, EXPIRY] = [9, 10];
 
 /** 1 adds something to the state, and -1 removes it. */
 type Sign = 1 | -1;
@@ -39,8 +40,8 @@ export class StateHash {
     this.loose?.change(sign, `pin ${version.version} ${version.revision} ${tag} ${name}`, 0);
   }
 
-  lease(sign: Sign, { expiresMs, id, ttlMs }: Lease): void {
-    this.#numbers(LEASE, '', id, ttlMs, expiresMs);
+  lease(sign: Sign, { expiresMs, id, isEvicted, ttlMs }: Lease): void {
+    this.#numbers(isEvicted ? EVICTED : LEASE, '', id, ttlMs, expiresMs);
     this.#change(sign);
     this.loose?.change(sign, `lease ${id} ${ttlMs} ${expiresMs}`, 0);
   }
@@ -50,6 +51,12 @@ export class StateHash {
     this.#numbers(ATTACHED, name, lease);
     this.#change(sign);
     this.loose?.change(sign, `${lease} ${name}`, 0);
+  }
+
+  /** The key is deleted at this log time. */
+  expiry(sign: Sign, name: string, expiresMs: number): void {
+    this.#numbers(EXPIRY, name, expiresMs);
+    this.#change(sign);
   }
 
   /** The transaction that wrote `revision` ends at `end`. */

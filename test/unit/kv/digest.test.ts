@@ -43,10 +43,13 @@ async function richMachine(): Promise<TestMachine> {
   machine.write([{ key: 'd', received }]);
   machine.apply({ type: 'epoch', from: 'us@1', epoch: '2', since: 1000, cluster: 'c' });
   machine.apply({ type: 'forget', revision: 3, known: { 'us@1': 2 } });
+  machine.apply({ type: 'grant', ttlMs: 500_000 });
+  machine.write([{ key: 'e', content, keepMs: 1000 }]);
   for (const claim of ['one', 'two', 'three']) {
     const acquire = { type: 'acquire', lock: 'job', claim, ttlMs: 5000, wait: true } as const;
     machine.apply({ ...acquire, limit: 2, about: `about ${claim}` });
   }
+  machine.apply({ type: 'evict', lock: 'job' });
   return machine;
 }
 

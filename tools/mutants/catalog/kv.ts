@@ -85,7 +85,7 @@ export const KV: readonly Mutant[] = [
     edits: [
       {
         file: 'src/kv/kv-state.ts',
-        find: '    this.leases.renewAll(timeMs);\n',
+        find: '    this.leases.extendAll(timeMs, timeMs - lastMs);\n',
         replace: '',
       },
     ],
