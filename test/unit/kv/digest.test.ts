@@ -118,11 +118,12 @@ test('the digest differs if any field of the state differs', async () => {
 
 test('the digest shows damaged content although its stored checksum is unchanged', async () => {
   const machine = await richMachine();
-  const [head, pins, versions] = blocksOf(machine) as [unknown, unknown, { content: Buffer }[]];
+  const blocks = blocksOf(machine);
+  const versions = blocks.pop() as { content: Buffer }[];
   const [first, ...rest] = versions;
   const content = Buffer.from(first?.content ?? []);
   content[0] = (content[0] ?? 0) ^ 1;
-  const damaged = [head, pins, [{ ...first, content }, ...rest]];
+  const damaged = [...blocks, [{ ...first, content }, ...rest]];
   expect(await digestOf(damaged)).not.toBe(machine.machine.digest());
 });
 
