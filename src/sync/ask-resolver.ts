@@ -2,6 +2,7 @@
 import { type Conflict, type ConflictResolver, type Decision, decide } from '../conflicts/index.ts';
 import type { Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { withDeadline } from '../host/index.ts';
 
 /**
  * Rejects with ERR_RESOLVER when the resolver fails or takes too long. A later decision is ignored.
@@ -12,14 +13,9 @@ export function askResolver<V>(
   timeoutMs: number,
   clock: Pick<Clock, 'after'>,
 ): Promise<Decision<V>> {
-  return new Promise((resolve, reject) => {
-    const cancel = clock.after(timeoutMs, () => {
-      const message = `the resolver ${resolver.name} did not decide within ${timeoutMs} ms`;
-      reject(new CoxswainError('ERR_RESOLVER', message));
-    });
-    Promise.resolve()
-      .then(() => decide(resolver, conflict))
-      .then(resolve, reject)
-      .finally(cancel);
-  });
+  const late = () => {
+    const message = `the resolver ${resolver.name} did not decide within ${timeoutMs} ms`;
+    return new CoxswainError('ERR_RESOLVER', message);
+  };
+  return withDeadline({ clock, late, ms: timeoutMs }, () => decide(resolver, conflict));
 }

@@ -1,7 +1,6 @@
 // Checks the options and arguments of the classes in this folder. Callers often create these
 // classes with the same options object, so each class accepts the options of all. KvClient checks
 // its own.
-import type { ReadOptions, WaitOptions } from '../contracts/index.ts';
 import {
   ANYTHING,
   checkArgument,
@@ -11,8 +10,8 @@ import {
   oneOf,
   type Rule,
   type Rules,
-  SIGNAL,
   TEXT,
+  WAIT,
   wholeNumber,
   withMethods,
 } from '../lib/check-arguments.ts';
@@ -31,12 +30,8 @@ const OPTIONS: Rules = {
   clock: withMethods('after'),
 };
 
-const WAIT: { readonly [Name in keyof WaitOptions]-?: Rule } = {
-  signal: SIGNAL,
-  timeoutMs: wholeNumber(1, MAX_TIMER_MS),
-};
 /** The member that answers the read checks `consistency`. */
-const READ: { readonly [Name in keyof ReadOptions]-?: Rule } = { ...WAIT, consistency: ANYTHING };
+const READ: Rules = { ...WAIT, consistency: ANYTHING };
 
 const VERSION: Rule = {
   accepted: 'a version, with its key, namespace, version, revision, checksum and stamp',

@@ -1,9 +1,8 @@
 // Finds out whether two sites hold the same keys. Replication only sends what is new, so it never
 // notices a key that was lost or damaged after it had arrived.
-import { EventEmitter } from 'eventemitter3';
 import type { Cancel, Clock, Logger } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { guardLogger, HostMistakes, pause, silentLogger, systemClock } from '../host/index.ts';
+import { HostEmitter, pause, systemClock } from '../host/index.ts';
 import {
   BOOLEAN,
   checkArgument,
@@ -19,6 +18,7 @@ import { type ConsistencyReport, ReportBuilder } from './consistency-report.ts';
 import {
   type ComparedKey,
   Comparison,
+  namespaceGap,
   repairKey,
   type Suspects,
   SyncEngine,
@@ -89,24 +89,21 @@ const OPTIONS = {
  * Compares the keys of this site with those of its peers, at a cost that follows the differences:
  * two equal sites need one round trip, however many keys they have.
  */
-export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implements AsyncDisposable {
+export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implements AsyncDisposable {
   readonly #options: ConsistencyCheckerOptions;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
-  readonly #mistakes: HostMistakes;
   /** One check at a time. */
   #last: Promise<unknown> = Promise.resolve();
   #timer: Cancel = () => undefined;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: ConsistencyCheckerOptions) {
-    super();
+    super(options?.logger);
     checkOptions('ConsistencyChecker', options, OPTIONS);
     checkArgument('ConsistencyChecker: engine', options.engine, ENGINE);
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    const { logger = silentLogger } = options;
-    this.#mistakes = new HostMistakes(logger === silentLogger ? logger : guardLogger(logger));
     this.#wait();
   }
 
@@ -150,18 +147,12 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
     if (repair === 'resolve' && options.dryRun !== true && !found.isTruncated) {
       for (const key of found.keys()) if (await repairKey(link, comparison, key)) repaired++;
     }
-    const report = found.report({ repaired, ...comparison.tally });
-    this.#tell('report', () => this.emit('report', report));
+    const report = found.report(
+      { repaired, ...comparison.tally },
+      namespaceGap(link.site, link.peer),
+    );
+    this.emit('report', report);
     return report;
-  }
-
-  /** A listener that throws must not stop the checks. */
-  #tell(event: keyof ConsistencyEvents, emit: () => void): void {
-    try {
-      emit();
-    } catch (error) {
-      this.#mistakes.tell('a listener of a ConsistencyChecker threw', error, { event });
-    }
   }
 
   /** A check must leave bandwidth for replication, so time spent waiting earns it no bytes. */
@@ -183,7 +174,7 @@ export class ConsistencyChecker extends EventEmitter<ConsistencyEvents> implemen
     for (const site of SyncEngine.checkedPeers(this.#options.engine)) {
       await this.check(site).catch((error: CoxswainError) => {
         if (this.#closing.signal.aborted) return;
-        this.#tell('failed', () => this.emit('failed', site, error));
+        this.emit('failed', site, error);
       });
     }
   }

@@ -1,6 +1,6 @@
 // What a comparison of two sites has found, key by key.
 import type { Version } from '../versions/index.ts';
-import type { ComparedKey } from './engine/index.ts';
+import type { ComparedKey, NamespaceGap } from './engine/index.ts';
 import { type Deletion, judgeKey, type KeyView, wasDeleted } from './stream/index.ts';
 
 /** A version without its content, its labels and its reason. */
@@ -23,10 +23,13 @@ export interface AbsentKey extends KeyDifference {
   readonly wasDeleted: 'yes' | 'no' | 'unknown';
 }
 
-export interface ConsistencyReport {
+export interface ConsistencyReport extends NamespaceGap {
   /** The other site. */
   readonly site: string;
-  /** True if no key differs, apart from changes that are on their way. */
+  /**
+   * True if both sites replicate the same namespaces and no key differs, apart from changes that
+   * are on their way.
+   */
   readonly equal: boolean;
   /** Keys that only the other site has. */
   readonly missing: readonly AbsentKey[];
@@ -84,11 +87,18 @@ export class ReportBuilder {
     return [...this.#missing, ...this.#mismatch, ...this.#extra];
   }
 
-  report(about: Pick<ConsistencyReport, 'bytes' | 'repaired' | 'roundTrips'>): ConsistencyReport {
+  report(
+    about: Pick<ConsistencyReport, 'bytes' | 'repaired' | 'roundTrips'>,
+    gap: NamespaceGap,
+  ): ConsistencyReport {
+    const unshared = gap.namespacesOnlyHere.length + gap.namespacesOnlyThere.length;
     return {
       site: this.#site,
-      equal: this.#count === 0 && !this.isTruncated,
-      ...{ missing: this.#missing, mismatch: this.#mismatch, extra: this.#extra },
+      equal: this.#count === 0 && !this.isTruncated && unshared === 0,
+      missing: this.#missing,
+      mismatch: this.#mismatch,
+      extra: this.#extra,
+      ...gap,
       isTruncated: this.isTruncated,
       ...about,
     };

@@ -22,6 +22,7 @@ export {
   DeadLetters,
   type DropOptions,
   type EpochEvent,
+  type NamespaceGap,
   PullStrategy,
   type PullStrategyOptions,
   PushStrategy,

@@ -144,8 +144,9 @@ export class VersionManager<V> {
       labels: ANYTHING,
       lease: ANYTHING,
     });
-    const current = await this.getCurrent(key);
-    const target = await this.getVersion(key, version);
+    const { signal, timeoutMs } = options;
+    const current = await this.getCurrent(key, { signal, timeoutMs });
+    const target = await this.getVersion(key, version, { signal, timeoutMs });
     const isCurrent =
       current !== undefined && target !== undefined && hasSameContent(current, target);
     const { ifRevision = current?.revision } = options;

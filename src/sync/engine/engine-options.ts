@@ -10,6 +10,7 @@ import {
   isObject,
   type Rule,
   type Rules,
+  TEXT,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
@@ -39,6 +40,11 @@ export interface SyncPeer {
    * least 1000. Default: no limit.
    */
   readonly maxBytesPerSec?: number;
+  /**
+   * The namespaces that only one of the two sites replicates, on purpose. The status, `waitFor` and
+   * checks report all others that one site lacks. Default: none.
+   */
+  readonly unsharedNamespaces?: readonly string[];
 }
 
 /** A `RaftNode` with a `KvMachine`, or a `LevelVersionStore`. */
@@ -49,7 +55,11 @@ export interface SyncProposer extends KvProposer {
     options?: { readonly signal?: AbortSignal },
   ) => Promise<void>;
   /** The cluster's id changes when the cluster was recovered from a backup. */
-  readonly status?: () => { readonly cluster: string };
+  readonly status?: () => {
+    readonly cluster: string;
+    readonly voters?: readonly string[];
+    readonly learners?: readonly string[];
+  };
 }
 
 export interface SyncEngineOptions {
@@ -128,6 +138,10 @@ const PEER: Rules = {
   strategies: STRATEGIES,
   expiryMs: wholeNumber(1),
   maxBytesPerSec: wholeNumber(1000),
+  unsharedNamespaces: {
+    accepted: 'a list of namespaces',
+    accepts: (value) => Array.isArray(value) && value.every(TEXT.accepts),
+  },
 };
 
 /** Throws ERR_INVALID_OPTION. */
@@ -158,6 +172,12 @@ export function checkPeer(call: string, peer: SyncPeer): void {
     accepted: 'a limit for a peer with addresses; set it at the site that calls',
     accepts: (value) => value === undefined || (peer.addresses ?? []).length > 0,
   });
+}
+
+/** Throws ERR_INVALID_OPTION. The name of a site is certain only once its log was read. */
+export function checkNotPeer(name: string, peers: ReadonlyMap<string, SyncPeer>): void {
+  const accepted = 'other sites; to rename a cluster, call changeSettings before the engine starts';
+  checkArgument('SyncEngine: peers: site', name, { accepted, accepts: () => !peers.has(name) });
 }
 
 export type SyncLimits = Required<Pick<SyncEngineOptions, 'maxDeadLetters' | 'maxTombstones'>>;

@@ -23,6 +23,7 @@ import {
 } from '../stream/index.ts';
 import type { VersionPlanner } from '../version-planner.ts';
 import type { SyncLimits } from './engine-options.ts';
+import { describeGap } from './namespace-gap.ts';
 import type { Peer } from './peer.ts';
 
 export interface OwnSiteOptions {
@@ -46,7 +47,7 @@ export interface EpochEvent {
   readonly site: string;
   /** Everything after this revision was written in the new epoch. */
   readonly since: number;
-  readonly reason: 'first' | 'recovered' | 'restored' | 'asked';
+  readonly reason: 'first' | 'recovered' | 'restored' | 'renamed' | 'asked';
 }
 
 /** A peer that takes turns with another copy of this site would cause one epoch after another. */
@@ -83,6 +84,11 @@ export class OwnSite {
 
   get name(): string {
     return siteNameOf(this.log.site);
+  }
+
+  /** The id of the cluster that holds this site. */
+  get cluster(): string {
+    return this.#options.cluster();
   }
 
   get checksum(): Checksum {
@@ -166,6 +172,9 @@ export class OwnSite {
     peer.clockOffsetMs = wallMs - Math.floor(clock.wallMs());
     peer.checked = 0;
     if (held?.scan === undefined) peer.acknowledged = revisionAfter(this.log, held) ?? 0;
+    const gap = describeGap(this, peer);
+    if (gap !== undefined && gap !== peer.gapWarning) this.logger.warn({ peer: peer.site }, gap);
+    peer.gapWarning = gap;
   }
 
   /**

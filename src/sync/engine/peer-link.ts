@@ -7,6 +7,7 @@ import {
   type Comparing,
   hasNews,
   type Lag,
+  type Place,
   recognise,
   revisionAfter,
   type SyncStrategy,
@@ -14,6 +15,7 @@ import {
 import { Caller, type Exchanged, type Tally } from './caller.ts';
 import type { SyncPeer } from './engine-options.ts';
 import type { MessageCodec } from './message-codec.ts';
+import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from './namespace-gap.ts';
 import type { OwnSite } from './own-site.ts';
 import { Pace } from './pace.ts';
 import { Peer } from './peer.ts';
@@ -28,10 +30,10 @@ import type { PlannedVersion, Taker } from './taker.ts';
  */
 export type SyncPeerState = 'syncing' | 'current' | 'resting' | 'paused' | 'stopped' | 'refused';
 
-export interface SyncPeerStatus {
+export interface SyncPeerStatus extends NamespaceGap {
   readonly site: string;
   readonly state: SyncPeerState;
-  /** The last failure, while there is one. */
+  /** The last failure, while there is one. Otherwise, a namespace that one of the sites lacks. */
   readonly reason?: string | undefined;
   /** The peer has taken everything up to this revision of the log here. */
   readonly sent: number;
@@ -100,7 +102,7 @@ export class PeerLink {
 
   constructor(options: SyncPeer, parts: LinkParts) {
     const { addresses = [], expiryMs = EXPIRY_MS, maxBytesPerSec: rate, site } = options;
-    this.peer = new Peer(site);
+    this.peer = new Peer(site, options.unsharedNamespaces);
     this.expiryMs = expiryMs;
     this.#site = parts.site;
     this.#taker = parts.taker;
@@ -177,18 +179,24 @@ export class PeerLink {
     if (direction === 'pull') {
       const { place } = this.#site.placeIn(this.peer);
       const isSameLog = place?.cursor.site === standing.site && !this.peer.owesMarks;
-      return isSameLog && !place.scan && place.cursor.revision >= revision;
+      return isSameLog && this.#isCopied(place) && place.cursor.revision >= revision;
     }
     const { log } = this.#site;
     if (revision > log.revision || recognise(log, standing).type !== 'recognised') return false;
     const held = revisionAfter(log, standing.held) ?? 0;
-    if (standing.held?.scan === undefined && held >= revision) return true;
+    if (this.#isCopied(standing.held) && held >= revision) return true;
     // The peer may have it from others.
     return !hasNews(this.#site.books, standing);
   }
 
+  /** Like `hasAll`, but by whichever route, and false while a namespace keeps keys from it. */
+  hasDelivered(direction: Direction, revision: number): boolean {
+    if (isCutOff(this.#site, this.peer, direction)) return false;
+    return direction === 'push' ? this.hasAll('push', revision) : this.#hasArrived(revision);
+  }
+
   /** Is everything here that was written at the peer up to this revision, by whichever route? */
-  hasArrived(revision: number): boolean {
+  #hasArrived(revision: number): boolean {
     const { owesMarks, standing } = this.peer;
     if (standing === undefined || owesMarks) return false;
     // The peer does not send what has come through other sites, so the place in its log may stay.
@@ -243,7 +251,8 @@ export class PeerLink {
     return {
       site,
       state: this.#state(),
-      reason: this.#errors()[0]?.message,
+      reason: this.#errors()[0]?.message ?? describeGap(this.#site, this.peer),
+      ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
       taken: revision,
       isComplete: isWhole,
@@ -266,6 +275,8 @@ export class PeerLink {
     if (phases.includes('resting')) return 'resting';
     const { hasMore, standing } = this.peer;
     if (standing === undefined || !this.#taken().isWhole) return 'syncing';
+    const isCut = (direction: Direction) => isCutOff(this.#site, this.peer, direction);
+    if (isCut('push') || isCut('pull')) return 'syncing';
     // Another member of this site may have taken the rest.
     if (hasMore && !this.hasAll('pull', standing.revision)) return 'syncing';
     // Many revisions of this site mean nothing to the peer: it has them from elsewhere.
@@ -274,7 +285,14 @@ export class PeerLink {
 
   #taken(): { readonly revision: number; readonly isWhole: boolean } {
     const { place } = this.#site.placeIn(this.peer);
-    return { revision: place?.cursor.revision ?? 0, isWhole: place !== undefined && !place.scan };
+    return { revision: place?.cursor.revision ?? 0, isWhole: this.#isCopied(place) };
+  }
+
+  /** False during a first copy, and before that of a namespace that one of the sites has added. */
+  #isCopied(place: Place | undefined): boolean {
+    if (place === undefined || place.scan) return false;
+    const shared = this.#site.books.sharedOf(this.peer.standing?.namespaces ?? []);
+    return shared.every((namespace) => place.namespaces.includes(namespace));
   }
 
   /** How far the receiver of this direction is behind. */

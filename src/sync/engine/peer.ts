@@ -12,6 +12,10 @@ interface Unstored {
 export class Peer {
   /** Its name, without the epoch. */
   readonly site: string;
+  /** See `SyncPeer.unsharedNamespaces`. */
+  readonly unshared: readonly string[];
+  /** The last warning about namespaces that only one of the sites replicates. */
+  gapWarning: string | undefined;
   unstored: Unstored | undefined;
   /** What the peer last said about itself. */
   standing: Standing | undefined;
@@ -40,8 +44,9 @@ export class Peer {
   /** Batches from one peer are taken one after another. */
   taking: Promise<unknown> = Promise.resolve();
 
-  constructor(site: string) {
+  constructor(site: string, unshared: readonly string[] = []) {
     this.site = site;
+    this.unshared = unshared;
   }
 
   /** Runs `work` when earlier work for this peer has ended. */

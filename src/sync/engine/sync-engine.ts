@@ -5,10 +5,8 @@ import { EventEmitter } from 'eventemitter3';
 import type { Cancel, Clock, SyncAnswer, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { guardLogger, HostMistakes, silentLogger, systemClock, Waits } from '../../host/index.ts';
-import { DEFAULT_SITE } from '../../kv/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
-import { siteNameOf } from '../../versions/index.ts';
 import { checkWait } from '../check-calls.ts';
 import { BOOKS } from '../stream/index.ts';
 import { Answerer } from './answerer.ts';
@@ -18,6 +16,7 @@ import type { ComparisonParts } from './comparison.ts';
 import { DeadLetters } from './dead-letters.ts';
 import {
   checkEngine,
+  checkNotPeer,
   checkPeer,
   limitsOf,
   type SyncEngineOptions,
@@ -33,6 +32,7 @@ import {
   type SyncPeerStatus,
   type SyncPreview,
 } from './peer-link.ts';
+import { expectedNameOf, prepareSite } from './prepare-site.ts';
 import { Sketches } from './sketches.ts';
 import { PullStrategy, PushStrategy } from './strategies.ts';
 import { SyncTasks } from './sync-tasks.ts';
@@ -81,11 +81,8 @@ export interface CheckedLink extends ComparisonParts {
 
 /** For proposers that cannot tell which cluster they write to. */
 const ONLY_CLUSTER = 'only';
-const RETRY_MS = 100;
 /** How much a dry run asks for. */
 const PREVIEW_BYTES = 4 * 1024 * 1024;
-/** How long the start may take. */
-const START_MS = 30_000;
 
 /**
  * Keeps the keys of this site and of its peers the same. Each write is kept: it is the current
@@ -145,7 +142,8 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
   /** Throws ERR_INVALID_OPTION if the peer is known already, or is this site. */
   addPeer(peer: SyncPeer): void {
     checkPeer('addPeer', peer);
-    const isSelf = peer.site === siteNameOf(this.#options.machine.siteLog.site);
+    const isSelf =
+      peer.site === (this.#running?.site.name ?? expectedNameOf(this.#options.machine));
     if (isSelf || this.#peers.has(peer.site)) {
       const message = isSelf
         ? `addPeer: '${peer.site}' is this site itself`
@@ -172,7 +170,8 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
   /**
    * Waits until a peer has what was written here, or this site has what was written there. Without
    * revisions, it waits for everything that this site has written so far. In a cluster, ask the
-   * leader: only it talks to other sites. Rejects with ERR_TIMEOUT, after 30 seconds by default.
+   * leader: only it talks to other sites. Rejects with ERR_TIMEOUT, after 30 seconds by default,
+   * also if this site has keys in a namespace that the peer lacks.
    */
   async waitFor(
     site: string,
@@ -186,15 +185,16 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     const sent = point.sent ?? (taken === undefined ? link.endOf('push') : undefined);
     const find = () => {
       if (this.#links.get(site) !== link) throw removed(site);
-      const isSent = sent === undefined || link.hasAll('push', sent);
-      const isTaken = taken === undefined || link.hasArrived(taken);
+      const isSent = sent === undefined || link.hasDelivered('push', sent);
+      const isTaken = taken === undefined || link.hasDelivered('pull', taken);
       return isSent && isTaken ? link.status() : undefined;
     };
     const what = [
       sent === undefined ? [] : `${site} did not take revision ${sent}`,
       taken === undefined ? [] : `revision ${taken} of ${site} did not arrive`,
     ];
-    return this.#waits.until(find, () => what.flat().join(', or '), options);
+    const why = () => [what.flat().join(', or '), link.status().reason ?? []].flat().join(': ');
+    return this.#waits.until(find, why, options);
   }
 
   /**
@@ -283,8 +283,9 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
       cluster: () => proposer.status?.().cluster ?? ONLY_CLUSTER,
       onEpoch: (event) => this.#tellHost('epoch', () => this.emit('epoch', event)),
     });
-    await this.#beginFirstEpoch(site);
+    await prepareSite(site, proposer, signal);
     if (this.#closing.signal.aborted) throw closed();
+    checkNotPeer(site.name, this.#peers);
     const codec = new MessageCodec(checksum);
     const [taker, bell] = [new Taker(site), new Bell(machine, site.books.namespaces, this.#clock)];
     const parts: LinkParts = {
@@ -346,40 +347,6 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
       silence();
       leave();
     };
-  }
-
-  /**
-   * An epoch is needed once, and again after the cluster was recovered from a backup. In an
-   * election it takes a while, and until every member runs a release that knows the command.
-   */
-  async #beginFirstEpoch(site: OwnSite): Promise<void> {
-    const untilMs = this.#clock.now() + START_MS;
-    for (;;) {
-      try {
-        return await this.#beginEpochIfNeeded(site);
-      } catch (error) {
-        const { code, retryable } = error as Partial<CoxswainError>;
-        const mayPass = retryable === true || code === 'ERR_INVALID_OPTION';
-        if (!mayPass || this.#clock.now() > untilMs || site.log.site === DEFAULT_SITE) throw error;
-      }
-      await new Promise<void>((resolve) => void this.#clock.after(RETRY_MS, resolve));
-      if (this.#closing.signal.aborted) throw closed();
-    }
-  }
-
-  async #beginEpochIfNeeded(site: OwnSite): Promise<void> {
-    await site.refresh();
-    const { cluster, site: id } = site.log;
-    if (id === DEFAULT_SITE) {
-      const message = "a site needs a name: give its KvMachine a 'site', as in eu@1";
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
-    }
-    const now = this.#options.proposer.status?.().cluster ?? ONLY_CLUSTER;
-    if (cluster === now) return;
-    if (cluster === undefined) await site.beginEpoch(site.log.revision, 'first');
-    // The last writes in the store of a single member may never have been confirmed. Then peers
-    // know others under their revisions.
-    else await site.beginEpoch(site.books.confirmed(), 'recovered');
   }
 
   async #askWhileLeader(proposer: SyncEngineOptions['proposer']): Promise<void> {

@@ -122,7 +122,8 @@ export class SyncTasks {
       const message = `${id} was cancelled`;
       throw run.error ?? new CoxswainError('ERR_ABORTED', message, { outcome: 'unknown' });
     };
-    return this.#parts.waits.until(find, () => `${id} was not completed`, options);
+    const why = () => [`${id} was not completed`, run.error?.message ?? []].flat().join(': ');
+    return this.#parts.waits.until(find, why, options);
   }
 
   /** The peer, or the whole engine, is gone. */

@@ -34,7 +34,7 @@ export interface SyncTask {
   readonly versions: number;
   /** The number of attempts that have failed. */
   readonly failures: number;
-  /** The last failure, until an attempt succeeds. */
+  /** The last failure, until an attempt succeeds. Otherwise, a namespace that one site lacks. */
   readonly reason?: string | undefined;
   /** In ms since 1970. */
   readonly createdAt: number;
@@ -150,7 +150,7 @@ export class TaskRun {
       target: this.#target,
       versions: this.#versions,
       failures: this.#failures,
-      reason: this.#error?.message,
+      reason: this.#error?.message ?? this.#parts.link.peer.gapWarning,
       createdAt: this.#createdAt,
       updatedAt: this.#updatedAt,
     };

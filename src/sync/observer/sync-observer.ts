@@ -1,15 +1,7 @@
 // A copy of a site's keys that only reads: it has no vote, writes nothing, and nobody waits for it.
-import { EventEmitter } from 'eventemitter3';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import {
-  guardLogger,
-  HostMistakes,
-  pause,
-  silentLogger,
-  systemClock,
-  Waits,
-} from '../../host/index.ts';
+import { HostEmitter, pause, systemClock, Waits } from '../../host/index.ts';
 import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
@@ -61,7 +53,7 @@ const RETRY = { firstMs: 200, mostMs: 30_000 };
  * memory.
  */
 export class SyncObserver<V = unknown>
-  extends EventEmitter<SyncObserverEvents<V>>
+  extends HostEmitter<SyncObserverEvents<V>>
   implements AsyncDisposable
 {
   readonly #options: SyncObserverOptions<V>;
@@ -70,7 +62,6 @@ export class SyncObserver<V = unknown>
   readonly #reader: SourceReader;
   readonly #keys = new ObservedKeys();
   readonly #waits: Waits;
-  readonly #mistakes: HostMistakes;
   readonly #closing = new AbortController();
   #following: Promise<void> | undefined;
   /** The changes up to here were taken. Undefined: all keys have to be copied, maybe again. */
@@ -83,15 +74,14 @@ export class SyncObserver<V = unknown>
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: SyncObserverOptions<V>) {
-    super();
+    super(options?.logger);
     checkObserver(options as SyncObserverOptions<never>);
-    const { clock = systemClock, codec = jsonValues<V>(), logger = silentLogger } = options;
+    const { clock = systemClock, codec = jsonValues<V>() } = options;
     this.#options = options;
     this.#clock = clock;
     this.#codec = codec;
     this.#reader = new SourceReader(options);
     this.#waits = new Waits(clock);
-    this.#mistakes = new HostMistakes(logger === silentLogger ? logger : guardLogger(logger));
   }
 
   /**
@@ -257,12 +247,7 @@ export class SyncObserver<V = unknown>
   }
 
   #tell(version: Version): void {
-    try {
-      if (this.listenerCount('change') > 0) this.emit('change', this.#decoded(version));
-    } catch (error) {
-      const about = { key: version.key };
-      this.#mistakes.tell('a listener of a SyncObserver threw', error, about);
-    }
+    if (this.listenerCount('change') > 0) this.emit('change', this.#decoded(version));
   }
 
   #failed(error: unknown): void {

@@ -69,9 +69,9 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/engine/sync-engine.ts',
-        find: "site.books.confirmed(), 'recovered'",
-        replace: "site.log.revision, 'recovered'",
+        file: 'src/sync/engine/prepare-site.ts',
+        find: "books.confirmed(), 'recovered'",
+        replace: "log.revision, 'recovered'",
       },
     ],
   },

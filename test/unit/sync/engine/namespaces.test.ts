@@ -1,5 +1,6 @@
 // Sites replicate the namespaces that both have. The sets can differ, and change.
-import { afterEach, expect, test } from 'vitest';
+import { ConsistencyChecker } from 'coxswain/sync';
+import { afterEach, expect, test, vi } from 'vitest';
 import { type EngineSite, type SiteOptions, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
@@ -72,4 +73,46 @@ test('a namespace that one site has had for long arrives once the other one adds
   await world.clock.advance(60_000);
   expect([us.get('a', 'users'), eu.get('b', 'users')]).toEqual([1, 2]);
   expect([eu.get('a', 'users'), us.get('b', 'users')]).toEqual([1, 2]);
+});
+
+test('the status, the log, waitFor and a check name a namespace the peer lacks', async () => {
+  world = new SyncWorld();
+  const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
+  const eu = await open('eu', ['shop', 'users'], { engine: { logger } });
+  const us = await open('us', ['shop', 'logs']);
+  await eu.keys('shop').set('a', 1);
+  await world.value(eu.engine.waitFor('us'));
+  await eu.keys('users').set('b', 2);
+  const reason = expect.stringContaining('us does not replicate the namespace "users"');
+  const gap = { namespacesOnlyHere: ['users'], namespacesOnlyThere: ['logs'] };
+  const late = { code: 'ERR_TIMEOUT', message: reason };
+  await expect(world.value(eu.engine.waitFor('us'))).rejects.toMatchObject(late);
+  expect(eu.status()).toMatchObject({ state: 'syncing', reason, ...gap });
+  expect(logger.warn.mock.calls).toEqual([[{ peer: 'us' }, reason]]);
+  const checker = new ConsistencyChecker({ engine: eu.engine, clock: world.clock });
+  expect(await world.value(checker.check('us'))).toMatchObject({ equal: false, ...gap });
+  const again = await reopen(us, ['shop', 'users']);
+  await world.value(eu.engine.waitFor('us'));
+  expect(again.get('b', 'users')).toBe(2);
+  expect(eu.status()).toMatchObject({ namespacesOnlyHere: [], namespacesOnlyThere: [] });
+});
+
+test('nothing counts as taken from a peer that shares no namespace with this site', async () => {
+  world = new SyncWorld();
+  const [eu, us] = [await open('eu', ['shops']), await open('us', ['shop'])];
+  const { revision } = await eu.keys('shops').set('a', 1);
+  const waited = world.value(us.engine.waitFor('eu', { taken: revision }));
+  await expect(waited).rejects.toThrow('us does not replicate the namespace "shops"');
+});
+
+test('namespaces that are unshared on purpose are not reported', async () => {
+  world = new SyncWorld();
+  const peers = [{ site: 'us', addresses: ['us'], unsharedNamespaces: ['users', 'logs'] }];
+  const eu = await open('eu', ['shop', 'users'], { peers });
+  await open('us', ['shop', 'logs']);
+  await eu.keys('users').set('b', 2);
+  expect(await world.value(eu.engine.waitFor('us'))).toMatchObject({ reason: undefined });
+  await world.clock.until(() => eu.isCurrent);
+  const checker = new ConsistencyChecker({ engine: eu.engine, clock: world.clock });
+  expect(await world.value(checker.check('us'))).toMatchObject({ equal: true });
 });
