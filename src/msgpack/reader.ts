@@ -23,6 +23,14 @@ export class MsgpackReader {
   #at = 0;
   /** Where the value must end. */
   #end = 0;
+  /** How many more items all lists and maps of the value may announce together. */
+  #itemsLeft = 0;
+  readonly #maxItems: number;
+
+  /** `maxItems` limits the items, keys and values in all lists and maps of one value. */
+  constructor(maxItems: number = Number.POSITIVE_INFINITY) {
+    this.#maxItems = maxItems;
+  }
 
   /** Throws an Error when `bytes` are not exactly one value. */
   read(bytes: Uint8Array): unknown {
@@ -36,6 +44,7 @@ export class MsgpackReader {
     this.#source = block.buffer;
     this.#at = at;
     this.#end = at + length;
+    this.#itemsLeft = Math.min(length, this.#maxItems);
     try {
       const value = this.#value(0);
       const left = this.#end - this.#at;
@@ -144,9 +153,14 @@ export class MsgpackReader {
     return list;
   }
 
-  /** Call it before allocating room for `items`. Each item takes at least one byte. */
+  /**
+   * Call it before allocating room for `items`. Each item takes at least one byte of its own, so
+   * nested lists cannot all claim the same remaining bytes.
+   */
   #enter(items: number, depth: number): void {
     if (items > this.#end - this.#at) throw cutShort();
+    this.#itemsLeft -= items;
+    if (this.#itemsLeft < 0) throw new RangeError('its lists and maps announce too many items');
     if (depth === MAX_DEPTH) throw new RangeError(`it is nested deeper than ${MAX_DEPTH}`);
   }
 
@@ -259,7 +273,7 @@ function asciiText(source: Buffer, at: number, bytes: number): string {
 }
 
 function dateOf(seconds: number, nanoseconds: number): Date {
-  return new Date(seconds * 1000 + nanoseconds / 1_000_000);
+  return new Date(seconds * 1000 + Math.floor(nanoseconds / 1_000_000));
 }
 
 function cutShort(): Error {

@@ -8,14 +8,22 @@ const SHORT_BYTES = 16;
 const DIGITS = Array.from('0123456789abcdef', (digit) => digit.charCodeAt(0));
 const { fromCharCode } = String;
 
+/** Roughly the memory for one item of a list: a dot, an entry of a context, or a label. */
+const ITEM_BYTES = 100;
+
+/** Is called with the bytes of memory that are about to be used. It throws to stop the reading. */
+export type ChargeMemory = (bytes: number) => void;
+
 export class BlockReader {
+  readonly charge: ChargeMemory;
   readonly #source: Uint8Array;
   #at: number;
   readonly #known: string[] = [];
 
-  constructor(source: Uint8Array, at: number) {
+  constructor(source: Uint8Array, at: number, charge: ChargeMemory) {
     this.#source = source;
     this.#at = at;
+    this.charge = charge;
   }
 
   byte(): number {
@@ -43,10 +51,11 @@ export class BlockReader {
     throw frameError('a number is out of range');
   }
 
-  /** How many items of at least one byte follow. */
-  count(): number {
+  /** How many items of at least one byte follow. Each of them is charged with `itemBytes`. */
+  count(itemBytes: number = ITEM_BYTES): number {
     const count = this.number();
     if (count > this.#source.length - this.#at) throw frameError(`${count} items cannot follow`);
+    if (count > 0) this.charge(count * itemBytes);
     return count;
   }
 
@@ -54,7 +63,11 @@ export class BlockReader {
     const length = this.number();
     const from = this.#at;
     const end = from + length;
-    if (length > SHORT_BYTES || end > this.#source.length) return decodeUtf8(this.raw(length));
+    if (end > this.#source.length) throw frameError('the block ends too soon');
+    if (length > SHORT_BYTES) {
+      this.charge(length);
+      return decodeUtf8(this.raw(length));
+    }
     let text = '';
     for (let at = from; at < end; at++) {
       const byte = this.#source[at] ?? 0;
@@ -74,6 +87,8 @@ export class BlockReader {
     }
     const text = this.#known[place - 1];
     if (text === undefined) throw frameError('a text is named that was not there before');
+    // The string is shared here, but each version has a copy once it is stored or turned into JSON.
+    if (text.length > SHORT_BYTES) this.charge(text.length);
     return text;
   }
 

@@ -1,5 +1,6 @@
 export type { Checksum } from '../lib/checksum.ts';
 export { type Base, findBase, findShared, type Shared } from './base.ts';
+export type { ChargeMemory } from './block-reader.ts';
 export { canonicalBytes, canonicalJson, type JsonValue, jsonChecksum } from './canonical-json.ts';
 export { checkVersion, isUsualVersion } from './check-version.ts';
 export { compareVersions, hasSameContent, type VersionDiff } from './compare-versions.ts';
@@ -51,3 +52,4 @@ export {
   VersionEncoder,
 } from './version-block.ts';
 export { versionFromJson, versionToJson } from './version-json.ts';
+export { faultOfLimits } from './version-limits.ts';

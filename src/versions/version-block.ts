@@ -4,7 +4,7 @@
 import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
 import { shortLived } from '../lib/short-lived.ts';
-import { BlockReader, hexOf } from './block-reader.ts';
+import { BlockReader, type ChargeMemory, hexOf } from './block-reader.ts';
 import { BlockWriter, digitAt } from './block-writer.ts';
 import { checkVersion } from './check-version.ts';
 import type { Dot, Vector } from './vector.ts';
@@ -28,6 +28,11 @@ const REASON = 0x02;
 const LABELS = 0x04;
 const SETTLED = 0x08;
 const ALL_MORE = 0x0f;
+
+/** Roughly the memory for one version without its strings, however short its row is. */
+const VERSION_BYTES = 600;
+/** The memory that `decodeVersions` allows for any block, and in addition for each of its bytes. */
+const ALLOWED = { bytes: 64 * 1024 * 1024, perByte: 128 };
 
 /** So many versions are looked at before they are written. */
 const AHEAD = 32;
@@ -76,15 +81,29 @@ export class VersionEncoder {
 }
 
 /**
- * Contents are views of `block`. Throws ERR_FRAME when the block is damaged or of a newer format,
- * and ERR_VERSION_RECORD when a version in it is malformed.
+ * Contents are views of `block`. Throws ERR_FRAME when the block is damaged, of a newer format, or
+ * expands to far more than valid versions can; and ERR_VERSION_RECORD when a version in it is
+ * malformed.
  */
 export function decodeVersions(block: Uint8Array, checksum: Checksum): readonly Version[] {
-  return readVersions(block, checksum).map(checkVersion);
+  const allowed = ALLOWED.bytes + ALLOWED.perByte * block.length;
+  let used = 0;
+  const charge = (bytes: number) => {
+    used += bytes;
+    if (used > allowed) throw frameError(`the block expands to more than ${allowed} bytes`);
+  };
+  return readVersions(block, checksum, charge).map(checkVersion);
 }
 
-/** As `decodeVersions`, but a version may be malformed: `checkVersion` tells which. */
-export function readVersions(block: Uint8Array, checksum: Checksum): readonly Version[] {
+/**
+ * As `decodeVersions`, but a version may be malformed: `checkVersion` tells which. Keys share their
+ * prefixes, so a short block can stand for gigabytes. Pass `charge` for a block from outside.
+ */
+export function readVersions(
+  block: Uint8Array,
+  checksum: Checksum,
+  charge: ChargeMemory = () => undefined,
+): readonly Version[] {
   const header = new ByteReader(block);
   const format = header.u8();
   const flags = header.u8();
@@ -95,10 +114,12 @@ export function readVersions(block: Uint8Array, checksum: Checksum): readonly Ve
   if (header.u64() !== checksum(block.subarray(HEADER_BYTES), 0n)) {
     throw frameError('the block is damaged: its checksum is not that of its rows');
   }
-  const reader = new BlockReader(block, HEADER_BYTES);
+  const reader = new BlockReader(block, HEADER_BYTES, charge);
   const before: Before = { key: '', createdAt: 0, revision: 0 };
   const versions: Version[] = [];
-  for (let left = reader.count(); left > 0; left--) versions.push(readRow(reader, before));
+  for (let left = reader.count(VERSION_BYTES); left > 0; left--) {
+    versions.push(readRow(reader, before));
+  }
   reader.end();
   return versions;
 }
@@ -169,7 +190,9 @@ function readRow(reader: BlockReader, before: Before): Version {
     throw frameError('a version has a field of a newer format');
   const deleted = (flags & DELETED) > 0;
   const namespace = reader.repeated();
-  const key = before.key.slice(0, reader.number()) + reader.text();
+  const prefix = before.key.slice(0, reader.number());
+  reader.charge(prefix.length);
+  const key = prefix + reader.text();
   const version = reader.number();
   const revision = reader.step(before.revision);
   const content = deleted ? undefined : reader.block();

@@ -98,7 +98,7 @@ export const IMPORT_TABLE: ImportTable = {
       'msgpack',
       ...LEAVES,
     ],
-    packages: ['eventemitter3', 'node:crypto'],
+    packages: ['eventemitter3', 'node:crypto', 'node:v8'],
   },
   'sync/stream': {
     pure: true,

@@ -9,16 +9,19 @@ import {
   hasNews,
   isComparing,
   isNothing,
+  type Meet,
   type Question,
   withLaterKnowledge,
 } from '../stream/index.ts';
 import type { Bell } from './bell.ts';
 import type { CompareAnswers } from './compare-answers.ts';
 import { answerJson, isJson } from './json-answers.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import type { MessageCodec } from './message-codec.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
 import type { Taker } from './taker.ts';
+import { WaitingRoom } from './waiting-room.ts';
 
 export interface AnswererParts {
   readonly site: OwnSite;
@@ -32,16 +35,19 @@ export interface AnswererParts {
 }
 
 const MOST_WAIT_MS = 25_000;
-const MOST_WAITING = 1000;
 /**
  * The least time between two answers with changes, so that a busy site does not send them one by
  * one. After a pause, a change is sent at once.
  */
 const GATHER_MS = 20;
+/** Half of what a carrier takes. A peer may ask for more, but the answer could not be sent. */
+const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 export class Answerer {
   readonly #parts: AnswererParts;
-  #waiting = 0;
+  /** Readers have limits of their own, so that they cannot keep peers out. */
+  readonly #peers = { memory: new MemoryBudget(), room: new WaitingRoom('peers') };
+  readonly #readers = { memory: new MemoryBudget(), room: new WaitingRoom('readers') };
 
   constructor(parts: AnswererParts) {
     this.#parts = parts;
@@ -50,17 +56,19 @@ export class Answerer {
   async answer(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const { codec, peerOf, site } = this.#parts;
     const peer = peerOf(from);
-    if (isJson(bytes)) return answerJson(this.#parts, from, bytes, signal);
-    const question = codec.decodeQuestion(bytes);
-    const name = siteNameOf(question.standing.site);
-    if (peer === undefined || name !== from) {
-      const message =
-        peer === undefined
-          ? `${site.name} has no peer '${from}'`
-          : `the site '${from}' calls itself '${name}'`;
-      throw new CoxswainError('ERR_PEER_REFUSED', message);
+    const { memory, room } = peer === undefined ? this.#readers : this.#peers;
+    if (isJson(bytes)) {
+      return memory.run((charge) => answerJson(this.#parts, { from, bytes, charge, room, signal }));
     }
-    return codec.encode(await this.#answerPeer(peer, question, signal));
+    if (peer === undefined) {
+      throw new CoxswainError('ERR_PEER_REFUSED', `${site.name} has no peer '${from}'`);
+    }
+    return memory.run(async (charge) => {
+      const question = codec.decodeQuestion(bytes, charge);
+      const name = siteNameOf(question.standing.site);
+      if (name === from) return codec.encode(await this.#answerPeer(peer, question, signal));
+      throw new CoxswainError('ERR_PEER_REFUSED', `the site '${from}' calls itself '${name}'`);
+    });
   }
 
   async #answerPeer(peer: Peer, question: Question, signal: AbortSignal): Promise<Answer> {
@@ -73,6 +81,7 @@ export class Answerer {
     onCall(peer);
     let batch: Batch | undefined;
     if (await site.meets(peer, standing)) {
+      if (question.type === 'meet') await this.#waitForRevision(question, signal);
       if (question.type === 'push') await taker.take(peer, question.batch, question.to);
       if (question.type === 'pull') batch = await this.#collect(peer, question, signal);
       if (isComparing(question)) {
@@ -105,28 +114,32 @@ export class Answerer {
       });
     }
     // If the peer has the news already, the batch is empty, and only moves its place.
-    const batch = collect(
-      site.books,
-      withLaterKnowledge(site.log, standing, peer.standing),
-      limits,
-    );
+    const batch = collect(site.books, withLaterKnowledge(site.log, standing, peer.standing), {
+      maxKeys: limits.maxKeys,
+      maxBytes: Math.min(limits.maxBytes, MAX_BATCH_BYTES),
+    });
     if (waitMs > 0 || batch.isMore) peer.polledMs = clock.now();
     if (!isNothing(batch)) peer.answeredMs = clock.now();
     return batch;
   }
 
-  async #wait(peer: Peer, change: () => Promise<void>): Promise<void> {
-    if (this.#waiting >= MOST_WAITING) {
-      const message = `${MOST_WAITING} questions wait here already`;
-      throw new CoxswainError('ERR_QUEUE_FULL', message, { retryable: true, retryAfterMs: 1000 });
+  async #waitForRevision({ above, waitMs = 0 }: Meet, signal: AbortSignal): Promise<void> {
+    const { bell, site } = this.#parts;
+    const { clock, log } = site;
+    const untilMs = clock.now() + Math.min(waitMs, MOST_WAIT_MS);
+    while (!signal.aborted && log.revision <= (above ?? -1) && clock.now() < untilMs) {
+      await this.#peers.room.hold(() => bell.next(untilMs - clock.now(), signal));
     }
-    this.#waiting++;
-    peer.waiting++;
-    try {
-      await change();
-    } finally {
-      this.#waiting--;
-      peer.waiting--;
-    }
+  }
+
+  #wait(peer: Peer, change: () => Promise<void>): Promise<void> {
+    return this.#peers.room.hold(async () => {
+      peer.waiting++;
+      try {
+        await change();
+      } finally {
+        peer.waiting--;
+      }
+    });
   }
 }

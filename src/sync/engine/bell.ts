@@ -1,6 +1,6 @@
 // Tells everybody who waits that this site has written to a key in one of some namespaces.
 import type { Cancel, Clock } from '../../contracts/index.ts';
-import { pause } from '../../host/index.ts';
+import { pause, whenAborted } from '../../host/index.ts';
 import type { KvMachine } from '../../kv/index.ts';
 
 export class Bell {
@@ -33,19 +33,13 @@ export class Bell {
   }
 
   /** Resolves at the next change, after `ms`, or when `signal` is aborted. */
-  next(ms: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const end = () => {
-        cancel();
-        unlisten();
-        signal.removeEventListener('abort', end);
-        resolve();
-      };
-      const cancel = this.#clock.after(ms, end);
-      const unlisten = this.listen(end);
-      signal.addEventListener('abort', end);
-      if (signal.aborted) end();
-    });
+  async next(ms: number, signal: AbortSignal): Promise<void> {
+    const over = new AbortController();
+    // The default reason is an exception with a stack, which is too slow for every change.
+    const end = () => over.abort(null);
+    const cancels = [this.listen(end), whenAborted(signal, end)];
+    await pause(this.#clock, ms, over.signal);
+    for (const cancel of cancels) cancel();
   }
 
   #watch(): void {

@@ -48,17 +48,3 @@ export function fromComparingForm(list: unknown): object {
   for (const [at, name] of form.fields.entries()) message[name] = values[at] ?? undefined;
   return message;
 }
-
-/** Checks the types of the fields about differences, in an answer that may be anything. */
-export function isWholeCompared({ cells, found, plan, same, sketch, upTo }: Answer): boolean {
-  return (
-    [cells, found, plan].every((bytes) => bytes === undefined || bytes instanceof Uint8Array) &&
-    (cells === undefined || Number.isSafeInteger(sketch)) &&
-    (upTo === undefined || typeof upTo === 'string') &&
-    (same === undefined || (Array.isArray(same) && same.every(isRun)))
-  );
-}
-
-function isRun(value: unknown): boolean {
-  return Array.isArray(value) && typeof value[0] === 'string' && typeof value[1] === 'string';
-}

@@ -1,18 +1,30 @@
 // Answers questions in JSON, for curl and for programs that are not sites.
 import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
-import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
+import { encodeUtf8 } from '../../lib/encodings.ts';
 import {
+  type ChargeMemory,
+  faultOfLimits,
   type JsonValue,
   type SiteLog,
+  type Version,
   versionFromJson,
   versionToJson,
 } from '../../versions/index.ts';
-import { type BatchLimits, collect, readPage } from '../stream/index.ts';
+import {
+  type BatchLimits,
+  collect,
+  MAX_PREFIXES,
+  MAX_READER_BYTES,
+  matcherOf,
+  readPage,
+} from '../stream/index.ts';
 import type { Bell } from './bell.ts';
 import type { OwnSite } from './own-site.ts';
+import { parseJson } from './parse-json.ts';
 import type { Peer } from './peer.ts';
 import type { Taker } from './taker.ts';
+import type { WaitingRoom } from './waiting-room.ts';
 
 const BRACE = 0x7b;
 const MAX_BYTES = 4 * 1024 * 1024;
@@ -31,40 +43,61 @@ export interface JsonParts {
   readonly peerOf: (name: string) => Peer | undefined;
 }
 
-export async function answerJson(
-  { bell, peerOf, site, taker }: JsonParts,
-  from: string,
-  bytes: Uint8Array,
-  signal: AbortSignal,
-): Promise<Uint8Array> {
-  const question = parse(bytes);
+export interface JsonRequest {
+  readonly from: string;
+  readonly bytes: Uint8Array;
+  readonly charge: ChargeMemory;
+  /** Counts the request while it waits for a change. */
+  readonly room: WaitingRoom;
+  readonly signal: AbortSignal;
+}
+
+export async function answerJson(parts: JsonParts, request: JsonRequest): Promise<Uint8Array> {
+  const { peerOf, site, taker } = parts;
+  const { bytes, charge, from } = request;
+  const isPeer = peerOf(from) !== undefined;
+  if (!isPeer && bytes.length > MAX_READER_BYTES) {
+    const message = `'${from}' is no peer, so its requests have at most ${MAX_READER_BYTES} bytes`;
+    throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message);
+  }
+  const question = parseJson(bytes, charge);
+  if (!isPlainObject(question)) {
+    throw new CoxswainError('ERR_INVALID_OPTION', 'the question is not an object in JSON');
+  }
   switch (question['type']) {
     case 'meet':
       return toBytes(aboutSite(site));
     case 'pull':
-      return toBytes(await nextChanges({ bell, site }, question, signal));
+      return toBytes(await nextChanges(parts, question, request));
     case 'list':
       return toBytes(presentKeys(site, question));
     case 'push': {
       // The secret of an observer lies on many machines, and must not let them write.
-      if (peerOf(from) === undefined) {
+      if (!isPeer) {
         const message = `${site.name} has no peer '${from}'; others may only read`;
         throw new CoxswainError('ERR_PEER_REFUSED', message);
       }
-      const { versions } = question;
-      if (!Array.isArray(versions))
-        throw refused('versions', 'a list of versions in their JSON form');
-      const given = versions.map(versionFromJson);
-      const strange = given.find(({ namespace }) => !site.planners.has(namespace));
-      if (strange !== undefined) {
-        throw refused('versions', `those in ${[...site.planners.keys()].join(', ')}`);
-      }
-      const receptions = await taker.takeLoose(from, given);
-      return toBytes({ receptions });
+      return toBytes({ receptions: await taker.takeLoose(from, pushedIn(site, question)) });
     }
     default:
       throw refused('type', 'meet, pull, list or push');
   }
+}
+
+function pushedIn(
+  { planners }: OwnSite,
+  { versions }: Readonly<Record<string, unknown>>,
+): readonly Version[] {
+  if (!Array.isArray(versions)) throw refused('versions', 'a list of versions in their JSON form');
+  return versions.map((each) => {
+    const version = versionFromJson(each);
+    if (!planners.has(version.namespace)) {
+      throw refused('versions', `those in ${[...planners.keys()].join(', ')}`);
+    }
+    const fault = faultOfLimits(version);
+    if (fault !== undefined) throw new CoxswainError('ERR_VERSION_RECORD', fault);
+    return version;
+  });
 }
 
 function aboutSite({ books, log }: OwnSite): object {
@@ -76,23 +109,24 @@ function aboutSite({ books, log }: OwnSite): object {
 async function nextChanges(
   { bell, site }: Pick<JsonParts, 'bell' | 'site'>,
   question: Readonly<Record<string, unknown>>,
-  signal: AbortSignal,
+  { room, signal }: JsonRequest,
 ): Promise<object> {
   const { clock } = site;
   const waitMs = 1000 * countOf(question, 'wait', 0, MOST_WAIT);
   const untilMs = clock.now() + waitMs;
+  const isWanted = wantedBy(question);
   await checkMark(site, question);
   for (let next = question; ; ) {
-    const changes = changesAfter(site, next);
+    const changes = changesAfter(site, next, isWanted);
     next = { ...question, after: changes.revision };
     const isNews = changes.versions.length > 0 || changes.isMore;
     if (isNews || waitMs === 0 || signal.aborted) return changes;
     if (clock.now() >= untilMs) {
       // This fails at a member that has lost its cluster, and the reader asks another one.
       await site.refresh();
-      return changesAfter(site, next);
+      return changesAfter(site, next, isWanted);
     }
-    await bell.next(untilMs - clock.now(), signal);
+    await room.hold(() => bell.next(untilMs - clock.now(), signal));
   }
 }
 
@@ -104,7 +138,7 @@ async function checkMark(
   site: OwnSite,
   question: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  if (question['mark'] === undefined) return;
+  if (question['mark'] === undefined || question['mark'] === null) return;
   const { log } = site;
   const after = countOf(question, 'after', 0, Number.MAX_SAFE_INTEGER);
   const mark = countOf(question, 'mark', 0, Number.MAX_SAFE_INTEGER);
@@ -126,7 +160,11 @@ interface Changes {
   readonly versions: readonly JsonValue[];
 }
 
-function changesAfter(site: OwnSite, question: Readonly<Record<string, unknown>>): Changes {
+function changesAfter(
+  site: OwnSite,
+  question: Readonly<Record<string, unknown>>,
+  isWanted: (version: Version) => boolean,
+): Changes {
   const { books, log } = site;
   const after = countOf(question, 'after', 0, Number.MAX_SAFE_INTEGER);
   if (after < log.floor) {
@@ -144,7 +182,7 @@ function changesAfter(site: OwnSite, question: Readonly<Record<string, unknown>>
   const { isMore, next, versions } = collect(books, everything, limitsOf(question));
   return {
     ...{ ...placeAt(log, next.cursor.revision), isMore },
-    versions: versions.filter(wantedBy(question)).map(versionToJson),
+    versions: versions.filter(isWanted).map(versionToJson),
   };
 }
 
@@ -173,12 +211,15 @@ function placeAt(log: SiteLog, revision: number): Pick<Changes, 'mark' | 'revisi
   return { site: log.site, revision, mark: log.markAt(revision) };
 }
 
-/** A reader may want only keys that begin with some texts. */
-function wantedBy({ prefixes }: Readonly<Record<string, unknown>>) {
-  if (prefixes === undefined) return () => true;
-  const isList = Array.isArray(prefixes) && prefixes.every((each) => typeof each === 'string');
-  if (!isList) throw refused('prefixes', 'a list of texts');
-  return ({ key }: { readonly key: string }) => prefixes.some((prefix) => key.startsWith(prefix));
+/** A reader may want only the keys that have one of some prefixes. */
+function wantedBy({ prefixes }: Readonly<Record<string, unknown>>): (version: Version) => boolean {
+  if (prefixes === undefined || prefixes === null) return () => true;
+  const isList = Array.isArray(prefixes) && prefixes.length <= MAX_PREFIXES;
+  if (!isList || prefixes.some((each) => typeof each !== 'string')) {
+    throw refused('prefixes', `a list of at most ${MAX_PREFIXES} strings`);
+  }
+  const matches = matcherOf(prefixes);
+  return ({ key }) => matches(key);
 }
 
 function limitsOf(question: Readonly<Record<string, unknown>>): BatchLimits {
@@ -197,16 +238,6 @@ function countOf(
     return value as number;
   }
   throw refused(name, `a whole number from 0 to ${most}`);
-}
-
-function parse(bytes: Uint8Array): Readonly<Record<string, unknown>> {
-  try {
-    const question: unknown = JSON.parse(decodeUtf8(bytes));
-    if (isPlainObject(question)) return question;
-  } catch {
-    // The error below says more than that of the parser.
-  }
-  throw new CoxswainError('ERR_INVALID_OPTION', 'the question is not an object in JSON');
 }
 
 function toBytes(answer: object): Uint8Array {

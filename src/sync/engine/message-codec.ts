@@ -3,12 +3,19 @@
 // knows writes which it never got.
 import { CoxswainError } from '../../errors.ts';
 import { ByteReader, ByteWriter, frameError } from '../../lib/bytes.ts';
-import { isPlainObject } from '../../lib/check-arguments.ts';
 import type { Checksum } from '../../lib/checksum.ts';
 import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
-import { readVersions, type Version, VersionEncoder } from '../../versions/index.ts';
-import { type Answer, type Batch, isWholeComparing, type Question } from '../stream/index.ts';
-import { fromComparingForm, isWholeCompared, toComparingForm } from './comparing-form.ts';
+import {
+  type ChargeMemory,
+  checkVersion,
+  isUsualVersion,
+  readVersions,
+  type Version,
+  VersionEncoder,
+} from '../../versions/index.ts';
+import { type Answer, type Question, readAnswer, readQuestion } from '../stream/index.ts';
+import { fromComparingForm, toComparingForm } from './comparing-form.ts';
+import { MemoryBudget } from './memory-budget.ts';
 
 const FORMAT = 1;
 /**
@@ -23,12 +30,15 @@ const NO_BYTES = new Uint8Array(0);
 /** The length of no bytes in MessagePack. */
 const NO_BYTES_LENGTH = 2;
 
-/** A batch whose versions are a block of bytes. */
-type Packed = Omit<Batch, 'block' | 'versions'> & { readonly versions: Uint8Array };
+/** The most items in a message, without its versions. A header has some hundred. */
+const MAX_ITEMS = 100_000;
+/** The most memory for a byte of a checked header: three bytes can be a string in a list. */
+const MEMORY_PER_BYTE = 12;
 
 export class MessageCodec {
   readonly #checksum: Checksum;
-  readonly #reader = new MsgpackReader();
+  readonly #reader = new MsgpackReader(MAX_ITEMS);
+  readonly #budget = new MemoryBudget();
   readonly #versions: VersionEncoder;
   readonly #writer = new MsgpackWriter();
 
@@ -65,46 +75,43 @@ export class MessageCodec {
     return bytes;
   }
 
-  /** Throws ERR_FRAME, and ERR_VERSION_UNSUPPORTED for a newer format. */
-  decodeQuestion(bytes: Uint8Array): Question {
-    const message = this.#decode(bytes);
-    const type = Reflect.get(message, 'type');
-    const isComplete =
-      type === 'meet' ||
-      (type === 'pull' && isPull(message)) ||
-      (type === 'push' && message.batch !== undefined) ||
-      isWholeComparing(message);
-    if (!isComplete) throw frameError('a question between sites has no type that is known here');
-    return message as Question;
+  /**
+   * Throws ERR_FRAME, ERR_VERSION_UNSUPPORTED for a newer format, and what `charge` throws for the
+   * memory that the message takes.
+   */
+  decodeQuestion(bytes: Uint8Array, charge: ChargeMemory = this.#budget.alone()): Question {
+    let blockBytes = 0;
+    const question = readQuestion(this.#decode(bytes), (block) => {
+      blockBytes = block.length;
+      return readVersions(block, this.#checksum, charge);
+    });
+    charge((bytes.length - blockBytes) * MEMORY_PER_BYTE);
+    return question;
   }
 
   decodeAnswer(bytes: Uint8Array): Answer {
-    const answer = this.#decode(bytes);
-    if (isWholeCompared(answer)) return answer;
-    throw frameError('an answer about differences from another site is damaged');
+    const charge = this.#budget.alone();
+    const readBlock = (block: Uint8Array) => readVersions(block, this.#checksum, charge);
+    const answer = readAnswer(this.#decode(bytes), readBlock);
+    // These versions are compared, not taken, so nothing would check them later.
+    if (answer.found !== undefined) checkFound(readBlock(answer.found));
+    return answer;
   }
 
-  #decode(bytes: Uint8Array): Answer {
+  #decode(bytes: Uint8Array): unknown {
     const [format] = bytes;
     if (format !== undefined && format > COMPARING_FORMAT && format < 0x20) {
       const reads = `this release reads up to ${COMPARING_FORMAT}`;
       const message = `the other site sends format ${format}; ${reads}`;
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
     }
-    let message: unknown;
+    if (!this.#isWhole(bytes)) throw frameError('a message from another site is damaged');
     try {
-      message = this.#isWhole(bytes) ? this.#reader.read(bytes.subarray(HEADER_BYTES)) : undefined;
-      if (format === COMPARING_FORMAT && message !== undefined)
-        message = fromComparingForm(message);
+      const message = this.#reader.read(bytes.subarray(HEADER_BYTES));
+      return format === COMPARING_FORMAT ? fromComparingForm(message) : message;
     } catch (cause) {
       throw frameError(`a message from another site is damaged: ${(cause as Error).message}`);
     }
-    if (!isPlainObject(message) || !isStanding(message['standing'])) {
-      throw frameError('a message from another site is damaged');
-    }
-    const batch = message['batch'];
-    if (batch === undefined || batch === null) return message as unknown as Answer;
-    return { ...(message as unknown as Answer), batch: this.#unpacked(batch) };
   }
 
   #isWhole(bytes: Uint8Array): boolean {
@@ -112,17 +119,6 @@ export class MessageCodec {
     if (!isKnown || bytes.length <= HEADER_BYTES) return false;
     const checksum = this.#checksum(bytes.subarray(HEADER_BYTES), 0n);
     return new ByteReader(bytes.subarray(1)).u64() === checksum;
-  }
-
-  /** Versions are not checked here: one that is malformed must not keep the others back. */
-  #unpacked(batch: unknown): Batch {
-    if (!isPlainObject(batch) || !(batch['versions'] instanceof Uint8Array)) {
-      throw frameError('a batch from another site is damaged');
-    }
-    const { versions, ...rest } = batch as unknown as Packed;
-    if (!isPlace(rest.next)) throw frameError('a batch from another site has no place');
-    const unpacked: readonly Version[] = readVersions(versions, this.#checksum);
-    return { ...rest, versions: unpacked, block: versions };
   }
 }
 
@@ -133,25 +129,10 @@ function headOf({ length }: Uint8Array): Uint8Array {
   return Uint8Array.of(0xc6, length >>> 24, length >>> 16, length >>> 8, length);
 }
 
-function isStanding(value: unknown): boolean {
-  if (!isPlainObject(value)) return false;
-  const { held, known, namespaces, site } = value;
-  const isText = typeof site === 'string' && Array.isArray(namespaces) && isPlainObject(known);
-  return isText && (held === undefined || held === null || isPlace(held));
-}
-
-/** Without a limit, the answer would hold the whole log. */
-function isPull(message: object): boolean {
-  const { limits, waitMs } = message as Partial<Question & { readonly type: 'pull' }>;
-  const counts = [limits?.maxKeys, limits?.maxBytes];
-  return Number.isFinite(waitMs) && counts.every((most) => Number.isSafeInteger(most));
-}
-
-function isPlace(value: unknown): boolean {
-  if (!isPlainObject(value) || !isPlainObject(value['cursor'])) return false;
-  const { mark, revision, site } = value['cursor'];
-  const { namespaces } = value;
-  if (!Array.isArray(namespaces)) return false;
-  const areCounts = [mark, revision].every((count) => Number.isSafeInteger(count));
-  return areCounts && typeof site === 'string';
+function checkFound(versions: readonly Version[]): void {
+  try {
+    for (const version of versions) if (!isUsualVersion(version)) checkVersion(version);
+  } catch (cause) {
+    throw frameError(`an answer about differences is damaged: ${(cause as Error).message}`);
+  }
 }

@@ -5,6 +5,7 @@ import { contentChecksum, type Write } from '../../kv/index.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import {
   checkVersion,
+  faultOfLimits,
   hybridTimeMs,
   includes,
   isUsualVersion,
@@ -95,6 +96,8 @@ export function faultOf(
   } catch (error) {
     return { reason: 'type', message: (error as Error).message };
   }
+  const excess = faultOfLimits(version);
+  if (excess !== undefined) return { reason: 'type', message: excess };
   const writtenMs = hybridTimeMs(version.stamp.hlc);
   const dueMs = writtenMs - maxAheadMs;
   const isEarly = dueMs > nowMs;

@@ -1,7 +1,7 @@
 export { absentIn } from './absent.ts';
 export { Books } from './books.ts';
 export { collect, hasNews, isNothing, revisionAfter } from './collect.ts';
-export { isComparing, isWholeComparing } from './comparing.ts';
+export { isComparing } from './comparing.ts';
 export {
   contextOf,
   type DeadLetter,
@@ -30,12 +30,15 @@ export type {
   Comparing,
   Digests,
   Find,
+  Meet,
   MoreCells,
   Question,
   Standing,
 } from './messages.ts';
 export { addMark, BOOKS, encodeRecord, keyOfPeer, type PeerRecord } from './peer-record.ts';
 export { isSamePlace, type Place, type Scan } from './places.ts';
+export { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from './prefixes.ts';
+export { readAnswer, readQuestion } from './read-message.ts';
 export { readPage } from './read-page.ts';
 export { isFromLostHistory, recognise, restoredAt } from './recognise.ts';
 export {

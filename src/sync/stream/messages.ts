@@ -80,6 +80,12 @@ export interface Batch {
 
 export interface Meet {
   readonly type: 'meet';
+  /**
+   * The answer waits for up to `waitMs`, until the receiver's log has a revision above this one.
+   * Earlier releases ignore both fields, and answer at once.
+   */
+  readonly above?: number | undefined;
+  readonly waitMs?: number | undefined;
 }
 
 export interface Pull {
