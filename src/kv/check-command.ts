@@ -11,6 +11,9 @@ import { faultOfSettings } from './settings.ts';
 /** 1 KiB, and room for the name of a site: a conflict is stored under a key and a site. */
 const MAX_KEY_BYTES = 1400;
 const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
+/** The record of a conflict holds both sides. From machine version 7 on. */
+const MAX_RECORD_BYTES = 3 * MAX_CONTENT_BYTES;
+const MAX_CHUNKED_BYTES = 32 * 1024 * 1024;
 const MAX_WRITES = 1024;
 /**
  * With what a site has received comes its bookkeeping: copies, records of conflicts, and how far it
@@ -65,6 +68,8 @@ function faultOfKnown(command: KvCommand, machineVersion: number): string | unde
   if (machineVersion >= 3 && command?.type === 'forget') return faultOfForget(command);
   if (machineVersion >= 4 && command?.type === 'acquire') return faultOfAcquire(command);
   if (machineVersion >= 7 && command?.type === 'evict') return faultOfEvict(command);
+  if (machineVersion >= 7 && command?.type === 'chunk') return faultOfChunk(command);
+  if (machineVersion >= 7 && command?.type === 'restamp') return faultOfRestamp(command);
   if (machineVersion >= 4 && command?.type === 'renew' && 'leases' in command) {
     const isValid =
       isList(command.leases, 1, MAX_LEASES) && command.leases.every((lease) => isCount(lease));
@@ -83,7 +88,8 @@ function faultOfParts(
     const unnamed = faultOfName(write);
     if (unnamed !== undefined) return `writes[${at}]: ${unnamed}`;
     const strange = strangeInWrite(write, machineVersion) ?? faultOfIntent(write);
-    const fault = strange ?? faultOfWrite(write) ?? faultOfOrigin(write) ?? faultOfKeep(write);
+    const fault =
+      strange ?? faultOfWrite(write, machineVersion) ?? faultOfOrigin(write) ?? faultOfKeep(write);
     if (fault !== undefined) return `${write.namespace}/${write.key}: ${fault}`;
   }
   if (!isList(conditions, 0, most)) return `conditions are a list of at most ${most}`;
@@ -107,6 +113,20 @@ function faultOfEpoch({ cluster, epoch, from, since }: KvCommand & { type: 'epoc
   if (!isEpoch) return "epoch is 1 to 60 characters, without '@' and white space";
   if (since !== 0 && !isCount(since)) return 'since is a revision or 0';
   return isText(cluster) ? undefined : 'cluster is a short text';
+}
+
+function faultOfRestamp({ epoch, from }: KvCommand & { type: 'restamp' }) {
+  if (typeof from !== 'string' || !isSiteId(from)) return 'from is name@epoch';
+  const isEpoch = typeof epoch === 'string' && epoch !== '' && isSiteId(`x@${epoch}.0`);
+  return isEpoch ? undefined : "epoch is 1 to 58 characters, without '@' and white space";
+}
+
+function faultOfChunk({ bytes, id, length, offset }: KvCommand & { type: 'chunk' }) {
+  if (!isText(id, MAX_CLAIM_BYTES)) return `id is a text of at most ${MAX_CLAIM_BYTES} bytes`;
+  if (!isCount(length, MAX_CHUNKED_BYTES)) return `length is 1 to ${MAX_CHUNKED_BYTES}`;
+  if (offset !== 0 && !isCount(offset)) return 'offset is a whole number from 0';
+  const isInside = bytes instanceof Uint8Array && isCount(bytes.length, length - offset);
+  return isInside ? undefined : 'bytes are not empty, and end within the length';
 }
 
 function faultOfForget({ known, revision }: KvCommand & { type: 'forget' }) {
@@ -205,7 +225,7 @@ function faultOfWrites(
   const most = mostWrites(writes, machineVersion);
   if (!isList(writes, 1, most) || !isList(conditions, 0, most)) return `1 to ${most} writes`;
   for (const write of writes) {
-    const fault = faultOfName(write) ?? faultOfWrite(write);
+    const fault = faultOfName(write) ?? faultOfWrite(write, machineVersion);
     if (fault !== undefined) return fault;
   }
   if (writes.length > 1 && hasTwice(writes)) return 'each key once';
@@ -270,11 +290,15 @@ function faultOfNamespace(namespace: unknown): string | undefined {
   return isName ? undefined : `a namespace is a text of 1 to ${MAX_KEY_BYTES} bytes without '/'`;
 }
 
-function faultOfWrite(write: Write): string | undefined {
+function faultOfWrite(write: Write, machineVersion: number): string | undefined {
   const { content, contentType, lease, received, rollbackTo } = write;
   if (content !== undefined) {
     if (!(content instanceof Uint8Array)) return 'content is bytes';
-    if (content.length > MAX_CONTENT_BYTES) return `content is at most ${MAX_CONTENT_BYTES} bytes`;
+    if (content.length > MAX_CONTENT_BYTES) {
+      const isRecord = machineVersion >= 7 && write.namespace.endsWith('.conflicts');
+      const maxBytes = isRecord ? MAX_RECORD_BYTES : MAX_CONTENT_BYTES;
+      if (content.length > maxBytes) return `content is at most ${maxBytes} bytes`;
+    }
     if (rollbackTo !== undefined) return 'content or rollbackTo';
   }
   if (rollbackTo !== undefined && !isCount(rollbackTo)) return 'rollbackTo is a version from 1';

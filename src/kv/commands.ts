@@ -129,6 +129,20 @@ export type KvCommand =
       readonly transaction: KvCommand;
       readonly contents: readonly ComposedContent[];
     }
+  /**
+   * A part of a `write` or `compose` command in MessagePack, of up to 32 MiB. Propose the chunks in
+   * order, within a minute of each other. The last one applies the transaction, and has its result.
+   * A chunk is refused as `missing` if the one before it is. From machine version 7 on.
+   */
+  | {
+      readonly type: 'chunk';
+      /** A name for this transaction that nobody else uses, such as a UUID. */
+      readonly id: string;
+      /** The length of the whole transaction, and where `bytes` begin in it. */
+      readonly length: number;
+      readonly offset: number;
+      readonly bytes: Uint8Array;
+    }
   /** Grants a lease. It ends after `ttlMs`, unless it is renewed before. */
   | { readonly type: 'grant'; readonly ttlMs: number }
   | { readonly type: 'renew' | 'revoke'; readonly lease: number }
@@ -197,6 +211,12 @@ export type KvCommand =
        */
       readonly cluster: string;
     }
+  /**
+   * Begins a new epoch as `epoch` does, and moves the writes that were made under the default site
+   * into a closed epoch of this site, so that they can be replicated. Their revisions, values and
+   * leases stay. From machine version 7 on.
+   */
+  | { readonly type: 'restamp'; readonly from: SiteId; readonly epoch: string }
   /**
    * Removes deletions that no other site needs any more: those up to `revision` of which `known`
    * includes all that the deletion knows. They are kept for that once an `epoch` command has named

@@ -28,6 +28,8 @@ const COMMANDS: {
 } = {
   write: { type: true, writes: true, conditions: true, by: true, reason: true, labels: true },
   compose: { type: true, transaction: true, contents: true },
+  chunk: { type: true, id: true, length: true, offset: true, bytes: true },
+  restamp: { type: true, from: true, epoch: true },
   grant: { type: true, ttlMs: true },
   renew: { type: true, lease: true },
   revoke: { type: true, lease: true },

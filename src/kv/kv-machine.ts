@@ -12,7 +12,7 @@ import { compacted, type Transaction } from './change-log.ts';
 import { findFault, findLooseFault } from './check-command.ts';
 import { checkChangeArguments, checkGrantArguments } from './check-options.ts';
 import type { CheckedWrites } from './checked-writes.ts';
-import type { KvAnswer, KvCommand, KvQuery, KvResult, Write } from './commands.ts';
+import type { KeyName, KvAnswer, KvCommand, KvQuery, KvResult, Write } from './commands.ts';
 import { composeContents } from './composed-contents.ts';
 import { copyVersion } from './copy-version.ts';
 import { beginEpoch, configureSite } from './epochs.ts';
@@ -24,6 +24,7 @@ import { ownContent } from './packed-version.ts';
 import { prune } from './prune.ts';
 import { answer } from './queries.ts';
 import { findRefusal } from './refusals.ts';
+import { restamp } from './restamp.ts';
 import { checkSettings, defined, type KvSettings } from './settings.ts';
 import { StateLog } from './state-log.ts';
 import { openCommand } from './taken-versions.ts';
@@ -110,6 +111,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     switch (command.type) {
       case 'write':
         return this.#write(command, dateMs, checked);
+      case 'chunk':
+        return this.#chunk(command, context);
       case 'grant':
         return this.#lease(index, command.ttlMs, timeMs);
       case 'acquire':
@@ -138,6 +141,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         return { ...prune(this.#state, command, dateMs), ...this.#done() };
       case 'epoch':
         beginEpoch(this.#state, command);
+        return this.#done();
+      case 'restamp':
+        restamp(this.#state, command);
         return this.#done();
       case 'forget':
         return { ...this.#done(), removed: this.#state.forget(command) };
@@ -235,6 +241,15 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return this.#state.tombstones.lastBeyond(count);
   }
 
+  /**
+   * The lease that a key is tied to on this member.
+   *
+   * @internal
+   */
+  leaseOf(key: KeyName): number | undefined {
+    return this.#state.leases.of(nameOf(key));
+  }
+
   /** Tells the node that answers need not be copied: `query` and `changeAfter` return copies. */
   get returnsCopies(): boolean {
     return true;
@@ -290,6 +305,12 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const versions = this.#commit(writes, { timeMs, by, reason, labels }, checked);
     const numbers = versions.map(({ version }) => version);
     return { ok: true, revision: this.revision, versions: numbers };
+  }
+
+  #chunk(command: KvCommand & { readonly type: 'chunk' }, context: ApplyContext): KvResult {
+    const added = this.#state.chunks.add(command, context.timeMs);
+    if ('reason' in added) return { ok: false, ...added };
+    return added.transaction === undefined ? this.#done() : this.apply(added.transaction, context);
   }
 
   #pin({ tag, version: number, ...key }: PinCommand): void {

@@ -5,6 +5,7 @@ import { joinBytes } from '../lib/bytes.ts';
 import { MsgpackReader, MsgpackWriter } from '../msgpack/index.ts';
 import { HybridClock, type HybridTime, type Version } from '../versions/index.ts';
 import { ChangeLog } from './change-log.ts';
+import type { Upload } from './chunks.ts';
 import { contentChecksum } from './content-checksum.ts';
 import type { Expiry } from './expiries.ts';
 import type { Epochs, Lease, Pin } from './facts.ts';
@@ -50,6 +51,8 @@ interface More extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
   /** From format 5 on: the log time of the state, and the number of keys that expire. */
   readonly timeMs?: number | undefined;
   readonly expiries?: number;
+  /** From format 5 on: transactions whose last chunk has not arrived. */
+  readonly uploads?: readonly Upload[];
 }
 
 interface Sites {
@@ -90,7 +93,12 @@ function moreOf(state: KvState): More {
   if (machineVersion < 4) return { ...more, sites };
   const withLocks = { ...more, sites, locks: state.locks.all() };
   if (machineVersion < 7) return withLocks;
-  return { ...withLocks, timeMs: state.timeMs, expiries: state.expiries.size };
+  return {
+    ...withLocks,
+    timeMs: state.timeMs,
+    expiries: state.expiries.size,
+    uploads: state.chunks.all(),
+  };
 }
 
 function* blocks(
@@ -144,6 +152,7 @@ export async function readState(
     if (head.format > 4) state.timeMs = head.more.timeMs;
     state.settings = { ...state.settings, ...settings };
     state.hash.loose = undefined;
+    for (const upload of head.more.uploads ?? []) state.chunks.restore(upload);
   }
   while (state.pins.size < head.pins) {
     for (const pin of (await next()) as readonly Pin[]) {

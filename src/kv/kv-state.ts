@@ -12,6 +12,7 @@ import {
 import { ChangeLog } from './change-log.ts';
 import { SYNC_NAMESPACE } from './check-command.ts';
 import type { CheckedWrites } from './checked-writes.ts';
+import { Chunks } from './chunks.ts';
 import type { KeyName, Write } from './commands.ts';
 import { contentChecksum } from './content-checksum.ts';
 import { Expiries } from './expiries.ts';
@@ -73,6 +74,7 @@ export class KvState {
   readonly leases: Leases;
   readonly locks: LockTable = new LockTable(this.hash);
   readonly expiries: Expiries = new Expiries(this.hash);
+  readonly chunks: Chunks = new Chunks();
   readonly pins: Pins;
   readonly tombstones: Tombstones = new Tombstones();
   /** The histories of all keys, by name. */
@@ -107,6 +109,7 @@ export class KvState {
     }
     const lastMs = this.timeMs ?? Number.NEGATIVE_INFINITY;
     if (machineVersion >= 7) this.timeMs = timeMs;
+    if (this.chunks.size > 0) this.chunks.expire(timeMs);
     if (term === this.term) return;
     this.term = term;
     this.leases.extendAll(timeMs, timeMs - lastMs);
@@ -141,6 +144,12 @@ export class KvState {
     const more: unknown[] = ofMarks === undefined ? [] : [ofMarks, epochs, tombstones.forgotten];
     if (machineVersion >= 4) more.push(this.locks.lastToken);
     if (machineVersion >= 7) more.push(leases.hasLong ? this.timeMs : 0);
+    for (const { parts, ...upload } of this.chunks.all()) {
+      more.push(
+        Object.entries(upload).sort(),
+        parts.map((part) => `${this.checksum(part, 0n)}`),
+      );
+    }
     const text = JSON.stringify([...rest, ...fields, ...more]);
     return `${start}-${hash.text}-${digestOf(text, this.checksum)}`;
   }

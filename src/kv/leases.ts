@@ -72,6 +72,11 @@ export class Leases {
     }
   }
 
+  /** The lease that a key is tied to. */
+  of(name: string): number | undefined {
+    return this.#leaseOf.get(name);
+  }
+
   /** Ties a key to a lease. With undefined it has none. */
   attach(name: string, id: number | undefined): void {
     const before = this.#leaseOf.get(name);

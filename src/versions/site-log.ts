@@ -8,6 +8,11 @@ export interface ClosedEpoch {
   readonly site: SiteId;
   /** The last revision that belongs to it. Later writes under this name are lost. */
   readonly end: number;
+  /**
+   * The epoch holds the writes that the site made before it had a name. A peer whose cursor is from
+   * an earlier entry of the list may have passed them without taking them.
+   */
+  readonly isRestamped?: true;
 }
 
 /**
