@@ -21,12 +21,35 @@ export function mergeFields(a: Fields, b: Fields, merge: (key: string) => unknow
 
 /** Ignores the order of keys. A value that is not JSON is only equal to itself. */
 export function isEqual(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (Array.isArray(a) && Array.isArray(b)) {
-    return a.length === b.length && a.every((item, at) => isEqual(item, b[at]));
+  return new Comparer().isEqual(a, b);
+}
+
+/**
+ * Compares values, and remembers which of their parts differ. A merge asks again at each level, and
+ * would otherwise take depth times size. The values must not change meanwhile.
+ */
+export class Comparer {
+  readonly #different = new Map<unknown, unknown[]>();
+
+  isEqual(a: unknown, b: unknown): boolean {
+    if (a === b) return true;
+    if (typeof a !== 'object' || typeof b !== 'object') return false;
+    const others = this.#different.get(a);
+    if (others?.includes(b) === true) return false;
+    if (this.#hasEqualParts(a, b)) return true;
+    // A part has one counterpart on each other side, unless the host has used it in several places.
+    this.#different.set(a, others === undefined ? [b] : [others.at(-1), b]);
+    return false;
   }
-  if (!isFields(a) || !isFields(b)) return false;
-  const keys = Object.keys(a).filter((key) => a[key] !== undefined);
-  const others = Object.keys(b).filter((key) => b[key] !== undefined);
-  return keys.length === others.length && keys.every((key) => isEqual(a[key], fieldOf(b, key)));
+
+  #hasEqualParts(a: unknown, b: unknown): boolean {
+    if (Array.isArray(a) && Array.isArray(b)) {
+      return a.length === b.length && a.every((item, at) => this.isEqual(item, b[at]));
+    }
+    if (!isFields(a) || !isFields(b)) return false;
+    const keys = Object.keys(a).filter((key) => a[key] !== undefined);
+    const others = Object.keys(b).filter((key) => b[key] !== undefined);
+    if (keys.length !== others.length) return false;
+    return keys.every((key) => this.isEqual(a[key], fieldOf(b, key)));
+  }
 }

@@ -1,7 +1,7 @@
 // A three-way merge of JSON values, part by part. If only one side has changed or removed a part
 // since the base, its change is taken. `settle` decides about parts that both have changed.
 import { canonicalJson, type JsonValue } from '../versions/index.ts';
-import { fieldOf, isEqual, isFields, mergeFields } from './json.ts';
+import { Comparer, fieldOf, isFields, mergeFields } from './json.ts';
 
 /** A part that does not exist on a side is undefined. */
 export interface Parts {
@@ -20,14 +20,29 @@ export type ArrayMerge = 'replace' | 'set' | { readonly keyBy: string };
 
 export interface MergeRules {
   readonly arrays: ArrayMerge;
-  /** Decides about a part that the two sides have changed in different ways. */
-  readonly settle: (parts: Parts, path: readonly string[]) => unknown;
+  /**
+   * Decides about a part that the two sides have changed in different ways. `pathOf` takes as long
+   * as the path is, so call it only if the path is needed.
+   */
+  readonly settle: (parts: Parts, pathOf: () => readonly string[]) => unknown;
 }
 
-export function mergeParts(parts: Parts, rules: MergeRules, path: readonly string[] = []): unknown {
+/** The last step on the way to a part. Undefined for the whole value. */
+type Path = { readonly step: string; readonly parent: Path } | undefined;
+
+interface Merge extends MergeRules {
+  readonly comparer: Comparer;
+}
+
+export function mergeParts(parts: Parts, rules: MergeRules): unknown {
+  return mergeAt(parts, { ...rules, comparer: new Comparer() }, undefined);
+}
+
+function mergeAt(parts: Parts, rules: Merge, path: Path): unknown {
   const { base, newer, older } = parts;
-  if (isEqual(older, newer) || isEqual(newer, base)) return older;
-  if (isEqual(older, base)) return newer;
+  const { comparer } = rules;
+  if (comparer.isEqual(older, newer) || comparer.isEqual(newer, base)) return older;
+  if (comparer.isEqual(older, base)) return newer;
   if (isFields(older) && isFields(newer)) {
     return mergeFields(older, newer, (key) => {
       const fields = {
@@ -35,7 +50,7 @@ export function mergeParts(parts: Parts, rules: MergeRules, path: readonly strin
         older: fieldOf(older, key),
         newer: fieldOf(newer, key),
       };
-      return mergeParts(fields, rules, [...path, key]);
+      return mergeAt(fields, rules, { step: key, parent: path });
     });
   }
   if (Array.isArray(older) && Array.isArray(newer) && rules.arrays !== 'replace') {
@@ -43,7 +58,13 @@ export function mergeParts(parts: Parts, rules: MergeRules, path: readonly strin
     const merged = mergeLists(lists, rules, rules.arrays, path);
     if (merged !== undefined) return merged;
   }
-  return rules.settle(parts, path);
+  return rules.settle(parts, () => stepsOf(path));
+}
+
+function stepsOf(path: Path): readonly string[] {
+  const steps: string[] = [];
+  for (let at = path; at !== undefined; at = at.parent) steps.push(at.step);
+  return steps.reverse();
 }
 
 interface Lists extends Parts {
@@ -57,9 +78,9 @@ interface Lists extends Parts {
  */
 function mergeLists(
   lists: Lists,
-  rules: MergeRules,
+  rules: Merge,
   arrays: Exclude<ArrayMerge, 'replace'>,
-  path: readonly string[],
+  path: Path,
 ): readonly unknown[] | undefined {
   const [base, older, newer] = [lists.base, lists.older, lists.newer].map((list) =>
     arrays === 'set' ? byContent(list) : byKey(list, arrays.keyBy),
@@ -68,7 +89,7 @@ function mergeLists(
   return [...new Set([...older.keys(), ...newer.keys()])]
     .map((id) => {
       const items = { base: base.get(id), older: older.get(id), newer: newer.get(id) };
-      return mergeParts(items, rules, [...path, id]);
+      return mergeAt(items, rules, { step: id, parent: path });
     })
     .filter((item) => item !== undefined);
 }

@@ -44,25 +44,29 @@ function write(value: unknown, path: (string | number)[]): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (value === null || typeof value === 'boolean' || Number.isFinite(value)) return String(value);
   if (path.length === DEPTH_MAX) throw refused(`a value is over ${DEPTH_MAX} levels deep`);
+  // Cutting off a first comma would copy the text at each level of a deep value.
   let text = '';
+  let comma = '';
   if (Array.isArray(value)) {
     let at = 0;
     for (const item of value) {
       path.push(at++);
-      text += `,${write(item ?? null, path)}`;
+      text += comma + write(item ?? null, path);
+      comma = ',';
       path.pop();
     }
-    return `[${text.slice(1)}]`;
+    return `[${text}]`;
   }
   if (!isPlainObject(value)) throw refused(`${placeOf(path)} is ${kindOf(value)}`);
   for (const key of Object.keys(value).sort()) {
     const member = value[key];
     if (member === undefined) continue;
     path.push(key);
-    text += `,${JSON.stringify(key)}:${write(member, path)}`;
+    text += `${comma}${JSON.stringify(key)}:${write(member, path)}`;
+    comma = ',';
     path.pop();
   }
-  return `{${text.slice(1)}}`;
+  return `{${text}}`;
 }
 
 /** Writes the path as a program would: `value.jobs[0].next`. */

@@ -46,14 +46,14 @@ export function threeWayJson<V>(options: ThreeWayJsonOptions = {}): Deterministi
         older: conflict[otherSide(newer)].content,
       };
       let open: Resolution<V> | undefined;
-      const settle = (parts: Parts, path: readonly string[]): unknown => {
+      const settle = (parts: Parts, pathOf: () => readonly string[]): unknown => {
         if (open !== undefined) return undefined;
-        const part = partOf(conflict, newer, parts, path);
+        const part = partOf(conflict, newer, parts, pathOf);
         const answer = onOverlap === undefined ? undefined : decide(onOverlap, part);
         if (answer?.type === 'merged') return answer.value;
         if (answer?.type === 'source' || answer?.type === 'target')
           return part[answer.type].content;
-        open = { type: 'passed', reason: `overlap at /${path.join('/')}` };
+        open = { type: 'passed', reason: `overlap at /${pathOf().join('/')}` };
         return undefined;
       };
       const value = mergeParts(parts, { arrays, settle });
@@ -67,12 +67,14 @@ function partOf(
   conflict: Conflict<unknown>,
   newer: Side,
   parts: Parts,
-  path: readonly string[],
+  pathOf: () => readonly string[],
 ): Conflict<unknown> {
   const older = otherSide(newer);
   return {
     ...conflict,
-    path,
+    get path() {
+      return pathOf();
+    },
     base: conflict.base && withContent(conflict.base, parts.base),
     [newer]: withContent(conflict[newer], parts.newer),
     [older]: withContent(conflict[older], parts.older),
