@@ -2,7 +2,8 @@
 import { frameError } from './bytes.ts';
 
 const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-const BASE64_FORM = /^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/;
+/** It repeats no group, which would overflow the stack after some megabytes. */
+const BASE64_FORM = /^[A-Za-z0-9+/]*={0,2}$/;
 /** Code units that one call of String.fromCharCode takes: the stack holds its arguments. */
 const UNITS_AT_ONCE = 4096;
 
@@ -88,7 +89,7 @@ export function encodeBase64(bytes: Uint8Array): string {
 
 /** Undefined when `text` is not base64 with its padding. */
 export function decodeBase64(text: string): Uint8Array | undefined {
-  if (!BASE64_FORM.test(text) || text.includes('_')) return undefined;
+  if (text.length % 4 !== 0 || !BASE64_FORM.test(text)) return undefined;
   const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
   const bytes = new Uint8Array((text.length / 4) * 3 - padding);
   let end = 0;

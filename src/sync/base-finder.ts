@@ -12,7 +12,12 @@ import {
 } from '../kv/index.ts';
 import { type Checksum, loadChecksum } from '../lib/checksum.ts';
 import { type Base, findShared, isLastIn, labelsOfMerge, type Version } from '../versions/index.ts';
-import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conflict.ts';
+import {
+  type ConflictRecord,
+  conflictRecords,
+  conflictsOf,
+  recordsNear,
+} from './stored-conflict.ts';
 
 /** The number of versions to search, which is one page. Older versions count as pruned. */
 const DEPTH = 1000;
@@ -69,7 +74,7 @@ export class BaseFinder<V> {
 
   async #versionsOf(key: string): Promise<readonly Version[]> {
     const versions = [...(await this.#keys.history(key, { limit: DEPTH }))];
-    for await (const { content, key: id } of this.#records.list(`${key} `)) {
+    for await (const { content, key: id } of recordsNear(this.#records, key)) {
       if (content?.conflict.key !== key) continue;
       for (const { content } of await this.#records.history(id, { limit: DEPTH })) {
         if (content === undefined) continue;

@@ -11,6 +11,7 @@ import type {
 } from '../kv/index.ts';
 import { MsgpackWriter } from '../msgpack/index.ts';
 import type { Version } from '../versions/index.ts';
+import { inChunks } from './in-chunks.ts';
 import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conflict.ts';
 
 /** A reference to a shorter value would save too little. */
@@ -29,11 +30,15 @@ interface Placed {
   readonly to: number;
 }
 
-/** Like `proposer`. It stores the same bytes. `reader` looks up what can be referred to. */
+/**
+ * Like `given`, and stores the same bytes. A transaction that is still too long is proposed in
+ * chunks. `reader` looks up what can be referred to.
+ */
 export function byReference(
-  proposer: KvProposer,
-  reader: Pick<KvProposer, 'read'> = proposer,
+  given: KvProposer,
+  reader: Pick<KvProposer, 'read'> = given,
 ): KvProposer {
+  const proposer = inChunks(given);
   return {
     read: (query, options) => proposer.read(query, options),
     propose: async (command, wait) => {

@@ -27,10 +27,12 @@ import { writesOfPerson } from './decided-writes.ts';
 import {
   type ConflictRecord,
   conflictIdOf,
+  conflictPrefixesOf,
   conflictRecords,
   conflictsOf,
   isOpenOutcome,
   readConflict,
+  recordsNear,
   type StoredConflict,
 } from './stored-conflict.ts';
 
@@ -103,7 +105,7 @@ export class ConflictStore<V> {
   async about(key: string): Promise<readonly StoredConflict<V>[]> {
     checkKey('about', key);
     const found: StoredConflict<V>[] = [];
-    for await (const stored of this.#records.list(`${key} `)) {
+    for await (const stored of recordsNear(this.#records, key)) {
       if (stored.error !== undefined && isAbout(stored.key, key)) throw stored.error;
       if (stored.content?.conflict.key !== key) continue;
       found.push(readConflict(stored, stored.content, this.#codec));
@@ -256,12 +258,25 @@ export class ConflictStore<V> {
     if (missing <= 0 || resolved.length === 0) return false;
     resolved.sort((a, b) => Number(a.revision) - Number(b.revision));
     const wanted = Math.max(missing, Math.ceil(maxConflicts / 10));
-    const oldest = resolved.slice(0, Math.min(MAX_REMOVED, wanted));
-    const writes = oldest.map(({ key }) => ({ namespace, key, delete: true }));
-    // The conditions keep one that was opened again meanwhile: its source is stored nowhere else.
-    const reason = 'removed to make room for new conflicts';
-    await this.#write(writes, oldest, originOf({ by: this.#options.by ?? '', reason }));
+    const oldest = resolved.slice(0, wanted);
+    for (let at = 0; at < oldest.length; at += MAX_REMOVED) {
+      await this.#remove(oldest.slice(at, at + MAX_REMOVED));
+    }
     return true;
+  }
+
+  /** The conditions keep one that was opened again meanwhile: its source is stored nowhere else. */
+  async #remove(records: readonly KeyCondition[]): Promise<void> {
+    const writes = records.map(({ key, namespace }) => ({ namespace, key, delete: true }));
+    const reason = 'removed to make room for new conflicts';
+    try {
+      await this.#write(writes, records, originOf({ by: this.#options.by ?? '', reason }));
+    } catch (error) {
+      const isLong = error instanceof CoxswainError && error.code === 'ERR_COMMAND_TOO_LARGE';
+      if (!isLong || records.length === 1) throw error;
+      await this.#remove(records.slice(0, records.length >>> 1));
+      await this.#remove(records.slice(records.length >>> 1));
+    }
   }
 }
 
@@ -303,7 +318,7 @@ async function* readConflicts<V>(
 
 /** Tells from the id alone: see `conflictIdOf`. */
 function isAbout(id: string, key: string): boolean {
-  return id.lastIndexOf(' ') === key.length;
+  return conflictPrefixesOf(key).includes(id.slice(0, id.lastIndexOf(' ') + 1));
 }
 
 /** Cuts a text, and replaces half a surrogate pair at its end, which no command may contain. */

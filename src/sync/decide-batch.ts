@@ -44,7 +44,7 @@ export async function decideBatch<V>(
   const hasConflicts = own?.hasConflict('') === true;
   for (const version of versions) {
     const { key } = version;
-    const isFree = own !== undefined && !(hasConflicts && own.hasConflict(`${key} `));
+    const isFree = own !== undefined && !(hasConflicts && own.hasConflictAbout(key));
     const local = isFree ? own.latest(key) : undefined;
     const decided = isFree ? decider.decideAtOnce(local, version, known) : undefined;
     if (decided === undefined) {

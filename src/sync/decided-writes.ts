@@ -6,6 +6,7 @@
 import { type Conflict, type Decision, newerSide, otherSide } from '../conflicts/index.ts';
 import type { KeyName, Received, ValueCodec, Write } from '../kv/index.ts';
 import { siteNameOf, type Version } from '../versions/index.ts';
+import { withSuffix } from './derived-name.ts';
 
 export interface Decided<V> {
   readonly conflict: Conflict<V>;
@@ -63,7 +64,7 @@ export function writesOfPerson<V>(decided: Decided<V>, codec: ValueCodec<V>): re
 function copyOfOlder<V>(conflict: Conflict<V>, codec: ValueCodec<V>): readonly Write[] {
   const { content, stamp } = conflict[otherSide(newerSide(conflict))];
   if (content === undefined) return [];
-  const key = `${conflict.key}~${siteNameOf(stamp.dot.site)}`;
+  const key = withSuffix(conflict.key, `~${siteNameOf(stamp.dot.site)}`);
   return [{ namespace: conflict.namespace, key, ...contentOf(content, codec) }];
 }
 

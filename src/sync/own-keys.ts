@@ -2,7 +2,7 @@
 // copy. A batch from another site has a thousand keys, and most of them need nothing else.
 import type { KvMachine, KvProposer } from '../kv/index.ts';
 import type { SiteLog, Version } from '../versions/index.ts';
-import { conflictsOf } from './stored-conflict.ts';
+import { conflictPrefixesOf, conflictsOf } from './stored-conflict.ts';
 
 type OwnMachine = Pick<KvMachine, 'query' | 'siteLog'>;
 
@@ -34,6 +34,11 @@ export class OwnKeys {
   hasConflict(prefix: string): boolean {
     for (const { key } of this.#log.behind(this.#conflicts, prefix)) return key.startsWith(prefix);
     return false;
+  }
+
+  /** True if there may be a conflict about this key. */
+  hasConflictAbout(key: string): boolean {
+    return conflictPrefixesOf(key).some((prefix) => this.hasConflict(prefix));
   }
 
   /** Like `proposer`, but answers reads from the machine. */

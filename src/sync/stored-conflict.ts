@@ -1,13 +1,15 @@
 // A conflict as it is stored: both sides, their common ancestor, what was decided and by whom.
 import type { Conflict, Resolution } from '../conflicts/index.ts';
-import { decodeVersion, type ValueCodec } from '../kv/index.ts';
+import { decodeVersion, type KvClient, type KvVersion, type ValueCodec } from '../kv/index.ts';
 import { MsgpackReader, MsgpackWriter } from '../msgpack/index.ts';
 import type { Version } from '../versions/index.ts';
+import { stemsOf, withSuffix } from './derived-name.ts';
 
 /** A conflict in a `ConflictStore`. */
 export interface StoredConflict<V> {
   /**
    * The key and the site of the source. The next conflict with that site about the key replaces it.
+   * A key that leaves no room for the site is shortened.
    */
   readonly id: string;
   /**
@@ -40,7 +42,7 @@ export interface ConflictRecord {
 
 /** The namespace that holds the conflicts about the keys of `namespace`. */
 export function conflictsOf(namespace: string): string {
-  return `${namespace}.conflicts`;
+  return withSuffix(namespace, '.conflicts');
 }
 
 /**
@@ -49,7 +51,20 @@ export function conflictsOf(namespace: string): string {
  * more open conflicts than decisions to make.
  */
 export function conflictIdOf({ key, stamp }: Version<unknown>): string {
-  return `${key} ${stamp.dot.site}`;
+  return withSuffix(key, ` ${stamp.dot.site}`);
+}
+
+/** The ids of all conflicts about a key begin with one of these. Ids of other keys may, too. */
+export function conflictPrefixesOf(key: string): readonly string[] {
+  return stemsOf(key).map((stem) => `${stem} `);
+}
+
+/** Lists the records whose ids have one of those prefixes. */
+export async function* recordsNear(
+  records: KvClient<ConflictRecord>,
+  key: string,
+): AsyncGenerator<KvVersion<ConflictRecord>, void, undefined> {
+  for (const prefix of conflictPrefixesOf(key)) yield* records.list(prefix);
 }
 
 export function isOpenOutcome(outcome: ConflictRecord['outcome']): boolean {

@@ -223,7 +223,8 @@ function decided<T>(
 }
 
 function undecided(by: string, error: unknown): Decided {
-  const reason = (error as Error).message;
+  // A parser's message may end within a character, and no record can hold that.
+  const reason = Buffer.from(String((error as Error)?.message ?? error)).toString();
   return { decision: { type: 'deferred', by, reason }, writes: [] };
 }
 

@@ -167,7 +167,8 @@ export class VersionReceiver<V> implements VersionPlanner {
     }
     if (stamp.dot.site === DEFAULT_SITE) {
       const message =
-        "the version is from a site without a name: give the KvMachine there a 'site', as in eu@1";
+        "the version is from a site without a name: give the KvMachine there a 'site', as in " +
+        'eu@1. Earlier writes get the name when a SyncEngine starts there';
       throw new CoxswainError('ERR_VERSION_RECORD', message);
     }
   }

@@ -1,7 +1,7 @@
 // What a person does with versions that could not be taken: look at them, try again, or decide that
 // they shall not count.
 import { CoxswainError } from '../../errors.ts';
-import type { Received, Write } from '../../kv/index.ts';
+import { contentChecksum, type Received, type Write } from '../../kv/index.ts';
 import { checkArgument, checkOptions, TEXT } from '../../lib/check-arguments.ts';
 import { checkVersion, type Version, versionFromJson } from '../../versions/index.ts';
 import { BOOKS, type DeadLetter } from '../stream/index.ts';
@@ -37,14 +37,15 @@ export class DeadLetters {
   list(filter: { readonly site?: string } = {}): readonly DeadLetter[] {
     checkOptions('deadLetters.list', filter, { site: TEXT });
     const { site } = this.#running('deadLetters.list');
-    const letters = [...site.books.letters()];
-    return letters.filter(({ from }) => filter.site === undefined || from === filter.site);
+    const { letters } = site.books;
+    const heads = letters.all().filter(({ from }) => (filter.site ?? from) === from);
+    return heads.flatMap(({ id }) => letters.read(id) ?? []);
   }
 
   /**
    * Takes the version now, and says what became of it. Letters of the reason `clock` are taken by
    * themselves when their time has come. Rejects with ERR_VERSION_RECORD if the version still
-   * cannot be taken; then the letter stays.
+   * cannot be taken, or with the error that has refused it; then the letter stays.
    */
   async retry(id: string): Promise<Reception> {
     const { site, taker } = this.#running('deadLetters.retry');
@@ -107,9 +108,11 @@ function instead(site: OwnSite, letter: DeadLetter, origin: DropOptions): Write 
     throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
   }
   const { content, contentType, revision } = local;
-  const { settled: _, ...own } = local;
+  const { labels: _labels, rolledBackTo: _to, settled: _settled, ...own } = local;
   // Everything else in it may be damaged, so only its stamp is used.
-  const dropped = checkVersion({ ...own, stamp: { ...stamp, hlc: own.stamp.hlc } });
+  const checksum = contentChecksum(undefined, own.checksumAlgorithm, site.checksum);
+  const empty = { content: undefined, deleted: true, kind: 'delete', checksum };
+  const dropped = checkVersion({ ...own, ...empty, stamp: { ...stamp, hlc: own.stamp.hlc } });
   const received: Received = { version: dropped, take: 'merged', seen: revision };
   const type = contentType === undefined ? {} : { contentType };
   return { namespace, key, ...origin, received, ...(content && { content, ...type }) };
@@ -117,7 +120,7 @@ function instead(site: OwnSite, letter: DeadLetter, origin: DropOptions): Write 
 
 function letterIn({ books }: OwnSite, call: string, id: string): DeadLetter {
   checkArgument(`${call}: id`, id, TEXT);
-  const letter = [...books.letters()].find((each) => each.id === id);
+  const letter = books.letters.read(id);
   if (letter !== undefined) return letter;
   const message = `${call}: no dead letter has the id '${id}'; it may have been taken meanwhile`;
   throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });

@@ -25,6 +25,7 @@ import type { VersionPlanner } from '../version-planner.ts';
 import type { SyncLimits } from './engine-options.ts';
 import { describeGap } from './namespace-gap.ts';
 import type { Peer } from './peer.ts';
+import { noteContact } from './silences.ts';
 
 export interface OwnSiteOptions {
   readonly machine: KvMachine;
@@ -167,6 +168,7 @@ export class OwnSite {
     const { held, wallMs } = standing;
     const { clock } = this.#options;
     peer.heardMs = clock.now();
+    noteContact(this, peer);
     if (isOvertaken(standing, peer.standing)) return;
     peer.standing = standing;
     peer.clockOffsetMs = wallMs - Math.floor(clock.wallMs());
@@ -222,15 +224,35 @@ export class OwnSite {
    * Begins an epoch. Returns false if somebody else has done so meanwhile: then that one counts.
    */
   async beginEpoch(since: number, reason: EpochEvent['reason']): Promise<boolean> {
-    const { cluster, logger, onEpoch, random } = this.#options;
     const { site: from } = this.log;
-    const epoch = Array.from({ length: 4 }, () => digitsOf(random())).join('');
-    await this.propose({ type: 'epoch', from, epoch, since, cluster: cluster() });
+    const epoch = this.#drawEpoch();
+    await this.propose({ type: 'epoch', from, epoch, since, cluster: this.cluster });
+    return this.#announce(from, epoch, since, reason);
+  }
+
+  /** Gives the writes from before this site had a name dots of its own. Needs machine version 7. */
+  async restamp(): Promise<boolean> {
+    const { site: from, revision: since } = this.log;
+    const epoch = this.#drawEpoch();
+    await this.propose({ type: 'restamp', from, epoch });
+    return this.#announce(from, epoch, since, 'renamed');
+  }
+
+  #drawEpoch(): string {
+    return Array.from({ length: 4 }, () => digitsOf(this.#options.random())).join('');
+  }
+
+  async #announce(
+    from: string,
+    epoch: string,
+    since: number,
+    reason: EpochEvent['reason'],
+  ): Promise<boolean> {
     await this.refresh();
     const { site } = this.log;
     if (site !== `${this.name}@${epoch}`) return false;
-    logger.info({ site, from, since, reason }, 'this site has begun a new epoch');
-    onEpoch({ site, since, reason });
+    this.logger.info({ site, from, since, reason }, 'this site has begun a new epoch');
+    this.#options.onEpoch({ site, since, reason });
     return true;
   }
 

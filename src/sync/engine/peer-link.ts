@@ -246,7 +246,6 @@ export class PeerLink {
     const { clockOffsetMs, heardMs, site } = this.peer;
     const { clock } = this.#site;
     const { isWhole, revision } = this.#taken();
-    const letters = [...this.#site.books.letters()].filter(({ from }) => from === site);
     const isHeard = heardMs !== undefined;
     return {
       site,
@@ -256,7 +255,7 @@ export class PeerLink {
       sent: this.peer.acknowledged,
       taken: revision,
       isComplete: isWhole,
-      deadLetters: letters.length,
+      deadLetters: this.#site.books.letters.countFrom(site),
       lag: { revisions: this.lagOf('pull').revisions },
       clockOffsetMs,
       heardAt: isHeard ? Math.round(clock.wallMs() - (clock.now() - heardMs)) : 0,

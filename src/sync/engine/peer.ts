@@ -25,6 +25,8 @@ export class Peer {
   owesMarks = false;
   /** When the peer was last heard, by the clock of this process. Undefined: not since the start. */
   heardMs: number | undefined;
+  /** This member is storing that the peer is not silent any more. */
+  isEndingSilence = false;
   /** By how much its clock is ahead of the one here, in ms. */
   clockOffsetMs = 0;
   /** The peer has taken everything up to this revision of the log here. */
@@ -33,6 +35,11 @@ export class Peer {
   checked = 0;
   /** The last batch from the peer was not all that it had, or could not be taken. */
   hasMore = false;
+  /** How often in a row a batch from this place in the peer's log was too large. */
+  refusals: { readonly after: Place | undefined; readonly count: number } = {
+    after: undefined,
+    count: 0,
+  };
   /** When the last batch went either way, by the clock of this process. */
   movedMs = 0;
   /** When a question of the peer was last answered with news. */

@@ -6,6 +6,7 @@ import { DEFAULT_SITE, type KvMachine } from '../../kv/index.ts';
 import { type SiteId, siteNameOf } from '../../versions/index.ts';
 import type { SyncProposer } from './engine-options.ts';
 import type { OwnSite } from './own-site.ts';
+import { nameEarlierWrites } from './unnamed-writes.ts';
 
 const RETRY_MS = 100;
 /** How long the start may take. */
@@ -29,7 +30,7 @@ export async function prepareSite(
     try {
       await site.refresh();
       await adoptName(site, proposer);
-      return await beginEpochIfNeeded(site);
+      return await beginEpochs(site, signal);
     } catch (error) {
       const { code, message, retryable } = error as Partial<CoxswainError>;
       const mayPass = retryable === true || (code === 'ERR_INVALID_OPTION' && message !== NO_NAME);
@@ -73,17 +74,23 @@ async function adoptName(site: OwnSite, proposer: SyncProposer): Promise<void> {
   site.logger.warn({ site: site.log.site, given: wanted.site }, message);
 }
 
-async function beginEpochIfNeeded(site: OwnSite): Promise<void> {
+async function beginEpochs(site: OwnSite, signal: AbortSignal): Promise<void> {
   const { books, log } = site;
   if (log.site === DEFAULT_SITE) {
     throw new CoxswainError('ERR_INVALID_OPTION', NO_NAME, { outcome: 'not-applied' });
   }
+  if (log.cluster === undefined) {
+    await nameEarlierWrites(site, signal);
+    // Another member may have been faster.
+    if (log.cluster === undefined) await site.beginEpoch(log.revision, 'first');
+    return;
+  }
   const before = log.closed.at(-1);
   const isRenamed = before !== undefined && siteNameOf(before.site) !== site.name;
-  if (log.cluster === undefined) await site.beginEpoch(log.revision, 'first');
   // Another copy may have had the new name before, and with it the epoch from the settings.
-  else if (isRenamed && books.confirmed() === 0) await site.beginEpoch(before.end, 'renamed');
+  if (isRenamed && books.confirmed() === 0) await site.beginEpoch(before.end, 'renamed');
   // The last writes in the store of a single member may never have been confirmed. Then peers
   // know others under their revisions.
   else if (log.cluster !== site.cluster) await site.beginEpoch(books.confirmed(), 'recovered');
+  await nameEarlierWrites(site, signal);
 }

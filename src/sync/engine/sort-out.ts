@@ -1,7 +1,7 @@
 // Separates versions that cannot be taken from the others. They are stored as dead letters, so none
 // is lost, and none keeps the others back.
 import { CoxswainError } from '../../errors.ts';
-import { contentChecksum, type Write } from '../../kv/index.ts';
+import { contentChecksum, DEFAULT_SITE, type Write } from '../../kv/index.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import {
   checkVersion,
@@ -11,8 +11,21 @@ import {
   isUsualVersion,
   type Version,
 } from '../../versions/index.ts';
-import { BOOKS, contextOf, type DeadLetter, encodeLetter, keyOfLetter } from '../stream/index.ts';
+import {
+  BOOKS,
+  contextOf,
+  type DeadLetter,
+  encodeLetter,
+  keyOfLetter,
+  type LetterHead,
+} from '../stream/index.ts';
 import type { OwnSite } from './own-site.ts';
+
+const NONE: readonly LetterHead[] = [];
+/** In the id of a letter whose version was written under the default site. */
+const UNNAMED = ` ${DEFAULT_SITE}:`;
+const NO_NAME =
+  'it was written before its site had a name: upgrade that site, and restart its engine';
 
 export interface Sorted {
   readonly versions: readonly Version[];
@@ -20,38 +33,39 @@ export interface Sorted {
   readonly letters: readonly Write[];
 }
 
-type Fault = Pick<DeadLetter, 'dueMs' | 'message' | 'reason'>;
+export type Fault = Pick<DeadLetter, 'dueMs' | 'message' | 'reason'>;
 
-/** `isThorough` also compares checksums, which the machine does as well. */
+/**
+ * `isThorough` also compares checksums, which the machine does as well. With `refusal`, every
+ * version becomes a letter: for that reason, unless it has a fault of its own.
+ */
 export function sortOut(
   site: OwnSite,
   from: string,
   versions: readonly Version[],
   isThorough: boolean,
+  refusal?: Fault,
 ): Sorted {
   const nowMs = site.clock.wallMs();
-  const waiting = new Map<string, DeadLetter[]>();
-  for (const letter of site.books.letters()) {
-    const ofKey = `${letter.id.split(' ', 2).join(' ')} `;
-    const others = waiting.get(ofKey) ?? [];
-    others.push(letter);
-    waiting.set(ofKey, others);
-  }
+  const waiting = site.books.letters;
+  const hasLetters = waiting.size > 0;
   const taken: Version[] = [];
   const letters = new Map<string, Write>();
   for (const version of versions) {
-    const fault = faultOf(site, version, nowMs, isThorough);
+    const fault = faultOf(site, version, nowMs, isThorough) ?? refusal;
     if (fault === undefined) taken.push(version);
-    if (fault === undefined && waiting.size === 0) continue;
-    const [ofKey, key] = nameOfLetter(site, version);
-    const ctx = contextOf(version);
-    const others = waiting.get(ofKey) ?? [];
-    const own = { id: key, ctx };
+    const others = hasLetters ? waiting.about(version) : NONE;
+    if (fault === undefined && others.length === 0) continue;
+    const own = { id: idOfLetter(site, version), ctx: contextOf(version) };
     if (fault !== undefined && others.some((letter) => standsFor(letter, own))) continue;
-    for (const { id } of others.filter((letter) => standsFor(own, letter))) {
-      letters.set(id, { namespace: BOOKS, key: id, delete: true });
+    const isNamed = own.ctx[DEFAULT_SITE] === undefined;
+    for (const letter of others) {
+      // A peer that has restamped its unnamed writes sends them again, under other dots.
+      const isRestamped = isNamed && letter.from === from && letter.id.includes(UNNAMED);
+      if (!isRestamped && !standsFor(own, letter)) continue;
+      letters.set(letter.id, { namespace: BOOKS, key: letter.id, delete: true });
     }
-    if (fault !== undefined) letters.set(key, letterOf(key, version, { from, ...fault }));
+    if (fault !== undefined) letters.set(own.id, letterOf(own.id, version, { from, ...fault }));
   }
   return { versions: taken, letters: [...letters.values()] };
 }
@@ -64,7 +78,7 @@ export function sortOut(
 export function checkRoom(site: OwnSite, from: string, letters: readonly Write[]): void {
   const isNew = ({ key }: Write) => site.log.latest(BOOKS, key)?.deleted !== false;
   if (letters.filter(isNew).length <= letters.filter((write) => write.delete).length) return;
-  const { length } = [...site.books.letters()].filter((letter) => letter.from === from);
+  const length = site.books.letters.countFrom(from);
   const { maxDeadLetters } = site.limits;
   if (length < maxDeadLetters) return;
   const message =
@@ -98,6 +112,7 @@ export function faultOf(
   }
   const excess = faultOfLimits(version);
   if (excess !== undefined) return { reason: 'type', message: excess };
+  if (version.stamp.dot.site === DEFAULT_SITE) return { reason: 'type', message: NO_NAME };
   const writtenMs = hybridTimeMs(version.stamp.hlc);
   const dueMs = writtenMs - maxAheadMs;
   const isEarly = dueMs > nowMs;
@@ -117,7 +132,7 @@ function letterOf(key: string, version: Version, about: Fault & { readonly from:
   return { namespace: BOOKS, key, content, contentType: 'application/json' };
 }
 
-function nameOfLetter({ checksum }: OwnSite, version: Version): ReturnType<typeof keyOfLetter> {
+function idOfLetter({ checksum }: OwnSite, version: Version): string {
   return keyOfLetter(version, (text) => {
     const bytes = encodeUtf8(text);
     return [0n, 1n].map((seed) => checksum(bytes, seed).toString(16)).join('-');

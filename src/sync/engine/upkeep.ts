@@ -1,9 +1,11 @@
 // What the asking member does from time to time: it takes dead letters whose time has come, and
 // lets the machine forget deletions that every peer has heard of.
 import type { Cancel, Clock } from '../../contracts/index.ts';
-import { takeDueLetters } from './due-letters.ts';
+import { DueLetters } from './due-letters.ts';
+import { removeUnusedParts } from './letter-parts.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
+import { noteSilence, storedSilenceMs } from './silences.ts';
 import type { Taker } from './taker.ts';
 
 const EVERY_MS = 60_000;
@@ -44,14 +46,12 @@ export class Upkeep {
   start(): void {
     const { clock } = this.#site;
     this.#startedMs = clock.now();
-    // Each attempt costs an entry in the log, so a letter that was refused waits for a while.
-    const refused = new Set<string>();
+    const letters = new DueLetters(this.#site, this.#taker, this.#onError);
     this.#timers = [
-      every(clock, EVERY_MS, async () => refused.clear()),
+      every(clock, EVERY_MS, () => this.#noteSilences().catch(this.#onError)),
       every(clock, EVERY_MS, () => this.forget().catch(this.#onError)),
-      every(clock, LETTERS_MS, () =>
-        takeDueLetters(this.#site, this.#taker, refused, this.#onError).catch(this.#onError),
-      ),
+      every(clock, EVERY_MS, () => removeUnusedParts(this.#site).catch(this.#onError)),
+      every(clock, LETTERS_MS, () => letters.take().catch(this.#onError)),
     ];
   }
 
@@ -65,7 +65,9 @@ export class Upkeep {
     const { books, clock, limits, log, logger, machine } = this.#site;
     const live = this.#peers().flatMap(({ expiryMs, peer }) => {
       const silentMs = clock.now() - Math.max(peer.heardMs ?? 0, this.#startedMs);
-      return silentMs < expiryMs ? peer : [];
+      const unheardMs = peer.heardMs === undefined ? Infinity : silentMs;
+      const storedMs = Math.min(unheardMs, storedSilenceMs(this.#site, peer));
+      return Math.max(silentMs, storedMs) < expiryMs ? peer : [];
     });
     const { maxTombstones } = limits;
     const taken = Math.min(log.revision, ...live.map(({ acknowledged }) => acknowledged));
@@ -79,6 +81,10 @@ export class Upkeep {
     const command = { type: 'forget', revision, known: books.known() } as const;
     while (((await this.#site.propose(command)).removed ?? 0) > 0);
     this.#forgotten = revision;
+  }
+
+  async #noteSilences(): Promise<void> {
+    for (const { expiryMs, peer } of this.#peers()) await noteSilence(this.#site, peer, expiryMs);
   }
 }
 

@@ -1,8 +1,8 @@
 // Reads what a site has stored about its peers, now or as of an earlier revision, and works out
 // which writes the site knows.
 import type { SiteId, SiteLog, Vector, Version } from '../../versions/index.ts';
-import { type DeadLetter, decodeLetter, FIRST_LETTER_KEY, isLetterKey } from './dead-letter.ts';
 import { type Knowledge, KnowledgeSum } from './knowledge.ts';
+import { LetterIndex } from './letter-index.ts';
 import {
   BOOKS,
   decodeRecord,
@@ -20,14 +20,16 @@ export class Books {
   readonly log: SiteLog;
   /** The namespaces that this site replicates, sorted. */
   readonly namespaces: readonly string[];
+  /** Versions that could not be taken. */
+  readonly letters: LetterIndex;
   /** Decoded records, by the version that holds them. */
   readonly #records = new WeakMap<Version, PeerRecord>();
-  readonly #letters = new WeakMap<Version, DeadLetter>();
   /** What `knowledge` returned last, and for which state. */
   #last: { readonly at: string; readonly knowledge: Knowledge } | undefined;
 
   constructor(log: SiteLog, namespaces: readonly string[]) {
     this.log = log;
+    this.letters = new LetterIndex(log);
     this.namespaces = [...namespaces].sort();
   }
 
@@ -67,7 +69,7 @@ export class Books {
       sum.add({ known: { [former]: Math.min(end, at) } });
     }
     if (at > 0) sum.set(site, at, this.log.markAt(at));
-    for (const { ctx } of this.letters(revision)) exclude(sum, ctx, site);
+    exclude(sum, this.letters.lowest(at), site);
     return limited(sum, site);
   }
 
@@ -85,26 +87,10 @@ export class Books {
     return revision;
   }
 
-  /** Versions that could not be taken. */
-  *letters(revision?: number): Generator<DeadLetter, void, undefined> {
-    for (const version of this.#keys(FIRST_LETTER_KEY, revision)) {
-      if (!isLetterKey(version.key)) return;
-      if (version.deleted || version.content === undefined) continue;
-      let letter = this.#letters.get(version);
-      if (letter === undefined) {
-        letter = decodeLetter(version.key, version.content);
-        this.#letters.set(version, letter);
-      }
-      yield letter;
-    }
-  }
-
   /** The keys of which a version waits. */
   waitingIn(namespace: string): readonly string[] {
-    const names = [...this.letters()].map(({ version }) => version as Partial<Version> | null);
-    return names.flatMap((version) => {
-      return version?.namespace === namespace ? (version.key ?? []) : [];
-    });
+    const letters = this.letters.all().filter((letter) => letter.namespace === namespace);
+    return letters.flatMap(({ key }) => key ?? []);
   }
 
   /** Those of the namespaces that this site replicates, too. */

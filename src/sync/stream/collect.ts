@@ -5,7 +5,7 @@ import type { Books } from './books.ts';
 import type { Batch, BatchLimits, Page, Standing } from './messages.ts';
 import type { Cursor, Place, Scan } from './places.ts';
 import { readPage } from './read-page.ts';
-import { Room } from './room.ts';
+import { fitOneMessage, Room } from './room.ts';
 
 /** The most revisions to look through for one batch, however few of them the peer lacks. */
 const MAX_REVISIONS = 10_000;
@@ -32,7 +32,7 @@ export function collect(
     const next = { cursor: cursorAt(log, revision), scan, namespaces: shared };
     return { after: held, next, versions: [], isMore: scan !== undefined, floor };
   }
-  const tail = readTail(log, after, limits, {
+  const tail = new Tail(log, after, limits, {
     namespaces: shared,
     known: isSameSet ? known : {},
   });
@@ -43,10 +43,11 @@ export function collect(
   if (held?.scan === undefined || isFull) {
     const scan = held?.scan;
     const versions = [...tail.versions.values()];
-    const vector = isSameSet && scan === undefined ? books.knowledge(tail.revision) : {};
+    const vector = isSameSet && scan === undefined ? books.knowledge(tail.wholeRevision) : {};
     const isMore = isBehind || scan !== undefined;
     const next = { cursor, scan, namespaces: shared };
-    return { after: held, next, versions, ...vector, isMore, floor };
+    const count = versions.length > 1 ? { transactions: tail.transactions } : {};
+    return { after: held, next, versions, ...count, ...vector, isMore, floor };
   }
   const { upTo, same, versions } = readPage(log, held.scan, limits, digests);
   const page: Page = {
@@ -61,7 +62,7 @@ export function collect(
   if (tail.versions.size > 0) {
     for (const { key, namespace } of versions) tail.versions.delete(`${namespace}/${key}`);
   }
-  const vector = isSameSet && scan === undefined ? books.knowledge(tail.revision) : {};
+  const vector = isSameSet && scan === undefined ? books.knowledge(tail.wholeRevision) : {};
   return {
     ...{
       after: held,
@@ -94,8 +95,10 @@ export function revisionAfter(
   if (held === undefined) return undefined;
   const { cursor } = held;
   if (cursor.site === site) return cursor.revision;
-  const epoch = closed.find((epoch) => epoch.site === cursor.site);
-  return epoch === undefined ? undefined : Math.min(cursor.revision, epoch.end);
+  const at = closed.findIndex((epoch) => epoch.site === cursor.site);
+  const epoch = closed[at];
+  if (epoch === undefined || closed.slice(at).some((each) => each.isRestamped)) return undefined;
+  return Math.min(cursor.revision, epoch.end);
 }
 
 interface Wanted {
@@ -103,25 +106,65 @@ interface Wanted {
   readonly known: Vector;
 }
 
-function readTail(log: SiteLog, after: number, limits: BatchLimits, wanted: Wanted) {
-  const versions = new Map<string, Version>();
-  const room = new Room(limits);
-  let revision = after;
-  while (revision < log.revision && revision - after < MAX_REVISIONS) {
-    const next = log.after(revision);
-    if (next === undefined) break;
-    const shared = next.versions.filter(({ namespace }) => wanted.namespaces.includes(namespace));
-    const news = shared.filter((version) => isNews(version, wanted.known));
-    if (!room.isEmpty && room.isTooSmallFor(...news)) break;
-    // Of each key only the latest version is sent. The peer may know it although it lacks this one.
-    for (const { key, namespace } of shared) versions.delete(`${namespace}/${key}`);
-    for (const version of news) {
-      versions.set(`${version.namespace}/${version.key}`, version);
-      room.take(version);
+/** The changes after a cursor: whole transactions, or a part of one that no message can hold. */
+class Tail {
+  readonly versions = new Map<string, Version>();
+  /** The last revision that was read. */
+  revision: number;
+  /** The end of the last transaction that was read completely. */
+  wholeRevision: number;
+  /** The number of transactions of which the peer lacks something. */
+  transactions = 0;
+  readonly #room: Room;
+  readonly #wanted: Wanted;
+
+  constructor(log: SiteLog, after: number, limits: BatchLimits, wanted: Wanted) {
+    this.revision = after;
+    this.wholeRevision = after;
+    this.#room = new Room(limits);
+    this.#wanted = wanted;
+    while (this.revision < log.revision && this.revision - after < MAX_REVISIONS) {
+      const next = log.after(this.revision);
+      if (next === undefined) return;
+      const start = next.revision - next.versions.length;
+      const news = start < this.revision ? undefined : this.#newsIn(next.versions);
+      if (news === undefined || !fitOneMessage(news)) {
+        if (this.#room.isEmpty) this.#readPart(next.versions, start);
+        return;
+      }
+      if (!this.#room.takes(news)) return;
+      for (const version of next.versions) this.#add(version);
+      if (news.length > 0) this.transactions++;
+      this.revision = next.revision;
+      this.wholeRevision = next.revision;
     }
-    revision = next.revision;
   }
-  return { versions, revision };
+
+  /** `start` is the revision before the transaction. */
+  #readPart(versions: readonly Version[], start: number): void {
+    this.wholeRevision = start;
+    for (let at = this.revision - start; at < versions.length; at++) {
+      const version = versions[at] as Version;
+      if (!this.#room.takes(this.#newsIn([version]))) return;
+      this.#add(version);
+      this.revision++;
+    }
+    this.wholeRevision = this.revision;
+  }
+
+  #newsIn(versions: readonly Version[]): readonly Version[] {
+    const { known, namespaces } = this.#wanted;
+    return versions.filter((each) => namespaces.includes(each.namespace) && isNews(each, known));
+  }
+
+  /** Of each key only the latest version is sent. The peer may know it although it lacks others. */
+  #add(version: Version): void {
+    const { known, namespaces } = this.#wanted;
+    if (!namespaces.includes(version.namespace)) return;
+    const name = `${version.namespace}/${version.key}`;
+    this.versions.delete(name);
+    if (isNews(version, known)) this.versions.set(name, version);
+  }
 }
 
 /** A decision without a write of its own is news to everybody who knows both sides. */

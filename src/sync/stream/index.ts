@@ -6,8 +6,13 @@ export {
   contextOf,
   type DeadLetter,
   type DeadLetterReason,
+  encodeHead,
   encodeLetter,
+  FIRST_PART_KEY,
+  idOfPart,
   keyOfLetter,
+  keyOfPart,
+  type LetterHead,
 } from './dead-letter.ts';
 export { digestsBehind } from './digests.ts';
 export type { StreamEffect, StreamEvent } from './events.ts';
@@ -41,6 +46,7 @@ export { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from './prefixes.ts';
 export { readAnswer, readQuestion } from './read-message.ts';
 export { readPage } from './read-page.ts';
 export { isFromLostHistory, recognise, restoredAt } from './recognise.ts';
+export { MAX_BATCH_VERSIONS } from './room.ts';
 export {
   commonPlan,
   decodePlan,

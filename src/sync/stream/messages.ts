@@ -58,13 +58,15 @@ export interface Page extends Scan {
 
 /**
  * All transactions between two places in a log: each key once, as it is at the second place. It
- * never ends inside a transaction.
+ * ends inside a transaction only if that is too long for one message.
  */
 export interface Batch {
   /** The batch follows this place. It is out of date if the receiver is at another one. */
   readonly after: Place | undefined;
   readonly next: Place;
   readonly versions: readonly Version[];
+  /** The number of transactions that several versions are from. Earlier releases do not say. */
+  readonly transactions?: number | undefined;
   /** The versions as they were received, in their byte form. */
   readonly block?: Uint8Array | undefined;
   /** All writes that the sender knew at `next`. Undefined while a scan goes on. */

@@ -100,6 +100,7 @@ const PACKED_BATCH = objectOf<Omit<Batch, 'block' | 'versions'> & { versions: Ui
   ),
   isMore: BOOLEAN,
   floor: COUNT,
+  transactions: optional(COUNT),
   versions: BYTES,
 });
 

@@ -63,9 +63,8 @@ class OpenPage implements ReadPage {
 
   /** Returns false if the page is full. */
   add(version: Version): boolean {
-    if (!this.#room.isEmpty && this.#room.isTooSmallFor(version)) return false;
+    if (!this.#room.takes([version])) return false;
     this.versions.push(version);
-    this.#room.take(version);
     this.upTo = version.key;
     return true;
   }

@@ -84,17 +84,20 @@ export class EngineSite {
   readonly receivers: readonly VersionReceiver<unknown>[];
   /** Moves the clock of this site, in ms. */
   skewMs = 0;
+  /** The version in force. */
+  machineVersion: number;
   #index = 0;
 
   constructor(world: SyncWorld, name: string, machine: KvMachine, options: SiteOptions) {
     const { engine, namespaces = ['shop'], peers = [], receiver } = options;
-    const { machineVersion = machine.version } = options;
+    this.machineVersion = options.machineVersion ?? machine.version;
     this.name = name;
     this.machine = machine;
     const clock = this.#clockFrom(world.clock);
     const own: SyncProposer = {
       propose: async (command) => {
         const [index, term, timeMs] = [++this.#index, 1, Math.floor(clock.wallMs())];
+        const { machineVersion } = this;
         const context = { index, term, timeMs, machineVersion, random: () => 0 };
         const result = machine.apply(codec.decode(codec.encode(command)), context);
         return { result, index, term };

@@ -88,7 +88,7 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: BOOKS,
-        find: 'for (const { ctx } of this.letters(revision)) exclude(sum, ctx, site);',
+        find: 'exclude(sum, this.letters.lowest(at), site);',
         replace: '',
       },
     ],

@@ -1,30 +1,15 @@
 // Batches that are too large for one command of the receiver, and the largest transactions.
-import { CoxswainError, msgpack } from 'coxswain';
+import { CoxswainError } from 'coxswain';
 import { resolvers } from 'coxswain/conflicts';
-import { type KvCommand, proposeWrites } from 'coxswain/kv';
-import type { SyncProposer } from 'coxswain/sync';
-import { afterEach, describe, expect, test } from 'vitest';
+import { proposeWrites } from 'coxswain/kv';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { limited } from '../../../support/sync/limited.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
-
-const codec = msgpack<KvCommand>();
 
 let world: SyncWorld;
 afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
-
-/** Refuses long commands, as a node does. `limit.bytes` can be raised later. */
-function limited(limit: { bytes: number }) {
-  return (proposer: SyncProposer): SyncProposer => ({
-    ...proposer,
-    propose: async (command) => {
-      const { length } = codec.encode(command);
-      if (length <= limit.bytes) return proposer.propose(command);
-      const message = `the command takes ${length} bytes; limits.maxCommandBytes is ${limit.bytes}`;
-      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
-    },
-  });
-}
 
 function write(site: EngineSite, keys: readonly string[], bytes: number): Promise<unknown> {
   const content = Buffer.from(JSON.stringify(`${site.name}${'x'.repeat(bytes)}`));
@@ -42,21 +27,22 @@ const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `key
 describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (way) => {
   const isPulling = way === 'pulls';
 
-  async function start() {
+  async function start(machineVersion = 7) {
     world = new SyncWorld();
     const limit = { bytes: 20_000 };
     const eu = await world.site('eu', { peers: [isPulling ? { site: 'us' } : 'us'] });
     const us = await world.site('us', {
       peers: [isPulling ? 'eu' : { site: 'eu' }],
       proposer: limited(limit),
+      machineVersion,
     });
     await eu.keys().set('first', 1);
     await world.clock.until(() => us.get('first') === 1);
-    return { eu, us, limit, asking: isPulling ? us : eu };
+    return { eu, us, asking: isPulling ? us : eu };
   }
 
   test('gets smaller batches until they fit', async () => {
-    const { asking, eu, us } = await start();
+    const { asking, eu, us } = await start(6);
     asking.engine.pause();
     for (const key of namesOf(100)) await write(eu, [key], 2000);
     asking.engine.resume();
@@ -64,16 +50,43 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
     expect(us.text()).toBe(eu.text());
   });
 
-  test('names the option to raise if one transaction does not fit, and then takes it', async () => {
-    const { asking, eu, us, limit } = await start();
+  test('takes a transaction that is longer than a command as one transaction', async () => {
+    const { eu, us } = await start();
+    const before = us.machine.revision;
     await write(eu, namesOf(20), 2000);
+    await world.agree();
+    const change = us.machine.changeAfter(before, { name: 'shop/', isPrefix: true });
+    expect(change.versions).toHaveLength(20);
+  });
+
+  test('divides only the transaction that does not fit before machine version 7', async () => {
+    const { asking, eu, us } = await start(6);
+    asking.engine.pause();
+    const before = us.machine.revision;
+    await write(eu, ['a', 'b', 'c'], 4000);
+    await write(eu, namesOf(20), 2000);
+    asking.engine.resume();
+    await world.agree();
+    const change = us.machine.changeAfter(before, { name: 'shop/', isPrefix: true });
+    expect(change.versions.map(({ key }) => key)).toEqual(['a', 'b', 'c']);
+  });
+
+  test('lets a value that does not fit wait alone, until the machine is upgraded', async () => {
+    const { eu, us } = await start(6);
+    await write(eu, ['long'], 50_000);
     await eu.keys().set('later', 1);
-    await world.clock.until(() => asking.status().state === 'resting');
-    expect(asking.status().reason).toContain('limits.maxCommandBytes is 20000');
-    expect([us.get('key 1'), us.get('later')]).toEqual([undefined, undefined]);
-    limit.bytes = 100_000;
-    await world.clock.until(() => us.get('later') === 1, 120_000);
-    expect(us.text()).toBe(eu.text());
+    await world.clock.until(() => us.get('later') === 1);
+    const message = expect.stringMatching(/^shop\/long .*limits.maxCommandBytes is 20000/);
+    const version = { key: 'long', value: eu.get('long') };
+    expect(us.engine.deadLetters.list()).toMatchObject([{ reason: 'refused', message, version }]);
+    await world.clock.advance(2000);
+    const propose = vi.spyOn(us.proposer, 'propose');
+    await world.clock.advance(120_000);
+    expect(propose.mock.calls.filter(([{ type }]) => type !== 'forget')).toEqual([]);
+    us.machineVersion = 7;
+    await us.keys().set('after the upgrade', 1);
+    await world.agree();
+    expect(us.status().deadLetters).toBe(0);
   });
 });
 
@@ -81,11 +94,12 @@ test('a member that has refused a batch is current once another member has taken
   world = new SyncWorld();
   const peers = [{ site: 'eu', addresses: ['eu'], strategies: [] }];
   const eu = await world.site('eu', { peers: ['us'] });
-  const us = await world.site('us', { peers, proposer: limited({ bytes: 5000 }) });
+  const us = await world.site('us', { peers });
   await eu.keys().set('first', 1);
   await world.agree();
-  await write(eu, ['long'], 10_000);
-  await world.clock.until(() => eu.status().state === 'resting');
+  vi.spyOn(us.proposer, 'propose').mockRejectedValue(new CoxswainError('ERR_DISK_FULL', 'full'));
+  await write(eu, ['long'], 10);
+  await world.clock.until(() => eu.status().reason === 'full');
   expect(us.status().state).toBe('syncing');
   const { engine } = await world.site('us-b', { machine: us.machine, peers });
   eu.engine.pause();
@@ -143,6 +157,8 @@ describe('a conflict about long values', () => {
     const us = await world.site('us', {
       peers: [{ site: 'eu', addresses: ['eu'], strategies: [] }],
       proposer: limited({ bytes: values * LENGTH + 5000 }),
+      // Later versions would take a longer command in chunks.
+      machineVersion: 6,
       ...options,
     });
     const pull = () => world.value(us.engine.tasks.done(us.engine.tasks.start('eu').id));

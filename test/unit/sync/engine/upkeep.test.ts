@@ -1,8 +1,9 @@
 // When deletions may be forgotten.
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { Peer } from '../../../../src/sync/engine/peer.ts';
 import { Upkeep } from '../../../../src/sync/engine/upkeep.ts';
 import { ManualClock } from '../../../../src/testkit/index.ts';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -13,7 +14,7 @@ test('a new leader waits for peers that have only talked to other members so far
     clock,
     limits: {},
     machine: { lastDeletionBeyond: () => 0 },
-    log: { revision: 10 },
+    log: { revision: 10, latest: () => undefined },
     books: { known: () => ({}) },
     propose: async (command) => {
       proposed.push(command);
@@ -30,4 +31,39 @@ test('a new leader waits for peers that have only talked to other members so far
   await clock.advance(31 * DAY_MS);
   await upkeep.forget();
   expect(proposed).toMatchObject([{ type: 'forget', revision: 10 }]);
+});
+
+describe('a site that is restarted more often than expiryMs', () => {
+  const peers = [{ site: 'us', expiryMs: 600_000 }];
+
+  async function start() {
+    const world = new SyncWorld();
+    let eu = await world.site('eu', { peers, settings: { keepRevisions: 1 } });
+    await eu.keys().set('a', 1);
+    await eu.keys().delete('a');
+    for (const value of [1, 2]) await eu.keys().set('b', value);
+    const restart = async () => {
+      await world.value(eu.engine.close());
+      eu = await world.site('eu', { peers, machine: eu.machine });
+      await world.clock.advance(240_000);
+      return eu.latest('a') !== undefined;
+    };
+    return { world, restart, eu };
+  }
+
+  test('forgets the deletions that a silent peer lacks, and not too early', async () => {
+    const { restart } = await start();
+    expect([await restart(), await restart(), await restart()]).toEqual([true, true, false]);
+  });
+
+  test('counts the silence again from when the peer was last heard', async () => {
+    const { restart, world } = await start();
+    await restart();
+    await restart();
+    const us = await world.site('us', {
+      peers: [{ site: 'eu', addresses: ['eu'], strategies: [] }],
+    });
+    await world.value(us.engine.dryRun('eu'));
+    expect([await restart(), await restart(), await restart()]).toEqual([true, true, false]);
+  });
 });
