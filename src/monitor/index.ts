@@ -29,6 +29,7 @@ export type { EngineTaskReport, FollowedTask } from './monitors/engine-tasks.ts'
 export { type FollowedChecker, followChecker } from './monitors/follow-checker.ts';
 export { type FollowedEngine, type FollowedPeer, followEngine } from './monitors/follow-engine.ts';
 export { type FollowedStatus, followTables } from './monitors/follow-tables.ts';
+export type { PeerContact } from './monitors/peer-presence.ts';
 export type { SyncMetrics } from './monitors/peer-record.ts';
 export type { StreamReport, SyncError } from './monitors/stream-record.ts';
 export {

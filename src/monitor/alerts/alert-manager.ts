@@ -47,8 +47,8 @@ export interface AlertManagerOptions {
   readonly everyMs?: number;
   /**
    * Is called for an alert, and again with `resolvedAt` when it has ended. After an exception, or
-   * 10 seconds, it is called again, up to five times in all. Pass on the signal, which is aborted
-   * when the time is up.
+   * 10 seconds, it is called again: five times in all, and then once a minute while the alert
+   * fires, or for a day if it has ended. Pass on the signal, which is aborted when the time is up.
    */
   readonly notify?: Notify;
   /** Its cluster and id become labels of the metrics. */
@@ -110,7 +110,8 @@ export class AlertManager
     this.#clock = clock;
     const guarded = logger === undefined ? silentLogger : guardLogger(logger);
     this.#mistakes = new HostMistakes(guarded);
-    this.#notifier = notify && new Notifier(notify, options.clock ?? systemClock, clock, guarded);
+    this.#notifier =
+      notify && new Notifier(notify, options.clock ?? systemClock, clock, guarded, this.#mistakes);
     this.#checkLater();
   }
 

@@ -4,12 +4,17 @@ import { checkOptions, type Rule, type Rules, wholeNumber } from '../../lib/chec
 import type { AlertRule } from './alert-rule.ts';
 import { HEARD_MS, SPARE_FROM, WINDOW_MS } from './node-readings.ts';
 
-/** The options of your `RaftNode` that decide what is slow, and what is little space. */
+/** What is slow and what is little space, as the options of your nodes and peers decide it. */
 export interface AlertRulesOptions {
   /** Default: [1000, 2000]. */
   readonly electionTimeoutMs?: readonly [min: number, max: number];
   /** Default: 64 MiB. */
   readonly minFreeBytes?: number;
+  /**
+   * For how long another site may be silent, in ms. Set it above the longest `pullIntervalMs`.
+   * Default 300,000.
+   */
+  readonly maxSilenceMs?: number;
 }
 
 export interface ReadyRule {
@@ -31,7 +36,11 @@ const TIMEOUTS: Rule = {
   accepted: 'a pair of whole numbers, as for a RaftNode',
   accepts: (value) => Array.isArray(value) && value.length === 2 && value.every(Number.isInteger),
 };
-const OPTIONS: Rules = { electionTimeoutMs: TIMEOUTS, minFreeBytes: wholeNumber(0) };
+const OPTIONS: Rules = {
+  electionTimeoutMs: TIMEOUTS,
+  minFreeBytes: wholeNumber(0),
+  maxSilenceMs: wholeNumber(1),
+};
 
 /** The ready-made rules for `AlertManager`. Throws ERR_INVALID_OPTION. */
 export function alertRules(options: AlertRulesOptions = {}): readonly AlertRule[] {
@@ -43,9 +52,12 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
   checkOptions(call, options, OPTIONS);
   const { electionTimeoutMs = [1000, 2000], minFreeBytes = 64 * 1024 * 1024 } = options;
   const [timeoutMs] = electionTimeoutMs;
-  return [...clusterRules(timeoutMs), ...memberRules(timeoutMs, minFreeBytes), ...SYNC_RULES].map(
-    (row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }),
-  );
+  return [
+    ...clusterRules(timeoutMs),
+    ...memberRules(timeoutMs, minFreeBytes),
+    ...SYNC_RULES,
+    ...presenceRules(options.maxSilenceMs ?? 5 * MINUTE_MS),
+  ].map((row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }));
 }
 
 function clusterRules(timeoutMs: number): readonly ReadyRule[] {
@@ -194,6 +206,35 @@ const SYNC_RULES: readonly ReadyRule[] = [
     query: 'max by (cluster_name, peer) (coxswain_sync_differs)',
   },
 ];
+
+function presenceRules(maxSilenceMs: number): readonly ReadyRule[] {
+  return [
+    {
+      rule: {
+        name: 'sync-silent',
+        metric: 'sync_silent_ms',
+        when: '>',
+        threshold: maxSilenceMs,
+        severity: 'warning',
+        advice:
+          'The peer is not heard, so its changes may be missing: see if it runs and connects.',
+      },
+      query: 'min by (cluster_name, peer) (coxswain_sync_silent_seconds)',
+    },
+    {
+      rule: {
+        name: 'sync-paused',
+        metric: 'sync_paused_ms',
+        when: '>',
+        threshold: 15 * MINUTE_MS,
+        severity: 'warning',
+        advice:
+          'Replication with the peer was paused and not resumed: call resume() on the engine.',
+      },
+      query: 'max by (cluster_name, peer) (coxswain_sync_paused_seconds)',
+    },
+  ];
+}
 
 function p99(histogram: string): string {
   const buckets = `rate(${histogram}_bucket[${WINDOW_MS / 1000}s])`;

@@ -22,6 +22,7 @@ export interface FollowedPeer {
 export interface FollowedEngine {
   readonly tasks?: { list(): readonly FollowedTask[] };
   peers(): readonly FollowedPeer[];
+  openConflicts?(): ReadonlyMap<string, number>;
   on(event: 'peer', listener: () => void): unknown;
   off(event: 'peer', listener: () => void): unknown;
 }
@@ -37,7 +38,8 @@ interface Seen {
 /**
  * Records what the engine takes from each peer; revisions count as records. Only the leader of a
  * cluster asks its peers, so pass the engine's `node` as well, unless it has none. The engine's
- * tasks are listed on every member. Returns a function that ends this. Throws ERR_INVALID_OPTION.
+ * tasks and open conflicts are reported on every member. Returns a function that ends this. Throws
+ * ERR_INVALID_OPTION.
  */
 export function followEngine(
   monitor: SyncMonitor,
@@ -61,6 +63,7 @@ export function followEngine(
     for (const site of present) named.add(site);
     // No later check would replace the result for a peer that was removed.
     for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
+    recordContacts(monitor, named, isAsking ? all : []);
     const peers = all.filter(({ state }) => {
       return isAsking && state !== 'paused' && state !== 'stopped';
     });
@@ -69,13 +72,50 @@ export function followEngine(
     for (const peer of peers) seen.set(peer.site, record(monitor, peer, seen.get(peer.site)));
   };
   const cancel = monitor.follow(update);
+  const cancelConflicts = followConflicts(monitor, engine);
   const cancelTasks = monitor.followTasks(() => engine.tasks?.list() ?? []);
   engine.on('peer', update);
+  // Silence counts from now, even if nobody reads the monitor for a long time.
+  if (node === undefined || node.metrics().role === 'leader')
+    recordContacts(monitor, named, engine.peers());
   return () => {
     cancel();
     cancelTasks();
+    cancelConflicts();
+    recordContacts(monitor, named, []);
     engine.off('peer', update);
     for (const site of [...seen.keys()]) leave(site);
+  };
+}
+
+function recordContacts(
+  monitor: SyncMonitor,
+  named: ReadonlySet<string>,
+  peers: readonly FollowedPeer[],
+): void {
+  const running = new Map(
+    peers.flatMap((peer) => (peer.state === 'stopped' ? [] : [[peer.site, peer]])),
+  );
+  for (const site of named) {
+    const peer = running.get(site);
+    const contact = peer && { isPaused: peer.state === 'paused', heardAt: peer.heardAt };
+    monitor.recordContact(site, contact);
+  }
+}
+
+/** Conflicts are counted for each reading, and not for each event of the engine. */
+function followConflicts(monitor: SyncMonitor, engine: FollowedEngine): Cancel {
+  let counted: ReadonlyMap<string, number> = new Map();
+  const set = (counts: ReadonlyMap<string, number>) => {
+    for (const site of new Set([...counted.keys(), ...counts.keys()])) {
+      monitor.recordOpenConflicts(site, counts.get(site) ?? 0);
+    }
+    counted = counts;
+  };
+  const cancel = monitor.follow(() => set(engine.openConflicts?.() ?? new Map()));
+  return () => {
+    cancel();
+    set(new Map());
   };
 }
 

@@ -39,6 +39,19 @@ export const SYNC: readonly MonitorRow[] = [
     'gauge',
     '1 while there is something to do and nothing moves',
   ),
+  {
+    ...row('sync_silent_ms', 'sync_silent_seconds', 'gauge', 'Time since the peer was last heard'),
+    divisor: 1000,
+  },
+  {
+    ...row(
+      'sync_paused_ms',
+      'sync_paused_seconds',
+      'gauge',
+      'Time since the peer was paused, or 0',
+    ),
+    divisor: 1000,
+  },
   row('conflict_count', 'sync_conflicts', 'gauge', 'Conflicts that are not decided'),
   row('retry_count', 'sync_retries_total', 'counter', 'Attempts that were repeated'),
   row('records_synced', 'sync_records_total', 'counter', 'Records that were written'),

@@ -21,7 +21,9 @@ export class PeerRecord {
   succeeded = 0;
   failed = 0;
   retries = 0;
+  /** Open conflicts as the host has counted them, and as the engine has. They are the same ones. */
   conflicts = 0;
+  storedConflicts = 0;
   readonly #recent: TimeWindow<{ succeeded: number; failed: number }>;
   /** The last run in each direction. One that was cancelled does not count. */
   readonly #runs = new Map<string, SyncTask>();
@@ -100,7 +102,7 @@ export class PeerRecord {
       sync_lag_ms:
         runs.length === 0 ? undefined : Math.max(...runs.map((run) => run.lagMs(moment))),
       sync_success_rate: tried === 0 ? undefined : succeeded / tried,
-      conflict_count: sum((record) => record.conflicts),
+      conflict_count: sum((record) => Math.max(record.conflicts, record.storedConflicts)),
       retry_count: sum((record) => record.retries),
       records_synced: sum((record) => record.succeeded),
     };

@@ -3,6 +3,7 @@ import type { Cancel, Clock } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import {
+  BOOLEAN,
   checkArgument,
   checkOptions,
   FUNCTION,
@@ -20,6 +21,7 @@ import { momentOf } from '../moment.ts';
 import { CheckRecord, type CheckReport, checkReport, type FollowedCheck } from './check-record.ts';
 import { type EngineTaskReport, EngineTasks, type FollowedTask } from './engine-tasks.ts';
 import { type MonitorPart, metricsOf, readingsOf, SYNC } from './monitor-table.ts';
+import { type PeerContact, PeerPresence } from './peer-presence.ts';
 import { PeerRecord, type SyncMetrics } from './peer-record.ts';
 import { StreamRecord, type StreamReport, type SyncError } from './stream-record.ts';
 import {
@@ -61,6 +63,7 @@ export interface SyncMonitorStatus {
 const MOST_ERRORS = 10;
 const MOST_TEXT = 200;
 const CHANGE: Rule = { accepted: '1 or -1', accepts: (value) => value === 1 || value === -1 };
+const TIME: Rule = { accepted: 'a time in ms since 1970', accepts: Number.isFinite };
 const OUTCOME = oneOf('completed', 'failed', 'cancelled');
 const OPTIONS: Rules = {
   windowMs: wholeNumber(1),
@@ -85,6 +88,7 @@ export class SyncMonitor implements MetricSource, Readings {
   readonly #streams = new Map<string, StreamRecord>();
   readonly #checks = new Map<string, CheckRecord>();
   readonly #engineTasks = new EngineTasks();
+  readonly #presence = new PeerPresence();
   readonly #updates = new Set<() => void>();
   #lastSyncTime: number | undefined;
   #errors: readonly SyncError[] = [];
@@ -153,6 +157,26 @@ export class SyncMonitor implements MetricSource, Readings {
     checkArgument('SyncMonitor.recordConflict: change', change, CHANGE);
     const record = this.#peer(peer);
     record.conflicts = Math.max(0, record.conflicts + change);
+  }
+
+  /** Sets the number of open conflicts with a site. `followEngine` calls this. */
+  recordOpenConflicts(peer: string, count: number): void {
+    checkArgument('SyncMonitor.recordOpenConflicts: peer', peer, TEXT);
+    checkArgument('SyncMonitor.recordOpenConflicts: count', count, wholeNumber(0));
+    this.#peer(peer).storedConflicts = count;
+  }
+
+  /**
+   * Feeds `sync_silent_ms` and `sync_paused_ms`. Without `contact`, the peer is no longer followed
+   * here, which ends its alerts. `followEngine` calls this.
+   */
+  recordContact(peer: string, contact?: PeerContact): void {
+    checkArgument('SyncMonitor.recordContact: peer', peer, TEXT);
+    if (contact !== undefined) {
+      checkArgument('SyncMonitor.recordContact: isPaused', contact?.isPaused, BOOLEAN);
+      checkArgument('SyncMonitor.recordContact: heardAt', contact.heardAt, TIME);
+    }
+    this.#presence.record(peer, contact, momentOf(this.#clock));
   }
 
   /** The run is over. Its lag is reported until the next one, unless it was cancelled. */
@@ -290,7 +314,8 @@ export class SyncMonitor implements MetricSource, Readings {
       const values = record.values(moment);
       return { of: peer, labels: { ...labels, peer }, values, isOver: record.last === undefined };
     });
-    return [...peers, ...checks, ...this.#engineTasks.parts(labels, keyOfTasks)];
+    const presence = this.#presence.parts(labels, moment);
+    return [...peers, ...presence, ...checks, ...this.#engineTasks.parts(labels, keyOfTasks)];
   }
 
   #check(peer: string): CheckRecord {

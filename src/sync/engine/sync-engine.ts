@@ -8,6 +8,7 @@ import { guardLogger, HostMistakes, silentLogger, systemClock, Waits } from '../
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
 import { checkWait } from '../check-calls.ts';
+import { ConflictCounter } from '../conflict-counter.ts';
 import { BOOKS } from '../stream/index.ts';
 import { Answerer } from './answerer.ts';
 import { Bell } from './bell.ts';
@@ -101,6 +102,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
   readonly #closing = new AbortController();
   readonly #mistakes: HostMistakes;
   readonly #waits: Waits;
+  readonly #conflicts: ConflictCounter;
   #running: Running | undefined;
   #starting: Promise<void> | undefined;
   #asking: Promise<void> = Promise.resolve();
@@ -115,6 +117,8 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     const { logger = silentLogger } = options;
     this.#mistakes = new HostMistakes(logger === silentLogger ? logger : guardLogger(logger));
     this.#waits = new Waits(this.#clock);
+    const namespaces = options.receivers.map(({ namespace }) => namespace);
+    this.#conflicts = new ConflictCounter(options.machine.siteLog, namespaces);
     this.deadLetters = new DeadLetters((call) => this.#ready(call));
     this.tasks = new SyncTasks({
       linkOf: (call, site) => this.#linkOf(call, site),
@@ -165,6 +169,11 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
 
   peers(): readonly SyncPeerStatus[] {
     return [...this.#links.values()].map((link) => link.status());
+  }
+
+  /** The number of open conflicts on this member, by the site that wrote the other version. */
+  openConflicts(): ReadonlyMap<string, number> {
+    return this.#conflicts.counts();
   }
 
   /**

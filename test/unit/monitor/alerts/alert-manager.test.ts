@@ -171,20 +171,49 @@ describe('notify', () => {
     expect(calls).toEqual(['alert', 'resolved']);
   });
 
-  test('is called five times at most, and then the failure is counted', async () => {
-    const { manager } = watch({ notify });
-    answer = () => Promise.reject(new Error('no network'));
+  const failing = () => Promise.reject(new Error('no network'));
+  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+
+  test('is retried while the alert fires, until the pager is back', async () => {
+    const { manager } = watch({ notify, logger });
+    answer = failing;
     await set(200);
     await clock.advance(3_600_000);
-    expect(calls).toEqual(['alert', 'alert', 'alert', 'alert', 'alert']);
     expect(manager.collect()[1]?.samples[0]?.value).toBe(1);
-    // Nobody has heard of the alert, so nobody is told that it has ended.
+    answer = () => undefined;
+    calls.length = 0;
+    await clock.advance(60_000);
+    expect(calls).toEqual(['alert']);
+    await clock.advance(600_000);
     await set(1);
-    expect(calls).toHaveLength(5);
+    expect(calls).toEqual(['alert', 'resolved']);
+  });
+
+  test('is no longer retried once an alert that nobody has heard of is over', async () => {
+    watch({ notify, logger });
+    answer = failing;
+    await set(200);
+    await clock.advance(600_000);
+    await set(1);
+    calls.length = 0;
+    await clock.advance(600_000);
+    expect(calls).toEqual([]);
+  });
+
+  test('is retried for a day with the end of an alert', async () => {
+    const { manager } = watch({ notify, logger, everyMs: 2 ** 30 });
+    for (const value of [200, 1]) {
+      readings = [['lag', value, 'eu']];
+      manager.check();
+      await clock.settle();
+      answer = failing;
+    }
+    await clock.advance(2 * 86_400_000);
+    expect(calls.filter((each) => each === 'resolved')).toHaveLength(5 + 24 * 60 - 1);
   });
 
   test('is called for a new alert, although the end of the last one was never told', async () => {
-    watch({ notify });
+    watch({ notify, logger });
     await set(200);
     answer = () => Promise.reject(new Error('no network'));
     await set(1);

@@ -143,6 +143,18 @@ const cases: readonly RulesTest[] = [
     alert_rule_test: expecting('store-slow', { '9m': undefined, '11m': { member: 'a' } }),
   },
   {
+    name: 'sync-silent fires after five minutes, and sync-paused after fifteen',
+    interval: '15s',
+    input_series: [
+      series('sync_silent_seconds', b, '0+15x80'),
+      series('sync_paused_seconds', b, '0+15x80'),
+    ],
+    alert_rule_test: [
+      ...expecting('sync-silent', { '5m': undefined, '6m': { peer: 'b' } }),
+      ...expecting('sync-paused', { '15m': undefined, '16m': { peer: 'b' } }),
+    ],
+  },
+  {
     name: 'no-spare-voter is silent about a cluster of two',
     interval: '15s',
     input_series: [

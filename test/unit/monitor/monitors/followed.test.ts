@@ -1,7 +1,13 @@
 // What a monitor learns from a running sync engine, and from the replication of tables.
 import type { MetricsSnapshot } from 'coxswain';
 import type { SyncStatus } from 'coxswain/databases';
-import { followEngine, followTables, SyncMonitor } from 'coxswain/monitor';
+import {
+  AlertManager,
+  alertRules,
+  followEngine,
+  followTables,
+  SyncMonitor,
+} from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, describe, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
@@ -69,6 +75,74 @@ describe('a monitor that follows a SyncEngine', () => {
     const [healed] = monitor.streams();
     expect(healed).toMatchObject({ state: 'current', reason: undefined, lag: 0, lagMs: 0 });
     expect(healed?.recentErrors).toEqual(cut?.recentErrors);
+  });
+
+  const alertsOf = (monitor: SyncMonitor, options = {}) => {
+    const rules = alertRules(options);
+    const manager = new AlertManager({ rules, sources: [monitor], clock: world.clock });
+    return () => manager.active().map(({ of, rule }) => `${rule.name} ${of}`);
+  };
+
+  test('raises an alert for a peer that only calls in, when it falls silent', async () => {
+    world = new SyncWorld();
+    const hub = await world.site('hub', { peers: [{ site: 'shop' }, { site: 'never' }] });
+    await world.site('shop', { peers: ['hub'] });
+    const monitor = new SyncMonitor({ clock: world.clock });
+    followEngine(monitor, hub.engine);
+    const [active, patient] = [alertsOf(monitor), alertsOf(monitor, { maxSilenceMs: 3_600_000 })];
+    const silent = () => active().filter((each) => each.startsWith('sync-silent'));
+    await world.clock.advance(320_000);
+    expect(silent()).toEqual(['sync-silent never']);
+    hub.engine.removePeer('never');
+    world.lines.cut('shop');
+    await world.clock.advance(320_000);
+    expect([active(), patient()]).toEqual([['sync-silent shop'], []]);
+    world.lines.heal();
+    await world.clock.advance(180_000);
+    expect(active()).toEqual([]);
+  });
+
+  test('raises an alert for a peer that stays paused, and none for its silence', async () => {
+    const { eu, monitor } = await start();
+    const active = alertsOf(monitor);
+    await world.agree();
+    eu.engine.pause('us');
+    world.lines.cut('us');
+    await world.clock.advance(14 * 60_000);
+    expect(active()).toEqual([]);
+    await world.clock.advance(2 * 60_000);
+    expect(active()).toEqual(['sync-paused us']);
+    eu.engine.resume('us');
+    expect(readingsOf(monitor)).toMatchObject({ sync_paused_ms: 0, sync_silent_ms: 0 });
+  });
+
+  test.each([
+    ['in the log', {}],
+    ['beyond the log', { keepRevisions: 2 }],
+  ])('counts open conflicts, with changes %s', async (_, settings) => {
+    world = new SyncWorld();
+    const resolver = {
+      name: 'people',
+      deterministic: true,
+      resolve: () => ({ type: 'deferred', by: 'people' }),
+    };
+    const eu = await world.site('eu', { peers: ['us'], receiver: { resolver }, settings });
+    const us = await world.site('us', { peers: ['eu'], receiver: { resolver } });
+    const monitor = new SyncMonitor({ clock: world.clock });
+    followEngine(monitor, eu.engine);
+    await world.agree();
+    expect(monitor.metrics().conflict_count).toBe(0);
+    world.lines.cut('us');
+    for (const site of [eu, us]) for (const key of 'abc') await site.keys().set(key, site.name);
+    world.lines.heal();
+    await world.clock.advance(120_000);
+    expect(monitor.metrics('us').conflict_count).toBe(3);
+    const { conflicts } = eu.receivers[0];
+    for (const key of 'abc') {
+      const [stored] = await conflicts.about(key);
+      await conflicts.resolve(stored, { type: 'target', by: 'ann' });
+      expect(readingsOf(monitor)['conflict_count']).toBe(2 - 'abc'.indexOf(key));
+    }
   });
 
   test('speaks of a peer only on the member that leads', async () => {
