@@ -1,6 +1,7 @@
 // Decides who may see the data.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { hostOf } from './exchange.ts';
 import type { InspectorOptions } from './options.ts';
 
 /** `static` are the files of the page, which are the same for everybody. */
@@ -44,10 +45,11 @@ export function createGuard(access: InspectorOptions['access'] = 'loopback'): Gu
  * Another web site can give its own name the address 127.0.0.1 and so reach this server from the
  * browser of somebody who visits it. Such a request has the name of that site as its host.
  */
-function isLocal({ headers, socket }: IncomingMessage): boolean {
+function isLocal(request: IncomingMessage): boolean {
+  const { headers, socket } = request;
   return (
     LOOPBACK_SOCKET.test(socket.remoteAddress ?? '') &&
-    LOOPBACK_HOST.test(headers.host ?? '') &&
+    LOOPBACK_HOST.test(hostOf(request) ?? '') &&
     PROXY_HEADERS.every((name) => headers[name] === undefined)
   );
 }

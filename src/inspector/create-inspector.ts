@@ -1,5 +1,6 @@
 // A live page that shows how a cluster is, for any server of Node.js.
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { backgroundClock } from '../host/index.ts';
 import { createGuard } from './access.ts';
 import { Handler } from './handler.ts';
@@ -9,8 +10,9 @@ import { PageFiles } from './page-files.ts';
 import { Reporter } from './reporter.ts';
 import { Streams } from './streams.ts';
 
-/** Fits `createServer` of Node.js, and as middleware Express. */
+/** Fits `createServer` of `node:http` and `node:http2`, and as middleware Express. */
 export interface Inspector extends AsyncDisposable {
+  (request: Http2ServerRequest, response: Http2ServerResponse): void;
   (request: IncomingMessage, response: ServerResponse, next?: (error?: unknown) => void): void;
   /**
    * Ends the streams of all pages, without which `server.close()` would wait for them. Later
@@ -70,11 +72,13 @@ export function createInspector(options: InspectorOptions): Inspector {
     streams.close();
   };
   const inspector = (
-    request: IncomingMessage,
-    response: ServerResponse,
+    request: IncomingMessage | Http2ServerRequest,
+    given: ServerResponse | Http2ServerResponse,
     next?: (error?: unknown) => void,
   ): void => {
-    handler.answer(request, response, next).catch(() => {
+    // `exchange.ts` has the few differences between the two.
+    const response = given as ServerResponse;
+    handler.answer(request as IncomingMessage, response, next).catch(() => {
       // The function that decides about access has failed, so nobody gets in.
       if (response.headersSent) response.destroy();
       else response.writeHead(500).end();

@@ -1,6 +1,7 @@
 // Answers the requests of the page. Only `act` changes anything, and only by POST.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Guard } from './access.ts';
+import { hostOf, isOver } from './exchange.ts';
 import { FORMAT, type Hello } from './messages.ts';
 import type { Observer } from './observer.ts';
 import type { InspectorAction } from './options.ts';
@@ -74,7 +75,7 @@ export class Handler {
     }
     const isStatic = route.to === 'file' || route.to === 'redirect';
     const refusal = await this.#parts.guard(request, isStatic ? 'static' : 'data');
-    if (response.destroyed || response.headersSent) return;
+    if (isOver(response)) return;
     if (refusal !== undefined) this.#say(response, refusal.status, refusal.text, sharing);
     else if (this.#isClosed) this.#say(response, 503, 'The inspector is closed.', sharing);
     else if (route.to === 'file') await this.#sendFile(response, route.name, method === 'HEAD');
@@ -86,7 +87,7 @@ export class Handler {
 
   async #sendFile(response: ServerResponse, name: string, isHead: boolean): Promise<void> {
     const file = await this.#parts.files.find(name).catch(() => undefined);
-    if (response.destroyed || response.headersSent) return;
+    if (isOver(response)) return;
     if (file === undefined) {
       this.#say(response, 500, NOT_BUILT);
       return;
@@ -122,13 +123,13 @@ export class Handler {
   }
 
   async #act(
-    { headers }: IncomingMessage,
+    request: IncomingMessage,
     response: ServerResponse,
     { action: name, member }: Extract<Route, { to: 'act' }>,
   ): Promise<void> {
     const { actions, observer } = this.#parts;
     // Browsers name the page that sends a POST, so no other site can press the buttons.
-    if (!isSameOrigin(headers.origin, headers.host)) {
+    if (!isSameOrigin(request.headers.origin, hostOf(request))) {
       this.#say(response, 403, 'Only the page of this inspector may do that.');
       return;
     }
@@ -144,7 +145,7 @@ export class Handler {
       isDone = false;
     }
     if (!this.#isClosed) observer.tell(member, { what: 'action', name, isDone });
-    if (response.destroyed || response.headersSent) return;
+    if (isOver(response)) return;
     this.#say(response, isDone ? 204 : 409, isDone ? '' : 'The action failed.');
   }
 

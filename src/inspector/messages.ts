@@ -92,6 +92,8 @@ export interface Moment {
   readonly canCommit: boolean;
   readonly p50: number | undefined;
   readonly p99: number | undefined;
+  /** Of a leader: the most entries that a follower is known to lack. Earlier releases send none. */
+  readonly behind?: number | undefined;
 }
 
 /** The fields of a `Moment` in their order, as numbers. The role is an index in `ROLES`. */
@@ -100,17 +102,30 @@ export type PackedMoment = readonly (number | null)[];
 const ROLES: readonly MemberRole[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 
 export function momentOf(sample: MemberSample): Moment {
-  const { atMs, commit, health, last, p50, p99, role, term } = sample;
-  return { atMs, role, term, last, commit, canCommit: health.canCommit, p50, p99 };
+  const { atMs, commit, health, last, p50, p99, peers, role, term } = sample;
+  const matches = peers.flatMap(({ match }) => match ?? []);
+  const isKnown = role === 'leader' && matches.length > 0;
+  const behind = isKnown ? Math.max(0, last - Math.min(...matches)) : undefined;
+  return { atMs, role, term, last, commit, canCommit: health.canCommit, p50, p99, behind };
 }
 
 export function packMoment(moment: Moment): PackedMoment {
-  const { atMs, canCommit, commit, last, p50 = null, p99 = null, role, term } = moment;
-  return [atMs, ROLES.indexOf(role), term, last, commit, Number(canCommit), p50, p99];
+  const {
+    atMs,
+    behind = null,
+    canCommit,
+    commit,
+    last,
+    p50 = null,
+    p99 = null,
+    role,
+    term,
+  } = moment;
+  return [atMs, ROLES.indexOf(role), term, last, commit, Number(canCommit), p50, p99, behind];
 }
 
 export function unpackMoment(packed: PackedMoment): Moment {
-  const [atMs, role, term, last, commit, canCommit, p50, p99] = packed;
+  const [atMs, role, term, last, commit, canCommit, p50, p99, behind] = packed;
   return {
     atMs: atMs ?? 0,
     role: ROLES[role ?? 0] ?? 'follower',
@@ -120,6 +135,7 @@ export function unpackMoment(packed: PackedMoment): Moment {
     canCommit: canCommit === 1,
     p50: p50 ?? undefined,
     p99: p99 ?? undefined,
+    behind: behind ?? undefined,
   };
 }
 

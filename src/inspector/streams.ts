@@ -1,6 +1,7 @@
 // The open streams of pages. A page that does not read what it is sent must not take memory.
 import type { ServerResponse } from 'node:http';
 import type { Cancel, Clock } from '../contracts/index.ts';
+import { outputOf } from './exchange.ts';
 import type { Messages } from './messages.ts';
 
 const MAX_STREAMS = 16;
@@ -49,7 +50,7 @@ export class Streams {
     this.#cancel();
     for (const response of this.#open) {
       // The end would wait behind all that a page has not read, and `server.close()` with it.
-      if (response.writableNeedDrain) response.destroy();
+      if (outputOf(response).writableNeedDrain) response.destroy();
       else response.end();
     }
     this.#open.clear();

@@ -118,7 +118,7 @@ export const IMPORT_TABLE: ImportTable = {
   inspector: {
     imports: ['inspector/messages.ts', 'contracts', 'host', ...LEAVES],
     types: ['node', 'monitor', 'sync'],
-    packages: ['eventemitter3', 'node:crypto', 'node:fs', 'node:http'],
+    packages: ['eventemitter3', 'node:crypto', 'node:fs', 'node:http', 'node:http2'],
   },
   'inspector/messages.ts': { pure: true, imports: [], packages: [] },
   'inspector/page': {

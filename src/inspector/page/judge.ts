@@ -119,7 +119,19 @@ function judgeWriting(view: ClusterView): Verdict {
     const text = `${led} and hears ${them}, so only this browser is concerned. ${spare}`;
     return { level: 'good', title, text };
   }
+  if (view.leading === undefined) return judgeFromFollowers(view, `${led}. ${spare}`);
   return { level: 'good', title: 'Healthy', text: `${led}. ${spare}` };
+}
+
+/** A follower would say the same if all other followers were down. */
+function judgeFromFollowers({ leader, members }: ClusterView, text: string): Verdict {
+  const ids = members.filter(({ isHeard }) => isHeard).map(({ id }) => id);
+  return {
+    level: 'unknown',
+    title: `${say(ids, 'follows', 'follow')} ${leader}`,
+    text,
+    todo: `Open the inspector of ${leader}, or list all inspectors in the option members.`,
+  };
 }
 
 function adviceFor({ members }: ClusterView): string {

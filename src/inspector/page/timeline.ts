@@ -56,14 +56,21 @@ export function commitRate(histories: readonly (readonly Moment[])[]): readonly 
   });
 }
 
-/** How far the last member is behind the first one. A member that is down stays where it was. */
+/**
+ * How far the last member is behind the first one. A member that is down stays where it was. The
+ * leader also tells of members that the page does not listen to. A lone follower can tell nothing.
+ */
 export function furthestBehind(histories: readonly (readonly Moment[])[]): readonly Point[] {
-  const all = histories.flatMap((moments, of) => moments.map(({ atMs, last }) => [atMs, of, last]));
+  const all = histories.flatMap((moments, of) => moments.map((moment) => ({ ...moment, of })));
   const ends = new Map<number, number>();
   const points: [number, number][] = [];
-  for (const [atMs = 0, of = 0, last = 0] of all.sort(([a = 0], [b = 0]) => a - b)) {
+  let told: Point | undefined;
+  for (const { atMs, behind, last, of, role } of all.sort((a, b) => a.atMs - b.atMs)) {
     ends.set(of, last);
-    const value = Math.max(...ends.values()) - Math.min(...ends.values());
+    if (role === 'leader') told = [atMs, behind ?? 0];
+    const byLeader = told !== undefined && atMs - told[0] < GAP_MS ? told[1] : undefined;
+    if (byLeader === undefined && ends.size < 2) continue;
+    const value = Math.max(byLeader ?? 0, Math.max(...ends.values()) - Math.min(...ends.values()));
     const point = points.at(-1);
     if (point !== undefined && atMs - point[0] < STEP_MS) point[1] = value;
     else points.push([atMs, value]);

@@ -104,7 +104,7 @@ describe('the verdict', () => {
 
   test('of a page over one follower says what that one knows, and no more', () => {
     const found = verdict({ live: [follower('b')] });
-    expect(found.level).toBe('good');
+    expect(found).toMatchObject({ level: 'unknown', title: 'b follows a' });
     expect(found.text).toBe('a leads in term 3. Only a knows how the other members are.');
     const states = viewOf(heard({ live: [follower('b')] }), NOW_MS).members.map((m) => m.state);
     expect(states).toEqual(['leader', 'follower', 'unknown']);
