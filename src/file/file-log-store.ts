@@ -135,7 +135,7 @@ export class FileLogStore implements LogStore {
       termBefore: this.#termBefore(change),
     };
     const most = recordBytes(head, { meta, entries: section });
-    if (this.#segments.needsNew(most)) await this.#segments.begin(this.#tail);
+    if (this.#segments.needsNew(most)) await this.#segments.begin(this.#tail, most);
     const { isEmpty, seed } = this.#segments.current;
     // The first record of a segment repeats the meta, so that earlier segments can be removed.
     const content = { meta: isEmpty ? meta : batch.meta, entries: section };

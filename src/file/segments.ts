@@ -3,6 +3,10 @@
 // Room for records is made beforehand: a write into a file that does not grow takes half as long.
 // So while one segment is used, the next one is filled with zeros, as the file `spare`. It also
 // lets a member start on a full disk, vote, and compact its log.
+//
+// A process continues the segment of the one before it only if nothing but zeros follows its last
+// record. Records behind an unfinished write would be lost at the next start, so a new segment
+// begins then, whose header says where the old one ends.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { Files, LogFile, LogFiles } from '../disk/index.ts';
@@ -10,7 +14,7 @@ import { type LogFolder, segmentName } from './load-log.ts';
 import type { Place } from './place.ts';
 import type { Link } from './record.ts';
 import type { RecoveredSegment } from './recover-log.ts';
-import { encodeHeader, HEADER_BYTES } from './segment.ts';
+import { encodeHeader, HEADER_BYTES, type SegmentHeader } from './segment.ts';
 
 export interface SegmentsParts extends LogFolder {
   readonly logFiles: LogFiles;
@@ -48,7 +52,7 @@ export class Segments {
   /** Segments that are still to be removed, the oldest first. */
   readonly #unneeded: number[] = [];
   #current: Current | undefined;
-  /** The newest segment of earlier processes, until this one has begun another. */
+  /** The newest segment of earlier processes, until this one has continued it or begun another. */
   #before: RecoveredSegment | undefined;
   /** The length of the spare file. Undefined while there is none. */
   #spareBytes: number | undefined;
@@ -84,7 +88,7 @@ export class Segments {
     return this.#known[segment - (this.#known[0]?.number ?? 0)]?.seed;
   }
 
-  /** True if the next record has to begin a segment. */
+  /** True if `begin` has to be called before the next record. */
   needsNew(bytes: number): boolean {
     if (this.#current === undefined) return true;
     const { end, room } = this.#current;
@@ -100,14 +104,50 @@ export class Segments {
     return true;
   }
 
-  /** Begins a segment behind this record. */
-  async begin(last: Link): Promise<void> {
+  /** Finds room for a record of this length after `last`: in the segment found, or a new one. */
+  async begin(last: Link, bytes: number): Promise<void> {
+    const found = this.#before;
+    if (found !== undefined) await this.#storeLast(found);
+    this.#before = undefined;
+    const room = found && (await this.#cleanRoom(found, bytes));
+    if (found === undefined || room === undefined) {
+      return this.#beginNew({ ...last, end: this.#current?.end ?? found?.end ?? 0 });
+    }
+    const { begun, folder, logFiles } = this.#parts;
+    const { number, seed } = found.header;
+    const file = await logFiles.open(join(folder, found.name));
+    this.#current = { number, seed, file, room, end: found.end };
+    // The process before may have ended before it wrote the seed to the vote file.
+    await begun();
+    if (this.#spareBytes === undefined) void this.#makeSpare();
+  }
+
+  /**
+   * The length of a segment that can be continued. A long one is not: every start would read its
+   * zeros, and they could not be freed on a disk that is full.
+   */
+  async #cleanRoom(
+    { end, header, name }: RecoveredSegment,
+    bytes: number,
+  ): Promise<number | undefined> {
+    const { files, folder } = this.#parts;
+    // A next segment without a sound header is left from a crash, and has to be replaced.
+    if ((await files.list(folder)).includes(segmentName(header.number + 1))) return undefined;
+    const file = await files.open(join(folder, name), 'read');
+    try {
+      const room = await file.size();
+      if (room > LEAST_BYTES || end + bytes > room) return undefined;
+      const rest = await file.read(end, room - end);
+      return Buffer.alloc(room - end).equals(rest) ? room : undefined;
+    } finally {
+      await file.close();
+    }
+  }
+
+  async #beginNew(before: SegmentHeader['before']): Promise<void> {
     const { begun, checksum, folder, logFiles } = this.#parts;
-    const before = { ...last, end: this.#current?.end ?? this.#before?.end ?? 0 };
     const number = (this.#known.at(-1)?.number ?? 0) + 1;
     const seed = randomNumber();
-    if (this.#before !== undefined) await this.#storeLast(this.#before);
-    this.#before = undefined;
     if (this.#spareBytes === undefined) await this.#makeSpare();
     const room = this.#spareBytes ?? (await this.#makeSmallest());
     this.#spareBytes = undefined;
@@ -172,7 +212,7 @@ export class Segments {
   /**
    * Writes the last record of an earlier process again. It can be read, but may not be durable:
    * that process was killed, or its disk has failed, and the system takes the bytes for written.
-   * The header of the next segment will say that the record exists.
+   * The next record, or the header of the next segment, will say that the record exists.
    */
   async #storeLast({ end, lastAt, name }: RecoveredSegment): Promise<void> {
     const { files, folder } = this.#parts;

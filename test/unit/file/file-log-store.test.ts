@@ -73,6 +73,31 @@ describe('segments', () => {
     expect(segmentsOf(disk).length).toBeLessThan(4);
   });
 
+  /** One process: it writes one entry, and closes the log. */
+  async function append(disk: SimulatedDisk, index: number): Promise<void> {
+    const { log } = await open(disk);
+    expect((await log.load()).last.index).toBe(index - 1);
+    await log.write({ entries: [entry(index)] });
+    expect(await log.read(1, index + 1, 1e9)).toHaveLength(index);
+    await log.close();
+  }
+
+  test('are continued by the next start, so that starts leave no files behind', async () => {
+    const disk = diskOf(1);
+    for (let index = 1; index <= 30; index++) await append(disk, index);
+    expect(segmentsOf(disk)).toEqual(['0000000001.seg']);
+  });
+
+  test('are not continued if an unfinished write has left bytes in them', async () => {
+    const disk = diskOf(1);
+    await append(disk, 1);
+    const file = await disk.system.files.open('/data/segments/0000000001.seg', 'write');
+    await file.write(40_000, Uint8Array.of(1));
+    await file.close();
+    for (const index of [2, 3]) await append(disk, index);
+    expect(segmentsOf(disk)).toEqual(['0000000001.seg', '0000000002.seg']);
+  });
+
   test('of many restarts take little room', async () => {
     const disk = diskOf(1);
     for (let start = 0; start < 20; start++) {
