@@ -46,6 +46,12 @@ const TROUBLES: readonly Trouble[] = [
     advice: 'Give the user of this process the right to read and write there',
   },
   {
+    codes: ['ERR_ACCESS_DENIED'],
+    advice:
+      'The permission model of Node.js disables fsync, without which nothing is durable: start ' +
+      'this process without --permission',
+  },
+  {
     codes: ['ENOTDIR', 'EEXIST', 'EISDIR'],
     text: /Not a directory|Is a directory/i,
     advice: 'Something else has that name: remove it, or use another path',

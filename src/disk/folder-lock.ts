@@ -9,7 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { readFile, realpath, rm, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Level } from 'level';
 import { CoxswainError } from '../errors.ts';
@@ -119,7 +119,9 @@ async function lockByLevelDb(
 
 async function openEmpty(path: string): Promise<Level | undefined> {
   // LevelDB has a native part, which programs without it must not miss.
-  const { Level: Database } = await import('level');
+  const { Level: Database } = await import('level').catch((cause: unknown) => {
+    throw noWayToLock(path, cause);
+  });
   const database = new Database(path);
   try {
     await database.open();
@@ -162,6 +164,22 @@ async function checkToken(folder: string, path: string, token: string): Promise<
     `${folder} was opened by another process while this one had it: its file system does not ` +
     'keep locks. Use a local disk, or make sure that one process at a time uses the folder';
   throw new CoxswainError('ERR_STORE_LOCKED', text);
+}
+
+/**
+ * A third kind of lock would not help: a process that locks the folder by `flock` or by LevelDB
+ * could not see it, and two owners would destroy the log.
+ */
+function noWayToLock(path: string, cause: unknown): CoxswainError {
+  const advice =
+    process.platform === 'linux'
+      ? 'the command flock was not found, and the package level, which stands in for it, cannot ' +
+        'be loaded. Put flock (util-linux or BusyBox) on the PATH, or'
+      : 'this system has no command flock, and the package level, which stands in for it, ' +
+        'cannot be loaded. Install it, and';
+  const bundle = 'keep level out of your bundle (esbuild: --external:level)';
+  const text = `could not lock ${dirname(path)}: ${advice} ${bundle}`;
+  return new CoxswainError('ERR_STORE_FAILED', text, { cause });
 }
 
 function isOpen(folder: string): CoxswainError {

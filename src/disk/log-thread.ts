@@ -5,6 +5,7 @@ import type * as NodeFs from 'node:fs';
 import { constants } from 'node:fs';
 import type * as NodeThreads from 'node:worker_threads';
 import { Worker } from 'node:worker_threads';
+import { printable } from '../errors.ts';
 import { cannotSync } from './folders.ts';
 import { plainLogFiles } from './plain-log-files.ts';
 import type { Files, LogFile, LogFiles } from './system.ts';
@@ -55,7 +56,7 @@ export async function openLogFiles(files: Files): Promise<LogFiles> {
     return await LogThread.start();
   } catch (cause) {
     const text = 'coxswain cannot start a thread for the log, so slow work with files delays it';
-    process.emitWarning(`${text}: ${cause instanceof Error ? cause.message : cause}`);
+    process.emitWarning(printable(`${text}: ${cause instanceof Error ? cause.message : cause}`));
     return plainLogFiles(files);
   }
 }
@@ -81,7 +82,9 @@ class LogThread implements LogFiles {
     const worker = new Worker(source, {
       eval: true,
       workerData: shared,
+      // Neither flags nor NODE_OPTIONS may load the host's agents into this small thread.
       execArgv: [],
+      env: {},
       name: 'coxswain-log',
       resourceLimits: { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 4 },
     });

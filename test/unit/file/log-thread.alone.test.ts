@@ -1,12 +1,21 @@
 // Whatever the host does with files, names or passwords, the log is written.
 import { execFileSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { open as openFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FileStorage } from 'coxswain/file';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { bundle } from '../../support/bundle.ts';
 
 let folder = '';
 
@@ -100,4 +109,21 @@ test('an error of the system stops the store, and says what could not be done', 
   await expect(log.write({ entries: [entry(1)] })).rejects.toMatchObject(refusal);
   await expect(log.write({ entries: [entry(1)] })).rejects.toMatchObject(refusal);
   await storage.close().catch(() => undefined);
+});
+
+test('a preload in NODE_OPTIONS does not run in the thread of the log', async () => {
+  const [preload, mark] = [join(folder, 'agent.cjs'), join(folder, 'loaded')];
+  writeFileSync(preload, `require('node:fs').writeFileSync(${JSON.stringify(mark)}, '');`);
+  const built = join(await bundle(['src/file/index.ts']), 'src/file/index.mjs');
+  const program = `
+    require('node:fs').rmSync(${JSON.stringify(mark)});
+    import(${JSON.stringify(built)}).then(async ({ FileStorage }) => {
+      const { log } = await FileStorage.open(${JSON.stringify(join(folder, 'a'))});
+      await log.load();
+      await log.write({ meta: Uint8Array.of(1) });
+      await log.close();
+    });`;
+  const env = { ...process.env, NODE_OPTIONS: `--require ${preload}` };
+  execFileSync(process.execPath, ['-e', program], { env });
+  expect(readdirSync(folder).sort()).toEqual(['a', 'agent.cjs']);
 });
