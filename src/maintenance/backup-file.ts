@@ -18,6 +18,8 @@ const START_BYTES = 64;
 export async function backupFile(path: string): Promise<OpenStorage | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined || found.isDirectory()) return undefined;
+  // A backup is read more than once, and opening a pipe would wait for its writer.
+  if (!found.isFile()) throw refused(`${path} is no regular file: save the backup in one first`);
   const file = await open(path, 'r').catch((cause: unknown) => {
     throw diskError(`open ${path}`, cause);
   });
@@ -31,6 +33,8 @@ export async function backupFile(path: string): Promise<OpenStorage | undefined>
     const decoded = await decodeBackupHead(head.subarray(0, found));
     const { size } = await file.stat();
     return async () => storageOf(path, decoded, bytes, size - bytes);
+  } catch (cause) {
+    throw diskError(`read ${path}`, cause);
   } finally {
     await file.close();
   }
@@ -60,8 +64,17 @@ function storageOf(path: string, head: BackupHead, contentAt: number, bytes: num
   };
   const snapshots: SnapshotStore = {
     latest: async () => ({ id, index, term, header, bytes }),
-    read: (_id, fromByte = 0) => createReadStream(path, { start: contentAt + fromByte }),
+    read: (_id, fromByte = 0) => readFrom(path, contentAt + fromByte),
     ...{ save: refuse, receive: refuse, prune: refuse, close },
   };
   return { log, snapshots, close };
+}
+
+/** The stream is created only when it is read, so that its error always has a listener. */
+async function* readFrom(path: string, start: number): AsyncGenerator<Uint8Array> {
+  try {
+    yield* createReadStream(path, { start });
+  } catch (cause) {
+    throw diskError(`read ${path}`, cause);
+  }
 }

@@ -1,6 +1,7 @@
 // The command line `coxswain log …`: its options, its output and its exit codes.
-import { parseArgs } from 'node:util';
-import { CoxswainError, type ErrorCode } from '../errors.ts';
+import { createRequire } from 'node:module';
+import { type ParseArgsConfig, parseArgs } from 'node:util';
+import { CoxswainError, type ErrorCode, printable } from '../errors.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
 import { dump } from './dump.ts';
@@ -36,6 +37,7 @@ LevelStorage.
                            --remove also removes the old log, which stays otherwise
 
   --json                   prints JSON; \`dump\` prints a line for each entry
+  --version                prints the version of coxswain
 
 Exit code: 0 if all is well, 1 if something is damaged, 2 if the command failed.
 `;
@@ -84,25 +86,53 @@ export async function runCommandLine(
   print: Print,
   complain: Print,
 ): Promise<ExitCode> {
-  if (args.includes('--help')) {
+  const [first] = args;
+  if (args.includes('--help') || args.includes('-h') || first === 'help') {
     await print(usage);
     return 0;
   }
   try {
-    const [group, name = '', ...rest] = args;
-    const command = commands.get(name);
-    if (group !== 'log' || command === undefined) {
-      throw new UsageError(`there is no command '${[group, name].join(' ').trim()}'`);
+    if (first === '--version' || first === '-v' || first === 'version') {
+      await print(`${ownVersion()}\n`);
+      return 0;
     }
-    const { folder, given } = parse(command, rest);
+    const command = commandOf(args);
+    const { folder, given } = parse(command, args.slice(2));
     const open = await memberFolder(folder, complain);
     return await command.run({ path: folder, open }, given, print);
   } catch (cause) {
-    if (cause instanceof UsageError) await complain(`${cause.message}\n\n${usage}`);
-    else if (cause instanceof CoxswainError) await complain(`${cause.code}: ${cause.message}\n`);
-    else throw cause;
+    const message = printable(cause instanceof Error ? cause.message : String(cause));
+    if (cause instanceof UsageError) await complain(`${message}\n\n${usage}`);
+    else if (cause instanceof CoxswainError) await complain(`${cause.code}: ${message}\n`);
+    // An uncaught error would end the process with 1, which says that the folder is damaged.
+    else await complain(`the command has failed: ${message}\n`);
     return cause instanceof CoxswainError && damages.includes(cause.code) ? 1 : 2;
   }
+}
+
+function ownVersion(): string {
+  return (createRequire(import.meta.url)('../../package.json') as { version: string }).version;
+}
+
+/** What other tools call these commands. */
+const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
+  ['restore', 'recover'],
+  ['check', 'verify'],
+  ['status', 'stat'],
+  ['info', 'stat'],
+  ['migrate', 'convert'],
+]);
+
+function commandOf([group, name]: readonly string[]): Command {
+  const command = group === 'log' ? commands.get(name ?? '') : undefined;
+  if (command !== undefined) return command;
+  const all = `the commands are 'log' and one of ${[...commands.keys()].join(', ')}`;
+  const typed = group === 'log' ? name : group;
+  if (typed === undefined) throw new UsageError(`the command is missing: ${all}`);
+  const meant = commands.has(typed) ? typed : OTHER_NAMES.get(typed);
+  const advice = meant === undefined ? all : `use 'log ${meant}'`;
+  const shown = [group, name].join(' ').trim();
+  throw new UsageError(`there is no command '${shown}': ${advice}`);
 }
 
 const damages: readonly ErrorCode[] = ['ERR_STORE_CORRUPT', 'ERR_STORE_FORMAT', 'ERR_STORE_FAILED'];
@@ -112,15 +142,28 @@ function parse(command: Command, args: string[]): { folder: string; given: Given
   const flag = { type: 'boolean' } as const;
   const flags = command.removes ? { json: flag, remove: flag } : { json: flag };
   const options = { ...Object.fromEntries(texts), ...flags };
+  const { positionals, values } = parseOrExplain({ args, options, allowPositionals: true });
+  const [folder, second] = positionals;
+  const given = values as Given;
+  if (folder === undefined) throw new UsageError(ONE_FOLDER);
+  if (second === undefined) return { folder, given };
+  const isTarget = command.options.includes('to') && given.to === undefined;
+  throw new UsageError(
+    isTarget
+      ? `name the new folder with --to: --to ${second}`
+      : `${ONE_FOLDER}, without '${second}'`,
+  );
+}
+
+const ONE_FOLDER = "give the folder of one member, such as './data/a'";
+
+function parseOrExplain(config: ParseArgsConfig): ReturnType<typeof parseArgs> {
   try {
-    const { positionals, values } = parseArgs({ args, options, allowPositionals: true });
-    const [folder, ...others] = positionals;
-    if (folder !== undefined && others.length === 0) return { folder, given: values as Given };
+    return parseArgs(config);
   } catch (cause) {
     // The message names the option that is unknown or has no value.
-    throw new UsageError(cause instanceof Error ? cause.message : String(cause));
+    throw new UsageError((cause as Error).message.replaceAll('\n', ' '));
   }
-  throw new UsageError("give the folder of one member, such as './data/a'");
 }
 
 async function runVerify({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
@@ -137,6 +180,8 @@ async function runStat({ open }: Source, given: Given, print: Print): Promise<Ex
 
 async function runDump({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
   const range = (['from', 'until', 'limit'] as const).filter((name) => given[name] !== undefined);
+  const wrong = range.find((name) => Number.isNaN(Number(given[name])));
+  if (wrong !== undefined) throw new UsageError(`--${wrong} takes a number, not '${given[wrong]}'`);
   const options = Object.fromEntries(range.map((name) => [name, Number(given[name])]));
   for await (const entry of dump(open, options)) {
     await print(given.json ? json(entry) : entryText(entry));
@@ -147,7 +192,9 @@ async function runDump({ open }: Source, given: Given, print: Print): Promise<Ex
 async function runBackup({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
   const to = textOf(given, 'to');
   await backup(open, to);
-  await print(given.json ? json({ to }) : `${to} contains a backup, which was read again\n`);
+  await print(
+    given.json ? json({ to }) : `${printable(to)} contains a backup, which was read again\n`,
+  );
   return 0;
 }
 

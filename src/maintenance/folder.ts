@@ -1,8 +1,9 @@
 // Opens members' folders for the tools. Storages create folders that do not exist, which a tool
 // must not do by mistake.
-import { readdir } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import { diskSystem, type FolderLock } from '../disk/index.ts';
-import type { CoxswainError } from '../errors.ts';
+import { type CoxswainError, printable } from '../errors.ts';
 import { FileStorage } from '../file/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { backupFile } from './backup-file.ts';
@@ -22,6 +23,8 @@ const PARTS = ['vote', 'segments', 'log', 'snapshots'];
  * second.
  */
 const NOTHING = ['lost+found', 'lock'];
+/** How many folders inside a wrong one are looked at for members. */
+const MAX_SEARCHED = 100;
 
 /**
  * Opens the folder of a member, of either kind, and writes nothing there but its lock. It also
@@ -36,9 +39,7 @@ export async function memberFolder(
   const backup = await backupFile(path);
   if (backup !== undefined) return backup;
   const names = await list(path);
-  if (!names.some((name) => PARTS.includes(name))) {
-    throw refused(`${path} contains no member's data`);
-  }
+  if (!isOfMember(names)) throw refused(await whyNoMember(path, names));
   return async () => {
     let lock: FolderLock | undefined;
     try {
@@ -46,11 +47,31 @@ export async function memberFolder(
     } catch (error) {
       const { cause } = error as CoxswainError;
       if ((cause as { code?: string } | undefined)?.code !== 'EROFS') throw error;
-      const text = `${path} is on a read-only disk and cannot be locked`;
+      const text = `${printable(path)} is on a read-only disk and cannot be locked`;
       await warn(`${text}: if its member is running elsewhere, these results may be wrong\n`);
     }
     return openReadOnly(path, lock);
   };
+}
+
+function isOfMember(names: readonly string[]): boolean {
+  return names.some((name) => PARTS.includes(name));
+}
+
+/** People mistype a path, or stop a level above or below a member's folder. */
+async function whyNoMember(path: string, names: readonly string[]): Promise<string> {
+  const isMissing = (await stat(path).catch(() => undefined)) === undefined;
+  const none = `${path} contains no member's data`;
+  if (isMissing) return `${none}: the folder ${resolve(path)} does not exist`;
+  const hasMember = async (folder: string) => isOfMember(await readdir(folder).catch(() => []));
+  if (PARTS.includes(basename(path)) && (await hasMember(dirname(path)))) {
+    return `${none}: it is a part of the member's folder ${dirname(path)}`;
+  }
+  const inside: string[] = [];
+  for (const name of names.slice(0, MAX_SEARCHED)) {
+    if (await hasMember(join(path, name))) inside.push(join(path, name));
+  }
+  return inside.length === 0 ? none : `${none}: give one of ${inside.sort().join(', ')}`;
 }
 
 /** The store from which a tool reads. Warnings become warnings of the process. */

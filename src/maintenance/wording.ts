@@ -1,6 +1,7 @@
 // The output of the command line, for people or as JSON.
 import { inspect } from 'node:util';
 import type { LogPosition, Member, Members } from '../contracts/index.ts';
+import { printable } from '../errors.ts';
 import type { Conversion } from './convert.ts';
 import type { DumpedEntry } from './dump.ts';
 import type { RecoverOptions, Recovery } from './recover.ts';
@@ -9,7 +10,7 @@ import type { Verification } from './verify.ts';
 
 /** Writes a value as one line of JSON. Bytes become hexadecimal digits. */
 export function json(value: unknown): string {
-  return `${JSON.stringify(value, plain)}\n`;
+  return textOf([JSON.stringify(value, plain)]);
 }
 
 function plain(this: Readonly<Record<string, unknown>>, key: string, value: unknown): unknown {
@@ -23,9 +24,9 @@ export function verificationText({ entries, findings, snapshotBytes }: Verificat
   const snapshot = snapshotBytes > 0 ? `a snapshot of ${snapshotBytes} bytes` : 'no snapshot';
   const read = `${entries} entries and ${snapshot}`;
   if (findings.length === 0) return `no damage found in ${read}\n`;
-  const damaged = findings.map(({ problem }) => `damaged: ${problem}\n`);
-  const advice = new Set(findings.map((each) => `what to do: ${each.advice}\n`));
-  return `${[...damaged, ...advice].join('')}readable: ${read}\n`;
+  const damaged = findings.map(({ problem }) => `damaged: ${problem}`);
+  const advice = new Set(findings.map((each) => `what to do: ${each.advice}`));
+  return textOf([...damaged, ...advice, `readable: ${read}`]);
 }
 
 export function summaryText(summary: StoreSummary): string {
@@ -48,21 +49,22 @@ export function summaryText(summary: StoreSummary): string {
     `snapshot  ${snapshot === undefined ? 'none' : `${nameOf(snapshot)}, ${snapshot.bytes} bytes`}`,
   ];
   if (isDiverged) lines.push('its state machine differs from those of a majority');
-  return `${lines.join('\n')}\n`;
+  return textOf(lines);
 }
 
 export function entryText({ body, bytes, index, kind, term, timeMs }: DumpedEntry): string {
   const line = [nameOf({ index, term }), timeText(timeMs), kind, `${bytes} bytes`];
   if (body !== undefined) line.push(inspect(body, { breakLength: Infinity, compact: true }));
-  return `${line.join(' ')}\n`;
+  return textOf([line.join(' ')]);
 }
 
 export function recoveryText(recovery: Recovery, begun: RecoverOptions): string {
   const { committed, from, isDiverged, last, lastTimeMs } = recovery;
   const { address, cluster, id } = begun;
+  const options = { cluster, id, address, bootstrap: [{ id, address }] };
   const lines = [
     `Created the first member of cluster ${cluster} from the data of ${from}. Open it with`,
-    `  ${inspect({ cluster, id, address, bootstrap: [{ id, address }] }, { breakLength: 100 })}`,
+    ...`  ${inspect(options, { breakLength: 100 })}`.split('\n'),
     'and let other members join with join: true, on empty folders.',
     '',
     `Everything after entry ${nameOf(last)}, written ${timeText(lastTimeMs)}, is lost.`,
@@ -79,7 +81,7 @@ export function recoveryText(recovery: Recovery, begun: RecoverOptions): string 
     );
   }
   lines.push('Never start an old member again: it would go on as a member of the old cluster.');
-  return `${lines.join('\n')}\n`;
+  return textOf(lines);
 }
 
 export function conversionText({ isNew, last }: Conversion, path: string, isGone: boolean): string {
@@ -92,7 +94,12 @@ export function conversionText({ isNew, last }: Conversion, path: string, isGone
     : [`${path} is a folder of FileStorage already.`];
   if (isGone) lines.push('It has no log of LevelStorage any more.');
   else if (isNew) lines.push('The old log is still there. The option --remove removes it.');
-  return `${lines.join('\n')}\n`;
+  return textOf(lines);
+}
+
+/** Ids, addresses and paths may hold control characters. Their escapes are valid in JSON, too. */
+function textOf(lines: readonly string[]): string {
+  return lines.map((line) => `${printable(line)}\n`).join('');
 }
 
 function nameOf({ index, term }: LogPosition): string {

@@ -113,7 +113,17 @@ describe('npx coxswain log', () => {
     { args: ['log', 'mend', 'x'], about: "there is no command 'log mend'" },
     { args: ['log', 'stat', 'x', '--from', '3'], about: '--from' },
     { args: ['log', 'backup', 'MEMBER'], about: '--to is missing' },
-    { args: ['log', 'dump', 'MEMBER', '--limit', 'few'], about: 'limit is NaN' },
+    {
+      args: ['log', 'dump', 'MEMBER', '--limit', 'few'],
+      about: "--limit takes a number, not 'few'",
+    },
+    { args: [], about: 'the command is missing' },
+    { args: ['verify', 'x'], about: "use 'log verify'" },
+    { args: ['log', 'restore', 'x'], about: "use 'log recover'" },
+    { args: ['log', 'backup', 'x', 'copy'], about: '--to copy' },
+    { args: ['log', 'verify', 'dta/a'], about: 'does not exist' },
+    { args: ['log', 'verify', '/dev/null'], about: 'is no regular file' },
+    { args: ['log', 'x\u001b[2J\n'], about: String.raw`x\u001b[2J` },
     { args: ['log', 'verify', 'package.json'], about: "neither a member's folder nor a backup" },
   ])('refuses $args', async ({ about, args }) => {
     const said = await coxswain(...args.map((arg) => (arg === 'MEMBER' ? member : arg)));
@@ -132,6 +142,30 @@ describe('npx coxswain log', () => {
     }
     expect(await readdir(stranger)).toEqual(['notes.txt']);
     expect(await readdir(folder)).not.toContain('none');
+  });
+
+  it('names the folder of the member when it is given the one above or below', async () => {
+    for (const path of [folder, join(member, 'snapshots')]) {
+      expect((await coxswain('log', 'stat', path)).complaint).toContain(` ${member}`);
+    }
+  });
+
+  it('prints its version', async () => {
+    const { version } = JSON.parse(await readFile('package.json', 'utf8'));
+    expect(await coxswain('--version')).toEqual({ code: 0, out: `${version}\n`, complaint: '' });
+  });
+
+  it('prints no control character of an id, and its JSON still holds the id', async () => {
+    const [id, to] = ['a\ncommitted 9\u001b[2J\u009b\u2028', join(folder, 'odd')];
+    const begin = ['--to', to, '--cluster', id, '--id', id, '--address', id];
+    const all = [await coxswain('log', 'recover', member, ...begin)];
+    for (const command of ['stat', 'dump']) all.push(await coxswain('log', command, to));
+    const asJson = await coxswain('log', 'stat', to, '--json');
+    for (const { code, out } of [...all, asJson]) {
+      expect(code).toBe(0);
+      expect(out).not.toMatch(/^committed 9|[^\n -~]/m);
+    }
+    expect(JSON.parse(asJson.out).owner.id).toBe(id);
   });
 
   it('refuses the folder of a running member', async () => {
