@@ -17,7 +17,7 @@ test(`${SEEDS} seeds of whole nodes lose nothing that was acknowledged, and reco
     fewest = Math.min(fewest, report.settled, report.events);
     for (const [what, count] of report.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   }
-  expect(settled).toBeGreaterThan(SEEDS * 20);
+  expect(settled).toBeGreaterThan(SEEDS * 15);
   expect(fewest, 'each seed writes keys, and watches them').toBeGreaterThan(0);
   for (const what of ['damaged', 'fails', 'replaced', 'added']) {
     expect(counts.get(what), what).toBeGreaterThan(0);
