@@ -9,20 +9,23 @@ const ACCEPTED =
 
 /**
  * An address names the place where the other site has its carrier. Without a path that is `/sync`.
+ * A path stays as it is: to a proxy, `/sync/` is another location than `/sync`.
  * Throws ERR_INVALID_OPTION.
  */
 export function parsePeerAddress(address: string, isInsecureAllowed: boolean): URL {
   const url = URL.canParse(address) ? new URL(address) : undefined;
-  if (url === undefined) throw invalidOption('address', address, ACCEPTED);
+  // An address that cannot be parsed may still have a password in it.
+  const shown = typeof address === 'string' ? address.replace(/[^/]*@/, '…@') : address;
+  if (url === undefined) throw invalidOption('address', shown, ACCEPTED);
   if (url.username !== '' || url.password !== '') {
     throw new CoxswainError('ERR_INVALID_OPTION', `address has a user; accepted: ${ACCEPTED}`);
   }
   const isSecure = url.protocol === 'https:' || isInsecureAllowed || isLoopback(url.hostname);
   const isHttp = url.protocol === 'https:' || url.protocol === 'http:';
-  if (!isHttp || !isSecure || url.search !== '' || url.hash !== '') {
-    throw invalidOption('address', address, ACCEPTED);
+  if (!isHttp || !isSecure || url.search !== '' || url.hash !== '' || url.port === '0') {
+    throw invalidOption('address', shown, ACCEPTED);
   }
-  url.pathname = url.pathname === '/' ? DEFAULT_PATH : url.pathname.replace(/\/$/, '');
+  if (url.pathname === '/') url.pathname = DEFAULT_PATH;
   return url;
 }
 

@@ -1,11 +1,16 @@
 // Answers questions from other sites, whichever server has received them.
 import type { SyncAnswer } from '../contracts/index.ts';
-import { errorReply, HttpError } from './http-error.ts';
-import type { Incoming, Reply } from './messages.ts';
+import { backgroundClock, whenAborted } from '../host/index.ts';
+import { errorReply, HttpError, unavailable } from './http-error.ts';
+import type { Body, Incoming, Reply } from './messages.ts';
 import { OpenCalls } from './open-calls.ts';
 import { acceptsBrotli, MAX_MESSAGE_BYTES, pack, tooLarge, unpack } from './packing.ts';
 import { mediaTypeOf, questionOfGet, questionOfPost, wrongMethod } from './questions.ts';
+import { RequestBudget, type Share } from './request-budget.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
+
+/** A body of which nothing arrives for so long is refused. */
+const STALL_MS = 60_000;
 
 interface Opened {
   readonly site: string;
@@ -15,6 +20,7 @@ interface Opened {
 export class Answering {
   readonly #secrets: Secrets;
   readonly #calls = new OpenCalls(() => unavailable('the site is closing'));
+  readonly #budget = new RequestBudget();
   #opened: Opened | undefined;
 
   constructor(secrets: Secrets) {
@@ -39,7 +45,7 @@ export class Answering {
 
   async #answerOrError(incoming: Incoming): Promise<Reply> {
     try {
-      const answer = await this.#calls.run(incoming.gone, (signal) => this.#ask(incoming, signal));
+      const answer = await this.#calls.answer(incoming.gone, (until) => this.#ask(incoming, until));
       const isPacked = acceptsBrotli(incoming.header('accept-encoding'));
       const { bytes, encoding } = isPacked ? await pack(answer) : { bytes: answer };
       const type = { 'content-type': mediaTypeOf(answer) };
@@ -56,29 +62,63 @@ export class Answering {
   async #ask(incoming: Incoming, signal: AbortSignal): Promise<Uint8Array> {
     if (this.#opened === undefined) throw unavailable('the site is starting');
     const { answer, site } = this.#opened;
-    const from = this.#secrets.siteOf(
-      incoming.header('authorization'),
-      incoming.header(SITE_HEADER),
-      site,
-    );
-    const question = await questionOf(incoming);
-    signal.throwIfAborted();
-    const answered = await answer(from, question, signal);
+    const identify = () =>
+      this.#secrets.siteOf(incoming.header('authorization'), incoming.header(SITE_HEADER), site);
+    const from = identify();
+    const share = this.#budget.open(from);
+    void incoming.ended.then(share.release);
+    const body = await bodyOf(incoming, share, signal);
+    const { answering } = await share.inTurn(async () => {
+      signal.throwIfAborted();
+      // Answers to earlier requests may have used up the room meanwhile.
+      share.add(0);
+      const question = await questionOf(incoming, body);
+      if (question.buffer !== body?.bytes.buffer) share.add(question.length);
+      signal.throwIfAborted();
+      return { answering: answer(from, question, signal) };
+    });
+    const answered = await answering;
     if (answered.length > MAX_MESSAGE_BYTES) throw tooLarge('answer', MAX_MESSAGE_BYTES);
+    // The secret may have been withdrawn while the request waited.
+    identify();
+    share.hold(answered.length);
     return answered;
   }
 }
 
-async function questionOf(incoming: Incoming): Promise<Uint8Array> {
-  const { method, query, route } = incoming;
-  if (method === 'GET') return questionOfGet(route, query);
+/** Undefined for `GET`. */
+async function bodyOf(
+  incoming: Incoming,
+  share: Share,
+  signal: AbortSignal,
+): Promise<Body | undefined> {
+  const { method, route } = incoming;
+  if (method === 'GET') return undefined;
   if (method !== 'POST') throw wrongMethod(route === '/push' ? 'POST' : 'GET, POST');
-  const packed = await incoming.read(MAX_MESSAGE_BYTES);
-  return questionOfPost(incoming.header('content-type'), await unpack(packed, MAX_MESSAGE_BYTES));
+  const reading = new AbortController();
+  const watch = () => backgroundClock.after(STALL_MS, () => reading.abort(stalled()));
+  let cancel = watch();
+  const onChunk = (bytes: number) => {
+    cancel();
+    cancel = watch();
+    share.add(bytes);
+  };
+  const leave = whenAborted(signal, () => reading.abort(signal.reason));
+  try {
+    return await incoming.read({ maxBytes: MAX_MESSAGE_BYTES, onChunk, signal: reading.signal });
+  } finally {
+    cancel();
+    leave();
+  }
 }
 
-function unavailable(text: string): HttpError {
-  // A connection that stays open would keep the server from closing.
+async function questionOf(incoming: Incoming, body: Body | undefined): Promise<Uint8Array> {
+  if (body === undefined) return questionOfGet(incoming.route, incoming.query);
+  return questionOfPost(incoming.header('content-type'), await unpack(body, MAX_MESSAGE_BYTES));
+}
+
+function stalled(): HttpError {
+  const text = `nothing of the body has arrived for ${STALL_MS} ms`;
   const headers = { connection: 'close' };
-  return new HttpError(503, 'ERR_CLOSED', text, { headers, retryable: true });
+  return new HttpError(408, 'ERR_TIMEOUT', text, { headers, retryable: true });
 }

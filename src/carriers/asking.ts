@@ -1,19 +1,16 @@
 // Asks other sites, and makes sense of what comes back, which need not be from a site at all.
 import { CoxswainError, type ErrorDetails } from '../errors.ts';
-import { readError, readRetryAfter } from './http-error.ts';
+import { MAX_ERROR_BYTES, readError, readRetryAfter } from './http-error.ts';
 import type { Answer, Caller } from './messages.ts';
-import { MAX_MESSAGE_BYTES, pack, tooLarge, unpack } from './packing.ts';
-import { mediaTypeOf } from './questions.ts';
-import { SITE_HEADER } from './secrets.ts';
+import { MAX_MESSAGE_BYTES, pack, tooLarge, unpackAnswer } from './packing.ts';
+import { type Secrets, SITE_HEADER } from './secrets.ts';
 
-/** Errors are short. A proxy's page may be long, and is of no use. */
-const MAX_ERROR_BYTES = 64 * 1024;
 const MAX_SHOWN = 200;
 
 export interface Peer {
   readonly site: string;
   readonly url: URL;
-  readonly secret: string;
+  readonly secrets: Secrets;
 }
 
 /** `self` is the name of this site. */
@@ -25,23 +22,34 @@ export async function ask(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   if (question.length > MAX_MESSAGE_BYTES) throw tooLarge('question', MAX_MESSAGE_BYTES);
+  const { secrets, site, url } = peer;
+  const tokens = secrets.tokensOf(site);
   const { bytes, encoding } = await pack(question);
   const headers = {
-    authorization: `Bearer ${peer.secret}`,
-    'content-type': mediaTypeOf(question),
+    // Also for JSON: a body parser of the host would refuse it if it is packed, or is long.
+    'content-type': 'application/octet-stream',
     [SITE_HEADER]: encodeURIComponent(self),
     ...(encoding === undefined ? {} : { 'content-encoding': encoding }),
   };
-  const answer = await orLost(peer, caller.post(peer.url, headers, bytes, signal));
-  const named = answer.header(SITE_HEADER);
-  if (answer.status !== 200 || named !== encodeURIComponent(peer.site)) {
-    throw await errorOf(peer, answer, named);
+  let refusal: CoxswainError | undefined;
+  for (const token of tokens) {
+    const all = { ...headers, authorization: `Bearer ${token}` };
+    const answer = await orLost(peer, caller.post(url, all, bytes, signal));
+    const named = answer.header(SITE_HEADER);
+    const isSite = named === encodeURIComponent(site);
+    if (answer.status === 200 && isSite) {
+      secrets.prefer(site, token);
+      return orLost(peer, bodyOf(answer, MAX_MESSAGE_BYTES));
+    }
+    refusal = await errorOf(peer, answer, named);
+    // While a secret is being replaced, the other site may know only one of them.
+    if (answer.status !== 401 || !isSite) break;
   }
-  const read = answer.read(MAX_MESSAGE_BYTES);
-  return orLost(
-    peer,
-    read.then((body) => unpack(body, MAX_MESSAGE_BYTES)),
-  );
+  throw refusal;
+}
+
+async function bodyOf(answer: Answer, maxBytes: number): Promise<Uint8Array> {
+  return unpackAnswer(await answer.read(maxBytes), maxBytes);
 }
 
 /** Says which address failed. The headers, which have the secret, are in no error. */
@@ -60,18 +68,22 @@ async function errorOf(
   named: string | undefined,
 ): Promise<CoxswainError> {
   // It is read in any case, or the connection could not be used again.
-  const body = await answer.read(MAX_ERROR_BYTES).catch(() => undefined);
+  const body = await bodyOf(answer, MAX_ERROR_BYTES).catch(() => undefined);
   if (named !== undefined && named !== encodeURIComponent(site)) {
     const text = `${url} is the address of site ${shown(named)}, not of '${site}'`;
     return new CoxswainError('ERR_PEER_REFUSED', text);
   }
   const { status } = answer;
   const retryAfterMs = readRetryAfter(answer.header('retry-after'), answer.header('date'));
-  const error = body && readError(body.bytes, retryAfterMs);
+  const error = body && readError(body, retryAfterMs);
   if (error !== undefined && status >= 400) return error;
   const location = answer.header('location');
   if (status >= 300 && status < 400 && location !== undefined) {
     return lost(`${url} redirects to ${shown(location)}: use the address of the site itself`);
+  }
+  if (status === 401 && named === undefined) {
+    const text = `a proxy in front of ${url} demands credentials of its own (status 401)`;
+    return lost(`${text}: let it pass the header authorization on to the site`, { retryAfterMs });
   }
   if (status === 413) {
     const text = `a proxy in front of ${url} refuses the question as too long: raise its limit`;

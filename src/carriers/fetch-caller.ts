@@ -12,7 +12,7 @@ export function createFetchCaller(call: typeof fetch): Caller {
         header: (name) => response.headers.get(name) ?? undefined,
         // `fetch` has unpacked the body, and still shows the header.
         read: async (maxBytes) => ({
-          bytes: await readWebStream(response.body, maxBytes),
+          bytes: await readWebStream(response.body, { maxBytes }),
           encoding: undefined,
         }),
       };

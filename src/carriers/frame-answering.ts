@@ -2,25 +2,32 @@
 // are answered.
 import type { Cancel, Clock, MemberId, SyncAnswer } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { whenAborted } from '../host/index.ts';
 import type { FrameSender } from './frame-sender.ts';
 import { type Message, type Part, PartCollector, type Signal } from './frames.ts';
 import { errorReply } from './http-error.ts';
 import { siteOfMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
 import { MAX_MESSAGE_BYTES, tooLarge } from './packing.ts';
+import { RequestBudget, type Share } from './request-budget.ts';
 
 /** Each may be 8 MiB long. A site asks two at a time, and those of a leader that was replaced. */
 const MOST_QUESTIONS = 64;
+/** The memory for a part, beside its bytes. */
+const PART_BYTES = 512;
+/** A question of which nothing more arrives for so long is dropped. */
+const STALL_MS = 60_000;
 
 interface Asked {
   readonly from: MemberId;
-  /** Empty if the member belongs to no site. */
   readonly site: string;
   readonly number: number;
   readonly parts: PartCollector;
   /** Is aborted when nobody waits for the answer any more. */
   readonly gone: AbortController;
+  readonly share: Share;
   readonly cancelEnd: Cancel;
+  cancelStall: Cancel | undefined;
   isWhole: boolean;
 }
 
@@ -30,6 +37,7 @@ export class FrameAnswering {
   readonly #sender: FrameSender;
   readonly #clock: Clock;
   readonly #calls: OpenCalls;
+  readonly #budget = new RequestBudget();
   readonly #asked = new Map<MemberId, Map<number, Asked>>();
 
   /** `site` is the name of this site. */
@@ -49,13 +57,18 @@ export class FrameAnswering {
     // A transport may repeat frames.
     if (known?.isWhole === true) return;
     const asked = known ?? this.#begin(from, part);
+    if (asked === undefined) return;
+    asked.cancelStall?.();
     try {
-      if (known === undefined) this.#checkBeginning(asked);
+      asked.share.add(part.bytes.length + PART_BYTES);
       const question = asked.parts.add(part);
-      if (question === undefined) return;
+      if (question === undefined) {
+        asked.cancelStall = this.#clock.after(STALL_MS, () => asked.gone.abort());
+        return;
+      }
       asked.isWhole = true;
-      const call = (until: AbortSignal) => this.#answerTo(asked.site, question, until);
-      void this.#reply(asked, this.#calls.run(asked.gone.signal, call));
+      const call = (until: AbortSignal) => this.#answerTo(asked, question, until);
+      void this.#reply(asked, this.#calls.answer(asked.gone.signal, call));
     } catch (error) {
       asked.isWhole = true;
       void this.#reply(asked, Promise.reject(error));
@@ -78,33 +91,50 @@ export class FrameAnswering {
     }
   }
 
-  #begin(from: MemberId, { ms, number }: Part): Asked {
+  /** Undefined if the question is refused. Nothing is kept of it then, not even the refusal. */
+  #begin(from: MemberId, { ms, number }: Part): Asked | undefined {
+    const site = siteOfMember(from) ?? '';
+    let share: Share;
+    try {
+      this.#checkBeginning(from, site);
+      share = this.#budget.open(site);
+    } catch (error) {
+      this.#sender.offer(from, errorMessage(number, error));
+      return undefined;
+    }
     const gone = new AbortController();
     const asked: Asked = {
-      ...{ from, site: siteOfMember(from) ?? '', number, gone, isWhole: false },
+      from,
+      site,
+      number,
+      gone,
+      share,
+      isWhole: false,
       parts: new PartCollector('question', MAX_MESSAGE_BYTES),
       cancelEnd: this.#clock.after(ms, () => gone.abort()),
+      cancelStall: undefined,
     };
     const questions = this.#asked.get(from) ?? new Map<number, Asked>();
     this.#asked.set(from, questions.set(number, asked));
-    gone.signal.addEventListener('abort', () => this.#forget(asked), { once: true });
+    whenAborted(gone.signal, () => this.#forget(asked));
     return asked;
   }
 
   /** The transport has proved the name of the member, and so that of its site. */
-  #checkBeginning({ from, site }: Asked): void {
+  #checkBeginning(from: MemberId, site: string): void {
     if (site === '' || site === this.#site) {
       const text = `'${from}' is no member of another site; accepted: names such as 'us/a'`;
       throw new CoxswainError('ERR_PEER_REFUSED', text);
     }
-    if ((this.#asked.get(from)?.size ?? 0) <= MOST_QUESTIONS) return;
+    if ((this.#asked.get(from)?.size ?? 0) < MOST_QUESTIONS) return;
     const text = `${from} has ${MOST_QUESTIONS} questions here already`;
     throw new CoxswainError('ERR_QUEUE_FULL', text, { retryable: true, retryAfterMs: 1000 });
   }
 
-  async #answerTo(site: string, question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    const answer = await this.#answer(site, question, signal);
+  async #answerTo(asked: Asked, question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const answer = await this.#answer(asked.site, question, signal);
     if (answer.length > MAX_MESSAGE_BYTES) throw tooLarge('answer', MAX_MESSAGE_BYTES);
+    asked.share.hold(answer.length);
     return answer;
   }
 
@@ -121,10 +151,14 @@ export class FrameAnswering {
     this.#forget(asked);
   }
 
-  #forget({ cancelEnd, from, number }: Asked): void {
+  #forget(asked: Asked): void {
+    const { cancelEnd, cancelStall, from, number, share } = asked;
     cancelEnd();
+    cancelStall?.();
+    share.release();
     const questions = this.#asked.get(from);
-    questions?.delete(number);
+    // A repeated frame may have begun the question again.
+    if (questions?.get(number) === asked) questions.delete(number);
     if (questions?.size === 0) this.#asked.delete(from);
   }
 }

@@ -1,6 +1,7 @@
 // The questions that TransportCarrier has asked, until they are answered.
 import { randomInt } from 'node:crypto';
 import type { Clock, Member, MemberId } from '../contracts/index.ts';
+import { whenAborted } from '../host/index.ts';
 import { type FrameSender, unreachable } from './frame-sender.ts';
 import { type Part, PartCollector } from './frames.ts';
 import { readError } from './http-error.ts';
@@ -41,24 +42,29 @@ export class FrameAsking {
     const answer = new Promise<Uint8Array>((resolve, reject) => {
       const parts = new PartCollector('answer', MAX_MESSAGE_BYTES);
       this.#waiting.set(number, { to, parts, resolve, reject });
-      signal.addEventListener('abort', () => reject(signal.reason), { once: true });
     });
-    // It may end while the question is being sent.
-    answer.catch(() => undefined);
+    // It may fail while the question is being sent. The rest of the question is not sent then.
+    const failed = new AbortController();
+    answer.catch((error: unknown) => failed.abort(error));
+    const leave = whenAborted(signal, () => this.#waiting.get(number)?.reject(signal.reason));
     this.#sender.use(member);
     let stopProbing = () => {};
     try {
       const message = { kind: 'question', number, ms: timeoutMs, bytes: question } as const;
-      await this.#sender.send(to, message, signal);
+      await this.#sender.send(to, message, failed.signal);
       // A transport may accept frames for a member that it knows to be gone.
       const fault = this.#sender.faultOf(to);
       if (fault !== undefined) throw unreachable(to, fault);
       stopProbing = this.#probe(number, to);
       return await answer;
+    } catch (error) {
+      // The member may hold parts that have arrived after its refusal.
+      this.#sender.signal(to, { kind: 'leave', number });
+      throw error;
     } finally {
+      leave();
       stopProbing();
       this.#waiting.delete(number);
-      if (signal.aborted) this.#sender.signal(to, { kind: 'leave', number });
       this.#sender.release(member);
     }
   }

@@ -1,6 +1,7 @@
 // Hands frames to the transport of TransportCarrier, and knows which members it has to reach.
 import type { Cancel, Clock, Member, MemberId, Transport } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { pause } from '../host/index.ts';
 import { encodeSignal, framesOf, type Message, type Signal } from './frames.ts';
 
 /** `TcpTransport` has no lower limit, so a peer with another setting takes these frames as well. */
@@ -62,19 +63,24 @@ export class FrameSender {
     this.#transport.send(to, [encodeSignal(signal)], 'bulk');
   }
 
+  /** Offers a short message once. Without room for it, nothing is kept. */
+  offer(to: MemberId, message: Message): void {
+    for (const parts of this.#framesOf(message)) this.#transport.send(to, parts, 'bulk');
+  }
+
   /**
    * Resolves when the transport has accepted all of the message. Until then it is offered again and
    * again: there may be no connection yet, or too much on its way. Rejects with the reason of
    * `signal`, or with ERR_TRANSPORT when the member cannot be reached.
    */
   async send(to: MemberId, message: Message, signal: AbortSignal): Promise<void> {
-    const { maxFrameBytes } = this.#transport.supports;
-    for (const parts of framesOf(message, Math.min(maxFrameBytes, MOST_FRAME_BYTES))) {
+    for (const parts of this.#framesOf(message)) {
       let waitMs = FIRST_WAIT_MS;
       while (!this.#transport.send(to, parts, 'bulk')) {
         const fault = this.faultOf(to);
         if (fault !== undefined) throw unreachable(to, fault);
         await pause(this.#clock, waitMs, signal);
+        signal.throwIfAborted();
         waitMs = Math.min(waitMs * 2, LONGEST_WAIT_MS);
       }
     }
@@ -85,6 +91,10 @@ export class FrameSender {
     this.#uses.clear();
   }
 
+  #framesOf(message: Message): Iterable<Uint8Array[]> {
+    return framesOf(message, Math.min(this.#transport.supports.maxFrameBytes, MOST_FRAME_BYTES));
+  }
+
   #namePeers(): void {
     this.#transport.setPeers([...this.#uses.values()].map(({ member }) => member));
   }
@@ -92,20 +102,4 @@ export class FrameSender {
 
 export function unreachable(id: MemberId, reason: string): CoxswainError {
   return new CoxswainError('ERR_TRANSPORT', `no answer from ${id}: ${reason}`, { retryable: true });
-}
-
-/** Rejects with the reason of `signal` when that aborts. */
-async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted();
-  await new Promise<void>((resolve, reject) => {
-    const leave = () => {
-      cancel();
-      reject(signal.reason);
-    };
-    const cancel = clock.after(ms, () => {
-      signal.removeEventListener('abort', leave);
-      resolve();
-    });
-    signal.addEventListener('abort', leave, { once: true });
-  });
 }

@@ -37,6 +37,10 @@ export interface Signal {
 }
 
 const KINDS = ['question', 'answer', 'error', 'leave', 'probe', 'lost'] as const;
+/** Each part costs memory, however short it is. The longest message has about a thousand. */
+const MAX_PARTS = 65_536;
+/** A shorter part is copied, or it would keep all the bytes that arrived with it. */
+const SHORT_BYTES = 4096;
 const HEAD_BYTES = 1 + 8 + 3 * 4;
 
 /** Returns the parts of a message as frames of at most `maxFrameBytes`. */
@@ -95,13 +99,19 @@ export class PartCollector {
   add({ at, bytes, length }: Part): Uint8Array | undefined {
     if (length > this.#maxBytes) throw tooLarge(this.#what, this.#maxBytes);
     if (this.#parts.has(at)) return undefined;
-    this.#parts.set(at, bytes);
+    if (at + bytes.length > length || this.#parts.size === MAX_PARTS) throw this.#misfit();
+    const isKept = bytes.length < length && bytes.length < SHORT_BYTES;
+    this.#parts.set(at, isKept ? new Uint8Array(bytes) : bytes);
     this.#bytes += bytes.length;
     if (this.#bytes < length) return undefined;
     const parts = [...this.#parts].sort(([a], [b]) => a - b);
     let end = 0;
     for (const [start, part] of parts) end = start === end ? end + part.length : Number.NaN;
-    if (end !== length) throw frameError(`the parts of the ${this.#what} do not fit together`);
+    if (end !== length) throw this.#misfit();
     return parts.length === 1 ? bytes : joinBytes(parts.map(([, part]) => part));
+  }
+
+  #misfit(): Error {
+    return frameError(`the parts of the ${this.#what} do not fit together`);
   }
 }

@@ -2,8 +2,6 @@
 // need no explanation.
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { checkInteger } from '../host/index.ts';
-import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { parsePeerAddress } from './address.ts';
 import { Answering } from './answering.ts';
 import { ask } from './asking.ts';
@@ -75,14 +73,14 @@ export class HttpCarrier implements SyncCarrier {
   readonly #caller: Caller;
   readonly #isInsecureAllowed: boolean;
   readonly #path: string;
-  readonly #secrets: Secrets;
+  readonly #secrets = new Secrets();
   #site: string | undefined;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: HttpCarrierOptions) {
     checkCarrierOptions(options);
     const { fetch, insecure = false, path = DEFAULT_PATH, secrets } = options;
-    this.#secrets = new Secrets(secrets);
+    this.#secrets.set(secrets);
     this.#answering = new Answering(this.#secrets);
     this.#caller = fetch === undefined ? new NodeCaller() : createFetchCaller(fetch);
     this.#isInsecureAllowed = insecure;
@@ -96,6 +94,23 @@ export class HttpCarrier implements SyncCarrier {
    */
   fetch(request: Request): Promise<Response> {
     return answerFetch(this.#path, request, (incoming) => this.#answering.reply(incoming));
+  }
+
+  /**
+   * Replaces the option `secrets`, for example before `addPeer`. A secret that is left out stops
+   * working at once. Throws ERR_INVALID_OPTION, and then changes nothing.
+   *
+   * ```ts
+   * carrier.setSecrets({ us: [newSecret, oldSecret], asia: secretOfAsia });
+   * ```
+   */
+  setSecrets(secrets: HttpCarrierOptions['secrets']): void {
+    this.#secrets.set(secrets);
+  }
+
+  /** Throws ERR_INVALID_OPTION for an address that `ask` would refuse. */
+  checkAddress(_site: string, address: string): void {
+    parsePeerAddress(address, this.#isInsecureAllowed);
   }
 
   /** Questions that arrive earlier get status 503. */
@@ -117,20 +132,14 @@ export class HttpCarrier implements SyncCarrier {
     site: string,
     address: string,
     question: Uint8Array,
-    { signal, timeoutMs }: AskOptions,
+    options: AskOptions,
   ): Promise<Uint8Array> {
     const self = this.#site;
     if (self === undefined) throw new CoxswainError('ERR_CLOSED', 'this HttpCarrier is not open');
-    checkInteger('timeoutMs', timeoutMs, 1, MAX_TIMER_MS);
     const url = parsePeerAddress(address, this.#isInsecureAllowed);
-    const peer = { site, url, secret: this.#secrets.secretOf(site) };
-    return this.#asked.run(signal, (until) => ask(this.#caller, self, peer, question, until), {
-      ms: timeoutMs,
-      error: () => {
-        const text = `${url} did not answer within ${timeoutMs} ms`;
-        return new CoxswainError('ERR_TIMEOUT', text, { retryable: true });
-      },
-    });
+    const peer = { site, url, secrets: this.#secrets };
+    const call = (until: AbortSignal) => ask(this.#caller, self, peer, question, until);
+    return this.#asked.ask(url.href, options, call);
   }
 
   /**

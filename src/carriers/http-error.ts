@@ -3,6 +3,11 @@ import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { Headers, Reply } from './messages.ts';
 
+/** Errors are short. A proxy's page may be long, and is of no use. */
+export const MAX_ERROR_BYTES: number = 64 * 1024;
+/** A message may quote a name from the request, which has any length. */
+const MAX_MESSAGE = 4096;
+
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_INVALID_OPTION: 400,
   ERR_FRAME: 400,
@@ -38,13 +43,19 @@ export class HttpError extends CoxswainError {
   }
 }
 
+export function unavailable(text: string): HttpError {
+  // A connection that stays open would keep the server from closing.
+  const headers = { connection: 'close' };
+  return new HttpError(503, 'ERR_CLOSED', text, { headers, retryable: true });
+}
+
 export function errorReply(thrown: unknown): Reply {
   const error = thrown instanceof CoxswainError ? thrown : unexpected();
   const { code, retryable, retryAfterMs } = error;
   const status = error instanceof HttpError ? error.status : (STATUSES[code] ?? otherStatus(error));
   // What went wrong inside may name files and hosts, which are none of the other site's business.
   const isInternal = status === 500 && !(error instanceof HttpError);
-  const message = isInternal ? `the site failed to answer: ${code}` : error.message;
+  const message = isInternal ? `the site failed to answer: ${code}` : clipped(error.message);
   return {
     status,
     headers: {
@@ -80,10 +91,15 @@ export function readError(
   if (typeof code !== 'string' || !/^ERR_[A-Z_]{1,60}$/.test(code)) return undefined;
   if (typeof message !== 'string' || typeof retryable !== 'boolean') return undefined;
   // A newer release may have more codes. They say more than any code that this release knows.
-  return new CoxswainError(code as ErrorCode, message, { retryable, retryAfterMs });
+  return new CoxswainError(code as ErrorCode, clipped(message), { retryable, retryAfterMs });
+}
+
+function clipped(message: string): string {
+  return message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
 }
 
 function parse(body: Uint8Array): unknown {
+  if (body.length > MAX_ERROR_BYTES) return undefined;
   try {
     return JSON.parse(Buffer.from(body).toString());
   } catch {

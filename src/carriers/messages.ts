@@ -9,9 +9,19 @@ export interface Incoming {
   readonly query: string;
   header(name: string): string | undefined;
   /** Rejects with ERR_COMMAND_TOO_LARGE, before it has read the whole body. */
-  read(maxBytes: number): Promise<Body>;
+  read(limits: BodyLimits): Promise<Body>;
   /** Is aborted when nobody waits for the reply any more. */
   readonly gone: AbortSignal;
+  /** Resolves when the reply has left this process, or never will. */
+  readonly ended: Promise<void>;
+}
+
+export interface BodyLimits {
+  readonly maxBytes: number;
+  /** Is called with the length of each chunk. It throws to refuse the body. */
+  readonly onChunk?: (bytes: number) => void;
+  /** Ends the reading with its reason. */
+  readonly signal?: AbortSignal;
 }
 
 /** What follows the path of the carrier. */

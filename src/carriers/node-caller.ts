@@ -6,8 +6,12 @@ import {
   type IncomingMessage,
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { systemClock } from '../host/index.ts';
 import type { Answer, Caller, Headers } from './messages.ts';
 import { readStream } from './read-stream.ts';
+
+/** A later reset has another cause, such as a proxy's idle limit, which the caller must learn. */
+const STALE_MS = 400;
 
 export class NodeCaller implements Caller {
   readonly #http = new HttpAgent({ keepAlive: true });
@@ -16,12 +20,14 @@ export class NodeCaller implements Caller {
   async post(url: URL, headers: Headers, body: Uint8Array, signal: AbortSignal): Promise<Answer> {
     for (;;) {
       const request = this.#request(url, headers, signal);
+      const startMs = systemClock.now();
       try {
         return answerOf(await send(request, body));
       } catch (error) {
         // The other side closes idle connections, perhaps just as a question leaves. It has then
         // not been heard, and questions may be repeated. A new connection ends this loop.
-        if (!request.reusedSocket || !isReset(error)) throw error;
+        const isStale = request.reusedSocket && systemClock.now() - startMs < STALE_MS;
+        if (!isStale || !isReset(error)) throw error;
       }
     }
   }
@@ -55,7 +61,7 @@ function answerOf(response: IncomingMessage): Answer {
     header: (name) => headers[name]?.toString(),
     read: async (maxBytes) => {
       try {
-        const bytes = await readStream(response, maxBytes, headers['content-length']);
+        const bytes = await readStream(response, { maxBytes }, headers['content-length']);
         return { bytes, encoding: headers['content-encoding'] };
       } catch (error) {
         response.destroy();

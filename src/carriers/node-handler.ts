@@ -1,7 +1,9 @@
 // Receives questions from node:http, Express and other servers that pass on its requests.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { errorReply, HttpError } from './http-error.ts';
-import { type Body, headersOf, type Incoming, type Reply } from './messages.ts';
+import { frameError } from '../lib/bytes.ts';
+import { errorReply, HttpError, unavailable } from './http-error.ts';
+import type { Body, BodyLimits, Incoming, Reply } from './messages.ts';
+import { Connections, send } from './node-connection.ts';
 import { readStream } from './read-stream.ts';
 import { findRoute } from './routes.ts';
 
@@ -24,27 +26,34 @@ export function createNodeHandler(
   path: string,
   reply: (incoming: Incoming) => Promise<Reply>,
 ): NodeHandler {
+  const connections = new Connections();
   return (request: Handled, response, next) => {
     const target = findRoute(path, request.url ?? '', request.originalUrl);
     if (target === undefined) {
-      if (next === undefined) send(response, errorReply(notFound(path)));
+      if (next === undefined) send(request, response, errorReply(notFound(path)));
       else next();
       return;
     }
     const gone = new AbortController();
     if (response.destroyed) gone.abort();
-    response.once('close', () => {
+    const cancel = connections.whenClosing(request, () => {
+      send(request, response, errorReply(unavailable('the server is closing')));
+      gone.abort();
+    });
+    const ended = connections.ended(request, response).then(() => {
+      cancel();
       if (!response.writableFinished) gone.abort();
     });
     const incoming: Incoming = {
       ...target,
       method: request.method ?? '',
       header: (name) => request.headers[name]?.toString(),
-      read: (maxBytes) => readBody(request, maxBytes),
+      read: (limits) => readBody(request, limits),
       gone: gone.signal,
+      ended,
     };
     reply(incoming)
-      .then((ready) => send(response, ready))
+      .then((ready) => send(request, response, ready))
       // Something in front of this has changed the response. The process must survive that.
       .catch(() => void response.destroy());
   };
@@ -55,23 +64,24 @@ export function notFound(path: string): HttpError {
   return new HttpError(404, 'ERR_INVALID_OPTION', text);
 }
 
-function send(response: ServerResponse, reply: Reply): void {
-  // A time limit of the host's framework may have answered already.
-  if (response.destroyed || response.headersSent) return;
-  response.writeHead(reply.status, headersOf(reply));
-  response.end(reply.body);
-}
-
-async function readBody(request: Handled, maxBytes: number): Promise<Body> {
+async function readBody(request: Handled, limits: BodyLimits): Promise<Body> {
   const { 'content-encoding': encoding, 'content-length': length } = request.headers;
   if (!request.readableDidRead && !request.readableEnded) {
-    return { bytes: await readStream(request, maxBytes, length), encoding };
+    return { bytes: await readStream(request, limits, length), encoding };
   }
   // A body parser, such as express.json(), has read and unpacked the body.
   const { body } = request;
   if (body instanceof Uint8Array) return { bytes: body, encoding: undefined };
-  const text = typeof body === 'string' ? body : JSON.stringify(body);
+  const text = typeof body === 'string' ? body : textOf(body);
   if (text !== undefined) return { bytes: Buffer.from(text), encoding: undefined };
   const reason = 'a body parser has read the question and left nothing in request.body';
   throw new HttpError(500, 'ERR_TRANSPORT', `${reason}: mount HttpCarrier before it`);
+}
+
+function textOf(body: unknown): string | undefined {
+  try {
+    return JSON.stringify(body);
+  } catch (cause) {
+    throw frameError('the question is nested too deeply', cause);
+  }
 }

@@ -1,19 +1,16 @@
 // Ends calls that wait: when nobody waits for them any more, when their time is over, or all at
 // once.
-import type { Clock } from '../contracts/index.ts';
+import type { AskOptions, Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { systemClock } from '../host/index.ts';
+import { checkInteger, checkObject, systemClock, withDeadline } from '../host/index.ts';
+import { checkArgument, MAX_TIMER_MS, SIGNAL } from '../lib/check-arguments.ts';
 
-export interface TimeLimit {
-  readonly ms: number;
-  error(): CoxswainError;
-}
+type Call<T> = (signal: AbortSignal) => Promise<T>;
 
 export class OpenCalls {
-  readonly #open = new Set<AbortController>();
+  readonly #closing = new AbortController();
   readonly #closed: () => CoxswainError;
   readonly #clock: Pick<Clock, 'after'>;
-  #isClosed = false;
 
   /** `closed` creates the error for calls after `close`, and for those that it ends. */
   constructor(closed: () => CoxswainError, clock: Pick<Clock, 'after'> = systemClock) {
@@ -21,45 +18,33 @@ export class OpenCalls {
     this.#clock = clock;
   }
 
-  /**
-   * Rejects as soon as `caller` or the time limit ends the call, whether or not `call` listens to
-   * its signal.
-   */
-  async run<T>(
-    caller: AbortSignal,
-    call: (signal: AbortSignal) => Promise<T>,
-    limit?: TimeLimit,
-  ): Promise<T> {
-    if (this.#isClosed) throw this.#closed();
-    if (caller.aborted) throw aborted(caller);
-    const controller = new AbortController();
-    const { signal } = controller;
-    const leave = () => controller.abort(aborted(caller));
-    caller.addEventListener('abort', leave, { once: true });
-    const cancel = limit && this.#clock.after(limit.ms, () => controller.abort(limit.error()));
-    this.#open.add(controller);
-    try {
-      return await Promise.race([rejectWhenAborted(signal), call(signal)]);
-    } finally {
-      cancel?.();
-      caller.removeEventListener('abort', leave);
-      this.#open.delete(controller);
-    }
+  /** Rejects as soon as `signal` ends the call, whether or not `call` listens to its own. */
+  answer<T>(signal: AbortSignal, call: Call<T>): Promise<T> {
+    const [clock, closing] = [this.#clock, this.#closing.signal];
+    const deadline = { aborted, clock, closing, late: this.#closed, ms: undefined, signal };
+    return withDeadline(deadline, call);
+  }
+
+  /** The same with the options of `SyncCarrier.ask`. `who` names the other side in a timeout. */
+  async ask<T>(who: string, options: AskOptions, call: Call<T>): Promise<T> {
+    checkObject('options', options);
+    const { signal, timeoutMs: ms } = options;
+    checkInteger('timeoutMs', ms, 1, MAX_TIMER_MS);
+    if (signal !== undefined) checkArgument('signal', signal, SIGNAL);
+    const [clock, closing] = [this.#clock, this.#closing.signal];
+    const late = () => {
+      const text = `${who} did not answer within ${ms} ms`;
+      return new CoxswainError('ERR_TIMEOUT', text, { retryable: true });
+    };
+    return await withDeadline({ aborted, clock, closing, late, ms, signal }, call);
   }
 
   close(): void {
-    this.#isClosed = true;
-    for (const controller of this.#open) controller.abort(this.#closed());
+    this.#closing.abort(this.#closed());
   }
 }
 
-function rejectWhenAborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_resolve, reject) => {
-    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-  });
-}
-
-function aborted({ reason }: AbortSignal): CoxswainError {
+function aborted(cause: unknown): CoxswainError {
   const text = 'nobody waits for the answer any more';
-  return new CoxswainError('ERR_ABORTED', text, { cause: reason, retryable: true });
+  return new CoxswainError('ERR_ABORTED', text, { cause, retryable: true });
 }

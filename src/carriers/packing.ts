@@ -1,7 +1,7 @@
 // Packs bodies with Brotli, in the threads of Node.js. Quality 1 makes versions three to four times
 // smaller; higher ones cost more time than the network does.
 import { promisify } from 'node:util';
-import { brotliCompress, brotliDecompress, constants } from 'node:zlib';
+import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
 import { CoxswainError } from '../errors.ts';
 import { frameError } from '../lib/bytes.ts';
 import { HttpError } from './http-error.ts';
@@ -16,6 +16,7 @@ const CHUNK_BYTES = 64 * 1024;
 
 const compress = promisify(brotliCompress);
 const decompress = promisify(brotliDecompress);
+const unzip = promisify(gunzip);
 
 /** Packs the body if that makes it smaller. */
 export async function pack(bytes: Uint8Array): Promise<Body> {
@@ -43,8 +44,21 @@ export async function unpack({ bytes, encoding }: Body, maxBytes: number): Promi
     const text = `the content-encoding is ${JSON.stringify(encoding)}; accepted: br, identity`;
     throw new HttpError(415, 'ERR_FRAME', text, { headers: { 'accept-encoding': 'br' } });
   }
+  return expand(decompress, bytes, maxBytes);
+}
+
+/** Like `unpack`. Some proxies compress answers with gzip, whatever the caller accepts. */
+export function unpackAnswer(body: Body, maxBytes: number): Promise<Uint8Array> {
+  return body.encoding === 'gzip' ? expand(unzip, body.bytes, maxBytes) : unpack(body, maxBytes);
+}
+
+async function expand(
+  method: typeof decompress | typeof unzip,
+  bytes: Uint8Array,
+  maxBytes: number,
+): Promise<Uint8Array> {
   try {
-    return await decompress(bytes, { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES });
+    return await method(bytes, { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES });
   } catch (cause) {
     const isLong = cause instanceof RangeError;
     throw isLong ? tooLarge('unpacked body', maxBytes) : frameError('the body is damaged', cause);

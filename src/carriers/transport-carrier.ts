@@ -9,14 +9,7 @@ import type {
   Transport,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import {
-  checkFunctions,
-  checkInteger,
-  checkKnown,
-  checkObject,
-  systemClock,
-} from '../host/index.ts';
-import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { checkFunctions, checkKnown, checkObject, systemClock } from '../host/index.ts';
 import { FrameAnswering } from './frame-answering.ts';
 import { FrameAsking } from './frame-asking.ts';
 import { FrameSender } from './frame-sender.ts';
@@ -102,6 +95,12 @@ export class TransportCarrier implements SyncCarrier {
     this.#isOpen = true;
   }
 
+  /** Throws ERR_INVALID_OPTION for an address that is malformed, or that the transport refuses. */
+  checkAddress(site: string, address: string): void {
+    const member = parseMember(site, address);
+    this.#transport.checkAddress?.(member.address);
+  }
+
   /**
    * `address` names a member of the site, and where it is: `a@10.2.0.1:7100`. Rejects with
    * ERR_TRANSPORT when the transport cannot connect with that member, or when one of the two
@@ -111,19 +110,13 @@ export class TransportCarrier implements SyncCarrier {
     site: string,
     address: string,
     question: Uint8Array,
-    { signal, timeoutMs }: AskOptions,
+    options: AskOptions,
   ): Promise<Uint8Array> {
     if (!this.#isOpen) throw new CoxswainError('ERR_CLOSED', 'this TransportCarrier is not open');
-    checkInteger('timeoutMs', timeoutMs, 1, MAX_TIMER_MS);
     const member = parseMember(site, address);
-    const call = (until: AbortSignal) => this.#asking.ask(member, question, timeoutMs, until);
-    return this.#calls.run(signal, call, {
-      ms: timeoutMs,
-      error: () => {
-        const text = `${member.id} did not answer within ${timeoutMs} ms`;
-        return new CoxswainError('ERR_TIMEOUT', text, { retryable: true });
-      },
-    });
+    const call = (until: AbortSignal) =>
+      this.#asking.ask(member, question, options.timeoutMs, until);
+    return this.#calls.ask(member.id, options, call);
   }
 
   /** Ends all questions in both directions, and closes the transport. */

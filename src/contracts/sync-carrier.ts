@@ -26,8 +26,13 @@ export interface SyncCarrier {
     /** The longest question or answer, in bytes. */
     readonly maxMessageBytes: number;
   };
-  /** Is called once, before anything else. `site` is the name of this site, without its epoch. */
+  /** Is called once, before `ask`. `site` is the name of this site, without its epoch. */
   open(site: string, answer: SyncAnswer): Promise<void>;
+  /**
+   * Throws ERR_INVALID_OPTION for an address that `ask` could never call. It is called when a peer
+   * is added, which may be before `open`.
+   */
+  checkAddress?(site: string, address: string): void;
   /**
    * Asks a member of another site. Rejects with the error that the other side answered with. Other
    * errors of the way there are ERR_TRANSPORT, and retryable. An error may say in `retryAfterMs`

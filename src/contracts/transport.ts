@@ -85,6 +85,12 @@ export interface Transport {
   reachability?(): readonly PeerReach[];
 
   /**
+   * Throws ERR_INVALID_OPTION for an address that it could never connect to. If it is defined, a
+   * `TransportCarrier` refuses such addresses at the start.
+   */
+  checkAddress?(address: string): void;
+
+  /**
    * Closes the transport. It must not call `receive` any more, and must do nothing when called
    * twice.
    */

@@ -1,3 +1,4 @@
+export { checkSecrets } from './check-secrets.ts';
 export { pause, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';

@@ -38,8 +38,8 @@ export interface TcpTransportOptions {
    */
   readonly isMember?: MemberCheck;
   /**
-   * A random string of 32 characters or more that all members share. To replace it without a pause,
-   * give several: calls use the first one, and all are accepted.
+   * A random string of 16 characters or more that all members share. To replace it without a pause,
+   * give several: calls use the first one, and all are accepted. `setSecret` changes it later.
    */
   readonly secret?: string | readonly string[];
   /** True: plain text on any network, without proof of who is at the other end. Default false. */

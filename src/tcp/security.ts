@@ -3,6 +3,7 @@
 import { connect, type Socket } from 'node:net';
 import type { MemberId } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { whenAborted } from '../host/index.ts';
 import { type Address, isLoopback } from './address.ts';
 
 export interface Security {
@@ -15,6 +16,8 @@ export interface Security {
   dial(at: Address, attempt: number, signal: AbortSignal): Promise<Secured>;
   /** Secures an incoming call. Rejects with the reason when that fails or `caller` is closed. */
   accept(caller: Socket): Promise<Secured>;
+  /** Exists only if members share a secret. Throws ERR_INVALID_OPTION. */
+  setSecret?(secret: string | readonly string[]): void;
 }
 
 export interface Secured {
@@ -42,12 +45,8 @@ export function ready<S extends Socket>(
 
 /** Destroys the socket when `signal` aborts. */
 export function closeWith(signal: AbortSignal, socket: Socket): void {
-  const close = () => {
-    socket.destroy();
-  };
-  if (signal.aborted) return close();
-  signal.addEventListener('abort', close);
-  socket.once('close', () => signal.removeEventListener('abort', close));
+  const leave = whenAborted(signal, () => void socket.destroy());
+  socket.once('close', leave);
 }
 
 /** Errors show this in place of a secret value. */

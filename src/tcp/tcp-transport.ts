@@ -16,7 +16,7 @@ import { Calls, PLAIN_HOSTS } from './calls.ts';
 import { Link, type PeerStatus } from './link.ts';
 import { checkTcpOptions, type TcpSettings, type TcpTransportOptions } from './options.ts';
 import { reasonOf } from './reason.ts';
-import { lost } from './security.ts';
+import { lost, NOT_SHOWN } from './security.ts';
 
 /** What exists between `open` and `close`. */
 interface Opened {
@@ -81,6 +81,23 @@ export class TcpTransport implements Transport {
     server.on('error', (cause) => {
       this.#settings.logger?.error({ at, reason: reasonOf(cause) }, 'the listening socket failed');
     });
+  }
+
+  /**
+   * Replaces the option `secret`. Connections that were made with a secret which is no longer among
+   * them are closed, and made again. Throws ERR_INVALID_OPTION, also without that option.
+   */
+  setSecret(secret: string | readonly string[]): void {
+    const { security } = this.#settings;
+    if (security.setSecret === undefined) {
+      throw invalidOption('secret', NOT_SHOWN, "one for a transport that has the option 'secret'");
+    }
+    security.setSecret(secret);
+  }
+
+  checkAddress(address: string): void {
+    const { host } = parseAddress('address', address);
+    if (!this.#settings.security.isAllowed(host)) throw invalidOption('address', host, PLAIN_HOSTS);
   }
 
   setPeers(peers: readonly Peer[]): void {

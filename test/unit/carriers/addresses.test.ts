@@ -18,7 +18,7 @@ test.each([
   ['https://us.example.org', 'https://us.example.org/sync'],
   ['https://us.example.org/', 'https://us.example.org/sync'],
   ['https://us.example.org/api/sync', 'https://us.example.org/api/sync'],
-  ['https://us.example.org:8443/api/', 'https://us.example.org:8443/api'],
+  ['https://us.example.org:8443/api/', 'https://us.example.org:8443/api/'],
   ['http://localhost:8080', 'http://localhost:8080/sync'],
   ['http://127.0.0.1:8080', 'http://127.0.0.1:8080/sync'],
   ['http://[::1]:8080', 'http://[::1]:8080/sync'],
@@ -39,20 +39,26 @@ test.each([
   'ftp://us.example.org',
   'https://us.example.org/?a=b',
   'https://us.example.org/#a',
+  'https://us.example.org:0',
+  'https://us.example.org:99999',
   '',
 ])('the address "%s" is refused before anything is sent', async (address) => {
   const { called, eu } = await recording();
   const refusal = { code: 'ERR_INVALID_OPTION', message: expect.stringContaining('https://us') };
   await expect(askUs(eu, address)).rejects.toMatchObject(refusal);
+  expect(() => eu.checkAddress('us', address)).toThrow(expect.objectContaining(refusal));
   expect(called).toEqual([]);
 });
 
-test('an address with a password is refused, and the error does not show it', async () => {
-  const { eu } = await recording();
-  const error = await askUs(eu, 'https://me:hunter2@us.example.org').catch((reason) => reason);
-  expect(error.code).toBe('ERR_INVALID_OPTION');
-  expect(error.message).not.toContain('hunter2');
-});
+test.each(['https://me:hunter2@us.example.org', 'https://me:hunter2@us.example.org:x'])(
+  'the address %s is refused, and the error does not show its password',
+  async (address) => {
+    const { eu } = await recording();
+    const error = await askUs(eu, address).catch((reason) => reason);
+    expect(error.code).toBe('ERR_INVALID_OPTION');
+    expect(error.message).not.toContain('hunter2');
+  },
+);
 
 test('with `insecure`, plain HTTP goes to other machines, but no other protocol does', async () => {
   const { called, eu } = await recording({ insecure: true });
@@ -71,9 +77,10 @@ test.each([
   [undefined, 'options'],
   [{}, 'secrets'],
   [{ secrets: { us: 'too short' } }, 'secrets.us is '],
-  [{ secrets: { us: 'a secret with spaces in it' } }, 'secrets.us is '],
-  [{ secrets: { us: 'ein-geheimnis-für-zwei' } }, 'secrets.us is '],
-  [{ secrets: { us: `${SECRET}\r\nx: y` } }, 'secrets.us is '],
+  [{ secrets: { us: [] } }, 'secrets.us is '],
+  [{ secrets: { us: [SECRET, 'too short'] } }, 'secrets.us is '],
+  [{ secrets: SECRET }, 'secrets is '],
+  [{ secrets: [SECRET] }, 'secrets is '],
   [{ secrets: { us: undefined } }, 'secrets.us is '],
   [{ secrets: { 'us@1': SECRET } }, "'us@1'"],
   [{ secrets: {}, secret: SECRET }, 'secret is '],
@@ -94,5 +101,5 @@ test.each([
     code: 'ERR_INVALID_OPTION',
     message: expect.stringContaining(named),
   });
-  expect(error.message).not.toMatch(/too short|spaces in|geheimnis|that-eu/);
+  expect(error.message).not.toMatch(/too short|that-eu/);
 });

@@ -1,7 +1,7 @@
 // What a site gets when it asks another one by HTTP: its answer, its error, or word of who else is
 // at that address.
 import { inspect } from 'node:util';
-import { brotliCompressSync } from 'node:zlib';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { askUs, openCarrier, SECRET, serve } from '../../support/carriers/sites.ts';
 
@@ -88,6 +88,27 @@ test('a wrong secret is refused, and is in no error', async () => {
   const error = await askUs(eu, address).catch((reason) => reason);
   expect(error.code).toBe('ERR_PEER_REFUSED');
   expect(inspect([error, eu], { depth: 20, showHidden: true })).not.toContain('another-secret');
+});
+
+test.each([
+  ['br', brotliCompressSync],
+  ['gzip', gzipSync],
+])('a refusal that a proxy has compressed with %s keeps its code', async (encoding, compress) => {
+  const error = { code: 'ERR_PEER_REFUSED', message: 'the secret is unknown', retryable: false };
+  const headers = { 'coxswain-site': 'us', 'content-encoding': encoding };
+  const address = await fakeUs(401, headers, compress(JSON.stringify({ error })));
+  await expect(askUs(await openCarrier('eu'), address)).rejects.toMatchObject(error);
+});
+
+test('a long question in JSON is sent as bytes, which body parsers leave alone', async () => {
+  const us = await openCarrier('us');
+  const address = await serve((request, response) => {
+    if (request.headers['content-type'] === 'application/json') response.writeHead(415).end();
+    else us.handler(request, response);
+  });
+  const question = JSON.stringify({ prefixes: Array.from({ length: 500 }, () => 'flag.') });
+  const answer = await askUs(await openCarrier('eu'), address, question);
+  expect(JSON.parse(answer)).toEqual({ from: 'eu', question });
 });
 
 test('redirects are not followed, because the secret would go with them', async () => {

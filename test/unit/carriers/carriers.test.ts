@@ -54,7 +54,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
   ])('brings %s of the other site back as the same error', async (code, retryable, wait) => {
     const way = begin();
     const { carrier } = await openSite(way, 'eu');
-    const message = 'why "it"\r\nfailed: ü';
+    const message = 'why "it" failed: ü';
     const { address } = await openSite(way, 'us', async () => {
       throw new CoxswainError(code, message, { retryable, retryAfterMs: wait });
     });

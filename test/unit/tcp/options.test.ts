@@ -27,7 +27,7 @@ const bad: readonly (readonly [string, object | string])[] = [
   ['insecure', { insecure: true, tls }],
   ['secret', { secret: SECRET, tls }],
   ['secret', { secret: SECRET, insecure: true }],
-  ['secret', { secret: SECRET.slice(0, 31) }],
+  ['secret', { secret: SECRET.slice(0, 15) }],
   ['secret', { secret: [] }],
   ['secret', { secret: [SECRET, 5] }],
   ['secret', { secret: { value: SECRET } }],

@@ -38,3 +38,21 @@ test('a secret can be replaced member by member without losing a connection', as
     }
   }
 });
+
+test('a member takes new secrets, and ends connections made with a withdrawn one', async () => {
+  const [a, b] = [await openParty('a', { secret: OLD }), await openParty('b', { secret: OLD })];
+  a.knows(b);
+  b.knows(a);
+  await a.reaches(b, 'with the old secret');
+  a.transport.setSecret([NEW, OLD]);
+  expect(a.transport.peers()).toMatchObject([{ connected: true }]);
+  a.transport.setSecret(NEW);
+  await until(() => b.transport.peers()[0]?.connected === false);
+  b.transport.setSecret(NEW);
+  await a.reaches(b, 'with the new secret');
+});
+
+test('a transport without a secret refuses to take one later', async () => {
+  const { transport } = await openParty('a');
+  expect(() => transport.setSecret(NEW)).toThrow("a transport that has the option 'secret'");
+});
