@@ -4,10 +4,12 @@ import { codec } from '../support/formats/frames.ts';
 import { REPOSITORY, runTool } from '../support/gates/temp-package.ts';
 
 test('damaged frames and conversations come to nothing but typed errors', async () => {
-  const args = ['tools/fuzz/main.ts', '--frames', '30000', '--from', '1'];
+  const tool = ['--tsconfig', 'tsconfig.dev.json', 'tools/fuzz/main.ts'];
+  const args = [...tool, '--frames', '30000', '--messages', '200', '--from', '1'];
   const { code, output } = await runTool('tsx', args, REPOSITORY);
   expect(output).toMatch(/^seeds 1 to \d+: \d+ frames in .+ a second; \d+ could be decoded/);
   expect(output).toMatch(/\d{2,} damaged frames reached a cluster, which committed [1-9]/);
+  expect(output).toMatch(/\d{3} changed messages reached sites and observers; [1-9]/);
   expect(code).toBe(0);
 });
 
@@ -21,4 +23,19 @@ test('the fuzzer finds an error that is not typed, and says which frame it was',
   expect(fuzzSeed(1, tally)).toMatch(/^a frame [\da-f]+: RangeError: planted$/);
   vi.restoreAllMocks();
   expect(fuzzSeed(1, tally)).toBeUndefined();
+});
+
+test('the fuzzer finds a field from a peer that is used unchecked', async () => {
+  const { fuzzSites } = await import('../../tools/fuzz/site-messages.ts');
+  const { MessageCodec } = await import('../../src/sync/engine/message-codec.ts');
+  const { decodeQuestion } = MessageCodec.prototype;
+  vi.spyOn(MessageCodec.prototype, 'decodeQuestion').mockImplementation(function (...all) {
+    try {
+      return decodeQuestion.apply(this, all);
+    } catch {
+      return { type: 'meet', standing: { site: 'us@1', held: null } };
+    }
+  });
+  await expect(fuzzSites(1, 20, { tried: 0, read: 0 })).rejects.toThrow('TypeError');
+  vi.restoreAllMocks();
 });

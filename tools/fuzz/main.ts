@@ -1,17 +1,20 @@
 // npm run fuzz: tries millions of damaged frames and conversations, and then sends some to a
-// cluster, which has to go on. `usage` lists the options.
+// cluster, which has to go on, and changed messages to sites. `usage` lists the options.
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import type { Tally } from './decoding.ts';
 import { fuzzSeed } from './fuzz.ts';
 import { disturbCluster } from './live.ts';
+import { fuzzSites } from './site-messages.ts';
 
 const usage = `npm run fuzz -- OPTIONS
   --frames N [--from F]  tries N frames (1000000), by seeds from F on (the time of day)
+  --messages M           tries M messages between sites (one for every 50 frames)
   --seed S               tries one seed again, and says where an error comes from`;
 
 const options = {
   frames: { type: 'string' },
+  messages: { type: 'string' },
   from: { type: 'string' },
   seed: { type: 'string' },
   help: { type: 'boolean' },
@@ -20,6 +23,9 @@ const options = {
 const PROGRESS_EVERY_MS = 10_000;
 /** One in this many frames is also sent to a cluster. */
 const LIVE_SHARE = 1000;
+/** A message between sites takes as long as about this many frames. */
+const MESSAGE_SHARE = 50;
+const MESSAGES_A_SEED = 200;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
@@ -27,7 +33,8 @@ async function main(): Promise<number> {
     console.log(usage);
     return 0;
   }
-  const numberOf = (name: 'frames' | 'from' | 'seed') => wholeNumber(name, values[name]);
+  const numberOf = (name: 'frames' | 'from' | 'messages' | 'seed') =>
+    wholeNumber(name, values[name]);
   const [frames = 1_000_000, seed] = [numberOf('frames'), numberOf('seed')];
   if (frames === 0) throw new UsageError('--frames is 0: that tries nothing');
   const first = seed ?? numberOf('from') ?? Math.floor(Date.now() / 1000) * 1000;
@@ -37,7 +44,27 @@ async function main(): Promise<number> {
   console.log(
     `${live.damaged} damaged frames reached a cluster, which committed ${live.committed}`,
   );
-  return found ? 1 : 0;
+  const messages = numberOf('messages') ?? Math.ceil(frames / MESSAGE_SHARE);
+  const foundInSites = await searchSites(first, seed === undefined ? messages : 1);
+  return found || foundInSites ? 1 : 0;
+}
+
+/** Returns true when something was found. */
+async function searchSites(first: number, messages: number): Promise<boolean> {
+  const tally = { tried: 0, read: 0 };
+  for (let seed = first; tally.tried < messages; seed++) {
+    try {
+      await fuzzSites(seed, MESSAGES_A_SEED, tally);
+    } catch (error) {
+      console.log(`npm run fuzz -- --seed ${seed}\n  ${(error as Error).stack}`);
+      return true;
+    }
+  }
+  console.log(
+    `${tally.tried} changed messages reached sites and observers; ${tally.read} requests were ` +
+      'answered, and all other messages were handled or only caused errors with a code',
+  );
+  return false;
 }
 
 /** Returns true when something was found. */

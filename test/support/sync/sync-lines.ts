@@ -48,6 +48,18 @@ export class SyncLines {
     [this.onQuestion, this.onAnswer] = [unchanged, unchanged];
   }
 
+  /** Hands a request straight to the member at `address`, in the name of the site `from`. */
+  async receiveAt(
+    address: string,
+    from: string,
+    request: Uint8Array,
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<Uint8Array> {
+    const there = this.#carriers.get(address);
+    if (there === undefined) throw new Error(`nobody is at ${address}`);
+    return there.receive(from, request, signal);
+  }
+
   async carry(from: LineCarrier, passing: Passing, signal: AbortSignal): Promise<Uint8Array> {
     const { address } = passing;
     await this.#travel(signal);

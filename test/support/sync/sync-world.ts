@@ -153,7 +153,7 @@ export class EngineSite {
 
   /** A machine with the present state, as a copy of the disk would have it. */
   async image(): Promise<KvMachine> {
-    const snapshot = Buffer.concat([...this.machine.snapshot()]);
+    const snapshot = Buffer.concat([...(this.machine.snapshot() as Iterable<Uint8Array>)]);
     const machine = await KvMachine.create({ site: `${this.name}@1` });
     await machine.restore(
       (async function* () {
