@@ -77,7 +77,10 @@ export class Answerer {
     site.hear(peer, standing);
     peer.owesMarks = question.wantsMarks === true;
     // `onCall` may begin a push, which must not send what this question is about to get.
-    if (question.type === 'pull' && question.waitMs > 0) peer.polledMs = site.clock.now();
+    if (question.type === 'pull' && question.waitMs > 0) {
+      peer.polledMs = site.clock.now();
+      peer.longPolledMs = peer.polledMs;
+    }
     onCall(peer);
     let batch: Batch | undefined;
     if (await site.meets(peer, standing)) {

@@ -1,9 +1,9 @@
 // Asks a peer: for what it has, and whether it takes what this site has. Both ways carry the same
 // batches, and end in the same places.
-import type { SyncCarrier } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { siteNameOf } from '../../versions/index.ts';
+import { Lane, type Line, type LineRequest, MAX_LONG_POLL_MS } from '../line/index.ts';
 import {
   type Answer,
   type Asked,
@@ -34,8 +34,8 @@ export interface Tally {
   roundTrips: number;
 }
 
-/** How long a peer may take to answer, beside the time that a question may wait there. */
-const ANSWER_MS = 30_000;
+/** Batches do not shrink below this size. */
+const MIN_BATCH_BYTES = 1024;
 /** How often in a row a peer may answer without any progress. */
 const MOST_IDLE = 8;
 
@@ -49,40 +49,48 @@ const DONE: Exchanged = { isMore: false };
 export class Caller {
   readonly #site: OwnSite;
   readonly #taker: Taker;
-  readonly #carrier: SyncCarrier;
   readonly #codec: MessageCodec;
   readonly #peer: Peer;
-  readonly #addresses: readonly string[];
+  readonly #line: Line;
   readonly #pace: Pace | undefined;
-  /** The address that answered last. */
-  #address = 0;
+  readonly #pulls = new Lane(MIN_BATCH_BYTES);
+  readonly #pushes = new Lane(MIN_BATCH_BYTES);
+  readonly #watches = new Lane(MIN_BATCH_BYTES);
   #idle = 0;
 
   constructor(
-    parts: { site: OwnSite; taker: Taker; carrier: SyncCarrier; codec: MessageCodec },
+    parts: { site: OwnSite; taker: Taker; codec: MessageCodec },
     peer: Peer,
-    addresses: readonly string[],
+    line: Line,
     pace: Pace | undefined,
   ) {
     this.#pace = pace;
     this.#site = parts.site;
     this.#taker = parts.taker;
-    this.#carrier = parts.carrier;
     this.#codec = parts.codec;
     this.#peer = peer;
-    this.#addresses = addresses;
+    this.#line = line;
   }
 
-  async pull(limits: BatchLimits, waitMs: number, signal: AbortSignal): Promise<Exchanged> {
+  async pull(wanted: BatchLimits, waitMs: number, signal: AbortSignal): Promise<Exchanged> {
     const before = this.#site.placeIn(this.#peer).place;
     const { run } = this.#site;
-    const answer = await this.#ask({ type: 'pull', limits, waitMs }, waitMs, signal);
+    const limits = within(this.#pulls, wanted);
+    const pull = (waitMs: number) => ({ type: 'pull', limits, waitMs }) as const;
+    const answer = await this.#askBatch(this.#pulls, pull, limits.maxBytes, waitMs, signal);
     if (!(await this.#settles(answer)) || answer.batch === undefined) return this.#again();
     const { batch } = answer;
     const isTaken = await this.#taker.take(this.#peer, batch, run);
     if (!isTaken || isStuck(before, batch)) return this.#again();
     this.#moved();
     return { isMore: batch.isMore, versions: batch.versions.length };
+  }
+
+  /** Learns where the peer's log ends: once that is above a revision, or after a long poll. */
+  async watch(above: number, signal: AbortSignal): Promise<void> {
+    const meet = (waitMs: number) => ({ type: 'meet', above, waitMs }) as const;
+    await this.#pace?.wait(signal);
+    await this.#askBatch(this.#watches, meet, MIN_BATCH_BYTES, MAX_LONG_POLL_MS, signal);
   }
 
   /**
@@ -95,7 +103,7 @@ export class Caller {
     for (let asked = 0; asked < MOST_IDLE; asked++) {
       await this.#pace?.wait(signal);
       const pull = { type: 'pull', limits, waitMs: 0 } as const;
-      const { batch, wantsMarks } = await this.#ask(pull, 0, signal, undefined, peer);
+      const { batch, wantsMarks } = await this.#ask(pull, signal, undefined, peer);
       peer.owesMarks = wantsMarks === true;
       if (batch === undefined) continue;
       // The first batch of a copy only says where it begins.
@@ -109,7 +117,7 @@ export class Caller {
   async compare(asked: Comparing, tally: Tally, signal: AbortSignal): Promise<Answer> {
     for (;;) {
       await this.#pace?.wait(signal);
-      const answer = await this.#ask(asked, 0, signal, tally);
+      const answer = await this.#ask(asked, signal, tally);
       if (await this.#settles(answer)) {
         this.#idle = 0;
         return answer;
@@ -118,20 +126,22 @@ export class Caller {
     }
   }
 
-  async push(limits: BatchLimits, signal: AbortSignal): Promise<Exchanged> {
+  async push(wanted: BatchLimits, signal: AbortSignal): Promise<Exchanged> {
     const peer = this.#peer;
     if (await this.#movesByItself(signal)) return MORE;
     const known = peer.standing;
     if (known === undefined || peer.owesMarks || peer.wantsMarks) return this.#meet(signal);
     if (!(await this.#site.meets(peer, known))) return this.#again();
     const standing = peer.standing ?? known;
+    const limits = within(this.#pushes, wanted);
     // A peer that waits here for changes is answered, which takes the same batch to it.
     const batch = peer.waiting > 0 ? undefined : collect(this.#site.books, standing, limits);
     if (batch === undefined || isNothing(batch)) {
       peer.checked = this.#site.log.revision;
       return DONE;
     }
-    const answer = await this.#ask({ type: 'push', batch, to: standing.run }, 0, signal);
+    const push = () => ({ type: 'push', batch, to: standing.run }) as const;
+    const answer = await this.#askBatch(this.#pushes, push, limits.maxBytes, 0, signal);
     if (!(await this.#settles(answer))) return this.#again();
     if (!isSamePlace(answer.standing.held, batch.next)) return this.#again();
     this.#moved();
@@ -153,42 +163,53 @@ export class Caller {
   }
 
   async #meet(signal: AbortSignal): Promise<Exchanged> {
-    const answer = await this.#ask({ type: 'meet' }, 0, signal);
+    const answer = await this.#ask({ type: 'meet' }, signal);
     return (await this.#settles(answer)) ? MORE : this.#again();
   }
 
-  async #ask(
-    asked: Asked,
+  #ask(asked: Asked, signal: AbortSignal, tally?: Tally, peer?: Peer): Promise<Answer> {
+    return this.#line.ask(this.#request(() => asked, signal, tally, peer));
+  }
+
+  #askBatch(
+    lane: Lane,
+    asked: (waitMs: number) => Asked,
+    size: number,
     waitMs: number,
+    signal: AbortSignal,
+  ): Promise<Answer> {
+    const handshake = this.#request(() => ({ type: 'meet' }), signal);
+    return this.#line.askBatch({ ...this.#request(asked, signal), lane, size, waitMs, handshake });
+  }
+
+  #request(
+    asked: (waitMs: number) => Asked,
     signal: AbortSignal,
     tally: Tally = { bytes: 0, roundTrips: 0 },
     peer: Peer = this.#peer,
-  ): Promise<Answer> {
-    const standing = this.#site.standingFor(peer);
-    const { wantsMarks } = peer;
-    const bytes = this.#codec.encode({ ...asked, standing, wantsMarks });
-    const address = this.#addresses[this.#address % this.#addresses.length] ?? '';
-    let answer: Answer;
-    try {
-      const timeoutMs = waitMs + ANSWER_MS;
-      this.#pace?.spend(bytes.length);
-      const reply = await this.#carrier.ask(peer.site, address, bytes, { timeoutMs, signal });
+  ): LineRequest<Answer> {
+    let sentBytes = 0;
+    const encode = (waitMs: number) => {
+      const header = { standing: this.#site.standingFor(peer), wantsMarks: peer.wantsMarks };
+      const bytes = this.#codec.encode({ ...asked(waitMs), ...header });
+      sentBytes = bytes.length;
+      this.#pace?.spend(sentBytes);
+      return bytes;
+    };
+    const decode = (reply: Uint8Array, address: string) => {
       this.#pace?.spend(reply.length);
-      tally.bytes += bytes.length + reply.length;
+      tally.bytes += sentBytes + reply.length;
       tally.roundTrips++;
-      answer = this.#codec.decodeAnswer(reply);
-    } catch (error) {
-      // Another member of that site may do better.
-      this.#address++;
-      throw error;
-    }
-    if (siteNameOf(answer.standing.site) !== peer.site) {
+      const answer = this.#codec.decodeAnswer(reply);
       const name = siteNameOf(answer.standing.site);
-      const message = `${address} belongs to the site ${name}, not to ${peer.site}`;
-      throw new CoxswainError('ERR_PEER_REFUSED', message);
-    }
-    this.#site.hear(peer, answer.standing);
-    return answer;
+      if (name !== peer.site) {
+        const message = `${address} belongs to the site ${name}, not to ${peer.site}`;
+        throw new CoxswainError('ERR_PEER_REFUSED', message);
+      }
+      this.#site.hear(peer, answer.standing);
+      return answer;
+    };
+    return { encode, decode, signal };
   }
 
   /**
@@ -210,6 +231,10 @@ export class Caller {
     const message = `${this.#peer.site} and this site cannot agree where to go on`;
     throw new CoxswainError('ERR_CONDITION', message, { retryable: true });
   }
+}
+
+function within({ size }: Lane, { maxBytes, maxKeys }: BatchLimits): BatchLimits {
+  return { maxKeys, maxBytes: size.limit(maxBytes) };
 }
 
 /** The peer says that there is more, but sends nothing and does not move on. */

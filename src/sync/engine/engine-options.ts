@@ -35,6 +35,11 @@ export interface SyncPeer {
    */
   readonly expiryMs?: number;
   /**
+   * A peer without `addresses` counts as lost once it has not called for so long, in ms. Default: a
+   * minute for each member of this site, and longer for a peer that is seen to call less often.
+   */
+  readonly silenceMs?: number;
+  /**
    * The most bytes per second, before compression, in the calls that this site makes to the peer
    * and in their answers. It needs `addresses`. If the peer calls too, set it there as well. At
    * least 1000. Default: no limit.
@@ -137,6 +142,7 @@ const PEER: Rules = {
   addresses: ADDRESSES,
   strategies: STRATEGIES,
   expiryMs: wholeNumber(1),
+  silenceMs: wholeNumber(1),
   maxBytesPerSec: wholeNumber(1000),
   unsharedNamespaces: {
     accepted: 'a list of namespaces',
@@ -168,6 +174,10 @@ export function checkEngine(options: SyncEngineOptions): void {
 export function checkPeer(call: string, peer: SyncPeer): void {
   checkOptions(call, peer, PEER);
   checkArgument(`${call}: site`, peer.site, SITE);
+  checkArgument(`${call}: silenceMs`, peer.silenceMs, {
+    accepted: 'a time for a peer without addresses; others are lost when calls to them fail',
+    accepts: (value) => value === undefined || (peer.addresses ?? []).length === 0,
+  });
   checkArgument(`${call}: maxBytesPerSec`, peer.maxBytesPerSec, {
     accepted: 'a limit for a peer with addresses; set it at the site that calls',
     accepts: (value) => value === undefined || (peer.addresses ?? []).length > 0,

@@ -1,8 +1,10 @@
 export { type ComparedKey, Comparison, type Suspects } from './comparison.ts';
 export { DeadLetters, type DropOptions } from './dead-letters.ts';
 export type { SyncEngineOptions, SyncPeer, SyncProposer } from './engine-options.ts';
+export { MemoryBudget } from './memory-budget.ts';
 export { type NamespaceGap, namespaceGap } from './namespace-gap.ts';
 export type { EpochEvent } from './own-site.ts';
+export { parseJson } from './parse-json.ts';
 export type { SyncPeerState, SyncPeerStatus, SyncPreview } from './peer-link.ts';
 export { repairKey } from './repair-key.ts';
 export {

@@ -1,6 +1,7 @@
 // One peer of the engine: its streams, and how far each side is.
 import type { SyncCarrier } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { Contact, Line } from '../line/index.ts';
 import {
   type Answer,
   type BatchLimits,
@@ -10,10 +11,12 @@ import {
   type Place,
   recognise,
   revisionAfter,
+  type StreamEvent,
   type SyncStrategy,
 } from '../stream/index.ts';
 import { Caller, type Exchanged, type Tally } from './caller.ts';
 import type { SyncPeer } from './engine-options.ts';
+import { ExpectedCalls } from './expected-calls.ts';
 import type { MessageCodec } from './message-codec.ts';
 import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from './namespace-gap.ts';
 import type { OwnSite } from './own-site.ts';
@@ -23,8 +26,8 @@ import { StreamDriver } from './stream-driver.ts';
 import type { PlannedVersion, Taker } from './taker.ts';
 
 /**
- * - `syncing`: changes are on their way. `current`: as far as this member knows, nothing is missing
- *   on either side.
+ * - `syncing`: changes are on their way, or may be because the peer is lost. `current`: as far as
+ *   this member knows, nothing is missing on either side.
  * - `resting`: the peer could not be reached for a while. It is tried again after a minute.
  * - `refused`: one of the sites refuses the other. `reason` says why.
  */
@@ -35,6 +38,8 @@ export interface SyncPeerStatus extends NamespaceGap {
   readonly state: SyncPeerState;
   /** The last failure, while there is one. Otherwise, a namespace that one of the sites lacks. */
   readonly reason?: string | undefined;
+  /** True from the event `lost` until the event `back`. */
+  readonly isLost: boolean;
   /** The peer has taken everything up to this revision of the log here. */
   readonly sent: number;
   /** This site has taken everything up to this revision of the peer's log. */
@@ -78,12 +83,16 @@ export interface LinkParts {
   readonly carrier: SyncCarrier;
   readonly codec: MessageCodec;
   readonly random: () => number;
+  /** The number of members of this site. */
+  readonly members: () => number;
   readonly defaults: () => readonly SyncStrategy[];
   readonly onChange: (link: PeerLink) => void;
 }
 
 type Direction = SyncStrategy['direction'];
 
+/** The time between two requests for the peer's revision. Earlier releases answer at once. */
+const WATCH_PAUSE_MS = 1000;
 const EXPIRY_MS = 30 * 86_400_000;
 
 export class PeerLink {
@@ -96,6 +105,12 @@ export class PeerLink {
   readonly #pace: Pace | undefined;
   readonly #taker: Taker;
   readonly #drivers: readonly StreamDriver[];
+  /** They learn how far this site lags, for the strategies that have a `maxLag`. */
+  readonly #watchers: readonly StreamDriver[];
+  readonly #contact: Contact;
+  readonly #calls: ExpectedCalls | undefined;
+  readonly #onChange: () => void;
+  #wasLost = false;
   #isClosed = false;
   #isPaused = false;
   #isRunning = false;
@@ -109,7 +124,37 @@ export class PeerLink {
     const strategies = addresses.length === 0 ? [] : (options.strategies ?? parts.defaults());
     this.hasAddress = addresses.length > 0;
     this.#pace = rate === undefined ? undefined : new Pace(parts.site.clock, rate);
-    this.#caller = new Caller(parts, this.peer, addresses, this.#pace);
+    const { clock } = parts.site;
+    const { carrier, members, random } = parts;
+    const { peer } = this;
+    this.#contact = new Contact(clock, addresses);
+    const contact = {
+      heard: () => this.#contact.heard(),
+      // A peer whose request waits here is not lost, even if this site cannot call it.
+      failed: (address: string, reason: string) => {
+        if (peer.waiting === 0) this.#contact.failed(address, reason);
+      },
+    };
+    const line = new Line({ carrier, clock, site, addresses, contact });
+    this.#caller = new Caller(parts, peer, line, this.#pace);
+    const onChange = () => {
+      parts.onChange(this);
+      this.#followPeer();
+    };
+    this.#onChange = onChange;
+    const calls = { site: parts.site, peer, contact: this.#contact, members, onLost: onChange };
+    this.#calls = this.hasAddress ? undefined : new ExpectedCalls(options, calls);
+    this.#watchers = strategies.flatMap(({ batch, direction, maxLag, maxRetries }) => {
+      if (direction !== 'pull' || maxLag === undefined) return [];
+      const exchange = async (_maxKeys: number, signal: AbortSignal) => {
+        const above = Math.min(Number.MAX_SAFE_INTEGER, this.#taken().revision + maxLag);
+        await this.#caller.watch(above, signal);
+        return { isMore: false };
+      };
+      const work = { exchange, lag: () => this.lagOf(direction), onChange };
+      const strategy = { batch, direction, maxRetries, due: () => WATCH_PAUSE_MS };
+      return [new StreamDriver(strategy, work, clock, random)];
+    });
     this.#drivers = strategies.map((strategy) => {
       const { batch, direction, waitMs = 0 } = strategy;
       const work = {
@@ -118,9 +163,9 @@ export class PeerLink {
           return this.exchange(direction, limits, this.#taken().isWhole ? waitMs : 0, signal);
         },
         lag: () => this.lagOf(direction),
-        onChange: () => parts.onChange(this),
+        onChange,
       };
-      return new StreamDriver(strategy, work, parts.site.clock, parts.random);
+      return new StreamDriver(strategy, work, clock, random);
     });
   }
 
@@ -208,22 +253,28 @@ export class PeerLink {
   /** Begins to ask. Only one member of a cluster does. */
   start(): void {
     this.#isRunning = true;
-    for (const driver of this.#drivers) if (!this.#isPaused) driver.send({ type: 'resumed' });
+    if (!this.#isPaused) this.#send({ type: 'resumed' });
   }
 
   stop(): void {
     this.#isRunning = false;
-    for (const driver of this.#drivers) driver.send({ type: 'paused' });
+    this.#send({ type: 'paused' });
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const driver of this.#drivers) driver.send({ type: 'stopped' });
+    this.#contact.close();
+    this.#send({ type: 'stopped' });
+  }
+
+  /** The engine could not start, so there is nothing to report. */
+  discard(): void {
+    this.#contact.close();
   }
 
   pause(): void {
     this.#isPaused = true;
-    for (const driver of this.#drivers) driver.send({ type: 'paused' });
+    this.#send({ type: 'paused' });
   }
 
   resume(): void {
@@ -238,8 +289,46 @@ export class PeerLink {
 
   /** The peer has called, so it can be reached. */
   called(): void {
-    for (const driver of this.#drivers) driver.send({ type: 'called' });
+    this.#send({ type: 'called' });
     this.changed();
+    this.#followPeer();
+  }
+
+  /** A request of any kind has arrived from the peer. */
+  heard(): void {
+    if (this.#isClosed) return;
+    this.#contact.heard();
+    this.#calls?.called();
+    // A request in JSON reports nothing by itself.
+    if (this.#wasLost) this.#onChange();
+  }
+
+  /** Says why a wait may be in vain, as far as this member knows. */
+  obstacle(): string | undefined {
+    if (this.#isPaused) return `replication with ${this.peer.site} is paused`;
+    const { reason } = this.status();
+    if (reason !== undefined) return reason;
+    if (!this.#isRunning) return 'this member is not the leader, and only the leader calls peers';
+    if (this.hasAddress) return this.#drivers.length > 0 ? undefined : 'the peer has no strategies';
+    const isHeard = this.peer.heardMs !== undefined;
+    return isHeard ? undefined : `${this.peer.site} has no address here, and has not called`;
+  }
+
+  #send(event: StreamEvent): void {
+    for (const driver of [...this.#drivers, ...this.#watchers]) driver.send(event);
+  }
+
+  /** The peer may have been heard: it may be back, or further ahead than a strategy allows. */
+  #followPeer(): void {
+    const isLost = this.#contact.reason !== undefined;
+    const isBack = this.#wasLost && !isLost;
+    this.#wasLost = isLost;
+    for (const driver of [...this.#drivers, ...this.#watchers]) {
+      const { error, phase, strategy } = driver;
+      if (phase === 'paused' || phase === 'stopped' || phase === 'asking') continue;
+      if (isBack && error !== undefined) driver.send({ type: 'resumed' });
+      else if (strategy.direction === 'pull' && error === undefined) driver.changed();
+    }
   }
 
   status(): SyncPeerStatus {
@@ -247,10 +336,12 @@ export class PeerLink {
     const { clock } = this.#site;
     const { isWhole, revision } = this.#taken();
     const isHeard = heardMs !== undefined;
+    const lost = this.#contact.reason;
     return {
       site,
       state: this.#state(),
-      reason: this.#errors()[0]?.message ?? describeGap(this.#site, this.peer),
+      reason: this.#errors()[0]?.message ?? lost ?? describeGap(this.#site, this.peer),
+      isLost: lost !== undefined,
       ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
       taken: revision,
@@ -272,6 +363,8 @@ export class PeerLink {
     const phases = this.#drivers.map(({ phase }) => phase);
     if (this.#errors().some(({ code }) => code === 'ERR_PEER_REFUSED')) return 'refused';
     if (phases.includes('resting')) return 'resting';
+    // Nobody knows what a lost peer has written meanwhile.
+    if (this.#contact.reason !== undefined) return 'syncing';
     const { hasMore, standing } = this.peer;
     if (standing === undefined || !this.#taken().isWhole) return 'syncing';
     const isCut = (direction: Direction) => isCutOff(this.#site, this.peer, direction);

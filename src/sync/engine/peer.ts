@@ -46,6 +46,8 @@ export class Peer {
   answeredMs: number = Number.NEGATIVE_INFINITY;
   /** When the peer was last seen to ask one question right after another. */
   polledMs: number = Number.NEGATIVE_INFINITY;
+  /** When a pull of the peer last asked to wait for changes. */
+  longPolledMs: number = Number.NEGATIVE_INFINITY;
   /** The number of its questions that wait here for a change. */
   waiting = 0;
   /** Batches from one peer are taken one after another. */

@@ -1,5 +1,7 @@
 // The two strategies of the library. A host can write its own, or pass several for one peer.
-import { checkOptions, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+
+import { checkArgument, checkOptions, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import { MAX_LONG_POLL_MS } from '../line/index.ts';
 import type { Lag, SyncStrategy } from '../stream/index.ts';
 
 /** What both strategies accept. */
@@ -30,14 +32,20 @@ export interface PullStrategyOptions extends StrategyOptions {
    */
   readonly pullIntervalMs?: number;
   /**
-   * If this site is further behind than that many revisions, it does not wait for the interval.
-   * Default 10 000.
+   * The longest time that a request waits at the peer (long polling), in ms, from 100 to 25 000. It
+   * shrinks by itself behind a proxy that ends idle requests sooner. Not with `pullIntervalMs`.
+   * Default 25 000.
+   */
+  readonly longPollMs?: number;
+  /**
+   * If this site lags by more than that many revisions, it does not wait for the interval. When it
+   * is set, a short request always waits at the peer to learn of that. Default 10 000, and the lag
+   * is only known from other exchanges with the peer.
    */
   readonly maxLag?: number;
 }
 
 const DAY_MS = 86_400_000;
-const HELD_MS = 25_000;
 /** Checks `StrategyOptions`. */
 export const STRATEGY_RULES: Rules = {
   batchSize: wholeNumber(1, 100_000),
@@ -74,18 +82,30 @@ export class PullStrategy implements SyncStrategy {
   readonly batch: SyncStrategy['batch'];
   readonly maxRetries: number;
   readonly waitMs: number;
+  readonly maxLag: number | undefined;
   readonly #intervalMs: number;
   readonly #maxLag: number;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: PullStrategyOptions = {}) {
-    const own = { pullIntervalMs: wholeNumber(0, DAY_MS), maxLag: wholeNumber(1) };
+    const own = {
+      pullIntervalMs: wholeNumber(0, DAY_MS),
+      longPollMs: wholeNumber(100, MAX_LONG_POLL_MS),
+      maxLag: wholeNumber(1),
+    };
     checkOptions('PullStrategy', options, { ...STRATEGY_RULES, ...own });
     this.batch = batchOf(options);
     this.maxRetries = options.maxRetries ?? 8;
     this.#intervalMs = options.pullIntervalMs ?? 0;
     this.#maxLag = options.maxLag ?? 10_000;
-    this.waitMs = this.#intervalMs === 0 ? HELD_MS : 0;
+    const isPolling = this.#intervalMs === 0;
+    checkArgument('PullStrategy: longPollMs', options.longPollMs, {
+      accepted: 'none with pullIntervalMs, because such requests do not wait',
+      accepts: (value) => value === undefined || isPolling,
+    });
+    this.waitMs = isPolling ? (options.longPollMs ?? MAX_LONG_POLL_MS) : 0;
+    // With long polling, each change is pulled at once anyway.
+    this.maxLag = isPolling ? undefined : options.maxLag;
   }
 
   due({ idleMs, revisions }: Lag): number {

@@ -1,14 +1,21 @@
 // Replicates versions between sites. It asks its peers, and answers them. What it must remember is
 // in the site's own machine, so it has no store of its own.
 import { randomInt } from 'node:crypto';
-import { EventEmitter } from 'eventemitter3';
 import type { Cancel, Clock, SyncAnswer, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { guardLogger, HostMistakes, silentLogger, systemClock, Waits } from '../../host/index.ts';
+import {
+  guardLogger,
+  HostEmitter,
+  silentLogger,
+  systemClock,
+  Waits,
+  whenAborted,
+} from '../../host/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
 import { checkWait } from '../check-calls.ts';
 import { ConflictCounter } from '../conflict-counter.ts';
+import { checkAddresses } from '../line/index.ts';
 import { BOOKS } from '../stream/index.ts';
 import { Answerer } from './answerer.ts';
 import { Bell } from './bell.ts';
@@ -29,10 +36,10 @@ import {
   type LinkParts,
   noAddress,
   PeerLink,
-  type SyncPeerState,
   type SyncPeerStatus,
   type SyncPreview,
 } from './peer-link.ts';
+import { PeerReports } from './peer-reports.ts';
 import { expectedNameOf, prepareSite } from './prepare-site.ts';
 import { Sketches } from './sketches.ts';
 import { PullStrategy, PushStrategy } from './strategies.ts';
@@ -44,6 +51,10 @@ import { Upkeep } from './upkeep.ts';
 export interface SyncEvents {
   /** The state of a peer has changed. */
   peer: (peer: SyncPeerStatus) => void;
+  /** Calls to all addresses of a peer keep failing, or a peer without addresses is silent. */
+  lost: (peer: SyncPeerStatus) => void;
+  /** A peer that was lost is heard again. */
+  back: (peer: SyncPeerStatus) => void;
   /** This site has begun a new epoch: at the first start, or because it was restored. */
   epoch: (event: EpochEvent) => void;
   /** The state of a task has changed. */
@@ -89,7 +100,7 @@ const PREVIEW_BYTES = 4 * 1024 * 1024;
  * Keeps the keys of this site and of its peers the same. Each write is kept: it is the current
  * version everywhere, or somebody has written on top of it, or it is in the record of a conflict.
  */
-export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposable {
+export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposable {
   /** Exchanges that somebody asks for, with their progress. */
   readonly tasks: SyncTasks;
   /** Versions that this site could not take. */
@@ -98,9 +109,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
   readonly #clock: Clock;
   readonly #peers = new Map<string, SyncPeer>();
   readonly #links = new Map<string, PeerLink>();
-  readonly #states = new Map<string, SyncPeerState>();
   readonly #closing = new AbortController();
-  readonly #mistakes: HostMistakes;
   readonly #waits: Waits;
   readonly #conflicts: ConflictCounter;
   #running: Running | undefined;
@@ -110,12 +119,10 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: SyncEngineOptions) {
-    super();
+    super(options?.logger);
     checkEngine(options);
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    const { logger = silentLogger } = options;
-    this.#mistakes = new HostMistakes(logger === silentLogger ? logger : guardLogger(logger));
     this.#waits = new Waits(this.#clock);
     const namespaces = options.receivers.map(({ namespace }) => namespace);
     this.#conflicts = new ConflictCounter(options.machine.siteLog, namespaces);
@@ -125,7 +132,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
       clock: this.#clock,
       random: options.random ?? randomPart,
       waits: this.#waits,
-      changed: (task) => this.#tellHost('task', () => this.emit('task', task)),
+      changed: (task) => void this.emit('task', task),
     });
     for (const peer of options.peers ?? []) this.addPeer(peer);
   }
@@ -143,9 +150,13 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     return this.#starting;
   }
 
-  /** Throws ERR_INVALID_OPTION if the peer is known already, or is this site. */
+  /**
+   * Throws ERR_INVALID_OPTION if the peer is known already, is this site, or has a malformed
+   * address. An `HttpCarrier` needs the peer's secret, too: see its `setSecrets`.
+   */
   addPeer(peer: SyncPeer): void {
     checkPeer('addPeer', peer);
+    checkAddresses(this.#options.carrier, peer.site, peer.addresses);
     const isSelf =
       peer.site === (this.#running?.site.name ?? expectedNameOf(this.#options.machine));
     if (isSelf || this.#peers.has(peer.site)) {
@@ -162,7 +173,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
   removePeer(site: string): void {
     this.#known('removePeer', site);
     this.#links.get(site)?.close();
-    for (const map of [this.#links, this.#peers, this.#states]) map.delete(site);
+    for (const map of [this.#links, this.#peers]) map.delete(site);
     this.tasks.end(site, removed(site));
     this.#waits.look();
   }
@@ -202,7 +213,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
       sent === undefined ? [] : `${site} did not take revision ${sent}`,
       taken === undefined ? [] : `revision ${taken} of ${site} did not arrive`,
     ];
-    const why = () => [what.flat().join(', or '), link.status().reason ?? []].flat().join(': ');
+    const why = () => [what.flat().join(', or '), link.obstacle() ?? []].flat().join(': ');
     return this.#waits.until(find, why, options);
   }
 
@@ -290,18 +301,20 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
       limits: limitsOf(this.#options),
       clock: this.#clock,
       cluster: () => proposer.status?.().cluster ?? ONLY_CLUSTER,
-      onEpoch: (event) => this.#tellHost('epoch', () => this.emit('epoch', event)),
+      onEpoch: (event) => void this.emit('epoch', event),
     });
     await prepareSite(site, proposer, signal);
     if (this.#closing.signal.aborted) throw closed();
     checkNotPeer(site.name, this.#peers);
     const codec = new MessageCodec(checksum);
     const [taker, bell] = [new Taker(site), new Bell(machine, site.books.namespaces, this.#clock)];
+    const reports = new PeerReports(logger, (event, status) => void this.emit(event, status));
     const parts: LinkParts = {
       ...{ site, taker, carrier, codec, random },
+      members: () => membersOf(proposer),
       defaults: () => [new PushStrategy(), new PullStrategy()],
       onChange: (link) => {
-        this.#tell(link);
+        reports.report(link);
         this.#waits.look();
       },
     };
@@ -325,6 +338,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     this.#running = { site, taker, parts, upkeep, sketches, silence };
     for (const peer of this.#peers.values()) this.#link(peer, parts);
     const answer: SyncAnswer = async (from, question, signal) => {
+      this.#links.get(from)?.heard();
       try {
         return await answerer.answer(from, question, signal);
       } finally {
@@ -337,6 +351,7 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     } catch (error) {
       // The port of the carrier may be taken. `start` can be called again when it is free.
       silence();
+      for (const link of this.#links.values()) link.discard();
       this.#links.clear();
       this.#running = undefined;
       throw error;
@@ -363,7 +378,8 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     if (proposer.whileLeader === undefined) return this.#ask();
     const work = async (leadership: { readonly signal: AbortSignal }) => {
       this.#ask();
-      await aborted(AbortSignal.any([leadership.signal, signal]));
+      const ended = AbortSignal.any([leadership.signal, signal]);
+      await new Promise<void>((resolve) => void whenAborted(ended, resolve));
       this.#rest();
     };
     // It rejects when the engine or the node is closed.
@@ -386,22 +402,6 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
     const link = new PeerLink(peer, parts);
     this.#links.set(peer.site, link);
     if (this.#isAsking) link.start();
-  }
-
-  #tell(link: PeerLink): void {
-    const status = link.status();
-    if (this.#states.get(status.site) === status.state) return;
-    this.#states.set(status.site, status.state);
-    this.#tellHost('peer', () => this.emit('peer', status));
-  }
-
-  /** A listener that throws must not stop the stream that has news. */
-  #tellHost(event: keyof SyncEvents, emit: () => void): void {
-    try {
-      emit();
-    } catch (error) {
-      this.#mistakes.tell('a listener of a SyncEngine threw', error, { event });
-    }
   }
 
   #chosen(call: string, site: string | undefined): readonly PeerLink[] {
@@ -435,11 +435,9 @@ export class SyncEngine extends EventEmitter<SyncEvents> implements AsyncDisposa
   }
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+function membersOf(proposer: SyncEngineOptions['proposer']): number {
+  const { learners = [], voters = [] } = proposer.status?.() ?? {};
+  return Math.max(1, voters.length + learners.length);
 }
 
 function closed(): CoxswainError {

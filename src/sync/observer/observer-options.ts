@@ -8,8 +8,10 @@ import {
   type Rule,
   type Rules,
   TEXT,
+  wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { checkAddresses, MAX_LONG_POLL_MS } from '../line/index.ts';
 
 export interface SyncObserverOptions<V> {
   /** The name of this observer. The source has a secret for it, and no peer of that name. */
@@ -24,6 +26,11 @@ export interface SyncObserverOptions<V> {
   readonly namespace: string;
   /** Only keys that begin with one of these are read. Default: all. */
   readonly prefixes?: readonly string[];
+  /**
+   * The longest time that a request waits at the source (long polling), in ms, from 1000 to 25 000.
+   * It shrinks by itself behind a proxy that ends idle requests sooner. Default 25 000.
+   */
+  readonly longPollMs?: number;
   /** How values are stored. Default `jsonValues()`. */
   readonly codec?: ValueCodec<V>;
   /** Default: the system's. */
@@ -65,6 +72,7 @@ const REQUIRED: Rules = {
 
 const OPTIONAL: Rules = {
   prefixes: PREFIXES,
+  longPollMs: wholeNumber(1000, MAX_LONG_POLL_MS),
   codec: withMethods('encode', 'decode'),
   clock: withMethods('now', 'after', 'wallMs'),
   logger: withMethods('info', 'warn'),
@@ -77,4 +85,5 @@ export function checkObserver(options: SyncObserverOptions<never>): void {
   for (const [name, rule] of Object.entries(REQUIRED)) {
     checkArgument(`SyncObserver: ${name}`, Reflect.get(options, name), rule);
   }
+  checkAddresses(options.carrier, options.source, options.addresses);
 }

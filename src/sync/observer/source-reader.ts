@@ -1,9 +1,12 @@
 // Asks a site for its keys and changes, as any program can: in JSON.
-import type { SyncCarrier } from '../../contracts/index.ts';
+import type { Clock, SyncCarrier } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
-import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
-import { siteNameOf, type Version, versionFromJson } from '../../versions/index.ts';
+import { encodeUtf8 } from '../../lib/encodings.ts';
+import { isSiteId, siteNameOf, type Version, versionFromJson } from '../../versions/index.ts';
+import { MemoryBudget, parseJson } from '../engine/index.ts';
+import { type Contact, Lane, Line } from '../line/index.ts';
+import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../stream/index.ts';
 
 /** A place in the log of the source. */
 export interface SourcePlace {
@@ -29,14 +32,26 @@ export interface SourceReaderOptions {
   readonly prefixes?: readonly string[] | undefined;
 }
 
-const ANSWER_MS = 30_000;
+/** The most keys in one answer. */
+const BATCH_KEYS = 1000;
+/** After a failure, the answer is wanted soon. Only a request that waits tests the member. */
+const PROBE_MS = 1000;
 
 export class SourceReader {
   readonly #options: SourceReaderOptions;
-  #address = 0;
+  readonly #line: Line;
+  readonly #lane = new Lane(1, PROBE_MS);
+  readonly #budget = new MemoryBudget();
+  readonly #matches: (key: string) => boolean;
+  /** Undefined if there are more than a source accepts. All keys travel then. */
+  readonly #sentPrefixes: readonly string[] | undefined;
 
-  constructor(options: SourceReaderOptions) {
+  constructor(options: SourceReaderOptions, clock: Clock, contact: Contact) {
+    const { addresses, carrier, prefixes, source: site } = options;
     this.#options = options;
+    this.#line = new Line({ addresses, carrier, clock, contact, site });
+    this.#matches = matcherOf(prefixes ?? ['']);
+    this.#sentPrefixes = prefixes && areSendable(prefixes) ? prefixes : undefined;
   }
 
   /** A page of the keys as they are now. */
@@ -46,50 +61,66 @@ export class SourceReader {
   }
 
   /**
-   * The changes after a place. Waits for the first one, for `waitS` seconds at most. Rejects with
+   * The changes after a place. Waits for the first one, for `waitMs` at most. Rejects with
    * ERR_COMPACTED if the source no longer has that place.
    */
-  changes({ mark, revision }: SourcePlace, waitS: number, signal: AbortSignal): Promise<Shown> {
-    return this.#ask({ type: 'pull', after: revision, mark, wait: waitS }, waitS, signal);
+  changes({ mark, revision }: SourcePlace, waitMs: number, signal: AbortSignal): Promise<Shown> {
+    return this.#ask({ type: 'pull', after: revision, mark }, waitMs, signal);
   }
 
-  async #ask(question: object, waitS: number, signal: AbortSignal): Promise<Shown> {
-    const { addresses, carrier, prefixes, source } = this.#options;
-    const address = addresses[this.#address % addresses.length] ?? '';
-    const bytes = encodeUtf8(JSON.stringify({ ...question, prefixes }));
+  async #ask(question: object, waitMs: number, signal: AbortSignal): Promise<Shown> {
+    const lane = this.#lane;
+    const limit = lane.size.limit(BATCH_KEYS);
+    const encode = (ms: number) => {
+      const wait = ms === 0 ? 0 : Math.max(1, Math.floor(ms / 1000));
+      return encodeUtf8(JSON.stringify({ ...question, limit, wait, prefixes: this.#sentPrefixes }));
+    };
+    const decode = (answer: Uint8Array, address: string) => this.#read(answer, address);
+    const handshake = { encode: () => encodeUtf8('{"type":"meet"}'), decode: () => null, signal };
+    const request = { encode, decode, signal, lane, size: limit, waitMs, handshake };
     try {
-      const timeoutMs = waitS * 1000 + ANSWER_MS;
-      const answer = await carrier.ask(source, address, bytes, { signal, timeoutMs });
-      return this.#read(answer, address);
+      return await this.#line.askBatch(request);
     } catch (error) {
-      // Another member may do better.
-      this.#address++;
-      throw error;
+      const { code } = (error ?? {}) as Partial<CoxswainError>;
+      if (code !== 'ERR_COMMAND_TOO_LARGE' || limit === 1) throw error;
+      // Values can be many times as long in JSON, or as objects.
+      lane.size.failed(limit);
+      return this.#ask(question, waitMs, signal);
     }
   }
 
   #read(bytes: Uint8Array, address: string): Shown {
-    const answer: unknown = JSON.parse(decodeUtf8(bytes));
+    const answer = parseJson(bytes, this.#budget.alone());
     const { behind, isMore, mark, revision, site, versions } = isPlainObject(answer) ? answer : {};
-    const isWhole = typeof site === 'string' && Number.isSafeInteger(revision);
+    const isWhole = typeof site === 'string' && isSiteId(site) && isCount(revision);
     if (!isWhole || !Array.isArray(versions)) {
       throw new CoxswainError('ERR_FRAME', `${address} gave an answer that lacks its versions`);
     }
-    const { namespace, prefixes = [''], source } = this.#options;
+    const { namespace, source } = this.#options;
     if (siteNameOf(site) !== source) {
       const message = `${address} belongs to the site ${siteNameOf(site)}, not to ${source}`;
       throw new CoxswainError('ERR_PEER_REFUSED', message);
     }
     // Earlier releases ignore the prefixes, and changes are those of all namespaces.
     const isWanted = (version: Version) =>
-      version.namespace === namespace && prefixes.some((prefix) => version.key.startsWith(prefix));
+      version.namespace === namespace && this.#matches(version.key);
     return {
       site,
-      revision: revision as number,
-      mark: typeof mark === 'number' ? mark : undefined,
+      revision,
+      mark: isCount(mark) ? mark : undefined,
       isMore: isMore === true,
       versions: versions.map(versionFromJson).filter(isWanted),
       behind: typeof behind === 'string' ? behind : undefined,
     };
   }
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+/** Half of a request is left for its other fields. */
+function areSendable(prefixes: readonly string[]): boolean {
+  if (prefixes.length > MAX_PREFIXES) return false;
+  return encodeUtf8(JSON.stringify(prefixes)).length <= MAX_READER_BYTES / 2;
 }

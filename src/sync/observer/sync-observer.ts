@@ -1,12 +1,21 @@
 // A copy of a site's keys that only reads: it has no vote, writes nothing, and nobody waits for it.
-import type { Clock, WaitOptions } from '../../contracts/index.ts';
+import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { HostEmitter, pause, systemClock, Waits } from '../../host/index.ts';
+import {
+  guardLogger,
+  HostEmitter,
+  pause,
+  silentLogger,
+  systemClock,
+  Waits,
+} from '../../host/index.ts';
 import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Version } from '../../versions/index.ts';
 import { checkWait } from '../check-calls.ts';
+import { Contact, MAX_LONG_POLL_MS } from '../line/index.ts';
+import { MAX_RETRY_AFTER_MS } from '../stream/index.ts';
 import { ObservedKeys } from './observed-keys.ts';
 import { checkObserver, type SyncObserverOptions } from './observer-options.ts';
 import { type Shown, type SourcePlace, SourceReader } from './source-reader.ts';
@@ -33,6 +42,10 @@ export interface SyncObserverStatus {
 export interface SyncObserverEvents<V> {
   /** A key has changed. After a deletion, the version is `deleted`. */
   change: (version: KvVersion<V>) => void;
+  /** Requests to all addresses of the source have failed for some seconds. */
+  lost: (status: SyncObserverStatus) => void;
+  /** The source answers again after `lost`. */
+  back: (status: SyncObserverStatus) => void;
 }
 
 /** How far a copy of all keys is. */
@@ -43,9 +56,8 @@ interface Copy {
   readonly revision: number;
 }
 
-const WAIT_S = 25;
-/** After a failure, the answer is wanted soon. Only a question that waits tests the member. */
-const SHORT_WAIT_S = 1;
+/** The time between two requests while no more of them may wait at the source. */
+const POLL_MS = 1000;
 const RETRY = { firstMs: 200, mostMs: 30_000 };
 
 /**
@@ -60,6 +72,8 @@ export class SyncObserver<V = unknown>
   readonly #clock: Clock;
   readonly #codec: ValueCodec<V>;
   readonly #reader: SourceReader;
+  readonly #contact: Contact;
+  readonly #logger: Logger;
   readonly #keys = new ObservedKeys();
   readonly #waits: Waits;
   readonly #closing = new AbortController();
@@ -71,6 +85,7 @@ export class SyncObserver<V = unknown>
   #isComplete = false;
   #error: CoxswainError | undefined;
   #heardAt = 0;
+  #isLost = false;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: SyncObserverOptions<V>) {
@@ -80,7 +95,9 @@ export class SyncObserver<V = unknown>
     this.#options = options;
     this.#clock = clock;
     this.#codec = codec;
-    this.#reader = new SourceReader(options);
+    this.#contact = new Contact(clock, options.addresses);
+    this.#logger = guardLogger(options.logger ?? silentLogger);
+    this.#reader = new SourceReader(options, clock, this.#contact);
     this.#waits = new Waits(clock);
   }
 
@@ -157,13 +174,29 @@ export class SyncObserver<V = unknown>
         failures = 0;
         this.#error = undefined;
         this.#waits.look();
+        this.#reportContact();
       } catch (error) {
         if (signal.aborted) return;
         this.#failed(error);
+        this.#reportContact();
         const random = (this.#options.random ?? Math.random)();
-        await pause(this.#clock, retryDelayMs(++failures, RETRY, random), signal);
+        const askedMs = Math.min(this.#error?.retryAfterMs ?? 0, MAX_RETRY_AFTER_MS);
+        const delayMs = Math.max(askedMs, retryDelayMs(++failures, RETRY, random));
+        await pause(this.#clock, delayMs, signal);
       }
     }
+  }
+
+  #reportContact(): void {
+    const { reason } = this.#contact;
+    // An answer to a handshake does not end an outage: changes have to arrive again.
+    const isLost = reason !== undefined || (this.#isLost && this.#error !== undefined);
+    if (isLost === this.#isLost) return;
+    this.#isLost = isLost;
+    const { source } = this.#options;
+    if (isLost) this.#logger.warn({ source, reason }, 'the source of an observer is lost');
+    else this.#logger.info({ source }, 'the source of an observer is back');
+    this.emit(isLost ? 'lost' : 'back', this.status());
   }
 
   /**
@@ -232,12 +265,18 @@ export class SyncObserver<V = unknown>
 
   /** Undefined if the source no longer has that place. */
   async #changes(place: SourcePlace, signal: AbortSignal): Promise<Shown | undefined> {
-    const waitS = this.#error === undefined ? WAIT_S : SHORT_WAIT_S;
-    try {
-      return await this.#reader.changes(place, this.#copy === undefined ? waitS : 0, signal);
-    } catch (error) {
-      if ((error as Partial<CoxswainError>).code === 'ERR_COMPACTED') return undefined;
-      throw error;
+    const { longPollMs = MAX_LONG_POLL_MS } = this.#options;
+    for (let waitMs = this.#copy === undefined ? longPollMs : 0; ; waitMs = 0) {
+      try {
+        return await this.#reader.changes(place, waitMs, signal);
+      } catch (error) {
+        const { code } = error as Partial<CoxswainError>;
+        if (code === 'ERR_COMPACTED') return undefined;
+        if (code !== 'ERR_QUEUE_FULL' || waitMs === 0) throw error;
+      }
+      // Too many requests wait there already. One that does not wait is still answered.
+      await pause(this.#clock, POLL_MS, signal);
+      signal.throwIfAborted();
     }
   }
 

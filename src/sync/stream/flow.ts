@@ -27,6 +27,8 @@ export interface Step {
 }
 
 const REST_MS = 60_000;
+/** A wrong `retry-after` from a proxy must not stop replication for days. */
+export const MAX_RETRY_AFTER_MS: number = 10 * 60_000;
 const RETRY = { firstMs: 200, mostMs: 30_000 };
 
 export function createStream(strategy: SyncStrategy): Stream {
@@ -77,7 +79,8 @@ function schedule(stream: Stream, lag: Lag): Step {
 
 function fail(stream: Stream, event: StreamEvent & { readonly type: 'failed' }): Step {
   const failures = stream.failures + 1;
-  const { isFinal, random, retryAfterMs = 0 } = event;
+  const { isFinal, random } = event;
+  const retryAfterMs = Math.min(event.retryAfterMs ?? 0, MAX_RETRY_AFTER_MS);
   if (isFinal || failures > stream.strategy.maxRetries) {
     const ms = Math.max(REST_MS, retryAfterMs);
     return enter({ ...stream, failures: 0 }, 'resting', [{ type: 'wait', ms }]);

@@ -16,7 +16,7 @@ export {
 } from './dead-letter.ts';
 export { digestsBehind } from './digests.ts';
 export type { StreamEffect, StreamEvent } from './events.ts';
-export { createStream, type Phase, type Stream, step } from './flow.ts';
+export { createStream, MAX_RETRY_AFTER_MS, type Phase, type Stream, step } from './flow.ts';
 export {
   type Deletion,
   judgeKey,

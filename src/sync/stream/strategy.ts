@@ -16,6 +16,11 @@ export interface SyncStrategy {
   readonly maxRetries: number;
   /** How long a question may wait at the peer for something new, in ms. Only for `pull`. */
   readonly waitMs?: number;
+  /**
+   * With this, a request always waits at the peer, and returns once this site lags by more
+   * revisions. `due` is then asked again. Only for `pull`.
+   */
+  readonly maxLag?: number | undefined;
   /** The time until the next batch, in ms. Undefined: at the next change. */
   due(lag: Lag): number | undefined;
 }

@@ -38,7 +38,9 @@ test('a call that waits in vain says for what; its signal or the engine ends it'
   await us.keys().set('a', 1);
   const { revision } = us.machine;
   const late = us.engine.waitFor('eu', {}, { timeoutMs: 5000 });
-  const message = expect.stringContaining(`within 5000 ms, eu did not take revision ${revision}`);
+  const message = expect.stringContaining(
+    `within 5000 ms, eu did not take revision ${revision}: eu is out of reach`,
+  );
   await expect(world.value(late)).rejects.toMatchObject({ code: 'ERR_TIMEOUT', message });
   const stop = new AbortController();
   const aborted = us.engine.waitFor('eu', {}, { signal: stop.signal });
