@@ -34,7 +34,6 @@ const PANELS: readonly Panel[] = [
   panel('Memory', 'system_memory_ratio', 'now', 'member', 'percentunit'),
   panel('Alerts', 'alerts_active', 'now', 'rule', 'none'),
   panel('Sync: age of missing changes', 'sync_lag_seconds', 'now', 'peer', 's'),
-  panel('Sync: silent for', 'sync_silent_seconds', 'now', 'peer', 's'),
   panel('Sync: records', 'sync_records_total', 'rate', 'peer', 'ops'),
   panel('Sync: success', 'sync_success_ratio', 'now', 'peer', 'percentunit'),
   panel('Sync: open conflicts', 'sync_conflicts', 'now', 'peer', 'none'),

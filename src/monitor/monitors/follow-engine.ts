@@ -51,19 +51,21 @@ export function followEngine(
   if (node !== undefined) checkArgument('followEngine: node', node, withMethods('metrics'));
   const seen = new Map<string, Seen>();
   const named = new Set(engine.peers().map(({ site }) => site));
+  const contacts = new Contacts(monitor);
+  const leads = () => node === undefined || node.metrics().role === 'leader';
   const leave = (site: string) => {
     seen.delete(site);
     monitor.recordStart(taskOf(site), { peer: site, direction: 'pull' });
     monitor.recordEnd(taskOf(site), 'cancelled');
   };
   const update = () => {
-    const isAsking = node === undefined || node.metrics().role === 'leader';
+    const isAsking = leads();
     const all = engine.peers();
     const present = new Set(all.map(({ site }) => site));
     for (const site of present) named.add(site);
     // No later check would replace the result for a peer that was removed.
     for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
-    recordContacts(monitor, named, isAsking ? all : []);
+    contacts.record(all, isAsking);
     const peers = all.filter(({ state }) => {
       return isAsking && state !== 'paused' && state !== 'stopped';
     });
@@ -76,30 +78,44 @@ export function followEngine(
   const cancelTasks = monitor.followTasks(() => engine.tasks?.list() ?? []);
   engine.on('peer', update);
   // Silence counts from now, even if nobody reads the monitor for a long time.
-  if (node === undefined || node.metrics().role === 'leader')
-    recordContacts(monitor, named, engine.peers());
+  contacts.record(engine.peers(), leads());
   return () => {
     cancel();
     cancelTasks();
     cancelConflicts();
-    recordContacts(monitor, named, []);
+    contacts.record([], false);
     engine.off('peer', update);
     for (const site of [...seen.keys()]) leave(site);
   };
 }
 
-function recordContacts(
-  monitor: SyncMonitor,
-  named: ReadonlySet<string>,
-  peers: readonly FollowedPeer[],
-): void {
-  const running = new Map(
-    peers.flatMap((peer) => (peer.state === 'stopped' ? [] : [[peer.site, peer]])),
-  );
-  for (const site of named) {
-    const peer = running.get(site);
-    const contact = peer && { isPaused: peer.state === 'paused', heardAt: peer.heardAt };
-    monitor.recordContact(site, contact);
+/** Tells the monitor when each peer was last heard. */
+class Contacts {
+  readonly #monitor: SyncMonitor;
+  #before: ReadonlyMap<string, FollowedPeer> = new Map();
+
+  constructor(monitor: SyncMonitor) {
+    this.#monitor = monitor;
+  }
+
+  record(peers: readonly FollowedPeer[], isLeader: boolean): void {
+    const running = peers.filter(({ state }) => state !== 'stopped');
+    const now = new Map(running.map((peer) => [peer.site, peer]));
+    for (const site of this.#before.keys()) if (!now.has(site)) this.#monitor.recordContact(site);
+    for (const { heardAt, site, state, taken } of running) {
+      // A follower that has never heard the peer has nothing to add.
+      const isTold = isLeader || heardAt > 0;
+      // Changes that another member has taken from the peer are a sign of life, too.
+      const before = this.#before.get(site);
+      const isMoved = before !== undefined && before.taken !== taken && before.heardAt === heardAt;
+      const contact = {
+        heardAt: isMoved ? this.#monitor.wallMs() : heardAt,
+        isPaused: isLeader && state === 'paused',
+        isFollower: !isLeader,
+      };
+      this.#monitor.recordContact(site, isTold ? contact : undefined);
+    }
+    this.#before = now;
   }
 }
 

@@ -283,18 +283,17 @@ export class SyncMonitor implements MetricSource, Readings {
   }
 
   collect(): readonly Metric[] {
-    return metricsOf(
-      SYNC,
-      this.#parts(() => 'sync_tasks'),
-    );
+    return metricsOf(SYNC, this.#parts('metrics'));
   }
 
   read(): readonly Reading[] {
-    // A reading has no labels, so the state is part of its name.
-    return readingsOf(this.#parts((state) => `sync_tasks_${state}`));
+    return readingsOf(this.#parts('readings'));
   }
 
-  #parts(keyOfTasks: (state: string) => string): readonly MonitorPart[] {
+  #parts(use: 'metrics' | 'readings'): readonly MonitorPart[] {
+    // A reading has no labels, so the state is part of its name.
+    const keyOfTasks = (state: string) =>
+      use === 'metrics' ? 'sync_tasks' : `sync_tasks_${state}`;
     this.#update();
     const moment = momentOf(this.#clock);
     const labels = memberLabels(this.#node);
@@ -314,7 +313,7 @@ export class SyncMonitor implements MetricSource, Readings {
       const values = record.values(moment);
       return { of: peer, labels: { ...labels, peer }, values, isOver: record.last === undefined };
     });
-    const presence = this.#presence.parts(labels, moment);
+    const presence = this.#presence.parts(labels, moment, use);
     return [...peers, ...presence, ...checks, ...this.#engineTasks.parts(labels, keyOfTasks)];
   }
 

@@ -36,7 +36,6 @@ beforeAll(async () => {
   sync.recordStart('one', { peer: 'eu', direction: 'pull' });
   sync.recordProgress('one', { cursor: 1, target: 2 });
   sync.recordSuccess('one');
-  sync.recordContact('eu', { isPaused: false, heardAt: 0 });
   const system = new SystemMonitor({ clock, node });
   await clock.advance(1000);
   const business = new BusinessMonitor({ clock, node });

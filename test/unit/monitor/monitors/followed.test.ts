@@ -152,11 +152,27 @@ describe('a monitor that follows a SyncEngine', () => {
     const node = { metrics: () => ({ role }) as MetricsSnapshot };
     const monitor = new SyncMonitor({ clock: world.clock });
     followEngine(monitor, eu.engine, node);
-    expect(monitor.read()).toEqual([]);
+    expect(monitor.read().filter(([, value]) => value !== 'gone')).toEqual([]);
+    expect(monitor.collect().map(({ name }) => name)).toContain('coxswain_sync_silent_seconds');
     role = 'leader';
     expect(readingsOf(monitor)['sync_lag']).toBe(0);
     role = 'follower';
     expect(readingsOf(monitor)['sync_lag']).toBe('gone');
+  });
+
+  test('takes changes that another member has received as a sign of life', async () => {
+    world = new SyncWorld();
+    const peer = { site: 'shop', state: 'current', isComplete: true, deadLetters: 0, heardAt: 0 };
+    let taken = 0;
+    const peers = () => [{ ...peer, taken, lag: { revisions: 0 } }];
+    const monitor = new SyncMonitor({ clock: world.clock });
+    followEngine(monitor, { peers, on: () => undefined, off: () => undefined });
+    await world.clock.advance(9000);
+    expect(readingsOf(monitor)['sync_silent_ms']).toBe(9000);
+    taken = 1;
+    monitor.read();
+    await world.clock.advance(2000);
+    expect(readingsOf(monitor)['sync_silent_ms']).toBe(2000);
   });
 
   test('ends what it says of a peer that was removed', async () => {
