@@ -1,9 +1,10 @@
 // The log in segments, on simulated disks with little room, so that segments are short.
 import type { LogWrite } from 'coxswain';
 import { FileStorage } from 'coxswain/file';
-import { type DiskHook, ManualClock, SimulatedDisk, systemError } from 'coxswain/testkit';
+import { type DiskHook, ManualClock, SimulatedDisk } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
+import { systemError } from '../../../src/testkit/disk/simulated-disk.ts';
 import { compareWithMemory, Writes } from '../../support/disk/random-writes.ts';
 import { howMany } from '../../support/how-many.ts';
 
@@ -96,6 +97,25 @@ describe('segments', () => {
     await file.close();
     for (const index of [2, 3]) await append(disk, index);
     expect(segmentsOf(disk)).toEqual(['0000000001.seg', '0000000002.seg']);
+  });
+
+  test('are continued only after a record whose sync has failed was made durable', async () => {
+    let isFailing = false;
+    const disk = diskOf(1, ({ name, path }, when) => {
+      if (!isFailing || name !== 'sync' || when !== 'begin' || !path.endsWith('.seg')) return;
+      throw systemError('EIO', 'i/o error', path);
+    });
+    const { log } = await open(disk);
+    await log.load();
+    await log.write({ entries: [entry(1)] });
+    isFailing = true;
+    await expect(log.write({ entries: [entry(2, 5000)] })).rejects.toThrow('EIO');
+    isFailing = false;
+    disk.kill();
+    await append(disk, 3);
+    disk.cutPower();
+    await append(disk, 4);
+    expect(segmentsOf(disk)).toHaveLength(1);
   });
 
   test('of many restarts take little room', async () => {
