@@ -18,10 +18,12 @@ const SEEDS = 5;
 const FOUND = [4_006_135, 5_011_057, 4_020_400, 9_009_535, 9_517_492, 9_505_935, 12_014_152];
 /** Here a batch arrives after the next one, which few seeds have. */
 const LATE_BATCH = 140;
+/** Here users go to every limit. */
+const EXTREMES = 22;
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
-    for (const seed of [...Array(SEEDS).keys(), LATE_BATCH, ...FOUND]) {
+    for (const seed of [...Array(SEEDS).keys(), LATE_BATCH, EXTREMES, ...FOUND]) {
       const { broken } = await simulateSites(drawPlan(seed));
       expect(broken, `npm run sim:sites -- --seed ${seed}`).toBeUndefined();
     }

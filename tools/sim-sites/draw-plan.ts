@@ -23,7 +23,7 @@ export function drawPlan(seed: number): Plan {
       if (!isThere && random() < 0.3) links.push([a, b]);
     }
   }
-  return {
+  const plan: Plan = {
     seed,
     names,
     links,
@@ -35,5 +35,29 @@ export function drawPlan(seed: number): Plan {
     hasCrashes: random() < 0.5,
     restore: random() < 0.7 ? 'none' : random() < 0.5 ? 'told' : 'secret',
     hasWrongClock: random() < 0.2,
+  };
+  return seed % 8 === 6 ? withExtremes(plan, below) : plan;
+}
+
+/** One run in 8 has extremes, and one in 256 has them at their real size. */
+function withExtremes(plan: Plan, below: (most: number) => number): Plan {
+  const isNamedLater = plan.restore === 'none' && below(2) === 0;
+  const common = { machineVersion: [5, 6, 7, 7][below(4)] ?? 7, isNamedLater };
+  const steps = Math.min(plan.steps, 36);
+  if (plan.seed % 256 !== 6) {
+    const sizes = { maxCommandBytes: 8192 << below(2), leasedKeys: 12, transactionKeys: 12 };
+    return { ...plan, steps, extremes: { ...common, ...sizes } };
+  }
+  return {
+    ...plan,
+    names: NAMES.slice(0, 2),
+    links: plan.links.slice(0, 1),
+    steps: 24,
+    keepRevisions: 100_000,
+    batchSize: 1000,
+    // Lists of the longest values would grow beyond what a key holds.
+    resolver: plan.resolver === 'merge' ? 'default' : plan.resolver,
+    restore: 'none',
+    extremes: { ...common, maxCommandBytes: 2 ** 20, leasedKeys: 25_000, transactionKeys: 1024 },
   };
 }

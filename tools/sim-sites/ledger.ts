@@ -4,7 +4,14 @@
 import type { KvCommand } from '../../src/kv/index.ts';
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
 import { MsgpackReader } from '../../src/msgpack/index.ts';
-import { covers, type Dot, dotText, type Vector, type Version } from '../../src/versions/index.ts';
+import {
+  covers,
+  type Dot,
+  dotText,
+  type SiteLog,
+  type Vector,
+  type Version,
+} from '../../src/versions/index.ts';
 import { NAMESPACE } from './plan.ts';
 
 /** What the ledger has to know of a site. */
@@ -62,10 +69,12 @@ export class Ledger {
   }
 
   /** Both sides of a conflict stay in its record. */
-  applied(command: KvCommand): void {
+  applied(command: KvCommand, log: SiteLog): void {
     if (command.type !== 'write') return;
-    for (const { content, namespace } of command.writes) {
-      if (namespace !== `${NAMESPACE}.conflicts` || content === undefined) continue;
+    for (const { key, namespace } of command.writes) {
+      if (namespace !== `${NAMESPACE}.conflicts`) continue;
+      const content = log.latest(namespace, key)?.content;
+      if (content === undefined) continue;
       const { conflict } = new MsgpackReader().read(content) as {
         readonly conflict: Record<'source' | 'target', Version>;
       };
@@ -97,7 +106,7 @@ export class Ledger {
       if (command.type !== 'write') continue;
       for (const { content, namespace } of command.writes) {
         if (namespace !== NAMESPACE || content === undefined) continue;
-        const text = decodeUtf8(content);
+        const text = idOf(decodeUtf8(content));
         if (!this.#spread.has(text)) this.#given.add(text);
       }
     }
@@ -147,5 +156,10 @@ function idsOf(version: Version | undefined): readonly string[] {
   const { content, deleted, stamp } = version;
   if (deleted || content === undefined) return [`deletion ${dotText(stamp.dot)}`];
   const value: unknown = JSON.parse(decodeUtf8(content));
-  return [value].flat().map((text) => JSON.stringify(text));
+  return [value].flat().map((text) => idOf(JSON.stringify(text)));
+}
+
+/** Leaves out what makes a value long or deep. */
+function idOf(json: string): string {
+  return json.length < 100 ? json : (/"[a-z]{2}\d[^".]*/.exec(json)?.[0] ?? json);
 }

@@ -24,4 +24,19 @@ export interface Plan {
    */
   readonly restore: 'none' | 'told' | 'secret';
   readonly hasWrongClock: boolean;
+  /** Undefined in most runs: users write short values to short keys, and commands have no limit. */
+  readonly extremes?: Extremes;
+}
+
+/** A run in which users go to every limit. */
+export interface Extremes {
+  /** `limits.maxCommandBytes`. Few runs have the default, because those take long. */
+  readonly maxCommandBytes: number;
+  /** The version of the machines until the sites are upgraded, which is before the run ends. */
+  readonly machineVersion: number;
+  /** The number of keys that a lease takes with it, and in the widest transaction. */
+  readonly leasedKeys: number;
+  readonly transactionKeys: number;
+  /** The sites have keys from before they got their names. */
+  readonly isNamedLater: boolean;
 }

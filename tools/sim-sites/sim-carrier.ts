@@ -27,6 +27,7 @@ export class SimCarrier implements SyncCarrier {
   ): Promise<Uint8Array> {
     const world = this.#world;
     world.count('question');
+    this.#checkLength(question);
     return new Promise((resolve, reject) => {
       const fail = (message: string) => {
         reject(new CoxswainError('ERR_TRANSPORT', message, { retryable: true }));
@@ -39,6 +40,7 @@ export class SimCarrier implements SyncCarrier {
         const answer = world.sites.get(site)?.carrierAt(address);
         if (answer === undefined) return fail(`${site} is down`);
         const reply = await answer.receive(this.#site, question, signal);
+        this.#checkLength(reply);
         await world.travel();
         if (isRepeated) return;
         if (world.isLucky(world.plan.loss)) return world.count('answer lost');
@@ -65,5 +67,10 @@ export class SimCarrier implements SyncCarrier {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+  }
+
+  #checkLength({ length }: Uint8Array): void {
+    if (length <= this.supports.maxMessageBytes) return;
+    throw new CoxswainError('ERR_COMMAND_TOO_LARGE', `a message has ${length} bytes`);
   }
 }

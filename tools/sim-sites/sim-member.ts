@@ -8,6 +8,7 @@ import {
   type KvQuery,
   type KvResult,
 } from '../../src/kv/index.ts';
+import { MsgpackWriter } from '../../src/msgpack/index.ts';
 import {
   PullStrategy,
   PushStrategy,
@@ -88,6 +89,11 @@ export class SimMember implements SyncProposer {
 
   async propose(command: KvCommand): Promise<Proposed<KvResult>> {
     const world = this.#world;
+    const maxBytes = world.plan.extremes?.maxCommandBytes;
+    if (maxBytes !== undefined && new MsgpackWriter().write(command).length > maxBytes) {
+      const message = `limits.maxCommandBytes is ${maxBytes}`;
+      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+    }
     await this.#pause();
     if (world.isLucky(0.02)) {
       world.count('command refused in an election');

@@ -1,26 +1,32 @@
 // A site of a run: the log that its members share, and what users do there.
 import type { Clock } from '../../src/contracts/index.ts';
-import type { KvCommand, KvResult } from '../../src/kv/index.ts';
-import { openCommand } from '../../src/kv/taken-versions.ts';
-import { loadChecksum } from '../../src/lib/checksum.ts';
+import { DEFAULT_SITE, type KvCommand, type KvResult } from '../../src/kv/index.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
 import { Books } from '../../src/sync/stream/index.ts';
 import type { Vector, Version } from '../../src/versions/index.ts';
 import { eventsIn } from './events-in.ts';
 import type { JudgedSite, Ledger } from './ledger.ts';
+import { CommandOpener } from './opened-commands.ts';
 import { KEYS, NAMESPACE } from './plan.ts';
 import type { SimCarrier } from './sim-carrier.ts';
 import { type SharedLog, SimMember } from './sim-member.ts';
 import type { World } from './world.ts';
 
-/** That of the state machines. */
-const VERSION = 5;
-
-const checksum = await loadChecksum();
+const NEWEST_VERSION = 7;
 
 interface Entry {
   readonly command: KvCommand;
+  /** The transaction inside the command. */
+  readonly opened: KvCommand;
   readonly timeMs: number;
+  readonly machineVersion: number;
+}
+
+/** How a user's write differs from the usual one. */
+interface Unusual {
+  /** Makes the value from its text. `command` would write the texts themselves. */
+  readonly shape?: (text: string, command: KvCommand) => unknown;
+  readonly labels?: Readonly<Record<string, string>>;
 }
 
 export class SimSite implements SharedLog, JudgedSite {
@@ -35,12 +41,17 @@ export class SimSite implements SharedLog, JudgedSite {
   /** By how much the wall clock here is ahead, in ms. */
   skewMs = 0;
   cluster = 'first';
+  machineVersion: number;
+  /** The leases that users have not revoked yet. */
+  readonly leases: number[] = [];
+  readonly #opener = new CommandOpener();
 
   constructor(world: World, ledger: Ledger, name: string, peers: readonly string[]) {
     this.#world = world;
     this.#ledger = ledger;
     this.name = name;
     this.peers = peers;
+    this.machineVersion = world.plan.extremes?.machineVersion ?? NEWEST_VERSION;
     const { clock } = world;
     this.clock = {
       now: () => clock.now(),
@@ -60,6 +71,10 @@ export class SimSite implements SharedLog, JudgedSite {
     this.members = await Promise.all(opened);
     this.leader = this.members[0];
     for (const member of this.members) member.catchUp();
+    if (this.entries.length === 0 && this.#world.plan.extremes?.isNamedLater === true) {
+      this.append({ type: 'configure', settings: { site: DEFAULT_SITE }, adopts: 0 });
+      for (let count = 0; count < 3; count++) this.write([this.#world.pick(KEYS)], false);
+    }
     for (let count = 0; count < unconfirmed; count++) this.write([this.#world.pick(KEYS)], false);
     for (const member of this.members) {
       member.engine.start().catch((error: unknown) => {
@@ -73,10 +88,21 @@ export class SimSite implements SharedLog, JudgedSite {
     await this.start();
   }
 
+  /** Restarts the site with the newest version of the machine. */
+  async upgrade(): Promise<void> {
+    if (this.machineVersion === NEWEST_VERSION) return;
+    this.machineVersion = NEWEST_VERSION;
+    await this.crash();
+  }
+
+  revokeLeases(): void {
+    for (const lease of this.leases.splice(0)) this.append({ type: 'revoke', lease });
+  }
+
   /** Puts the disks of this site back to an earlier state. */
   async restore(count: number, isTold: boolean): Promise<void> {
     for (const member of this.members) member.crash();
-    this.#ledger.restored(this.entries.slice(count).map(({ command }) => openedOf(command)));
+    this.#ledger.restored(this.entries.slice(count).map(({ opened }) => opened));
     this.entries = this.entries.slice(0, count);
     if (isTold) this.cluster = `recovered ${this.cluster}`;
     await this.start(isTold ? this.#world.below(3) : 0);
@@ -94,7 +120,9 @@ export class SimSite implements SharedLog, JudgedSite {
   }
 
   append(command: KvCommand): { readonly index: number; readonly result: KvResult } {
-    this.entries.push({ command, timeMs: Math.floor(this.clock.wallMs()) });
+    const timeMs = Math.floor(this.clock.wallMs());
+    const opened = this.#opener.open(command, timeMs);
+    this.entries.push({ command, opened, timeMs, machineVersion: this.machineVersion });
     const { leader } = this;
     if (leader === undefined) throw new Error('no leader');
     while (leader.applied < this.entries.length - 1) this.applyNext(leader);
@@ -104,10 +132,9 @@ export class SimSite implements SharedLog, JudgedSite {
   applyNext(member: SimMember): KvResult {
     const entry = this.entries[member.applied];
     if (entry === undefined) throw new Error('nothing to apply');
-    const { command: closed, timeMs } = entry;
+    const { command: closed, machineVersion, opened: command, timeMs } = entry;
     const index = ++member.applied;
-    const context = { index, term: 1, timeMs, machineVersion: VERSION, random: () => 0 };
-    const command = openedOf(closed);
+    const context = { index, term: 1, timeMs, machineVersion, random: () => 0 };
     const { siteLog } = member.machine;
     const isFirst = member === this.leader;
     if (isFirst) {
@@ -115,7 +142,8 @@ export class SimSite implements SharedLog, JudgedSite {
     }
     const result = member.machine.apply(closed, context);
     if (result.ok && isFirst) {
-      this.#ledger.applied(command);
+      this.#ledger.applied(command, siteLog);
+      if (closed.type === 'chunk' && command !== closed) this.#world.count('transaction in chunks');
       for (const event of eventsIn(command)) this.#world.count(event);
     }
     return result;
@@ -132,26 +160,26 @@ export class SimSite implements SharedLog, JudgedSite {
   }
 
   /** A user writes a text that nobody else writes to some keys at once, or deletes them. */
-  write(keys: readonly string[], isDeletion: boolean): void {
+  write(keys: readonly string[], isDeletion: boolean, unusual: Unusual = {}): void {
     const ledger = this.#ledger;
     const before = new Map(keys.map((key) => [key, this.latest(key)]));
     const written = keys.filter((key) => !isDeletion || before.get(key)?.deleted === false);
     if (written.length === 0) return;
     const text = ledger.nextText(this.name);
-    const writes = written.map((key) => {
-      const content = encodeUtf8(JSON.stringify(`${text}${key}`));
-      const value = isDeletion ? { delete: true } : { content, contentType: 'application/json' };
-      return { namespace: NAMESPACE, key, ...value };
-    });
-    const { result } = this.append({ type: 'write', by: this.name, writes });
+    const { labels, shape } = unusual;
+    const commandOf = (toValue: (text: string) => unknown): KvCommand => {
+      const writes = written.map((key) => {
+        const content = encodeUtf8(JSON.stringify(toValue(`${text}${key.slice(-9)}`)));
+        const value = isDeletion ? { delete: true } : { content, contentType: 'application/json' };
+        return { namespace: NAMESPACE, key, ...value };
+      });
+      return { type: 'write', by: this.name, writes, ...(labels && { labels }) };
+    };
+    const usual = commandOf((each) => each);
+    const { result } = this.append(shape ? commandOf((each) => shape(each, usual)) : usual);
     if (!result.ok) throw new Error(`refused: ${JSON.stringify(result)}`);
     for (const key of written) ledger.wrote(this, before.get(key), this.latest(key));
-    this.#world.note(this.name, `${isDeletion ? 'deletes' : 'writes'} ${written.join()} ${text}`);
+    const names = written.slice(0, 3).map((key) => key.slice(-9));
+    this.#world.note(this.name, `${isDeletion ? 'deletes' : 'writes'} ${names} ${text}`);
   }
-}
-
-/** The command with its versions as objects, whose writes are judged one by one. */
-export function openedOf(command: KvCommand): KvCommand {
-  const opened = openCommand(command, VERSION, checksum);
-  return typeof opened === 'string' ? command : opened.command;
 }

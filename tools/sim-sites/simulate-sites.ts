@@ -1,6 +1,7 @@
 // Runs sites that replicate to each other, in virtual time: users write, messages are lost,
 // processes crash, disks are put back. Afterwards everything has to agree, and no write may be
 // missing.
+import { findLeftovers, writeExtreme } from './extreme-writes.ts';
 import { Ledger } from './ledger.ts';
 import { KEYS, type Plan } from './plan.ts';
 import { SimSite } from './sim-site.ts';
@@ -37,9 +38,10 @@ export async function simulateSites(
   let broken: string | undefined;
   try {
     for (const site of sites) await site.start();
-    await world.clock.advance(10);
+    await world.clock.advance(plan.extremes?.isNamedLater === true ? 5000 : 10);
     for (let step = 0; step < plan.steps; step++) await act(world, sites);
     broken = await settle(world, sites);
+    if (plan.extremes !== undefined) broken ??= await settleExtremes(world, sites);
   } catch (error) {
     broken = (error as Error).stack;
   }
@@ -77,7 +79,8 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
   const { plan } = world;
   const site = world.pick(sites);
   const luck = world.random();
-  if (luck < 0.6) site.write(pickKeys(world), world.random() < 0.3);
+  if (plan.extremes !== undefined && luck < 0.4) writeExtreme(world, site, plan.extremes);
+  else if (luck < 0.6) site.write(pickKeys(world), world.random() < 0.3);
   else if (luck < 0.65 && plan.hasCrashes) {
     world.count('crash');
     world.note(site.name, 'crashes');
@@ -95,6 +98,17 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
     await world.clock.advance(100);
   }
   await world.clock.advance(world.random() < 0.1 ? world.below(5000) : world.below(40));
+}
+
+/** Ends the leases, and upgrades the sites. After that, no version has to wait any more. */
+async function settleExtremes(
+  world: World,
+  sites: readonly SimSite[],
+): Promise<string | undefined> {
+  for (const site of sites) site.revokeLeases();
+  await world.clock.advance(5000);
+  for (const site of sites) await site.upgrade();
+  return (await settle(world, sites)) ?? sites.map(findLeftovers).find(Boolean);
 }
 
 /** Returns what is wrong if the sites go on for ever. */

@@ -22,8 +22,8 @@ import { Random } from 'coxswain/testkit';
 import { dotText, type Vector, type Version } from 'coxswain/versions';
 import { Books } from '../../../src/sync/stream/index.ts';
 import type { JudgedSite, Ledger } from '../../../tools/sim-sites/ledger.ts';
+import { CommandOpener } from '../../../tools/sim-sites/opened-commands.ts';
 import { NAMESPACE } from '../../../tools/sim-sites/plan.ts';
-import { openedOf } from '../../../tools/sim-sites/sim-site.ts';
 import { Harbour } from '../cluster/fleet.ts';
 import { MortalProcess } from './mortal-process.ts';
 import type { Wan } from './wans.ts';
@@ -253,12 +253,13 @@ export class StormSite implements JudgedSite {
   #watch(machine: KvMachine): void {
     const { ledger } = this.#world;
     const apply = machine.apply.bind(machine);
+    const opener = new CommandOpener();
     const latest = (key: string) => machine.siteLog.latest(NAMESPACE, key);
     const site = { name: this.name, latest, knownWrites: () => knownBy(machine) };
     machine.apply = (closed, context) => {
       const { index } = context;
       if (index <= this.#last) return apply(closed, context);
-      const command = openedOf(closed);
+      const command = opener.open(closed, context.timeMs);
       this.#last = index;
       this.#applied.push({ index, command });
       ledger.applying(command, latest);
@@ -267,7 +268,7 @@ export class StormSite implements JudgedSite {
       const result = apply(closed, context);
       if (!result.ok) return result;
       this.#tell(index, command);
-      ledger.applied(command);
+      ledger.applied(command, machine.siteLog);
       for (const [at, { content, key }] of written.entries()) {
         ledger.wrote(site, before[at], latest(key));
         if (content !== undefined) this.texts.add(JSON.parse(Buffer.from(content).toString()));

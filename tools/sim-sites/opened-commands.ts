@@ -1,0 +1,24 @@
+// Shows the transaction inside a command, whose writes are judged one by one.
+import { Chunks } from '../../src/kv/chunks.ts';
+import type { KvCommand } from '../../src/kv/index.ts';
+import { openCommand } from '../../src/kv/taken-versions.ts';
+import { loadChecksum } from '../../src/lib/checksum.ts';
+
+const checksum = await loadChecksum();
+
+export class CommandOpener {
+  readonly #chunks = new Chunks();
+
+  /** Call it once for each command of a log, in order. Contents that are composed are missing. */
+  open(command: KvCommand, timeMs: number): KvCommand {
+    if (command.type === 'compose') return this.open(command.transaction, timeMs);
+    if (command.type === 'chunk') {
+      this.#chunks.expire(timeMs);
+      const added = this.#chunks.add(command, timeMs);
+      const whole = 'transaction' in added ? added.transaction : undefined;
+      return whole === undefined ? command : this.open(whole, timeMs);
+    }
+    const opened = openCommand(command, Number.POSITIVE_INFINITY, checksum);
+    return typeof opened === 'string' ? command : opened.command;
+  }
+}
