@@ -115,6 +115,8 @@ async function nextChanges(
   const waitMs = 1000 * countOf(question, 'wait', 0, MOST_WAIT);
   const untilMs = clock.now() + waitMs;
   const isWanted = wantedBy(question);
+  // An observer names its namespace, so that it hears when the site stops replicating it.
+  if (question['namespace'] !== undefined) namespaceIn(site.books, question);
   await checkMark(site, question);
   for (let next = question; ; ) {
     const changes = changesAfter(site, next, isWanted);
@@ -193,10 +195,8 @@ interface Keys extends Changes {
 
 /** A page of the present keys. Changes during the walk follow the revision of its first page. */
 function presentKeys({ books, log }: OwnSite, question: Readonly<Record<string, unknown>>): Keys {
-  const { behind = '', namespace } = question;
-  if (typeof namespace !== 'string' || !books.namespaces.includes(namespace)) {
-    throw refused('keys', `one of the namespaces ${books.namespaces.join(', ')}`);
-  }
+  const { behind = '' } = question;
+  const namespace = namespaceIn(books, question);
   if (typeof behind !== 'string') throw refused('behind', 'a key');
   const { upTo, versions } = readPage(log, { namespace, behind }, limitsOf(question));
   const isWanted = wantedBy(question);
@@ -205,6 +205,14 @@ function presentKeys({ books, log }: OwnSite, question: Readonly<Record<string, 
     ...{ ...placeAt(log, log.revision), isMore: upTo !== undefined, behind: upTo },
     versions: present.map(versionToJson),
   };
+}
+
+function namespaceIn(
+  { namespaces }: OwnSite['books'],
+  { namespace }: Readonly<Record<string, unknown>>,
+): string {
+  if (typeof namespace === 'string' && namespaces.includes(namespace)) return namespace;
+  throw refused('keys', `one of the namespaces ${namespaces.join(', ')}`);
 }
 
 function placeAt(log: SiteLog, revision: number): Pick<Changes, 'mark' | 'revision' | 'site'> {

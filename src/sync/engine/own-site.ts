@@ -61,6 +61,8 @@ export class OwnSite {
   readonly logger: Logger;
   readonly machine: KvMachine;
   readonly planners: ReadonlyMap<string, VersionPlanner>;
+  /** Says that the name which this member was started with is not in force. */
+  nameWarning: string | undefined;
   readonly #options: OwnSiteOptions;
   readonly #proposer: KvProposer;
   #run: { readonly site: string; readonly id: number } | undefined;

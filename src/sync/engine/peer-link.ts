@@ -336,12 +336,14 @@ export class PeerLink {
     const { clock } = this.#site;
     const { isWhole, revision } = this.#taken();
     const isHeard = heardMs !== undefined;
-    const lost = this.#contact.reason;
+    const failure = this.#errors()[0]?.message ?? this.#contact.reason;
+    // A peer that expects another name refuses this site.
+    const why = failure && [failure, this.#site.nameWarning ?? []].flat().join('; ');
     return {
       site,
       state: this.#state(),
-      reason: this.#errors()[0]?.message ?? lost ?? describeGap(this.#site, this.peer),
-      isLost: lost !== undefined,
+      reason: why ?? describeGap(this.#site, this.peer),
+      isLost: this.#contact.reason !== undefined,
       ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
       taken: revision,

@@ -57,13 +57,16 @@ function newNameOf(machine: KvMachine): { site: SiteId; adopts: number } | undef
 
 /**
  * A lone member puts its settings in force by itself, but maybe after the engine has started. A
- * cluster keeps the name that it has, because its members may disagree about a new one.
+ * cluster keeps the name that it has, because its members may disagree about a new one, unless it
+ * has just been made from a backup.
  */
 async function adoptName(site: OwnSite, proposer: SyncProposer): Promise<void> {
   const wanted = newNameOf(site.machine);
   if (wanted === undefined) return;
   const { learners = [], voters = [] } = proposer.status?.() ?? {};
-  if (site.log.site === DEFAULT_SITE || voters.length + learners.length <= 1) {
+  const { cluster, site: id } = site.log;
+  const isRecovered = cluster !== undefined && cluster !== site.cluster;
+  if (id === DEFAULT_SITE || isRecovered || voters.length + learners.length <= 1) {
     const { adopts } = wanted;
     await site.propose({ type: 'configure', settings: { site: wanted.site }, adopts });
     return site.refresh();
@@ -71,7 +74,8 @@ async function adoptName(site: OwnSite, proposer: SyncProposer): Promise<void> {
   const message =
     `this member was started with the site ${wanted.site}, but its cluster is ${site.name}; ` +
     'to rename the cluster, call changeSettings before the engine starts';
-  site.logger.warn({ site: site.log.site, given: wanted.site }, message);
+  site.nameWarning = message;
+  site.logger.warn({ site: id, given: wanted.site }, message);
 }
 
 async function beginEpochs(site: OwnSite, signal: AbortSignal): Promise<void> {

@@ -65,7 +65,8 @@ export class SourceReader {
    * ERR_COMPACTED if the source no longer has that place.
    */
   changes({ mark, revision }: SourcePlace, waitMs: number, signal: AbortSignal): Promise<Shown> {
-    return this.#ask({ type: 'pull', after: revision, mark }, waitMs, signal);
+    const { namespace } = this.#options;
+    return this.#ask({ type: 'pull', namespace, after: revision, mark }, waitMs, signal);
   }
 
   async #ask(question: object, waitMs: number, signal: AbortSignal): Promise<Shown> {

@@ -207,3 +207,13 @@ test('a wrong option is refused, and named', () => {
     expect(() => observe(wrong as object)).toThrow(expect.objectContaining(refusal));
   }
 });
+
+test('an observer is not current while its source does not replicate the namespace', async () => {
+  const { observer } = observe();
+  await world.value(observer.start());
+  await world.value(eu.engine.close());
+  await world.site('eu', { machine: eu.machine, namespaces: ['other'] });
+  await world.clock.advance(60_000);
+  const reason = expect.stringContaining('one of the namespaces other');
+  expect(observer.status()).toMatchObject({ state: 'unreachable', reason });
+});

@@ -111,3 +111,20 @@ test('a copy with a name of its own replicates with its original, also a second 
   }
   expect(eu.text().split('\n')).toHaveLength(5);
 });
+
+test.each([
+  ['only', 'eu', /changeSettings/],
+  ['recovered', 'asia', /^$/],
+])('a cluster %s that is started with another name is %s', async (cluster, name, hint) => {
+  const eu = await world.unstarted('eu');
+  await adoptSettings(eu);
+  await world.value(eu.engine.start());
+  const status = () => ({ cluster, voters: ['a', 'b', 'c'] });
+  const machine = await copyOf(eu, 'asia');
+  await world.site('us', { peers: [{ site: 'asia' }] });
+  const proposer = (own) => ({ ...own, status });
+  const asia = await world.site('asia', { machine, peers: ['us'], proposer });
+  await world.clock.advance(1000);
+  expect(machine.settings.site).toMatch(`${name}@`);
+  expect(asia.status().reason ?? '').toMatch(hint);
+});

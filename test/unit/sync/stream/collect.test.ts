@@ -194,3 +194,19 @@ describe('a key that is absent at the sender', () => {
     expect(Number.parseInt(deletion?.stamp.hlc ?? '', 16)).toBe(Number.parseInt(stamp.hlc, 16) + 1);
   });
 });
+
+test('a transaction that no message holds is sent in parts, and known at its end', async () => {
+  await write(['before']);
+  await write(namesOf(5), 2_000_000);
+  const parts = [];
+  for (let held = at(1), isMore = true; isMore; ) {
+    const batch = collect(books, standing(held), limit(2));
+    parts.push([batch.versions.length, batch.next.cursor.revision, batch.known?.['eu@1']]);
+    ({ isMore, next: held } = batch);
+  }
+  expect(parts).toEqual([
+    [2, 3, 1],
+    [2, 5, 1],
+    [1, 6, 6],
+  ]);
+});
