@@ -3,9 +3,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Clock, Logger } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { pause, whenAborted } from '../host/index.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { messageOf } from './database-error.ts';
-import { Pause } from './pause.ts';
 import type { SqlConnection, SqlDatabase } from './sql-database.ts';
 import { withConnection } from './transaction.ts';
 import { CHANNEL } from './trigger-ddl.ts';
@@ -41,19 +41,18 @@ export class ChangeListener {
         if (!signal.aborted) this.#warn(messageOf(error));
       }
       const delayMs = retryDelayMs(++this.#failures, RETRY, Math.random());
-      await new Pause(clock).wait(delayMs, signal);
+      await pause(clock, delayMs, signal);
     }
   }
 
   /** Never resolves: a connection that listens must not be used by others. */
   async #listen(connection: SqlConnection, wake: () => void, signal: AbortSignal): Promise<never> {
     if (connection.listen === undefined) throw new Error('this driver does not pass them on');
-    const abort = () => this.#end?.(signal.reason);
     const ended = new Promise<never>((_, reject) => {
       this.#end = reject;
     });
     ended.catch(() => undefined);
-    signal.addEventListener('abort', abort, { once: true });
+    const leave = whenAborted(signal, () => this.#end?.(signal.reason));
     try {
       const hear = (text: string) => {
         if (text !== '' && text === this.#awaited) this.#recognise();
@@ -64,7 +63,7 @@ export class ChangeListener {
       wake();
       return await ended;
     } finally {
-      signal.removeEventListener('abort', abort);
+      leave();
       this.#end = undefined;
       this.#awaited = undefined;
     }

@@ -1,5 +1,6 @@
 // Waits, by a clock that tests can replace.
 import type { Clock } from '../contracts/index.ts';
+import { pause, whenAborted } from '../host/index.ts';
 
 /** A wait that can be ended. */
 export class Pause {
@@ -20,16 +21,11 @@ export class Pause {
   /** Resolves after `delayMs`, after `wake`, or as soon as `signal` is aborted. */
   async wait(delayMs: number, signal: AbortSignal): Promise<void> {
     if (!this.#isWoken && !signal.aborted) {
-      await new Promise<void>((resolve) => {
-        const end = () => {
-          cancel();
-          signal.removeEventListener('abort', end);
-          resolve();
-        };
-        const cancel = this.#clock.after(delayMs, end);
-        signal.addEventListener('abort', end, { once: true });
-        this.#end = end;
-      });
+      const over = new AbortController();
+      this.#end = () => over.abort();
+      const leave = whenAborted(signal, this.#end);
+      await pause(this.#clock, delayMs, over.signal);
+      leave();
     }
     this.#end = undefined;
     this.#isWoken = false;

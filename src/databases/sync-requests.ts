@@ -1,7 +1,8 @@
 // What others ask of a running stream. A request stays open over errors and new attempts.
 import type { Clock } from '../contracts/index.ts';
-import { CoxswainError } from '../errors.ts';
-import { checkOptions, type Rules, SIGNAL, wholeNumber } from '../lib/check-arguments.ts';
+import type { CoxswainError } from '../errors.ts';
+import { whenAborted, withWaitOptions } from '../host/index.ts';
+import { ANY_TIMEOUT_MS, type Rules, SIGNAL } from '../lib/check-arguments.ts';
 import type { StreamSession } from './stream-session.ts';
 
 export interface SyncWaitOptions {
@@ -20,7 +21,7 @@ interface Request {
 
 const RULES: Rules = {
   signal: SIGNAL,
-  timeoutMs: wholeNumber(0),
+  timeoutMs: ANY_TIMEOUT_MS,
 };
 
 export class SyncRequests {
@@ -35,29 +36,22 @@ export class SyncRequests {
   }
 
   add(call: string, options: SyncWaitOptions, work: Request['work']): Promise<void> {
-    checkOptions(call, options, RULES);
-    const { signal, timeoutMs } = options;
-    return new Promise((resolve, reject) => {
-      const settle = (finish: () => void) => () => {
-        this.#open.delete(request);
-        cancel?.();
-        signal?.removeEventListener('abort', abort);
-        finish();
-      };
-      const request: Request = {
-        work,
-        resolve: settle(resolve),
-        reject: (error) => settle(() => reject(error))(),
-      };
-      const end = (code: 'ERR_ABORTED' | 'ERR_TIMEOUT', message: string) =>
-        request.reject(new CoxswainError(code, `${call}: ${message}`, { retryable: true }));
-      const abort = () => end('ERR_ABORTED', 'the caller has ended the wait');
-      const late = () => end('ERR_TIMEOUT', `not done within ${timeoutMs} ms`);
-      const cancel = timeoutMs === undefined ? undefined : this.#clock.after(timeoutMs, late);
-      this.#open.add(request);
-      signal?.addEventListener('abort', abort, { once: true });
-      if (signal?.aborted === true) abort();
-      this.#wake();
+    const limits = { clock: this.#clock, rules: RULES };
+    return withWaitOptions(call, options, limits, (signal) => {
+      return new Promise<void>((resolve, reject) => {
+        const remove = () => void this.#open.delete(request);
+        const request: Request = {
+          work,
+          resolve: () => resolve(remove()),
+          reject: (error) => {
+            remove();
+            reject(error);
+          },
+        };
+        this.#open.add(request);
+        whenAborted(signal, remove);
+        this.#wake();
+      });
     });
   }
 

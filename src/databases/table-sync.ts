@@ -9,7 +9,7 @@ import type {
   RejectedRow,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { invalidOption } from '../host/index.ts';
+import { invalidOption, whenAborted } from '../host/index.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import type { CopyPace } from './copy-pace.ts';
 import { beginCopies, type CopyPhase, readProgress, writeProgress } from './copy-progress.ts';
@@ -273,11 +273,13 @@ export class TableSync implements AsyncDisposable {
   }
 
   /** Copies tables again, all of them by default, while changes go on. */
-  copy(tables?: readonly string[], options: SyncWaitOptions = {}): Promise<void> {
+  async copy(tables?: readonly string[], options: SyncWaitOptions = {}): Promise<void> {
+    const isList = tables === undefined || Array.isArray(tables);
+    if (!isList) throw invalidOption('sync.copy: tables', tables, 'a list of tables');
     const unknown = tables?.find((name) => !this.#parts.tables.includes(name));
     if (unknown !== undefined) {
       const accepted = `one of ${this.#parts.tables.join(', ')}`;
-      return Promise.reject(invalidOption('sync.copy: tables', unknown, accepted));
+      throw invalidOption('sync.copy: tables', unknown, accepted);
     }
     return this.#ask('copy', options, (session, signal) => session.beginCopies(tables, signal));
   }
@@ -346,8 +348,5 @@ function closed(): CoxswainError {
 }
 
 function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  return new Promise((resolve) => void whenAborted(signal, resolve));
 }

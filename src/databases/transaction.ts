@@ -1,5 +1,6 @@
 // Takes a connection for as long as some work lasts, and gives it back, whatever happens.
 import { CoxswainError } from '../errors.ts';
+import { whenAborted } from '../host/index.ts';
 import { databaseError, sqlStateOf } from './database-error.ts';
 import type { SqlConnection, SqlDatabase } from './sql-database.ts';
 
@@ -13,8 +14,7 @@ export async function withConnection<T>(
 ): Promise<T> {
   signal.throwIfAborted();
   let connection: SqlConnection | undefined;
-  const abort = () => connection?.release(new Error('aborted'));
-  signal.addEventListener('abort', abort, { once: true });
+  const leave = whenAborted(signal, () => connection?.release(new Error('aborted')));
   try {
     connection = await connect(database, signal);
     const result = await work(connection);
@@ -25,23 +25,22 @@ export async function withConnection<T>(
     signal.throwIfAborted();
     throw databaseError(database, error);
   } finally {
-    signal.removeEventListener('abort', abort);
+    leave();
   }
 }
 
 /** Rejects as soon as `signal` is aborted. A connection that is made later is given back. */
 function connect(database: SqlDatabase, signal: AbortSignal): Promise<SqlConnection> {
   return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    signal.addEventListener('abort', abort, { once: true });
+    const leave = whenAborted(signal, () => reject(signal.reason));
     database.connect().then(
       (connection) => {
-        signal.removeEventListener('abort', abort);
+        leave();
         if (signal.aborted) connection.release();
         else resolve(connection);
       },
       (error: unknown) => {
-        signal.removeEventListener('abort', abort);
+        leave();
         reject(error);
       },
     );

@@ -2,23 +2,21 @@
 // machine or a firewall between the two disappears, nobody says so.
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { whenAborted } from '../host/index.ts';
 
 /** No batch takes so long, and deleting all rows of a large table hardly does. */
 const ANSWER_MS = 600_000;
 
 export class Watchdog {
   readonly #clock: Clock;
-  readonly #outer: AbortSignal;
   readonly #controller = new AbortController();
-  readonly #abort = () => this.#controller.abort(this.#outer.reason);
+  readonly #leave: Cancel;
   #cancel: Cancel | undefined;
 
   /** `signal` is aborted with `outer`, or when it has taken too long since `start`. */
   constructor(clock: Clock, outer: AbortSignal) {
     this.#clock = clock;
-    this.#outer = outer;
-    outer.addEventListener('abort', this.#abort, { once: true });
-    if (outer.aborted) this.#abort();
+    this.#leave = whenAborted(outer, () => this.#controller.abort(outer.reason));
   }
 
   get signal(): AbortSignal {
@@ -40,6 +38,6 @@ export class Watchdog {
 
   end(): void {
     this.stop();
-    this.#outer.removeEventListener('abort', this.#abort);
+    this.#leave();
   }
 }

@@ -1,5 +1,6 @@
 // Ends async generators that are waiting. The `return()` of a generator only takes effect when its
 // current `await` has ended, which may never happen.
+import { whenAborted } from './when-aborted.ts';
 
 type Generator<T> = AsyncGenerator<T, void, undefined>;
 type Step<T> = ReturnType<Generator<T>['next']>;
@@ -68,11 +69,7 @@ export class Interrupt {
   during<T extends { then: (done: () => void, failed: () => void) => unknown }>(
     call: (signal: AbortSignal) => T,
   ): T {
-    const callers = this.#callers;
-    const abort = () => this.abort();
-    const leave = () => callers?.removeEventListener('abort', abort);
-    if (callers?.aborted === true) abort();
-    callers?.addEventListener('abort', abort, { once: true });
+    const leave = whenAborted(this.#callers, () => this.abort());
     const result = call(this.#controller.signal);
     result.then(leave, leave);
     return result;

@@ -7,6 +7,7 @@ import type {
   StoredSnapshot,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { whenAborted } from '../host/index.ts';
 
 interface Whole {
   readonly snapshot: StoredSnapshot;
@@ -156,10 +157,9 @@ async function collect(
 ): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = [];
   const iterator = chunks[Symbol.asyncIterator]();
-  let abort = (): void => undefined;
+  let leave = (): void => undefined;
   const aborted = new Promise<never>((_, reject) => {
-    abort = () => reject(signal.reason);
-    signal.addEventListener('abort', abort);
+    leave = whenAborted(signal, () => reject(signal.reason));
   });
   aborted.catch(() => undefined);
   try {
@@ -175,7 +175,7 @@ async function collect(
     if (signal.aborted) iterator.return?.().then(undefined, () => undefined);
     throw error;
   } finally {
-    signal.removeEventListener('abort', abort);
+    leave();
   }
 }
 

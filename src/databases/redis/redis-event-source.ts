@@ -1,7 +1,7 @@
 // Reads the changed rows that a `RedisEventSink` has appended to a stream.
 import type { Change, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
+import { pause, systemClock } from '../../host/index.ts';
 import {
   CLOCK,
   checkArgument,
@@ -12,7 +12,6 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { Pause } from '../pause.ts';
 import { callRedis, type RedisClient, stateKey } from './redis-client.ts';
 import { STREAM } from './redis-event-sink.ts';
 
@@ -94,7 +93,7 @@ export class RedisEventSource {
       const entries = (await callRedis(redis, 'XRANGE', stream, ...range)) as readonly Entry[];
       const [first] = entries;
       if (first === undefined) {
-        await new Pause(clock).wait(pollMs, signal);
+        await pause(clock, pollMs, signal);
         continue;
       }
       const [, , next, history] = PARTS.exec(positionOf(first)) ?? [];

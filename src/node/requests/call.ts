@@ -1,6 +1,9 @@
 // A call that waits for one answer. It settles once: with the answer or an error, when its signal
 // is aborted, or when its time runs out.
+
+import type { Cancel } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
+import { whenAborted } from '../../host/index.ts';
 import type { Expiring } from './deadlines.ts';
 
 export interface CallInit<T> {
@@ -15,18 +18,17 @@ export type GivenUp = 'ERR_ABORTED' | 'ERR_TIMEOUT';
 export abstract class Call<T> implements Expiring {
   readonly #resolve: (value: T) => void;
   readonly #reject: (error: unknown) => void;
-  readonly #signal: AbortSignal | undefined;
-  readonly #abort: (() => void) | undefined;
+  readonly #stopListening: Cancel | undefined;
   dueMs: number = Number.POSITIVE_INFINITY;
   #settled = false;
 
   constructor({ reject, resolve, signal }: CallInit<T>) {
     this.#resolve = resolve;
     this.#reject = reject;
-    this.#signal = signal;
-    if (signal === undefined) return;
-    this.#abort = () => this.fail(this.errorOf('ERR_ABORTED', signal.reason));
-    signal.addEventListener('abort', this.#abort, { once: true });
+    // The node has refused the call already if the signal was aborted before.
+    if (signal === undefined || signal.aborted) return;
+    const abort = () => this.fail(this.errorOf('ERR_ABORTED', signal.reason));
+    this.#stopListening = whenAborted(signal, abort);
   }
 
   get settled(): boolean {
@@ -57,7 +59,7 @@ export abstract class Call<T> implements Expiring {
 
   #settle(): void {
     this.#settled = true;
-    if (this.#abort !== undefined) this.#signal?.removeEventListener('abort', this.#abort);
+    this.#stopListening?.();
     this.onSettled();
   }
 }

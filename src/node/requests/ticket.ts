@@ -3,6 +3,7 @@
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import type { Body, ForwardedKind } from '../../formats/index.ts';
+import { whenAborted } from '../../host/index.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { CallInit, GivenUp } from './call.ts';
 import type { Expiring } from './deadlines.ts';
@@ -113,7 +114,7 @@ export class LocalTicket<R> implements Ticket, Expiring {
     this.#owner = owner;
     this.#resolve = resolve;
     this.#reject = reject;
-    this.#stopListening = signal === undefined ? undefined : this.#listen(signal);
+    this.#stopListening = signal === undefined || signal.aborted ? undefined : this.#listen(signal);
   }
 
   applied(result: unknown, index: number, term: number): void {
@@ -141,9 +142,7 @@ export class LocalTicket<R> implements Ticket, Expiring {
   }
 
   #listen(signal: AbortSignal): () => void {
-    const abort = () => this.fail(this.#errorOf('ERR_ABORTED', signal.reason));
-    signal.addEventListener('abort', abort, { once: true });
-    return () => signal.removeEventListener('abort', abort);
+    return whenAborted(signal, () => this.fail(this.#errorOf('ERR_ABORTED', signal.reason)));
   }
 
   #errorOf(code: GivenUp, cause?: unknown): CoxswainError {
