@@ -265,8 +265,8 @@ export class KvClient<V> {
    * `signal` aborts and when the member closes. If the member stops because of a fault, the watch
    * fails with that fault.
    *
-   * It fails with ERR_COMPACTED when changes after `after` are no longer stored. Then watch again,
-   * with `sendInitialEvents`.
+   * It fails with ERR_COMPACTED when changes after `after` are no longer stored, or when the
+   * cluster was restored to a revision before `after`. Then watch again, with `sendInitialEvents`.
    */
   watch(what: Watched, options: WatchOptions = {}): AsyncGenerator<KvEvent<V>, void, undefined> {
     // Writes after this call count as changes, however late `next` is called for the first time.
@@ -301,6 +301,10 @@ export class KvClient<V> {
       machine,
       after: after ?? now,
       signal,
+      readRevision: async () => {
+        const query = { type: 'list', namespace, prefix: '', limit: 0 } as const;
+        return (await proposer.read(query, { signal })).revision;
+      },
       name: `${namespace}/${name}`,
       isPrefix,
       present: sendInitialEvents ? present() : undefined,

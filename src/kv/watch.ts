@@ -1,7 +1,8 @@
 // Watches the changes that a machine in this process applies. Changes are stored once for all
 // watchers, and each watcher only has a position among them. So a slow watcher needs no queue and
 // no limit of its own. It fails only when it has not read changes by the time they are removed.
-import type { CoxswainError } from '../errors.ts';
+import { CoxswainError } from '../errors.ts';
+import { whenAborted } from '../host/index.ts';
 import type { Version } from '../versions/index.ts';
 import type { Transaction } from './change-log.ts';
 import { copyVersion, withContent } from './copy-version.ts';
@@ -88,6 +89,8 @@ export interface WatchStart<V> extends WatchedNames {
   /** The last revision that was seen. */
   readonly after: number;
   readonly signal: AbortSignal | undefined;
+  /** Reads the revision of the cluster, which this member may not have reached. */
+  readonly readRevision: () => Promise<number>;
   /** The initial events, if there are any. The last one has the revision of the state. */
   readonly present: AsyncGenerator<KvEvent<V>, void, undefined> | undefined;
 }
@@ -114,6 +117,8 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
   /** True if `#seen` has moved on without an event, so the watcher does not know it. */
   #isFurther = false;
   #isOver = false;
+  /** True while `after` is being compared with the cluster's revision, and once it has been. */
+  #isChecked = false;
 
   /** The first call of `next` calls `begin`, and fails if it throws. */
   constructor(decoder: ChangeDecoder<V>, begin: () => WatchStart<V>) {
@@ -195,6 +200,36 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
       queueMicrotask(() => this.#wake(seen, ended));
     });
     this.#endBy(watched.signal, cancel);
+    if (!this.#isChecked && watched.after > watched.machine.revision) void this.#check(watched);
+  }
+
+  /**
+   * The watcher is ahead of this member. Either the member lags, or the cluster was restored from a
+   * backup: then the watcher has seen changes that are gone, and would skip the next ones.
+   */
+  async #check({ after, readRevision }: WatchStart<V>): Promise<void> {
+    this.#isChecked = true;
+    while (!this.#isOver) {
+      try {
+        const revision = await readRevision();
+        if (revision < after) this.#fail(restored(after, revision));
+        return;
+      } catch (error) {
+        // These two have taken their time. After other errors, the next wait checks again.
+        const { code } = error as CoxswainError;
+        this.#isChecked = code === 'ERR_NO_LEADER' || code === 'ERR_TIMEOUT';
+        if (!this.#isChecked) return;
+      }
+    }
+  }
+
+  /** Rejects the call of `next` that waits, or else the next one. */
+  #fail(error: CoxswainError): void {
+    if (this.#asked.length > 0) return this.#end(error);
+    this.#start = undefined;
+    this.#begin = () => {
+      throw error;
+    };
   }
 
   /**
@@ -204,10 +239,9 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
   #endBy(signal: AbortSignal | undefined, cancel: () => void): void {
     this.#cancel = cancel;
     if (signal === undefined) return;
-    const stop = () => this.#end();
-    signal.addEventListener('abort', stop, { once: true });
+    const leave = whenAborted(signal, () => this.#end());
     this.#cancel = () => {
-      signal.removeEventListener('abort', stop);
+      leave();
       cancel();
     };
   }
@@ -261,4 +295,11 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
     if (error !== undefined) asked.shift()?.(Promise.reject(error));
     for (const answer of asked) answer({ done: true, value: undefined });
   }
+}
+
+function restored(after: number, revision: number): CoxswainError {
+  const message =
+    `watch: after is revision ${after}, but the keys are only at revision ${revision}. They were ` +
+    'probably restored from a backup: read them again, with sendInitialEvents';
+  return new CoxswainError('ERR_COMPACTED', message, { outcome: 'not-applied' });
 }
