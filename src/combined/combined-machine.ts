@@ -8,7 +8,7 @@ import type {
   StateMachine,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { isThenable } from '../host/index.ts';
+import { isThenable, markParts } from '../host/index.ts';
 import { type PartSnapshot, PartsReader, packParts } from './combined-snapshot.ts';
 import { checkVersions } from './part-versions.ts';
 import type {
@@ -46,6 +46,7 @@ export class CombinedMachine<P extends Parts>
     const names = Object.keys(parts).sort();
     const all = names.map((name) => parts[name] as AnyMachine as Part);
     this.#parts = new Map(names.map((name, at) => [name, all[at] as Part]));
+    markParts(this, all);
     this.#versions = versions.map((row) => ({ ...row }));
     this.version = versions.length;
     this.returnsCopies = all.every(({ returnsCopies }) => returnsCopies === true);
@@ -123,6 +124,16 @@ export class CombinedMachine<P extends Parts>
       // A machine need not read to the end.
       for await (const _ of own);
     }
+  }
+
+  memberStarted(): void {
+    this.#machineVersion = 1;
+    for (const part of this.#parts.values()) part.memberStarted?.();
+  }
+
+  memberClosing(): Promise<void> | undefined {
+    const cleanups = [...this.#parts.values()].flatMap((part) => part.memberClosing?.() ?? []);
+    return cleanups.length === 0 ? undefined : Promise.all(cleanups).then(() => undefined);
   }
 
   memberEnded(fault?: Error): void {

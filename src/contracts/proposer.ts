@@ -15,7 +15,9 @@
  *   same as `linearizable`.
  * - `{ atLeastIndex }`: the command at that index and all before it. The read waits until this
  *   member has applied them. Use it to see what you have written or read on another member.
- * - `local`: whatever this member has applied. It waits for nothing but the state machine.
+ * - `local`: whatever this member has applied. It waits for no other member. After a restart it
+ *   waits until this member has replayed its own log: all that it had applied before an orderly
+ *   close, or up to its stored commit index after a crash.
  */
 export type Consistency =
   | 'linearizable'

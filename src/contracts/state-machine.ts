@@ -89,6 +89,19 @@ export interface StateMachine<C, R, Q = never, A = never> {
   tick?(context: ApplyContext): void | PromiseLike<void>;
 
   /**
+   * Called when a member opens with this machine, before anything is restored or applied. A machine
+   * belongs to one running member at a time. Unless it has `lastApplied`, it must be empty now.
+   */
+  memberStarted?(): void;
+
+  /**
+   * Called when `close` begins, while the member still takes commands. If it returns a promise, the
+   * member waits for it: for a second, or with `transfer` for `requestTimeoutMs`. It may be called
+   * more than once, and is not called when a fault stops the member.
+   */
+  memberClosing?(): PromiseLike<void> | undefined;
+
+  /**
    * Called when the member of this machine has been closed, or has stopped because of `fault`:
    * nothing more is applied. The machine should end whatever waits for a change of its state. It is
    * not called when the process ends.

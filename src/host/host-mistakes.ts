@@ -21,6 +21,14 @@ export class HostMistakes {
     this.#warned.add(warning);
     warn(warning, err);
   }
+
+  /** Logs a mistake that throws nothing. Without a logger, it is a warning once for each `kind`. */
+  warn(kind: string, message: string): void {
+    this.#logger.warn({}, message);
+    if (this.#logger !== silentLogger || this.#warned.has(kind)) return;
+    this.#warned.add(kind);
+    process.emitWarning(printable(message), { type: 'CoxswainWarning' });
+  }
 }
 
 /** Wraps the host's logger so that it never throws, and gets each message as one safe line. */

@@ -14,6 +14,7 @@ export {
   checkText,
   invalidOption,
 } from './option-checks.ts';
+export { claimMachine, markExclusive, markParts } from './running-machines.ts';
 export { silentLogger } from './silent-logger.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';

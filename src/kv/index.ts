@@ -1,5 +1,6 @@
 export type { Transaction } from './change-log.ts';
 export { changeSettings } from './change-settings.ts';
+export type { ClosingListener } from './closing-listeners.ts';
 export type {
   ComposedContent,
   Condition,

@@ -5,13 +5,16 @@ import type {
   SnapshotSource,
   StateMachine,
 } from '../contracts/index.ts';
+import { markExclusive } from '../host/index.ts';
 import { assert } from '../lib/assert.ts';
+import { checkArgument, FUNCTION } from '../lib/check-arguments.ts';
 import { type Checksum, loadChecksum } from '../lib/checksum.ts';
 import type { SiteLog, Version } from '../versions/index.ts';
 import { compacted, type Transaction } from './change-log.ts';
 import { findFault, findLooseFault } from './check-command.ts';
 import { checkChangeArguments, checkGrantArguments } from './check-options.ts';
 import type { CheckedWrites } from './checked-writes.ts';
+import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
 import type { KeyName, KvAnswer, KvCommand, KvQuery, KvResult, Write } from './commands.ts';
 import { composeContents } from './composed-contents.ts';
 import { copyVersion } from './copy-version.ts';
@@ -54,6 +57,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   readonly #checksum: Checksum;
   readonly #watchers = new Watchers();
   readonly #grants = new GrantWaiters();
+  readonly #closing = new ClosingListeners();
+  #hasRun = false;
   #state: KvState;
   /** What other sites need to know of the state on this member, whatever that is at a call. */
   readonly siteLog: SiteLog = new StateLog(() => this.#state);
@@ -72,6 +77,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#given = given;
     this.#checksum = checksum;
     this.#state = new KvState(checkSettings(given), checksum);
+    markExclusive(this, 'KvMachine');
   }
 
   /** The settings in force. They are the same on every member. */
@@ -260,8 +266,32 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return this.#watchers.ended !== undefined;
   }
 
+  /** Is called by the node. It empties a machine that was used before: the log is replayed. */
+  memberStarted(): void {
+    if (!this.#hasRun) return;
+    this.#state = new KvState(checkSettings(this.#given), this.#checksum);
+    this.#watchers.ended = undefined;
+    this.#closing.reopen();
+  }
+
+  /** Is called by the node when it begins to close. Resolves when its locks are released. */
+  memberClosing(): Promise<void> | undefined {
+    return this.#closing.close();
+  }
+
+  /**
+   * Calls `listener` once, when the member begins to close or has stopped. Returns a function that
+   * cancels it.
+   */
+  onClosing(listener: ClosingListener): () => void {
+    checkArgument('onClosing: listener', listener, FUNCTION);
+    return this.#closing.add(listener);
+  }
+
   /** Is called by the node when it was closed or has stopped. Ends all watches. */
   memberEnded(fault?: Error): void {
+    this.#hasRun = true;
+    void this.#closing.close();
     this.#watchers.end(this.revision, { fault });
   }
 

@@ -6,6 +6,7 @@ import {
   checkKnown,
   checkObject,
   invalidOption,
+  isThenable,
   systemClock,
 } from '../host/index.ts';
 import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
@@ -21,12 +22,17 @@ import {
 import { MemoryNetwork } from './memory-network.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
-export interface MemoryClusterOptions<C, R, Q = never, A = never>
+export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>
   extends Pick<RaftNodeOptions<C, R, Q, A>, 'lease' | 'maxClockOffsetMs' | 'trace'> {
   /** The number of members, from 1 to 26. Default 3. */
   readonly size?: number;
-  /** Creates the state machine of a member. It is called at the start and at every restart. */
-  readonly stateMachine: (id: MemberId) => StateMachine<C, R, Q, A>;
+  /**
+   * Creates the state machine of a member, as in `() => KvMachine.create()`. It is called at the
+   * start and at every restart, and must return a new machine each time.
+   */
+  readonly stateMachine: (
+    id: MemberId,
+  ) => (M & StateMachine<C, R, Q, A>) | PromiseLike<M & StateMachine<C, R, Q, A>>;
   readonly codec?: MachineCodec<C, R>;
   /** Default 20: all members are in one process. */
   readonly heartbeatMs?: number;
@@ -49,18 +55,21 @@ export interface MemoryClusterOptions<C, R, Q = never, A = never>
   readonly checkInvariants?: boolean;
 }
 
-export class MemoryCluster<C, R, Q = never, A = never> implements AsyncDisposable {
+/** `M` is the type of the state machine. */
+export class MemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>
+  implements AsyncDisposable
+{
   readonly network: MemoryNetwork;
   readonly #ids: MemberId[];
   readonly #first: readonly MemberId[];
-  readonly #options: MemoryClusterOptions<C, R, Q, A>;
+  readonly #options: MemoryClusterOptions<C, R, Q, A, M>;
   readonly #storages = new Map<MemberId, MemoryStorage>();
   readonly #nodes = new Map<MemberId, RaftNode<C, R, Q, A>>();
-  readonly #machines = new Map<MemberId, StateMachine<C, R, Q, A>>();
+  readonly #machines = new Map<MemberId, M>();
   #starts = 0;
 
   /** Use `createMemoryCluster`. */
-  constructor(options: MemoryClusterOptions<C, R, Q, A>, ids: readonly MemberId[]) {
+  constructor(options: MemoryClusterOptions<C, R, Q, A, M>, ids: readonly MemberId[]) {
     const { clock, seed = 1 } = options;
     this.#options = options;
     this.#ids = [...ids];
@@ -90,7 +99,7 @@ export class MemoryCluster<C, R, Q = never, A = never> implements AsyncDisposabl
   }
 
   /** The state machine of a running member, as the host sees it. */
-  machine(id: MemberId): StateMachine<C, R, Q, A> {
+  machine(id: MemberId): M {
     const machine = this.#machines.get(id);
     if (machine === undefined) throw invalidMember(id, 'that runs');
     return machine;
@@ -160,7 +169,8 @@ export class MemoryCluster<C, R, Q = never, A = never> implements AsyncDisposabl
     beginning: Pick<RaftNodeOptions<C, R, Q, A>, 'bootstrap' | 'join'>,
   ): Promise<RaftNode<C, R, Q, A>> {
     const { size: _size, stall, stateMachine, seed = 1, ...rest } = this.#options;
-    const machine = stateMachine(id);
+    const created = stateMachine(id);
+    const machine = (isThenable(created) ? await created : created) as M & StateMachine<C, R, Q, A>;
     const node = await RaftNode.open<C, R, Q, A>({
       heartbeatMs: 20,
       electionTimeoutMs: [150, 300],
@@ -185,11 +195,13 @@ export class MemoryCluster<C, R, Q = never, A = never> implements AsyncDisposabl
     const node = this.node(id);
     this.#nodes.delete(id);
     this.#machines.delete(id);
-    await node.close();
+    await node.close({ signal: AbortSignal.abort() });
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#nodes.values()].map((node) => node.close()));
+    // No member is left that could use a released lock.
+    const signal = AbortSignal.abort();
+    await Promise.all([...this.#nodes.values()].map((node) => node.close({ signal })));
     this.#nodes.clear();
     this.#machines.clear();
   }
@@ -222,18 +234,20 @@ const known = [
 const patient: StallLimits = { storeMs: 10_000, applyMs: 10_000, loopMs: 10_000 };
 
 /** Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all. */
-export function createMemoryCluster<C, R, A>(
-  options: MemoryClusterOptions<C, R, void, A> & {
+export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
+  options: MemoryClusterOptions<C, R, void, A, M> & {
     // Without this overload, `query()` without a parameter would leave `read()` without a type.
-    readonly stateMachine: () => { query(): A | PromiseLike<A> };
+    readonly stateMachine: () =>
+      | { query(): A | PromiseLike<A> }
+      | PromiseLike<{ query(): A | PromiseLike<A> }>;
   },
-): Promise<MemoryCluster<C, R, void, A>>;
-export function createMemoryCluster<C, R, Q = never, A = never>(
-  options: MemoryClusterOptions<C, R, Q, A>,
-): Promise<MemoryCluster<C, R, Q, A>>;
-export async function createMemoryCluster<C, R, Q, A>(
-  options: MemoryClusterOptions<C, R, Q, A>,
-): Promise<MemoryCluster<C, R, Q, A>> {
+): Promise<MemoryCluster<C, R, void, A, M>>;
+export function createMemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>(
+  options: MemoryClusterOptions<C, R, Q, A, M>,
+): Promise<MemoryCluster<C, R, Q, A, M>>;
+export async function createMemoryCluster<C, R, Q, A, M>(
+  options: MemoryClusterOptions<C, R, Q, A, M>,
+): Promise<MemoryCluster<C, R, Q, A, M>> {
   checkObject('options', options);
   checkKnown('', options, known);
   const { size = 3, seed = 1, stateMachine } = options;

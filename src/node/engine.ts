@@ -4,7 +4,7 @@
 // A command takes this way from `RaftNode.propose` to the disk: `Requests.propose` encodes it,
 // `Proposals` queues it, `EventLoop` hands it to the core in the next turn, `EffectRunner` puts the
 // core's new entry into the `LogWindow`, and `Writer` writes it at the end of that turn.
-import type { LogPosition, MemberId, Membership } from '../contracts/index.ts';
+import type { Cancel, LogPosition, MemberId, Membership } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { FrameCodec, introduce } from '../formats/index.ts';
 import { createState, type RaftState } from '../raft/index.ts';
@@ -66,6 +66,8 @@ export class Engine<C, R, Q, A> {
   readonly #writer: Writer;
   readonly #turns: Turns;
   readonly #loop: EventLoop;
+  readonly #upkeep: MachineUpkeep;
+  #releaseMachine: Cancel | undefined;
   #closing: Promise<void> | undefined;
   #fault: CoxswainError | undefined;
 
@@ -86,7 +88,7 @@ export class Engine<C, R, Q, A> {
     const forwarding = new Forwarding(asking);
     const delegates = new Delegates({ ...asking, sessions: options.sessions });
     const requests = new Requests({ ...asking, forwarding });
-    const reads = new Reads({ ...asking, applier, requests, upkeep });
+    const reads = new Reads({ ...asking, applier, requests, upkeep, replayTo: startup.replayTo });
     upkeep.connect({ reads, snapshotter });
     this.requests = requests;
     this.reads = reads;
@@ -96,7 +98,7 @@ export class Engine<C, R, Q, A> {
 
     // The core's side: events come in, effects go out.
     const warnings = new ClockWarnings(state, logger);
-    const writer = new Writer({ ...basics, store });
+    const writer = new Writer({ ...basics, store, stored: startup.init.hardState });
     const chunks = new ChunkSender({ ...basics, store: storage.snapshots, snapshotter });
     const sender = new Sender({ ...basics, store, chunks });
     const acting = { ...basics, forwarding, delegates, reads, upkeep };
@@ -130,14 +132,17 @@ export class Engine<C, R, Q, A> {
     this.#openSessions = sessions;
     this.#forwarding = forwarding;
     this.#writer = writer;
+    this.#upkeep = upkeep;
   }
 
-  /** Opens the transport and takes the first step. */
-  async open(): Promise<void> {
+  /** Opens the transport and takes the first step. `releaseMachine` is called at the end. */
+  async open(releaseMachine: Cancel): Promise<void> {
     const { identity, options, peers, queue } = this.#basics;
     const { address, storage, transport } = options;
     const self = introduce(identity, address);
+    this.#releaseMachine = releaseMachine;
     try {
+      this.#machine.start();
       await transport.open(self, (from, frame) => this.#receive(from, frame));
     } catch (cause) {
       this.#loop.stop();
@@ -148,6 +153,7 @@ export class Engine<C, R, Q, A> {
     }
     peers.begin();
     queue.push({ type: 'start' });
+    if (this.#basics.startup.isLoneVoter) this.campaign();
   }
 
   /** Throws the error that ended this node, or ERR_CLOSED, if it has ended. */
@@ -224,6 +230,7 @@ export class Engine<C, R, Q, A> {
       running: this.#fault === undefined && this.#closing === undefined,
       applied: this.#machine.applier.applied,
       machineVersion: this.#machine.applier.machineVersion,
+      machineUpgrade: this.#upkeep.machineUpgrade,
       waiting: proposals.waiting,
       sessions: this.#openSessions.count,
       waitingReads: this.reads.waiting,
@@ -272,13 +279,16 @@ export class Engine<C, R, Q, A> {
     const fault = this.#fault;
     this.#loop.stop();
     this.#failWaiting(fault);
-    const stopped = Promise.all([this.#machine.stop(), this.#writer.stop()]);
+    // The core's commit index may be ahead of the disk. What was applied is not.
+    const applied = fault === undefined ? this.#machine.applier.applied : 0;
+    const stopped = Promise.all([this.#machine.stop(), this.#writer.stop(applied)]);
     // A store or a state machine that hangs must not keep the node open for ever.
     await new Promise<void>((resolve) => {
       const cancel = clock.after(requestTimeoutMs, resolve);
       void stopped.finally(cancel).then(() => resolve());
     });
     this.#machine.end(fault);
+    this.#releaseMachine?.();
     if (fault?.code === 'ERR_IDENTITY_TAKEN') await forsake(options, this.#state);
     const closed = await Promise.allSettled([transport.close(), storage.close()]);
     for (const result of closed) {

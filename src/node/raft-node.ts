@@ -21,6 +21,7 @@ import {
   checkKnown,
   checkObject,
   checkText,
+  claimMachine,
   HostMistakes,
   invalidOption,
 } from '../host/index.ts';
@@ -28,6 +29,7 @@ import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import type { Role } from '../raft/index.ts';
 import { Engine } from './engine.ts';
 import type { BackupTarget } from './machine/backing-up.ts';
+import { closingGrace } from './machine/closing-grace.ts';
 import type { MetricsSnapshot } from './metrics/metrics-snapshot.ts';
 import type { NodeEvents } from './observe/events.ts';
 import type { NodeStatus } from './observe/status.ts';
@@ -49,9 +51,12 @@ export interface ChangeOptions extends WaitOptions {
 }
 
 export interface CloseOptions {
-  /** A leader first hands over, for at most `requestTimeoutMs`. Default false. */
+  /**
+   * A leader first hands over, for at most `requestTimeoutMs`. Before that, work under this
+   * member's locks gets as long to end, instead of a second. Default false.
+   */
   readonly transfer?: boolean;
-  /** When it is aborted, the node closes without waiting for the handover. */
+  /** When it is aborted, the node closes without waiting for locks or for the handover. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -66,6 +71,8 @@ const logging: readonly string[] = [
   'session.outcome',
   'session.close',
 ];
+
+const CLOSING_GRACE_MS = 1000;
 
 /** A large state takes long to store. */
 const BACKUP_MS = 3_600_000;
@@ -125,10 +132,16 @@ export class RaftNode<C, R, Q = never, A = never>
     options: RaftNodeOptions<C, R, Q, A>,
   ): Promise<RaftNode<C, R, Q, A>> {
     const checked = checkOptions(options);
-    const startup = await startUp(checked);
-    const node = new RaftNode(checked, startup);
-    await node.#engine.open();
-    return node;
+    const warn = (message: string) => new HostMistakes(checked.logger).warn('machine', message);
+    const release = claimMachine(options.stateMachine, checked.id, warn);
+    try {
+      const node = new RaftNode(checked, await startUp(checked));
+      await node.#engine.open(release);
+      return node;
+    } catch (error) {
+      release();
+      throw error;
+    }
   }
 
   /**
@@ -358,7 +371,8 @@ export class RaftNode<C, R, Q = never, A = never>
 
   /**
    * Stops the node: calls that wait are rejected, and the transport and the storage are closed.
-   * Calling it again does no harm.
+   * Holders of locks are told first, and get a moment to release them. Calling it again does no
+   * harm.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     checkObject('close: options', options);
@@ -366,6 +380,10 @@ export class RaftNode<C, R, Q = never, A = never>
     const { transfer = false } = options;
     checkBoolean('close: transfer', transfer);
     checkSignal('close', options.signal);
+    const graceMs = transfer ? this.#options.requestTimeoutMs : CLOSING_GRACE_MS;
+    const { running } = this.status();
+    const grace = running ? closingGrace(this.#options, graceMs, options.signal) : undefined;
+    if (grace !== undefined) await grace;
     if (transfer) await this.#handOver(options.signal);
     await this.#engine.close();
   }

@@ -61,7 +61,9 @@ describe('a node', () => {
       restore: () => undefined,
     };
     const created = createMemoryCluster({ stateMachine: () => stateMachine });
-    expectTypeOf(created).resolves.toEqualTypeOf<MemoryCluster<string, number, void, number>>();
+    type Cluster = MemoryCluster<string, number, void, number, typeof stateMachine>;
+    expectTypeOf(created).resolves.toEqualTypeOf<Cluster>();
+    expectTypeOf(created).resolves.toExtend<MemoryCluster<string, number, void, number>>();
   });
 
   test('of a machine without queries cannot be read', () => {

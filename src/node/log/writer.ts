@@ -1,6 +1,6 @@
 // Writes the log to the disk. There is one write at a time; all that arrive meanwhile are merged
 // into the next one, so that they share one flush.
-import type { Clock, LogStore, LogWrite } from '../../contracts/index.ts';
+import type { Clock, HardState, LogStore, LogWrite } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { storeError } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
@@ -12,6 +12,8 @@ import type { LogWindow } from './log-window.ts';
 
 export interface WriterParts {
   readonly store: LogStore;
+  /** What the store had when the member opened. */
+  readonly stored: HardState;
   readonly window: LogWindow;
   readonly clock: Pick<Clock, 'now'>;
   /** Says which writes must carry the identity record. */
@@ -29,9 +31,12 @@ export class Writer {
   #inFlight: Promise<void> | undefined;
   #startedMs = 0;
   #stopped = false;
+  /** The hard state in the store. Undefined after a write has failed. */
+  #stored: HardState | undefined;
 
   constructor(parts: WriterParts) {
     this.#parts = parts;
+    this.#stored = parts.stored;
   }
 
   /** When the current write began; Infinity while there is none. */
@@ -66,10 +71,21 @@ export class Writer {
     this.#inFlight = this.#run(batch, write);
   }
 
-  /** Begins no further write, and waits for the one in flight. */
-  async stop(): Promise<void> {
+  /**
+   * Begins no further write of the core, and waits for the one in flight. The commit index is only
+   * stored along with other changes, so it lags. If `applied` is higher, a last write stores that:
+   * the next start can then replay as far without any other member.
+   */
+  async stop(applied = 0): Promise<void> {
     this.#stopped = true;
     await this.#inFlight;
+    const stored = this.#stored;
+    if (stored === undefined || stored.commit >= applied) return;
+    try {
+      await this.#parts.store.write({ hardState: { ...stored, commit: applied } });
+    } catch {
+      // Nothing is lost: the next start is like one after a crash.
+    }
   }
 
   async #run(batch: LogWrite, { write, lastIndex, lastTerm }: Write): Promise<void> {
@@ -78,10 +94,12 @@ export class Writer {
       await store.write(batch);
     } catch (cause) {
       this.#inFlight = undefined;
+      this.#stored = undefined;
       this.#fail(cause);
       return;
     }
     this.#inFlight = undefined;
+    this.#stored = batch.hardState;
     if (this.#stopped) return;
     meter.writeEnded();
     queue.push({ type: 'written', write, lastIndex, lastTerm });

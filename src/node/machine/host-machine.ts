@@ -40,6 +40,8 @@ export function hostMachine<C, R, Q, A>(
         return refuse(cause);
       }
     },
+    memberStarted: () => machine.memberStarted?.(),
+    memberClosing: () => machine.memberClosing?.(),
     memberEnded: (fault) => machine.memberEnded?.(fault),
     ...optionalCalls(machine, calls),
   };

@@ -1,6 +1,6 @@
 // The host's state machine with everything around it: its snapshots, and the applier that feeds it
 // entries and queries.
-import type { CoxswainError } from '../../errors.ts';
+import { CoxswainError } from '../../errors.ts';
 import { originOf } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
@@ -75,6 +75,16 @@ export class MachineHost<C, R, Q, A> {
       upkeep: parts.upkeep,
       failed: parts.failed,
     });
+  }
+
+  /** Tells the state machine that a member runs it from now on. Throws ERR_STATE_MACHINE. */
+  start(): void {
+    try {
+      this.#options.stateMachine.memberStarted?.();
+    } catch (cause) {
+      const message = `the state machine threw when its member started: ${String(cause)}`;
+      throw new CoxswainError('ERR_STATE_MACHINE', message, { cause, outcome: 'unknown' });
+    }
   }
 
   /** Starts nothing more; resolves when what the state machine has begun is over. */

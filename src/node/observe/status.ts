@@ -43,6 +43,11 @@ export interface NodeStatus {
   /** The version that the state machine follows at `applied`. */
   readonly machineVersion: number;
   /**
+   * Set while this member's state machine has a newer version than the one in force. `pending`: it
+   * comes into force once all members are running. `blocked`: a member runs older code.
+   */
+  readonly machineUpgrade?: 'pending' | 'blocked' | undefined;
+  /**
    * True when the state machine differs from the others. No reads are answered until its repair.
    */
   readonly diverged: boolean;
@@ -110,6 +115,7 @@ export interface StatusParts
     | 'running'
     | 'applied'
     | 'machineVersion'
+    | 'machineUpgrade'
     | 'waiting'
     | 'sessions'
     | 'waitingReads'
@@ -155,6 +161,7 @@ export function statusOf(state: RaftState, more: StatusParts): NodeStatus {
     admitted: state.recognition.admitted,
     followers,
     machineVersion: more.machineVersion,
+    ...(more.machineUpgrade && { machineUpgrade: more.machineUpgrade }),
     diverged: snapshots.repairFrom > 0,
     waiting: more.waiting,
     sessions: more.sessions,

@@ -21,6 +21,7 @@ import {
   checkText,
   guardLogger,
   invalidOption,
+  isThenable,
   silentLogger,
   systemClock,
 } from '../../host/index.ts';
@@ -342,6 +343,8 @@ function checkLogger(logger: Logger | undefined): Logger {
 }
 
 function checkMachine<C, R, Q, A>(machine: StateMachine<C, R, Q, A>): void {
+  if (isThenable(machine))
+    throw invalidOption('stateMachine', machine, 'a machine: await it first');
   checkFunctions('stateMachine', machine, ['apply', 'snapshot', 'restore']);
   checkInteger('stateMachine.version', machine.version ?? 1, 1, 2 ** 32 - 1);
   for (const name of ['applyBatch', 'digest', 'lastApplied', 'ownCommand'] as const) {

@@ -25,6 +25,8 @@ import type { Requests, Wait } from './requests.ts';
 export interface ReadsParts<Q, A> {
   readonly state: RaftState;
   readonly clock: Clock;
+  /** After a restart, local reads wait until the member has replayed its log up to here. */
+  readonly replayTo: number;
   readonly applier: Pick<Applier<never, never, Q, A>, 'applied' | 'query'>;
   readonly limits: Pick<Limits, 'maxQueuedReads'>;
   readonly meter: RequestMeter;
@@ -120,16 +122,13 @@ export class Reads<Q, A> {
   #begin(call: ReadCall<Q, A>, consistency: Consistency): void {
     if (consistency === 'local') {
       call.basis = 'local';
-      return this.#answer(call);
+      return this.#answerAt(call, this.#parts.replayTo);
     }
     if (consistency === 'linearizable') return this.#ask(call);
     if (consistency === 'lease') return this.#beginLease(call);
     if ('atLeastIndex' in consistency) {
       call.basis = 'awaited';
-      call.index = consistency.atLeastIndex;
-      if (this.#parts.applier.applied >= call.index) this.#answer(call);
-      else this.#awaited.push(call);
-      return;
+      return this.#answerAt(call, Math.max(consistency.atLeastIndex, this.#parts.replayTo));
     }
     this.#beginFresh(call, consistency.maxStalenessMs);
   }
@@ -151,11 +150,14 @@ export class Reads<Q, A> {
 
   /** If the lease still holds when the answer is ready, no other leader can have committed more. */
   #beginLease(call: ReadCall<Q, A>): void {
-    const { applier, state } = this.#parts;
     if (!this.#holdsLease()) return this.#ask(call);
     call.basis = 'lease';
-    call.index = state.commit;
-    if (applier.applied >= call.index) this.#answer(call);
+    this.#answerAt(call, this.#parts.state.commit);
+  }
+
+  #answerAt(call: ReadCall<Q, A>, index: number): void {
+    call.index = index;
+    if (this.#parts.applier.applied >= index) this.#answer(call);
     else this.#awaited.push(call);
   }
 
@@ -221,6 +223,10 @@ export class Reads<Q, A> {
     const { applier, reach, state } = this.#parts;
     const { trouble } = reach;
     const { applied } = applier;
+    if (consistency === 'local' && applied < this.#parts.replayTo) {
+      const text = `the log was not replayed up to entry ${this.#parts.replayTo}`;
+      return { text, isLeaderless: false, trouble: '' };
+    }
     if (typeof consistency === 'object' && 'atLeastIndex' in consistency) {
       const { atLeastIndex } = consistency;
       const text = `entry ${atLeastIndex} is not applied here, only up to ${applied}`;

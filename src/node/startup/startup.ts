@@ -22,7 +22,12 @@ import {
 } from '../../formats/index.ts';
 import { invalidOption, storeCall } from '../../host/index.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
-import type { RaftInit, RaftOptions, RaftState } from '../../raft/index.ts';
+import {
+  liveConfigurations,
+  type RaftInit,
+  type RaftOptions,
+  type RaftState,
+} from '../../raft/index.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { snapshotOptions } from '../options/snapshot-settings.ts';
 import type { RosterEntry } from '../peers/roster.ts';
@@ -34,6 +39,10 @@ export interface Startup {
   readonly snapshot: StoredSnapshot | undefined;
   /** The state machine has kept the effects of all entries up to here. */
   readonly keptUpTo: number;
+  /** The last entry that this member can apply without hearing from another one. */
+  readonly replayTo: number;
+  /** No other member can lead, so this one need not wait for an election timeout. */
+  readonly isLoneVoter: boolean;
   readonly init: Omit<RaftInit, 'now'>;
 }
 
@@ -77,7 +86,23 @@ export async function startUp(options: Options): Promise<Startup> {
     const lastApplied = await readLastApplied(options.stateMachine);
     const { keptUpTo } = planRestore({ ...stored, lastApplied });
     const init = initOf(options, opened);
-    return { identity, roster: members, snapshot: stored.snapshot, keptUpTo, init };
+    const { hardState, last } = stored.log;
+    const committed = Math.min(hardState.commit, last.index);
+    const isLoneVoter = liveConfigurations(init.configs, hardState.commit).every(({ config }) => {
+      const voters = [...config.voters, ...config.outgoing];
+      return voters.length > 0 && voters.every((id) => id === options.id);
+    });
+    return {
+      identity,
+      roster: members,
+      snapshot: stored.snapshot,
+      keptUpTo,
+      replayTo: identity.boot === 1 ? 0 : Math.max(committed, stored.snapshot?.index ?? 0),
+      isLoneVoter,
+      // A promise not to vote only binds towards a leader. One that has committed its own removal
+      // has stepped down in the same step.
+      init: isLoneVoter ? { ...init, silentMs: 0 } : init,
+    };
   } catch (cause) {
     const isLocked = cause instanceof CoxswainError && cause.code === 'ERR_STORE_LOCKED';
     if (!isLocked) await Promise.allSettled([options.storage.close()]);

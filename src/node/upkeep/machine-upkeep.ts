@@ -104,6 +104,10 @@ export class MachineUpkeep {
     this.#timeOfDay.tell();
   }
 
+  get machineUpgrade(): 'pending' | 'blocked' | undefined {
+    return this.#upgrades.progress;
+  }
+
   /** The error that a read gets; undefined while the state machine may be asked. */
   refusal(): CoxswainError | undefined {
     return this.#divergence.refusal();

@@ -1,6 +1,8 @@
 // Upgrades all members to a new version at the same entry of the log. The leader logs the highest
 // version that all members support. Members with a newer state machine report what they support
-// until the log has caught up with them; others do so when the leader asks.
+// until the log has caught up with them; others do so when the leader asks. The leader's
+// request names the version that all running members support, so each of them knows whether the
+// upgrade only waits for a member that is down.
 import type { MemberId } from '../../contracts/index.ts';
 import { type Capabilities, encodeVersion, type VersionEntry } from '../../formats/index.ts';
 import { membersOf, otherMembers, type RaftState } from '../../raft/index.ts';
@@ -38,6 +40,9 @@ export class Upgrades {
   readonly #said = new Map<MemberId, Said>();
   /** When this member last reported, or asked as the leader. */
   #sentMs = Number.NEGATIVE_INFINITY;
+  /** Since when the present leader is known, and when it last heard nothing from each member. */
+  #ledSinceMs = 0;
+  readonly #downMs = new Map<MemberId, number>();
   /** The versions that this leader has logged last. */
   #logged: VersionEntry = { features: 1, machineVersion: 1 };
 
@@ -57,6 +62,8 @@ export class Upgrades {
 
   leaderChanged(): void {
     this.#said.clear();
+    this.#downMs.clear();
+    this.#ledSinceMs = this.#parts.state.now;
     this.#sentMs = Number.NEGATIVE_INFINITY;
     if (this.#parts.state.role !== 'leader') this.#parts.entries.stepDown();
   }
@@ -64,7 +71,10 @@ export class Upgrades {
   receive(from: MemberId, said: Capabilities): void {
     const { leader, leading, now } = this.#parts.state;
     // A report from the leader is a question. Older builds do not answer it.
-    if (leading === undefined && from === leader) return this.#send([from]);
+    if (leading === undefined && from === leader) {
+      this.#said.set(from, { ...said, atMs: now });
+      return this.#send([from]);
+    }
     const progress = leading?.progress.get(from);
     if (progress === undefined || progress.stranger) return;
     this.#said.set(from, { ...said, atMs: now });
@@ -76,6 +86,36 @@ export class Upgrades {
     const isNewer = (said: Said) =>
       said.machineVersion > applied.machineVersion && this.#isValid(said);
     return machineVersion > applied.machineVersion || [...this.#said.values()].some(isNewer);
+  }
+
+  /** See `NodeStatus.machineUpgrade`. */
+  get progress(): 'pending' | 'blocked' | undefined {
+    const { applied, machineVersion, state } = this.#parts;
+    if (machineVersion <= applied.machineVersion) return undefined;
+    const { id, leader } = state;
+    if (leader === undefined) return 'pending';
+    const common = leader === id ? this.#commonVersion() : this.#versionOf(leader);
+    return common > applied.machineVersion ? 'pending' : 'blocked';
+  }
+
+  /** The highest version that all members support which this leader hears from. */
+  #commonVersion(): number {
+    const { machineVersion, state } = this.#parts;
+    let lowest = machineVersion;
+    for (const [id, { contactMs }] of state.leading?.progress ?? []) {
+      if (state.now - contactMs > state.options.electionMaxMs) this.#downMs.set(id, state.now);
+      else lowest = Math.min(lowest, this.#versionOf(id));
+    }
+    return lowest;
+  }
+
+  /** A member that has had the time to report, and has not, supports nothing newer. */
+  #versionOf(id: MemberId): number {
+    const { applied, machineVersion } = this.#parts;
+    const said = this.#said.get(id);
+    if (said !== undefined && this.#isValid(said)) return said.machineVersion;
+    const atMs = this.#downMs.get(id) ?? this.#ledSinceMs;
+    return this.#isValid({ atMs }) ? machineVersion : applied.machineVersion;
   }
 
   /** Logs a new version if this member leads and all members support it. */
@@ -122,10 +162,11 @@ export class Upgrades {
   nextExpiry(): number {
     const { applied, machineVersion, offset, state } = this.#parts;
     const { id, leader, options } = state;
+    const isNewer = machineVersion > applied.machineVersion;
     const isWanted =
       leader === id
-        ? applied.features < FEATURES && offset.mustBeLogged && this.#isEstablished()
-        : leader !== undefined && machineVersion > applied.machineVersion;
+        ? (isNewer || (applied.features < FEATURES && offset.mustBeLogged)) && this.#isEstablished()
+        : leader !== undefined && isNewer;
     return isWanted ? this.#sentMs + options.electionMinMs : Number.POSITIVE_INFINITY;
   }
 
@@ -141,12 +182,13 @@ export class Upgrades {
   }
 
   #send(to: readonly MemberId[]): void {
-    const { machineVersion, reports } = this.#parts;
+    const { machineVersion: supported, reports, state } = this.#parts;
+    const machineVersion = state.role === 'leader' ? this.#commonVersion() : supported;
     const own = { type: 'capabilities', features: FEATURES, machineVersion } as const;
     for (const id of to) reports.send(id, own);
   }
 
-  #isValid({ atMs }: Said): boolean {
+  #isValid({ atMs }: Pick<Said, 'atMs'>): boolean {
     const { now, options } = this.#parts.state;
     return now - atMs <= VALID_TIMEOUTS * options.electionMaxMs;
   }

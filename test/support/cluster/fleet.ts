@@ -35,7 +35,11 @@ export class Harbour implements Storage {
     this.log = {
       supports: log.supports,
       load: () => log.load(),
-      write: (batch) => this.#call('write', () => log.write(batch)),
+      write: (batch) => {
+        // A crash takes no time, so `close` must not wait for the write of its commit index.
+        if (this.isDead && batch.entries === undefined) return Promise.reject(new Error('dead'));
+        return this.#call('write', () => log.write(batch));
+      },
       read: (from, until, max) => this.#call('read', () => log.read(from, until, max)),
       close: () => log.close(),
     };

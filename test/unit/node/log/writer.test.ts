@@ -17,6 +17,7 @@ class Bench {
   nowMs = 0;
   readonly writer = new Writer({
     store: this.store,
+    stored: { term: 0, votedFor: undefined, commit: 0 },
     window: this.window,
     clock: { now: () => this.nowMs },
     record: {

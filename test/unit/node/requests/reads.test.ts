@@ -31,6 +31,7 @@ class Bench {
     const bench = this;
     this.reads = new Reads<string, string>({
       state: member.state,
+      replayTo: 0,
       clock: {
         now: () => member.now,
         wallMs: () => WALL_MS + member.now + this.wallAheadMs,

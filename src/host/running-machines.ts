@@ -1,0 +1,49 @@
+// Notices a state machine that is given to two running members. Each member would apply every
+// command to it, so each command would count twice.
+import type { Cancel } from '../contracts/index.ts';
+import { CoxswainError } from '../errors.ts';
+
+/** These are facts about machine objects, not state of the module: each goes with its machine. */
+const MEMBERS = new WeakMap<object, Set<{ readonly id: string }>>();
+const EXCLUSIVE = new WeakMap<object, string>();
+const PARTS = new WeakMap<object, readonly object[]>();
+
+/** A second member is refused for this machine. Other machines may have no state to share. */
+export function markExclusive(machine: object, name: string): void {
+  EXCLUSIVE.set(machine, name);
+}
+
+/** A member that runs `machine` runs these parts as well. */
+export function markParts(machine: object, parts: readonly object[]): void {
+  PARTS.set(machine, parts);
+}
+
+/**
+ * Records that the member `id` runs `machine`, until the result is called. If another member runs
+ * it or one of its parts, this throws ERR_INVALID_OPTION or calls `warn`.
+ */
+export function claimMachine(machine: object, id: string, warn: (message: string) => void): Cancel {
+  const all = withParts(machine);
+  let shared: string | undefined;
+  for (const each of all) {
+    const [other] = MEMBERS.get(each) ?? [];
+    if (other === undefined) continue;
+    const name = EXCLUSIVE.get(each);
+    shared =
+      `the members '${other.id}' and '${id}' were given the same ${name ?? 'state machine'}, so ` +
+      'each command would be applied to it twice. Create one for each member';
+    if (name === undefined) continue;
+    const message = `${shared}, as in stateMachine: () => ${name}.create()`;
+    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  }
+  if (shared !== undefined) warn(shared);
+  const member = { id };
+  for (const each of all) MEMBERS.set(each, (MEMBERS.get(each) ?? new Set()).add(member));
+  return () => {
+    for (const each of all) MEMBERS.get(each)?.delete(member);
+  };
+}
+
+function withParts(machine: object): readonly object[] {
+  return [machine, ...(PARTS.get(machine) ?? []).flatMap(withParts)];
+}
