@@ -24,10 +24,11 @@ export {
 } from './health/health-checker.ts';
 export { PhiAccrualDetector, type PhiAccrualOptions } from './health/phi-accrual-detector.ts';
 export type { Degraded, Probe } from './health/probe.ts';
-export type { HeldLock } from './locks/held-lock.ts';
+export type { HeldLock, HeldLocks } from './locks/held-lock.ts';
 export { KeptLease, type KeptLeaseOptions } from './locks/kept-lease.ts';
 export type {
   AcquireOptions,
+  EvictOptions,
   GrantFeed,
   LeadOptions,
   LocksOptions,

@@ -129,15 +129,16 @@ describe('the status of an upgrade of the state machine', () => {
   };
 
   test('is pending on every member for as long as one has not started', async () => {
-    const world = new World('abc');
-    for (const id of 'ab') await open(world, id, 2);
-    for (let second = 0; second < 5; second++) {
+    const world = new World('abcde');
+    for (const id of 'abcd') await open(world, id, 2);
+    for (let second = 0; second < 3; second++) {
       await world.clock.advance(1000);
-      expect(upgrades(world)).toEqual(['pending', 'pending']);
+      expect(new Set(upgrades(world))).toEqual(new Set(['pending']));
     }
-    await open(world, 'c', 2);
+    expect(world.node('a').status().leader).toBeDefined();
+    await open(world, 'e', 2);
     await world.clock.advance(1000);
-    expect(upgrades(world)).toEqual([undefined, undefined, undefined]);
+    expect(new Set(upgrades(world))).toEqual(new Set([undefined]));
     await world.close();
   });
 

@@ -133,7 +133,7 @@ export const IMPORT_TABLE: ImportTable = {
   services: {
     imports: ['contracts', 'host', 'kv', ...LEAVES],
     types: ['node'],
-    packages: ['eventemitter3', 'lru-cache', 'tarn', 'node:crypto'],
+    packages: ['eventemitter3', 'lru-cache', 'tarn', 'node:crypto', 'node:async_hooks'],
   },
   testkit: { imports: 'anything', packages: 'anything' },
 };

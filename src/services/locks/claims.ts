@@ -3,109 +3,129 @@
 import { randomUUID } from 'node:crypto';
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
-import {
-  type KvCommand,
-  type KvProposer,
-  type KvResult,
-  refusalError,
-  revokeLease,
-} from '../../kv/index.ts';
-import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { Finisher, isHopeless, spread } from './finisher.ts';
+import { type HostMistakes, systemClock, whenAborted } from '../../host/index.ts';
+import { type KvCommand, revokeLease } from '../../kv/index.ts';
+import { Finisher, isHopeless } from './finisher.ts';
+import { Hold } from './hold.ts';
 import type { Holding } from './holding.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
-import type { Moment } from './lease-time.ts';
 import { type AcquireOptions, DEFAULT_TTL_MS, type LocksOptions } from './lock-options.ts';
-import { Stop } from './stop.ts';
+import { RefusalPatience, upgradeOf } from './refusal-patience.ts';
+import { Retries } from './retries.ts';
+import { Shutdown } from './shutdown.ts';
 
 type AcquireCommand = KvCommand & { readonly type: 'acquire' };
 
-export interface Place {
-  readonly holding: Holding;
-  readonly token: number;
+/** How far a wait has come. Its error depends on that. */
+export interface Progress {
+  lock: string;
+  isInLine: boolean;
+  /** A claim was sent, and may still be applied. */
+  isUnclear: boolean;
+  /** Why the last attempt failed. */
+  cause: unknown;
+}
+
+export interface Wait {
+  readonly signal: AbortSignal;
+  readonly progress: Progress;
+  /** Called when the claim has to wait in line. */
+  readonly queued: (lock: string) => void;
 }
 
 interface Joined {
-  readonly lease: number;
+  readonly holding: Holding;
   readonly token: number | undefined;
-  /** When the request was sent that was answered. */
-  readonly sent: Moment;
 }
 
-/** A new cluster needs a moment until its members know that all of them have locks. */
-const UPGRADE_MS = 10_000;
-const DELAYS = { firstMs: 20, mostMs: 2000 };
-
 export class Claims {
+  readonly shutdown: Shutdown;
+  readonly retries: Retries;
   readonly #options: LocksOptions;
-  readonly #proposer: KvProposer;
+  readonly #mistakes: HostMistakes;
   readonly #clock: Clock;
-  readonly #ttlMs: number;
   readonly #keeper: LeaseKeeper;
   readonly #finisher: Finisher;
   readonly #owner = randomUUID();
   #count = 0;
+  #joinedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: LocksOptions) {
-    const { clock, proposer, ttlMs = DEFAULT_TTL_MS } = options;
+  constructor(options: LocksOptions, mistakes: HostMistakes) {
+    const { clock, grants, proposer } = options;
     this.#options = options;
-    this.#proposer = proposer;
+    this.#mistakes = mistakes;
     this.#clock = clock ?? systemClock;
-    this.#ttlMs = ttlMs;
     this.#keeper = new LeaseKeeper(proposer, clock);
     this.#finisher = new Finisher(clock);
+    this.shutdown = new Shutdown(grants);
+    this.retries = new Retries(this.#clock);
   }
 
-  async take(lock: string, options: AcquireOptions): Promise<Place> {
-    const { about, limit = 1, signal, waitMs } = options;
-    const wishes = { limit, wait: waitMs !== 0, ...(about === undefined ? {} : { about }) };
-    const stop = new Stop(this.#clock, waitMs, signal);
-    try {
-      for (;;) {
-        const claim = `${this.#owner}-${++this.#count}`;
-        const command = { type: 'acquire', lock, claim, ttlMs: this.#ttlMs, ...wishes } as const;
-        const { lease, sent, token: now } = await this.#join(command, stop);
-        const holding = this.#keeper.keep(lease, this.#ttlMs, sent);
-        const token = now ?? (await this.#granted(holding, stop.signal));
-        // On the way to its owner, the lock may have been lost again.
-        if (token !== undefined && holding.remainingMs() > 0) return { holding, token };
-        void this.release(holding);
-        if (stop.isOver) throw stop.error(lock, true, false);
+  /** Rejects with the reason of `wait.signal` when that aborts. */
+  async take(lock: string, options: AcquireOptions, wait: Wait): Promise<Hold> {
+    const { about, limit = 1, waitMs } = options;
+    const { ttlMs = DEFAULT_TTL_MS } = this.#options;
+    const wishes = { ttlMs, limit, wait: waitMs !== 0, ...(about === undefined ? {} : { about }) };
+    const { progress, signal } = wait;
+    for (;;) {
+      Object.assign(progress, { lock, isInLine: false, isUnclear: false, cause: undefined });
+      const claim = `${this.#owner}-${++this.#count}`;
+      const joined = await this.#join({ type: 'acquire', lock, claim, ...wishes }, wait);
+      if (joined === undefined) continue;
+      const { holding } = joined;
+      Object.assign(progress, { isInLine: true, isUnclear: false });
+      if (joined.token === undefined) wait.queued(lock);
+      const token = joined.token ?? (await this.#granted(holding, signal));
+      // On the way to its owner, the lock may have been lost again.
+      if (token !== undefined && holding.remainingMs() > 0) {
+        return new Hold({ name: lock, token, holding, keeper: this.#keeper }, this.shutdown);
       }
-    } finally {
-      stop.end();
+      void this.#keeper.revoke(holding).then(this.shutdown.begin().end);
+      signal.throwIfAborted();
     }
   }
 
-  /** Never rejects. */
-  release(holding: Holding): Promise<void> {
-    return this.#keeper.revoke(holding);
-  }
-
-  /** Joins the line, or takes the lock. It asks again until it knows the answer. */
-  async #join(command: AcquireCommand, stop: Stop): Promise<Joined> {
-    const begunMs = this.#clock.now();
-    let isUnclear = false;
-    for (let failures = 1; ; failures++) {
-      if (stop.isOver) break;
+  /**
+   * Joins the line, or takes the lock. It asks again until it knows the answer. Undefined if the
+   * claim was evicted before that.
+   */
+  async #join(command: AcquireCommand, { progress, signal }: Wait): Promise<Joined | undefined> {
+    const { proposer } = this.#options;
+    const canWait = command.wait === true;
+    const parts = { clock: this.#clock, mistakes: this.#mistakes, joinedMs: () => this.#joinedMs };
+    const patience = new RefusalPatience(parts, canWait);
+    let isFinal = false;
+    let mayExist = false;
+    let isRefused = false;
+    const attempt = async () => {
       const sent = this.#keeper.now();
-      try {
-        const { result } = await this.#proposer.propose(command, { signal: stop.signal });
-        const isNew = !result.ok && result.reason === 'invalid';
-        const isSoon = this.#clock.now() - begunMs < UPGRADE_MS;
-        if (!(isNew && isSoon)) return { ...accepted(result), sent };
-      } catch (error) {
-        isUnclear ||= !(error instanceof CoxswainError) || error.outcome === 'unknown';
-        if (!stop.isOver && (command.wait !== true || isHopeless(error))) {
-          if (isUnclear) this.#forget(command);
-          throw error;
-        }
+      // A status takes time to create, so only a claim that was refused before asks for it.
+      const upgrade = isRefused ? upgradeOf(proposer) : 'unknown';
+      progress.isUnclear = true;
+      const { result } = await proposer.propose(command, { signal }).catch((error: unknown) => {
+        mayExist ||= !(error instanceof CoxswainError) || error.outcome === 'unknown';
+        isFinal = !canWait || isHopeless(error);
+        Object.assign(progress, { isUnclear: mayExist, cause: error });
+        patience.reset();
+        throw error;
+      });
+      if (result.ok) {
+        this.#joinedMs = this.#clock.now();
+        const holding = this.#keeper.keep(result.lease ?? 0, command.ttlMs, sent);
+        return { holding, token: result.token };
       }
-      await this.#pause(failures, stop.signal);
+      if (result.reason === 'no-lease') return undefined;
+      const verdict = patience.judge(result, upgrade);
+      [isFinal, isRefused] = [verdict.isFinal, true];
+      Object.assign(progress, { isUnclear: mayExist, cause: verdict.error });
+      throw verdict.error;
+    };
+    try {
+      return await this.retries.run(attempt, signal, () => isFinal);
+    } catch (error) {
+      if (mayExist) this.#forget(command);
+      throw error;
     }
-    if (isUnclear) this.#forget(command);
-    throw stop.error(command.lock, false, isUnclear);
   }
 
   /**
@@ -113,51 +133,25 @@ export class Claims {
    * tells which lease it has.
    */
   #forget(command: AcquireCommand): void {
-    void this.#finisher.finish(async (wait) => {
-      const { result } = await this.#proposer.propose({ ...command, wait: false }, wait);
-      if (result.ok) await revokeLease(this.#proposer, accepted(result).lease, wait);
-    }, this.#ttlMs);
+    const { proposer } = this.#options;
+    const forgotten = this.#finisher.finish(async (wait) => {
+      const { result } = await proposer.propose({ ...command, wait: false }, wait);
+      if (result.ok) await revokeLease(proposer, result.lease ?? 0, wait);
+    }, command.ttlMs);
+    void forgotten.then(this.shutdown.begin().end);
   }
 
   /** Resolves with the token; with undefined if the caller gives up, or the lease is lost. */
-  #granted(holding: Holding, stop: AbortSignal | undefined): Promise<number | undefined> {
-    const signals = [...(stop === undefined ? [] : [stop]), holding.signal];
-    return new Promise((resolve) => {
-      let cancel: Cancel | undefined;
-      const end = (token?: number) => {
-        for (const signal of signals) signal.removeEventListener('abort', giveUp);
-        resolve(token);
-      };
-      const giveUp = () => {
-        cancel?.();
-        end();
-      };
-      for (const signal of signals) signal.addEventListener('abort', giveUp, { once: true });
-      // The lock may be there already: then `end` is called at once.
-      cancel = this.#options.grants.onGrant(holding.id, end);
-      if (signals.some(({ aborted }) => aborted)) giveUp();
-    });
+  async #granted(holding: Holding, signal: AbortSignal): Promise<number | undefined> {
+    const cancels: Cancel[] = [];
+    try {
+      return await new Promise<number | undefined>((resolve) => {
+        const giveUp = () => resolve(undefined);
+        cancels.push(whenAborted(signal, giveUp), whenAborted(holding.signal, giveUp));
+        cancels.push(this.#options.grants.onGrant(holding.id, resolve));
+      });
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
   }
-
-  #pause(failures: number, stop: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      if (stop?.aborted === true) return resolve();
-      const end = () => {
-        cancel();
-        stop?.removeEventListener('abort', end);
-        resolve();
-      };
-      const delayMs = retryDelayMs(failures, DELAYS, spread(failures + this.#count));
-      const cancel = this.#clock.after(Math.max(1, delayMs), end);
-      stop?.addEventListener('abort', end, { once: true });
-    });
-  }
-}
-
-function accepted(result: KvResult): Omit<Joined, 'sent'> {
-  if (result.ok) return { lease: result.lease ?? 0, token: result.token };
-  if (result.reason !== 'invalid') throw refusalError(result);
-  // The options were checked before.
-  const message = 'locks need machine version 4: upgrade all members to this release first';
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }

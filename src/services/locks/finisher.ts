@@ -2,7 +2,7 @@
 // itself, because its lease is not renewed.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { backgroundClock, systemClock } from '../../host/index.ts';
+import { backgroundClock, pause, systemClock } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 
 /** More than so many are left to end by themselves. */
@@ -42,7 +42,7 @@ export class Finisher {
     this.#pending++;
     for (let failures = 1; ; failures++) {
       const delayMs = Math.max(1, retryDelayMs(failures, DELAYS, spread(failures + this.#pending)));
-      await new Promise<void>((resolve) => void this.#background.after(delayMs, resolve));
+      await pause(this.#background, delayMs, undefined);
       if (await this.#attempt(work)) break;
     }
     this.#pending--;

@@ -1,7 +1,7 @@
 // A lock as its holder sees it.
 import type { LockCondition } from '../../kv/index.ts';
-import type { Claims, Place } from './claims.ts';
-import type { Holding } from './holding.ts';
+import type { Hold } from './hold.ts';
+import type { Tenure } from './tenure.ts';
 
 /** A lock that this process holds. It is renewed until `release`. */
 export interface HeldLock extends AsyncDisposable {
@@ -16,7 +16,10 @@ export interface HeldLock extends AsyncDisposable {
   readonly condition: LockCondition;
   /** The id of its lease. Keys that are written with it are deleted when the lock is released. */
   readonly lease: number;
-  /** Aborts with ERR_LEASE_LOST when the lock is lost, or may be. It may be late after a pause. */
+  /**
+   * Aborts with ERR_LEASE_LOST when the lock is lost or may be, after `maxHoldMs`, and when the
+   * member closes. It may be late after a pause.
+   */
   readonly signal: AbortSignal;
   /**
    * How long the lock is sure to be held, in ms, by this process's own clocks. With 0, do nothing
@@ -30,45 +33,65 @@ export interface HeldLock extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-export class OwnLock implements HeldLock {
-  readonly name: string;
+/** Several locks that were taken in one call. They are lost and released together. */
+export interface HeldLocks
+  extends Pick<HeldLock, 'signal' | 'remainingMs' | 'release'>,
+    AsyncDisposable {
+  /** The names, sorted. */
+  readonly names: readonly string[];
+  /** The largest token of the locks. It is larger than that of every earlier holder of any. */
   readonly token: number;
-  readonly #signal: AbortSignal | undefined;
-  readonly #claims: Claims;
-  readonly #holding: Holding;
-  #released: Promise<void> | undefined;
+  /** For transactions of `proposeWrites`: they are refused once any lock is not held any more. */
+  readonly conditions: readonly LockCondition[];
+}
 
-  /** `signal` replaces that of the lease, if work has other reasons to end as well. */
-  constructor(name: string, { holding, token }: Place, claims: Claims, signal?: AbortSignal) {
-    this.name = name;
-    this.token = token;
-    this.#signal = signal;
-    this.#claims = claims;
-    this.#holding = holding;
+abstract class Handle {
+  readonly #tenure: Tenure;
+
+  constructor(tenure: Tenure) {
+    this.#tenure = tenure;
   }
 
   get signal(): AbortSignal {
-    return this.#signal ?? this.#holding.signal;
+    return this.#tenure.signal();
+  }
+
+  // These two are bound, because work often destructures its argument.
+  readonly remainingMs = (): number => this.#tenure.remainingMs();
+  readonly release = (): Promise<void> => this.#tenure.release();
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+}
+
+export class OwnLock extends Handle implements HeldLock {
+  readonly name: string;
+  readonly token: number;
+  readonly lease: number;
+
+  constructor(tenure: Tenure) {
+    super(tenure);
+    const { holding, name, token } = tenure.holds[0] as Hold;
+    this.name = name;
+    this.token = token;
+    this.lease = holding.id;
   }
 
   get condition(): LockCondition {
     return { lock: this.name, token: this.token };
   }
+}
 
-  get lease(): number {
-    return this.#holding.id;
-  }
+export class OwnLocks extends Handle implements HeldLocks {
+  readonly names: readonly string[];
+  readonly token: number;
+  readonly conditions: readonly LockCondition[];
 
-  remainingMs(): number {
-    return this.#holding.remainingMs();
-  }
-
-  release(): Promise<void> {
-    this.#released ??= this.#claims.release(this.#holding);
-    return this.#released;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+  constructor(tenure: Tenure) {
+    super(tenure);
+    this.names = tenure.holds.map(({ name }) => name).sort();
+    this.token = Math.max(...tenure.holds.map(({ token }) => token));
+    this.conditions = tenure.holds.map(({ name: lock, token }) => ({ lock, token }));
   }
 }

@@ -17,6 +17,8 @@ export class Holding {
   dueMs = 0;
   /** From this time on it is renewed together with others that are due. */
   readyMs = 0;
+  /** Is called when the lease is lost, before `signal` aborts. */
+  onLost: (() => void) | undefined;
 
   /** `sent` is when the lease was asked for. */
   constructor(id: number, ttlMs: number, sent: Moment, clock: Clock) {
@@ -38,8 +40,17 @@ export class Holding {
 
   /** 0 once the lease may be over, and when it was lost or given up. */
   remainingMs(): number {
-    if (this.#isOver) return 0;
+    return this.#isOver ? 0 : this.leaseMs();
+  }
+
+  /** How long the last renewal lasts, even if the lease was given up since. */
+  leaseMs(): number {
     return Math.max(0, sureMs(this.ttlMs, this.#sent, momentOf(this.#clock)));
+  }
+
+  /** Why the lease was lost. */
+  get lost(): CoxswainError | undefined {
+    return this.#lost;
   }
 
   /** The cluster has confirmed the renewal that was sent then. */
@@ -60,6 +71,7 @@ export class Holding {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#lost = new CoxswainError('ERR_LEASE_LOST', message);
+    this.onLost?.();
     this.#controller?.abort(this.#lost);
   }
 

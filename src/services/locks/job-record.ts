@@ -1,31 +1,30 @@
 // Remembers that a job was done. Releasing a lock does not: a process whose clock is late would
 // take it afterwards, and do the job again.
-import type { Clock, ReadOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   grantLease,
   jsonValues,
-  type KvProposer,
+  type LockCondition,
   proposeWrites,
   type Write,
 } from '../../kv/index.ts';
-import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { isHopeless, spread } from './finisher.ts';
-import type { HeldLock } from './held-lock.ts';
+import type { LockParts } from './lock-parts.ts';
+import type { Tenure } from './tenure.ts';
 
 const NAMESPACE = '.jobs';
 const VALUES = jsonValues<number>();
-const DELAYS = { firstMs: 20, mostMs: 1000 };
+
+type Expiry = Pick<Write, 'keepMs' | 'lease'>;
 
 export class JobRecord {
-  readonly #proposer: KvProposer;
-  readonly #clock: Clock;
+  readonly #parts: LockParts;
   readonly #job: string;
+  readonly #keepMs: number;
 
-  constructor(proposer: KvProposer, clock: Clock, job: string) {
-    this.#proposer = proposer;
-    this.#clock = clock;
+  constructor(parts: LockParts, job: string, keepMs: number) {
+    this.#parts = parts;
     this.#job = job;
+    this.#keepMs = keepMs;
   }
 
   /** The lock of the job. */
@@ -33,43 +32,86 @@ export class JobRecord {
     return `${NAMESPACE}/${this.#job}`;
   }
 
-  async exists(options: ReadOptions): Promise<boolean> {
-    return (await this.#token(options)) !== undefined;
+  async exists(signal: AbortSignal): Promise<boolean> {
+    return (await this.#token(signal)) !== undefined;
   }
 
-  /** Writes the record together with `writes`, if the lock is still held. */
-  async write(held: HeldLock, writes: readonly Write[], keepMs: number): Promise<void> {
-    const name = { namespace: NAMESPACE, key: this.#job };
-    const conditions = [held.condition, { ...name, revision: 0 }];
-    const content = VALUES.encode(held.token);
-    let lease: number | undefined;
-    for (let failures = 1; ; failures++) {
-      try {
-        lease ??= await grantLease(this.#proposer, keepMs);
-        const record = { ...name, content, contentType: 'application/json', lease };
-        await proposeWrites(this.#proposer, { writes: [...writes, record], conditions });
-        return;
-      } catch (error) {
-        // The transaction may have been applied although no answer came.
-        if ((await this.#token({}).catch(() => undefined)) === held.token) return;
-        if (held.remainingMs() === 0) throw lost(this.#job, error);
-        if (isHopeless(error)) throw error;
-      }
-      const delayMs = retryDelayMs(failures, DELAYS, spread(failures));
-      await new Promise<void>((resolve) => void this.#clock.after(Math.max(1, delayMs), resolve));
+  /**
+   * Writes the record together with `writes`, if the cluster says that the lock is still held.
+   * After an outage it is, although its holder could not be sure. If the writes are refused, it
+   * writes the record alone, and then rejects.
+   */
+  async write(tenure: Tenure, held: LockCondition, writes: readonly Write[]): Promise<void> {
+    let refusal: CoxswainError | undefined;
+    try {
+      await this.#commit(held, writes).catch((error: CoxswainError) => {
+        if (writes.length === 0) throw error;
+        refusal = error;
+        return this.#commit(held, []);
+      });
+    } catch (error) {
+      const { code } = error as CoxswainError;
+      if (code === 'ERR_CONDITION') throw tenure.lostError('the job was recorded', error);
+      throw this.#error('but may not be recorded', error as CoxswainError, 'unknown');
+    }
+    if (refusal === undefined) return;
+    const what = 'and is recorded, but the writes that its work returned were not written';
+    throw this.#error(what, refusal, 'not-applied');
+  }
+
+  /** Rejects only with an error that cannot pass. */
+  async #commit(held: LockCondition, writes: readonly Write[]): Promise<void> {
+    try {
+      await this.#propose(held, writes, { keepMs: this.#keepMs });
+    } catch (error) {
+      // Before machine version 7, only a lease can make a key expire.
+      if (!(error as CoxswainError).message.includes("has no field 'keepMs'")) throw error;
+      await this.#propose(held, writes, await this.#lease());
     }
   }
 
-  /** The token with which the job was done. */
-  async #token(options: ReadOptions): Promise<number | undefined> {
-    const query = { type: 'get', namespace: NAMESPACE, key: this.#job } as const;
-    const { versions } = await this.#proposer.read(query, options);
-    const content = versions[0]?.content;
-    return content && VALUES.decode(content);
+  async #propose(held: LockCondition, writes: readonly Write[], expiry: Expiry): Promise<void> {
+    const { background, proposer } = this.#parts;
+    const name = { namespace: NAMESPACE, key: this.#job };
+    const content = VALUES.encode(held.token);
+    const record = { ...name, content, contentType: 'application/json', ...expiry };
+    const command = { writes: [...writes, record], conditions: [held, { ...name, revision: 0 }] };
+    let attempts = 0;
+    try {
+      await background.run(() => {
+        attempts++;
+        return proposeWrites(proposer, command);
+      }, undefined);
+    } catch (error) {
+      // An earlier attempt may have been applied although no answer came.
+      const token = attempts > 1 && (await background.run(() => this.#token(), undefined));
+      if (token !== held.token) throw error;
+    }
   }
-}
 
-function lost(job: string, cause: unknown): CoxswainError {
-  const message = `the lock of the job '${job}' was lost before the job was recorded`;
-  return new CoxswainError('ERR_LEASE_LOST', message, { cause });
+  /** If no lease is left, the record is kept for good: that is better than a job done twice. */
+  #lease(): Promise<Expiry> {
+    const { background, mistakes, proposer } = this.#parts;
+    return background.run(async () => {
+      try {
+        return { lease: await grantLease(proposer, this.#keepMs) };
+      } catch (error) {
+        if (!(error instanceof CoxswainError && error.message.includes('maxLeases'))) throw error;
+        mistakes.warn('record', `the record of '${this.#job}' never expires: ${error.message}`);
+        return {};
+      }
+    }, undefined);
+  }
+
+  /** The token with which the job was done; 0 if somebody wrote its record by hand. */
+  async #token(signal?: AbortSignal): Promise<number | undefined> {
+    const query = { type: 'get', namespace: NAMESPACE, key: this.#job } as const;
+    const [version] = (await this.#parts.proposer.read(query, { signal })).versions;
+    return version?.content && (Number(Buffer.from(version.content).toString()) || 0);
+  }
+
+  #error(what: string, cause: CoxswainError, outcome: 'unknown' | 'not-applied'): CoxswainError {
+    const message = `the job '${this.#job}' was done ${what}: ${cause.message}`;
+    return new CoxswainError(cause.code, message, { cause, outcome });
+  }
 }

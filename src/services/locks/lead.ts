@@ -1,46 +1,43 @@
 // Work that one process does at a time, for as long as it holds a lock.
 import { CoxswainError } from '../../errors.ts';
 import { jsonValues, type KvProposer, proposeWrites } from '../../kv/index.ts';
-import type { Claims } from './claims.ts';
 import { isHopeless } from './finisher.ts';
 import { type HeldLock, OwnLock } from './held-lock.ts';
 import type { LeadOptions } from './lock-options.ts';
+import type { LockParts } from './lock-parts.ts';
+import { Tenure } from './tenure.ts';
 
-export interface Leading {
-  readonly name: string;
-  readonly work: (held: HeldLock) => PromiseLike<void>;
-  readonly proposer: KvProposer;
-  readonly claims: Claims;
-}
-
-export async function lead(leading: Leading, options: LeadOptions): Promise<void> {
-  const { claims, name, work } = leading;
-  const { about, signal } = options;
+export async function lead(
+  { acquirer, perform, proposer }: LockParts,
+  name: string,
+  work: (held: HeldLock) => PromiseLike<void>,
+  options: LeadOptions,
+): Promise<void> {
+  const { about, maxHoldMs, signal } = options;
   for (;;) {
-    const place = await claims.take(name, { about, signal });
-    const both = signal && AbortSignal.any([signal, place.holding.signal]);
-    const held = new OwnLock(name, place, claims, both);
+    const tenure = new Tenure(await acquirer.acquire([name], { about, signal }), signal);
+    const held = new OwnLock(tenure);
     let failure: { readonly error: unknown } | undefined;
     let hasBegun = false;
     try {
-      await publish(leading, held, options);
-      hasBegun = true;
-      if (!held.signal.aborted) await work(held);
+      await publish(proposer, held, options);
+      hasBegun = tenure.isHeld && signal?.aborted !== true;
+      if (hasBegun) await perform(tenure, maxHoldMs, () => work(held));
     } catch (error) {
       failure = { error };
     }
-    const isLost = held.remainingMs() === 0;
-    await held.release();
+    const isLost = !tenure.isIntact;
+    await tenure.release();
     if (signal?.aborted === true) throw ended(name, signal.reason);
     // Work whose lock was lost was told to stop, so how it ended says nothing.
-    if (isLost || !(hasBegun || isHopeless(failure?.error))) continue;
+    if (isLost || !(hasBegun || cannotPublish(failure?.error))) continue;
     if (failure !== undefined) throw failure.error;
     return;
   }
 }
 
 async function publish(
-  { proposer }: Leading,
+  proposer: KvProposer,
   held: HeldLock,
   { about = '', publish: name }: LeadOptions,
 ): Promise<void> {
@@ -53,9 +50,13 @@ async function publish(
   await proposeWrites(proposer, { writes, conditions: [condition] }, { signal: held.signal });
 }
 
+/** ERR_CONDITION only says that the lock has ended, so the next attempt can succeed. */
+function cannotPublish(error: unknown): boolean {
+  return isHopeless(error) && (error as CoxswainError).code !== 'ERR_CONDITION';
+}
+
 function ended(name: string, cause: unknown): CoxswainError {
   const message = `the caller has ended its leadership of '${name}'`;
-  return new CoxswainError('ERR_ABORTED', message, {
-    ...{ cause, outcome: 'not-applied', retryable: true },
-  });
+  const details = { cause, outcome: 'not-applied', retryable: true } as const;
+  return new CoxswainError('ERR_ABORTED', message, details);
 }

@@ -8,6 +8,7 @@ import { Holding } from './holding.ts';
 import { type Moment, momentOf } from './lease-time.ts';
 
 const FIRST_RETRY_MS = 20;
+const ENDED = 'has ended, or its holder was evicted';
 
 export class LeaseKeeper {
   readonly #proposer: KvProposer;
@@ -50,6 +51,12 @@ export class LeaseKeeper {
     holding.end();
     this.#drop(holding);
     return this.#finisher.finish((wait) => revokeLease(this.#proposer, id, wait), ttlMs);
+  }
+
+  /** Stops renewing the lease, and tells its holder. The lease ends when its time is over. */
+  abandon(holding: Holding, reason: string): void {
+    this.#drop(holding);
+    holding.lose(reason);
   }
 
   #drop(holding: Holding): void {
@@ -99,8 +106,7 @@ export class LeaseKeeper {
   #lose(late: readonly Holding[]): void {
     for (const holding of late) {
       if (holding.remainingMs() > 0 || !this.#holdings.has(holding)) continue;
-      this.#drop(holding);
-      holding.lose(`lease ${holding.id} was not renewed in time, and may have ended`);
+      this.abandon(holding, `lease ${holding.id} was not renewed in time, and may have ended`);
     }
     this.#plan();
   }
@@ -116,7 +122,7 @@ export class LeaseKeeper {
       const ended = new Set(await renewLeases(this.#proposer, ids, { timeoutMs }));
       this.#failures = 0;
       for (const each of holdings) {
-        if (ended.has(each.id)) this.#ended(each);
+        if (ended.has(each.id)) this.abandon(each, `lease ${each.id} ${ENDED}`);
         else each.renewed(sent);
       }
     } catch {
@@ -130,10 +136,5 @@ export class LeaseKeeper {
       }
     }
     this.#plan();
-  }
-
-  #ended(holding: Holding): void {
-    this.#drop(holding);
-    holding.lose(`lease ${holding.id} has ended`);
   }
 }

@@ -1,12 +1,17 @@
 // The options of locks, and their checks.
-import type { Clock } from '../../contracts/index.ts';
-import type { GrantWake, KeyName, KvProposer } from '../../kv/index.ts';
+import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import type { ClosingListener, GrantWake, KeyName, KvProposer } from '../../kv/index.ts';
 import {
+  BOOLEAN,
   CLOCK,
   isObject,
+  LOGGER,
   MAX_TIMER_MS,
+  MILLISECONDS,
   type Rule,
   type Rules,
+  SIGNAL,
+  WAIT,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
@@ -18,6 +23,11 @@ export interface GrantFeed {
    * if it has one. Returns a function that cancels it.
    */
   onGrant(lease: number, wake: GrantWake): () => void;
+  /**
+   * Calls `listener` once, when the member begins to close or has stopped; at once if it has.
+   * Returns a function that cancels it. Without this method, locks are lost when renewals fail.
+   */
+  onClosing?(listener: ClosingListener): () => void;
 }
 
 export interface LocksOptions {
@@ -30,6 +40,10 @@ export interface LocksOptions {
    * 10 000.
    */
   readonly ttlMs?: number | undefined;
+  /** The default of `maxHoldMs` for `acquire`, `run` and `once`, but not for `lead`. */
+  readonly maxHoldMs?: number | undefined;
+  /** Gets the warnings. Default: they are warnings of the process. */
+  readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;
 }
@@ -44,6 +58,16 @@ export interface AcquireOptions {
   readonly limit?: number | undefined;
   /** Who takes the lock, or what for. `holders` shows it. */
   readonly about?: string | undefined;
+  /**
+   * After this many ms the lock is not renewed any more, and its `signal` aborts. The next holder
+   * gets it when it is released, or within `ttlMs`. Default: no limit.
+   */
+  readonly maxHoldMs?: number | undefined;
+  /**
+   * True: within work of `run` or `lead` that holds this lock, the call shares it, with its token,
+   * instead of waiting for it. Default false.
+   */
+  readonly reentrant?: boolean | undefined;
   /** Ends the wait. It does not release the lock. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -53,6 +77,8 @@ export interface LeadOptions {
   readonly publish?: KeyName | undefined;
   /** Who leads. */
   readonly about?: string | undefined;
+  /** As for `acquire`. When its work has ended, this process waits for the lock again. */
+  readonly maxHoldMs?: number | undefined;
   /** Ends the leadership, and the wait for it. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -60,8 +86,15 @@ export interface LeadOptions {
 export interface OnceOptions {
   /** How long it is remembered that the job was done, in ms, at least. Default: 7 days. */
   readonly keepMs?: number | undefined;
-  /** Ends the wait for the job of another process. It does not stop the work. */
+  /** As for `acquire`. Another process then does the job, unless this one records it first. */
+  readonly maxHoldMs?: number | undefined;
+  /** Ends the wait for the cluster, or for another process. It does not stop the work. */
   readonly signal?: AbortSignal | undefined;
+}
+
+export interface EvictOptions extends WaitOptions {
+  /** Evicts only the holder with this token, as `holders` shows it. Default: all holders. */
+  readonly token?: number | undefined;
 }
 
 export const DEFAULT_TTL_MS = 10_000;
@@ -69,17 +102,28 @@ const DAY_MS = 86_400_000;
 export const DEFAULT_KEEP_MS: number = 7 * DAY_MS;
 
 const MAX_BYTES = 1024;
+/** A transaction can have a condition for each of them. */
+const MAX_NAMES = 1000;
 
 /** Timers and the network are not exact enough for less. */
 const TTL: Rule = wholeNumber(100, DAY_MS);
-const SIGNAL: Rule = {
-  accepted: 'an AbortSignal',
-  accepts: (value) => isObject(value) && typeof Reflect.get(value, 'aborted') === 'boolean',
-};
 export const PROPOSER: Rule = withMethods('propose', 'read');
 export const NAME: Rule = {
   accepted: `a text of 1 to ${MAX_BYTES} bytes`,
   accepts: (value) => value !== '' && isShort(value),
+};
+export const NAMES: Rule = {
+  accepted: `${NAME.accepted}, or a list of 1 to ${MAX_NAMES} such names`,
+  accepts: (value) => {
+    if (!Array.isArray(value)) return NAME.accepts(value);
+    return value.length >= 1 && value.length <= MAX_NAMES && [...value].every(NAME.accepts);
+  },
+};
+/** The lock of a job has a prefix before the job's name. */
+export const ANY_NAME: Rule = {
+  accepted: NAME.accepted,
+  accepts: (value) =>
+    typeof value === 'string' && NAME.accepts(value.replace(/^\.jobs\/(?=.)/s, '')),
 };
 const ABOUT: Rule = { accepted: `a text of at most ${MAX_BYTES} bytes`, accepts: isShort };
 
@@ -88,13 +132,16 @@ export const LOCKS_RULES: Rules = {
   proposer: PROPOSER,
   grants: withMethods('onGrant'),
   ttlMs: TTL,
+  maxHoldMs: MILLISECONDS,
+  logger: LOGGER,
   clock: CLOCK,
 };
 export const ACQUIRE_RULES: Rules = {
-  // 2^31 - 1 is the longest time that a timer can wait.
   waitMs: wholeNumber(0, MAX_TIMER_MS),
   limit: wholeNumber(1, 10_000),
   about: ABOUT,
+  maxHoldMs: MILLISECONDS,
+  reentrant: BOOLEAN,
   signal: SIGNAL,
 };
 export const LEAD_RULES: Rules = {
@@ -103,9 +150,15 @@ export const LEAD_RULES: Rules = {
     accepts: (value) => isObject(value) && 'namespace' in value && 'key' in value,
   },
   about: ABOUT,
+  maxHoldMs: MILLISECONDS,
   signal: SIGNAL,
 };
-export const ONCE_RULES: Rules = { keepMs: wholeNumber(1, 366 * DAY_MS), signal: SIGNAL };
+export const ONCE_RULES: Rules = {
+  keepMs: wholeNumber(1, 366 * DAY_MS),
+  maxHoldMs: MILLISECONDS,
+  signal: SIGNAL,
+};
+export const EVICT_RULES: Rules = { token: wholeNumber(1), ...WAIT };
 
 function isShort(value: unknown): boolean {
   return typeof value === 'string' && Buffer.byteLength(value) <= MAX_BYTES;

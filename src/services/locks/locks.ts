@@ -1,36 +1,51 @@
 // Locks, semaphores, leaders and jobs that run once.
 import type { ReadOptions } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import { systemClock } from '../../host/index.ts';
-import type { Write } from '../../kv/index.ts';
+import {
+  backgroundClock,
+  guardLogger,
+  HostMistakes,
+  silentLogger,
+  systemClock,
+} from '../../host/index.ts';
+import { refusalError } from '../../kv/index.ts';
 import { checkArgument, checkOptions, FUNCTION } from '../../lib/check-arguments.ts';
-import { Claims } from './claims.ts';
-import { type HeldLock, OwnLock } from './held-lock.ts';
-import { JobRecord } from './job-record.ts';
+import { Acquirer } from './acquirer.ts';
+import { type HeldLock, type HeldLocks, OwnLock, OwnLocks } from './held-lock.ts';
 import { lead } from './lead.ts';
 import {
   ACQUIRE_RULES,
   type AcquireOptions,
-  DEFAULT_KEEP_MS,
+  ANY_NAME,
+  EVICT_RULES,
+  type EvictOptions,
   LEAD_RULES,
   type LeadOptions,
   LOCKS_RULES,
   type LocksOptions,
   NAME,
+  NAMES,
   ONCE_RULES,
   type OnceOptions,
 } from './lock-options.ts';
+import type { LockParts } from './lock-parts.ts';
+import { runWithin } from './nesting.ts';
+import { once } from './once.ts';
+import { upgradeOf, versionError } from './refusal-patience.ts';
+import { Retries } from './retries.ts';
+import { Tenure } from './tenure.ts';
 
 /** Somebody who holds a lock. */
 export interface LockHolder {
   readonly token: number;
   readonly about?: string;
+  /** It was evicted, and keeps the lock only until its lease ends. */
+  readonly isEvicted?: true;
 }
 
-/** Locks that the processes of a cluster, and its clients, share. */
+/** Locks that the processes of a cluster share. */
 export class Locks {
   readonly #options: LocksOptions;
-  readonly #claims: Claims;
+  readonly #parts: LockParts;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: LocksOptions) {
@@ -38,41 +53,74 @@ export class Locks {
     checkArgument('Locks: proposer', options.proposer, LOCKS_RULES['proposer'] ?? NAME);
     checkArgument('Locks: grants', options.grants, LOCKS_RULES['grants'] ?? NAME);
     this.#options = options;
-    this.#claims = new Claims(options);
+    const { clock, grants, logger, proposer } = options;
+    const mistakes = new HostMistakes(logger === undefined ? silentLogger : guardLogger(logger));
+    this.#parts = {
+      proposer,
+      clock: clock ?? systemClock,
+      mistakes,
+      acquirer: new Acquirer(options, mistakes),
+      background: new Retries(clock ?? backgroundClock),
+      perform: (tenure, maxHoldMs, work) => {
+        tenure.attend();
+        const lift = tenure.limit(clock ?? backgroundClock, maxHoldMs);
+        return runWithin(grants, tenure, work).finally(lift);
+      },
+    };
   }
 
   /**
-   * Takes the lock, or waits for it: first come, first served. It is not reentrant. While the
-   * cluster cannot be reached, it tries again.
+   * Takes the lock, or waits for it: first come, first served. While the cluster has no leader or
+   * cannot be reached, it waits as well. With a list, it takes all of these locks, in the order of
+   * their names, so two such calls cannot deadlock.
    *
    * Rejects with ERR_LOCK_HELD (`waitMs`), ERR_ABORTED (`signal`), ERR_INVALID_OPTION (also if the
-   * lock is in use with another `limit`), ERR_TIMEOUT (no answer within `waitMs`) or ERR_CLOSED.
+   * lock is in use with another `limit`), ERR_TIMEOUT (no answer within `waitMs`), ERR_QUEUE_FULL
+   * (`maxLeases`) or ERR_CLOSED.
    */
-  async acquire(name: string, options: AcquireOptions = {}): Promise<HeldLock> {
-    checkArgument('acquire: name', name, NAME);
-    checkOptions('acquire', options, ACQUIRE_RULES);
-    return new OwnLock(name, await this.#claims.take(name, options), this.#claims);
+  acquire(names: readonly string[], options?: AcquireOptions): Promise<HeldLocks>;
+  acquire(name: string, options?: AcquireOptions): Promise<HeldLock>;
+  async acquire(
+    name: string | readonly string[],
+    options: AcquireOptions = {},
+  ): Promise<HeldLock | HeldLocks> {
+    const tenure = await this.#acquire('acquire', name, options);
+    const { clock = backgroundClock, maxHoldMs } = this.#options;
+    tenure.limit(clock, options.maxHoldMs ?? maxHoldMs);
+    return handleOf(name, tenure);
   }
 
   /**
-   * Does the work while it holds the lock, and releases it afterwards. Rejects with whatever `work`
-   * throws, with the errors of `acquire`, and with ERR_LEASE_LOST if the lock was lost before the
-   * work ended: somebody else may have worked at the same time.
+   * Does the work while it holds the lock, or all locks of a list, and releases them afterwards.
+   * Rejects with whatever `work` throws, with the errors of `acquire`, and with ERR_LEASE_LOST if a
+   * lock was lost before the work ended: somebody else may have worked at the same time.
    */
-  async run<T>(
+  run<T>(
+    names: readonly string[],
+    work: (held: HeldLocks) => T | PromiseLike<T>,
+    options?: AcquireOptions,
+  ): Promise<T>;
+  run<T>(
     name: string,
     work: (held: HeldLock) => T | PromiseLike<T>,
+    options?: AcquireOptions,
+  ): Promise<T>;
+  async run<T>(
+    name: string | readonly string[],
+    work: (held: never) => T | PromiseLike<T>,
     options: AcquireOptions = {},
   ): Promise<T> {
     checkArgument('run: work', work, FUNCTION);
-    const held = await this.acquire(name, options);
+    const tenure = await this.#acquire('run', name, options);
+    const { maxHoldMs = this.#options.maxHoldMs } = options;
     try {
-      const result = await work(held);
-      if (held.remainingMs() > 0) return result;
+      const held = handleOf(name, tenure) as never;
+      const result = await this.#parts.perform(tenure, maxHoldMs, () => work(held));
+      if (tenure.isIntact) return result;
+      throw tenure.lostError('the work ended');
     } finally {
-      await held.release();
+      await tenure.release();
     }
-    throw lost(name);
   }
 
   /**
@@ -81,7 +129,7 @@ export class Locks {
    * ended. The call settles like the first work that ended while the lock was held.
    *
    * Rejects with whatever `work` throws then, with the errors of `acquire`, and with ERR_ABORTED
-   * after `signal`, when the work has ended and the lock is released.
+   * after `signal`, or ERR_CLOSED, when the work has ended and the lock is released.
    */
   async lead(
     name: string,
@@ -91,7 +139,7 @@ export class Locks {
     checkArgument('lead: name', name, NAME);
     checkArgument('lead: work', work, FUNCTION);
     checkOptions('lead', options, LEAD_RULES);
-    return lead({ name, work, proposer: this.#options.proposer, claims: this.#claims }, options);
+    return lead(this.#parts, name, work, options);
   }
 
   /**
@@ -99,47 +147,65 @@ export class Locks {
    * remembers it. `ran` is false if it was done before. Other processes wait meanwhile, and do the
    * job if this one fails.
    *
-   * What `work` returns is written in one transaction with the record, only if the lock is still
-   * held. If the process dies between the work and that transaction, the job is done again.
+   * If `work` returns a list of writes, they are written in one transaction with the record, only
+   * if the lock is still held. Any other result is ignored. If the process dies between the work
+   * and that transaction, the job is done again.
    *
    * Rejects with whatever `work` throws, with the errors of `acquire`, and with ERR_LEASE_LOST if
-   * the lock was lost before the job was recorded.
+   * the lock was lost before the job was recorded. If the writes are refused, the job is recorded
+   * without them, and the call rejects with the reason.
    */
   async once(
     job: string,
-    work: (held: HeldLock) => PromiseLike<readonly Write[]> | PromiseLike<void>,
+    work: (held: HeldLock) => unknown,
     options: OnceOptions = {},
   ): Promise<{ readonly ran: boolean }> {
     checkArgument('once: job', job, NAME);
     checkArgument('once: work', work, FUNCTION);
     checkOptions('once', options, ONCE_RULES);
-    const { keepMs = DEFAULT_KEEP_MS, signal } = options;
-    const { clock = systemClock, proposer } = this.#options;
-    const record = new JobRecord(proposer, clock, job);
-    if (await record.exists({ signal })) return { ran: false };
-    const place = await this.#claims.take(record.lock, { signal });
-    const held = new OwnLock(record.lock, place, this.#claims);
-    try {
-      if (await record.exists({ signal })) return { ran: false };
-      const writes = (await work(held)) ?? [];
-      await record.write(held, writes, keepMs);
-      return { ran: true };
-    } finally {
-      await held.release();
-    }
+    const { maxHoldMs = this.#options.maxHoldMs } = options;
+    return { ran: await once(this.#parts, job, work, { ...options, maxHoldMs }) };
   }
 
-  /** Those who hold the lock, the longest first. */
+  /** Those who hold the lock, the longest first. The lock of a job is `.jobs/` and its name. */
   async holders(name: string, options: ReadOptions = {}): Promise<readonly LockHolder[]> {
-    checkArgument('holders: name', name, NAME);
+    checkArgument('holders: name', name, ANY_NAME);
     const { lock } = await this.#options.proposer.read({ type: 'lock', lock: name }, options);
-    return (lock?.holders ?? []).map(({ about, token }) => {
-      return { token, ...(about === undefined ? {} : { about }) };
-    });
+    return (lock?.holders ?? []).map(({ lease: _lease, ...holder }) => holder);
+  }
+
+  /**
+   * Takes a lock away from work that hangs, in any process. The holder's renewals are refused from
+   * now on, and its `signal` aborts at the next one. The next holder gets the lock when it is
+   * released, or within the holder's `ttlMs`. Resolves with the tokens of the evicted holders.
+   *
+   * Rejects with the errors of `propose`, and with ERR_INVALID_OPTION before machine version 7.
+   */
+  async evict(name: string, options: EvictOptions = {}): Promise<readonly number[]> {
+    checkArgument('evict: name', name, ANY_NAME);
+    checkOptions('evict', options, EVICT_RULES);
+    const { proposer } = this.#options;
+    const { token, ...wait } = options;
+    const upgrade = upgradeOf(proposer);
+    const command = { type: 'evict', lock: name, ...(token !== undefined && { token }) } as const;
+    const { result } = await proposer.propose(command, wait);
+    if (result.ok) return result.evicted ?? [];
+    throw result.reason === 'invalid'
+      ? versionError('evict needs', 7, upgrade)
+      : refusalError(result);
+  }
+
+  async #acquire(
+    call: string,
+    name: string | readonly string[],
+    options: AcquireOptions,
+  ): Promise<Tenure> {
+    checkArgument(`${call}: name`, name, NAMES);
+    checkOptions(call, options, ACQUIRE_RULES);
+    return new Tenure(await this.#parts.acquirer.acquire([name].flat(), options));
   }
 }
 
-function lost(name: string): CoxswainError {
-  const message = `the lock '${name}' was lost before the work ended`;
-  return new CoxswainError('ERR_LEASE_LOST', message);
+function handleOf(name: string | readonly string[], tenure: Tenure): HeldLock | HeldLocks {
+  return typeof name === 'string' ? new OwnLock(tenure) : new OwnLocks(tenure);
 }

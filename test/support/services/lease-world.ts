@@ -67,11 +67,18 @@ class BlockedClock implements Clock {
   }
 }
 
+export function loggerOf(warnings: string[]) {
+  const ignore = () => undefined;
+  const warn = (_: object, message: string) => void warnings.push(message);
+  return { debug: ignore, info: ignore, error: ignore, warn };
+}
+
 export class LeaseProcess {
   readonly clock: BlockedClock;
   way: Way = 'open';
   /** The commands that were sent, by type. */
   readonly sent: string[] = [];
+  readonly warnings: string[] = [];
   readonly proposer: KvProposer;
   readonly locks: Locks;
 
@@ -97,7 +104,8 @@ export class LeaseProcess {
       },
     };
     const { clock, proposer } = this;
-    this.locks = new Locks({ proposer, grants: world.machine.machine, clock, ttlMs });
+    const logger = loggerOf(this.warnings);
+    this.locks = new Locks({ proposer, grants: world.machine.machine, clock, ttlMs, logger });
   }
 }
 

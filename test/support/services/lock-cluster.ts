@@ -12,11 +12,9 @@ export class LockCluster {
 
   static async open(): Promise<LockCluster> {
     const clock = new ManualClock();
-    // Each start of a member needs a new machine, and `stateMachine` cannot wait for one.
-    const machines = await Promise.all(Array.from({ length: 12 }, () => KvMachine.create()));
     const opening: Promise<Cluster> = createMemoryCluster({
       ...{ clock, checkInvariants: true, heartbeatMs: 100, electionTimeoutMs: [500, 800] },
-      stateMachine: () => machines.pop() as KvMachine,
+      stateMachine: () => KvMachine.create(),
     });
     return new LockCluster(clock, await opening);
   }

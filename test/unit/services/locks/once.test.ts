@@ -1,4 +1,4 @@
-import { KvClient } from 'coxswain/kv';
+import { KvClient, KvMachine } from 'coxswain/kv';
 import { expect, test, vi } from 'vitest';
 import { LeaseWorld } from '../../../support/services/lease-world.ts';
 
@@ -62,16 +62,87 @@ test('a job is recorded once although the answer was lost', async () => {
       return answer;
     },
   });
-  expect(await one.locks.once('job', async () => [report])).toEqual({ ran: true });
+  const call = one.locks.once('job', async () => [report]);
+  await world.clock.advance(100);
+  expect(await call).toEqual({ ran: true });
   expect(world.machine.list()).toEqual(['report="done"@1']);
 });
 
-test('a job is forgotten after keepMs', async () => {
+test.each([4, 6, 7])('a job is forgotten after keepMs in machine version %i', async (version) => {
   const world = await LeaseWorld.create();
+  world.machine.machineVersion = version;
   const { locks } = world.process();
   const once = async () => (await locks.once('job', async () => undefined, { keepMs: HOUR })).ran;
   expect([await once(), await once()]).toEqual([true, false]);
   await world.clock.advance(HOUR);
   world.tick();
   expect(await once()).toBe(true);
+});
+
+const cyclic: unknown[] = [];
+cyclic.push(cyclic);
+function* endless() {
+  for (;;) yield 1;
+}
+
+test.each([
+  ['an object', { messageId: 'a1' }],
+  ['a number', 7],
+  ['a string', 'sent'],
+  ['null', null],
+  ['false', false],
+  ['bytes', Buffer.from('bytes')],
+  ['rows', [{ id: 1, key: 'k', content: 'text' }, null, 3n]],
+  ['rows and fields', [[{ id: 1 }], [{ name: 'id' }]]],
+  ['a map', new Map([['key', 1]])],
+  ['a list that contains itself', cyclic],
+  ['an endless iterator', endless()],
+  ['versions that were read', [{ ...report, content: 'text', stamp: {}, deleted: false }]],
+])('a job that returns %s is recorded, and writes nothing', async (_, result) => {
+  const world = await LeaseWorld.create();
+  const work = vi.fn(() => result);
+  const runs = [1, 2].map(() => world.process().locks.once('job', work));
+  expect(await Promise.all(runs)).toEqual([{ ran: true }, { ran: false }]);
+  expect([work.mock.calls.length, world.machine.list()]).toEqual([1, []]);
+});
+
+const many = Array.from({ length: 1024 }, (_, at) => ({ ...report, key: `key ${at}` }));
+
+test.each([
+  ['a misspelt field', [report, { namespace: 'n', key: 'b', value: 1 }], /no field 'value'/],
+  ['no namespace', [{ key: 'b', content: report.content }], /a namespace is/],
+  ['a hole', [report, undefined], /writes\[1\]/],
+  ['a key twice', [report, report], /each key once/],
+  ['no room for the record', many, /1024 writes/],
+  ['a missing key to delete', [report, { namespace: 'n', key: 'b', delete: true }], /not exist/],
+  ['a lease that has ended', [{ ...report, lease: 999 }], /lease 999 has ended/],
+])('a job whose writes have %s is recorded without them, and says so', async (_, writes, why) => {
+  const world = await LeaseWorld.create();
+  const work = vi.fn(async () => writes);
+  const [first, second] = [1, 2].map(() => world.process().locks.once('job', work));
+  await expect(first).rejects.toThrow(/'job' was done and is recorded, but the writes/);
+  await expect(first).rejects.toThrow(why);
+  expect([await second, world.machine.list()]).toEqual([{ ran: false }, []]);
+});
+
+test('a job that returns one bare write gets a warning, and a Set counts as a list', async () => {
+  const world = await LeaseWorld.create();
+  const { locks, warnings } = world.process();
+  await locks.once('first', async () => report);
+  expect([warnings, world.machine.list()]).toEqual([[expect.stringMatching(/no list/)], []]);
+  await locks.once('second', async () => new Set([report]));
+  expect(world.machine.list()).toEqual(['report="done"@1']);
+});
+
+test.each([6, 7])('records of jobs never block locks in machine version %i', async (version) => {
+  const world = new LeaseWorld(await KvMachine.create({ maxLeases: 3 }));
+  world.machine.machineVersion = version;
+  const { locks, proposer, warnings } = world.process();
+  for (let job = 0; job < 10; job++) await locks.once(`job ${job}`, () => undefined);
+  expect(await locks.run('other', () => 'ran')).toBe('ran');
+  const keys: string[] = [];
+  for await (const { key } of new KvClient({ proposer, namespace: '.jobs' }).list()) keys.push(key);
+  expect(keys).toHaveLength(10);
+  // Without a lease, an earlier version cannot make a record expire.
+  expect(warnings).toHaveLength(version === 6 ? 8 : 0);
 });

@@ -1,0 +1,144 @@
+// Takes all locks of one call, within its time. Every call takes them in the order of names, so
+// two calls cannot wait for each other.
+import type { Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { type HostMistakes, systemClock, withDeadline } from '../../host/index.ts';
+import { Claims, type Progress, type Wait } from './claims.ts';
+import type { Hold } from './hold.ts';
+import type { AcquireOptions, LocksOptions } from './lock-options.ts';
+import { enclosingHolds } from './nesting.ts';
+import { Tenure } from './tenure.ts';
+
+export class Acquirer {
+  readonly #claims: Claims;
+  readonly #clock: Clock;
+  readonly #owner: object;
+  readonly #mistakes: HostMistakes;
+
+  constructor(options: LocksOptions, mistakes: HostMistakes) {
+    this.#claims = new Claims(options, mistakes);
+    this.#clock = options.clock ?? systemClock;
+    this.#owner = options.grants;
+    this.#mistakes = mistakes;
+  }
+
+  async acquire(names: readonly string[], options: AcquireOptions): Promise<readonly Hold[]> {
+    const sorted = [...new Set(names)].sort();
+    const progress = progressOf(sorted[0] ?? '');
+    const enclosing = enclosingHolds(this.#owner);
+    const queued = (lock: string) => {
+      if (enclosing.has(lock)) this.#mistakes.warn('nested', nestedWarning(lock));
+    };
+    const shared = options.reentrant === true ? enclosing : new Map<string, Hold>();
+    let taking: Promise<readonly Hold[]> | undefined;
+    try {
+      return await this.#wait(progress, options, (signal) => {
+        taking = this.#takeAll(sorted, shared, options, { signal, progress, queued });
+        return taking;
+      });
+    } catch (error) {
+      // The locks may have been granted just as the wait ended.
+      taking?.then(release, () => undefined);
+      throw error;
+    }
+  }
+
+  /** Reads on behalf of a lock, and waits for the cluster as `acquire` does. */
+  read<T>(
+    lock: string,
+    signal: AbortSignal | undefined,
+    read: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const { retries } = this.#claims;
+    return this.#wait(progressOf(lock), { signal }, (own) => retries.run(() => read(own), own));
+  }
+
+  async #wait<T>(
+    progress: Progress,
+    { signal, waitMs }: AcquireOptions,
+    work: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const { closing, end } = this.#claims.shutdown.begin();
+    let working: Promise<T> | undefined;
+    const deadline = {
+      clock: this.#clock,
+      ms: waitMs === 0 ? undefined : waitMs,
+      late: () => lateError(progress),
+      aborted: (reason: unknown) => abortError(progress, reason),
+      signal,
+      closing,
+    };
+    try {
+      return await withDeadline(deadline, (own) => {
+        working = work(own);
+        return working;
+      });
+    } finally {
+      // A closing member waits until the work has begun to give back what it had.
+      void Promise.resolve(working).then(end, end);
+    }
+  }
+
+  async #takeAll(
+    names: readonly string[],
+    shared: ReadonlyMap<string, Hold>,
+    options: AcquireOptions,
+    wait: Wait,
+  ): Promise<readonly Hold[]> {
+    // They are shared before any wait, in which the outer work could end and release them.
+    const reused = names.flatMap((name) => shared.get(name)?.share() ?? []);
+    const outer = new Tenure(reused);
+    let taken: Hold[] = [];
+    try {
+      for (;;) {
+        if (!outer.isHeld) throw outer.lostError('the call within its work began');
+        for (const name of names) {
+          if (!shared.has(name)) taken.push(await this.#claims.take(name, options, wait));
+        }
+        // One lock may have been lost while the call waited for a later one.
+        const all = [...reused, ...taken];
+        if (all.every(({ holding }) => holding.remainingMs() > 0)) return all;
+        release(taken);
+        taken = [];
+      }
+    } catch (error) {
+      release([...reused, ...taken]);
+      throw error;
+    }
+  }
+}
+
+function release(holds: readonly Hold[]): void {
+  for (const hold of holds) void hold.release();
+}
+
+function progressOf(lock: string): Progress {
+  return { lock, isInLine: false, isUnclear: false, cause: undefined };
+}
+
+function nestedWarning(lock: string): string {
+  return (
+    `the lock '${lock}' was requested within work that holds it. If that work waits for the ` +
+    'call, both wait for ever. Pass reentrant: true to run under the same token'
+  );
+}
+
+function detailsOf({ isUnclear }: Progress, cause: unknown) {
+  return { outcome: isUnclear ? 'unknown' : 'not-applied', retryable: true, cause } as const;
+}
+
+function abortError(progress: Progress, reason: unknown): CoxswainError {
+  const message = `the caller stopped waiting for the lock '${progress.lock}'`;
+  return new CoxswainError('ERR_ABORTED', message, detailsOf(progress, reason));
+}
+
+function lateError(progress: Progress): CoxswainError {
+  const { cause, isInLine, lock } = progress;
+  if (isInLine) {
+    const message = `the lock '${lock}' did not become free in time`;
+    return new CoxswainError('ERR_LOCK_HELD', message, detailsOf(progress, undefined));
+  }
+  const why = cause instanceof Error ? `: ${cause.message}` : '';
+  const message = `the cluster did not say in time whether the lock '${lock}' is free${why}`;
+  return new CoxswainError('ERR_TIMEOUT', message, detailsOf(progress, cause));
+}

@@ -1,0 +1,66 @@
+// One granted claim to a lock. Reentrant calls share it, and the last of them releases it.
+import type { Cancel } from '../../contracts/index.ts';
+import { whenAborted } from '../../host/index.ts';
+import type { Holding } from './holding.ts';
+import type { LeaseKeeper } from './lease-keeper.ts';
+import type { Activity, Shutdown } from './shutdown.ts';
+
+export interface Grant {
+  readonly name: string;
+  readonly token: number;
+  readonly holding: Holding;
+  readonly keeper: LeaseKeeper;
+}
+
+export class Hold {
+  readonly name: string;
+  readonly token: number;
+  readonly holding: Holding;
+  /** True if its holder will release it after an abort. Only then does a closing member wait. */
+  isAttended = false;
+  /** True if it was given up only because the member closes. */
+  isClosed = false;
+  readonly #keeper: LeaseKeeper;
+  readonly #activity: Activity;
+  readonly #stopListening: Cancel;
+  #users = 1;
+
+  constructor({ holding, keeper, name, token }: Grant, shutdown: Shutdown) {
+    this.name = name;
+    this.token = token;
+    this.holding = holding;
+    this.#keeper = keeper;
+    this.#activity = shutdown.begin();
+    this.#stopListening = whenAborted(this.#activity.closing, () => {
+      this.isClosed = true;
+      this.abandon(`the member that holds the lock '${name}' was closed`);
+      if (!this.isAttended) this.#activity.end();
+    });
+    holding.onLost = () => {
+      if (this.isClosed) return;
+      this.#stopListening();
+      this.#activity.end();
+    };
+  }
+
+  share(): this {
+    this.#users++;
+    return this;
+  }
+
+  /**
+   * Tells the holder to stop, and ends the renewals. It does not release the lock: the work may
+   * still be running, so the next holder has to wait for its end, or for that of the lease.
+   */
+  abandon(reason: string): void {
+    this.#keeper.abandon(this.holding, reason);
+  }
+
+  /** Each user calls it once. It never rejects. */
+  async release(): Promise<void> {
+    if (--this.#users > 0) return;
+    this.#stopListening();
+    await this.#keeper.revoke(this.holding);
+    this.#activity.end();
+  }
+}

@@ -1,0 +1,44 @@
+// Tells writes from other results of a job. Work is often one call that happens to return
+// something, such as the rows of a query or the answer of a mail server.
+import type { Write } from '../../kv/index.ts';
+import { isObject } from '../../lib/check-arguments.ts';
+
+/** More than any transaction takes. An iterator is not read further. */
+const MAX_ITEMS = 10_000;
+
+/**
+ * Returns the items of a list in which anything looks like a write, so that a faulty write is
+ * refused and not dropped in silence. Any other result has no writes.
+ */
+export function writesOf(result: unknown, warn: (message: string) => void): readonly Write[] {
+  if (!isObject(result) || ArrayBuffer.isView(result)) return [];
+  try {
+    if (Symbol.iterator in result) {
+      const items = itemsOf(result as Iterable<unknown>);
+      return items.some(looksLikeWrite) ? items.map((item) => ({ ...(item as Write) })) : [];
+    }
+    if (looksLikeWrite(result) && hasBytes(result)) {
+      warn('the work of once returned a write, but no list. It was not written: return [write]');
+    }
+  } catch (error) {
+    warn(`the result of the work of once cannot be read, so nothing was written: ${error}`);
+  }
+  return [];
+}
+
+function itemsOf(iterable: Iterable<unknown>): readonly unknown[] {
+  const items: unknown[] = [];
+  for (const item of iterable) if (items.push(item) === MAX_ITEMS) break;
+  return items;
+}
+
+function looksLikeWrite(item: unknown): boolean {
+  if (!isObject(item) || !('key' in item)) return false;
+  // A version that a `KvClient` has decoded is the result of a read.
+  if ('stamp' in item) return hasBytes(item) || Reflect.get(item, 'deleted') === true;
+  return 'namespace' in item || hasBytes(item);
+}
+
+function hasBytes(item: object): boolean {
+  return ArrayBuffer.isView(Reflect.get(item, 'content'));
+}

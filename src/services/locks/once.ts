@@ -1,0 +1,71 @@
+// Does a job under its lock unless it was done before, and records it.
+import { CoxswainError } from '../../errors.ts';
+import { withDeadline } from '../../host/index.ts';
+import { type HeldLock, OwnLock } from './held-lock.ts';
+import { JobRecord } from './job-record.ts';
+import { writesOf } from './job-writes.ts';
+import { DEFAULT_KEEP_MS, type OnceOptions } from './lock-options.ts';
+import type { LockParts } from './lock-parts.ts';
+import { Tenure } from './tenure.ts';
+
+/** How long the caller waits for the record. After that it is still written, if it can be. */
+const RECORD_MS = 60_000;
+
+/** Resolves with false if the job was done before. */
+export async function once(
+  parts: LockParts,
+  job: string,
+  work: (held: HeldLock) => unknown,
+  { keepMs = DEFAULT_KEEP_MS, maxHoldMs, signal }: OnceOptions,
+): Promise<boolean> {
+  const { clock, mistakes, perform } = parts;
+  const record = new JobRecord(parts, job, keepMs);
+  const tenure = await takeUndone(parts, record, signal);
+  if (tenure === undefined) return false;
+  const held = new OwnLock(tenure);
+  let recorded: Promise<void>;
+  try {
+    const result = await perform(tenure, maxHoldMs, () => work(held));
+    // Work that was told to stop may have returned early. To repeat it is safer than to skip it.
+    if (tenure.wasTold) throw tenure.lostError('the job was done');
+    const writes = writesOf(result, (message) => mistakes.warn('result', `${job}: ${message}`));
+    recorded = record.write(tenure, held.condition, writes).finally(() => tenure.release());
+  } catch (error) {
+    await tenure.release();
+    throw error;
+  }
+  await withDeadline({ clock, ms: RECORD_MS, late: () => unconfirmed(job) }, () => recorded);
+  return true;
+}
+
+/** Takes the lock of the job. Undefined if the job was done, before or meanwhile. */
+async function takeUndone(
+  { acquirer }: LockParts,
+  record: JobRecord,
+  signal: AbortSignal | undefined,
+): Promise<Tenure | undefined> {
+  const isDone = () => acquirer.read(record.lock, signal, (own) => record.exists(own));
+  while (!(await isDone())) {
+    const tenure = new Tenure(await acquirer.acquire([record.lock], { signal }));
+    try {
+      if (await isDone()) {
+        await tenure.release();
+        return undefined;
+      }
+    } catch (error) {
+      void tenure.release();
+      throw error;
+    }
+    // The cluster may have been away for longer than the lease lasts.
+    if (tenure.isHeld) return tenure;
+    await tenure.release();
+  }
+  return undefined;
+}
+
+function unconfirmed(job: string): CoxswainError {
+  const message =
+    `the job '${job}' was done, but the cluster has not confirmed its record for ` +
+    `${RECORD_MS / 1000} s. It is recorded later, unless its lock has ended by then`;
+  return new CoxswainError('ERR_LEASE_LOST', message, { outcome: 'unknown' });
+}

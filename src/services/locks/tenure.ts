@@ -1,0 +1,104 @@
+// The locks of one call, from when it has all of them until it releases them.
+import type { Cancel, Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { whenAborted } from '../../host/index.ts';
+import type { Hold } from './hold.ts';
+
+export class Tenure {
+  readonly holds: readonly Hold[];
+  readonly #callers: AbortSignal | undefined;
+  readonly #cancels: Cancel[] = [];
+  /** It exists once the holder has asked for the signal. */
+  #controller: AbortController | undefined;
+  #hasSeenZero = false;
+  #cancelLimit: Cancel | undefined;
+  #released: Promise<void> | undefined;
+
+  /** `callers` is one more reason for the holder to stop. */
+  constructor(holds: readonly Hold[], callers?: AbortSignal) {
+    this.holds = holds;
+    this.#callers = callers;
+  }
+
+  get isReleased(): boolean {
+    return this.#released !== undefined;
+  }
+
+  /** True while every lock is sure to be held. */
+  get isHeld(): boolean {
+    return this.#leftMs() > 0;
+  }
+
+  /** True if the holder can have learned that it must stop, so its work may be incomplete. */
+  get wasTold(): boolean {
+    return this.#hasSeenZero || this.#controller?.signal.aborted === true;
+  }
+
+  /** True if nobody else can have held the locks so far, and the work was not cut short. */
+  get isIntact(): boolean {
+    if (this.#released !== undefined) return false;
+    return this.holds.every(({ holding, isClosed }) => {
+      return holding.remainingMs() > 0 || (isClosed && !this.wasTold && holding.leaseMs() > 0);
+    });
+  }
+
+  /** For the holder: see `HeldLock.signal`. */
+  signal(): AbortSignal {
+    if (this.#controller !== undefined) return this.#controller.signal;
+    const controller = new AbortController();
+    this.#controller = controller;
+    this.attend();
+    for (const signal of [this.#callers, ...this.holds.map(({ holding }) => holding.signal)]) {
+      const cancel = whenAborted(signal, () => controller.abort(signal?.reason));
+      if (this.#released === undefined) this.#cancels.push(cancel);
+      else cancel();
+    }
+    return controller.signal;
+  }
+
+  /** For the holder: see `HeldLock.remainingMs`. */
+  remainingMs(): number {
+    const leftMs = this.#leftMs();
+    this.#hasSeenZero ||= leftMs === 0;
+    return leftMs;
+  }
+
+  /** A closing member waits for the release. */
+  attend(): void {
+    for (const hold of this.holds) hold.isAttended = true;
+  }
+
+  /** Abandons the locks after `maxHoldMs`. Returns a function that lifts the limit. */
+  limit(clock: Clock, maxHoldMs: number | undefined): Cancel {
+    if (maxHoldMs === undefined) return () => undefined;
+    this.#cancelLimit = clock.after(maxHoldMs, () => {
+      for (const hold of this.holds) {
+        hold.abandon(`the lock '${hold.name}' was held for longer than maxHoldMs, ${maxHoldMs} ms`);
+      }
+    });
+    return this.#cancelLimit;
+  }
+
+  /** The error for a lock that was lost before `what` happened. */
+  lostError(what: string, cause?: unknown): CoxswainError {
+    const hold = this.holds.find(({ holding }) => holding.remainingMs() === 0) ?? this.holds[0];
+    const lost = hold?.holding.lost;
+    const message = `the lock '${hold?.name}' was lost before ${what}`;
+    const text = lost === undefined ? message : `${message}: ${lost.message}`;
+    return new CoxswainError('ERR_LEASE_LOST', text, { cause: cause ?? lost });
+  }
+
+  /** It never rejects. */
+  release(): Promise<void> {
+    if (this.#released !== undefined) return this.#released;
+    this.#cancelLimit?.();
+    for (const cancel of this.#cancels) cancel();
+    this.#released = Promise.all(this.holds.map((hold) => hold.release())).then(() => undefined);
+    return this.#released;
+  }
+
+  #leftMs(): number {
+    if (this.#released !== undefined) return 0;
+    return Math.min(...this.holds.map(({ holding }) => holding.remainingMs()));
+  }
+}
