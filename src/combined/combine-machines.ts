@@ -9,7 +9,7 @@ import type { Parts, PartVersions } from './parts.ts';
  * Combines state machines, so that one cluster runs all of them. Pass the result to `RaftNode.open`
  * as `stateMachine`, and use each part through `partOf`.
  *
- * `versions` lists which version each part has. Begin with one row, such as `[{ kv: 4, orders: 1
+ * `versions` lists which version each part has. Begin with one row, such as `[{ kv: 7, orders: 1
  * }]`. When a release brings a new version of a part, or another part, add a row and keep those
  * before it: entries of the log are applied again with the versions that they had.
  *

@@ -194,6 +194,11 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     type: 'OnceOptions',
   },
   {
+    title: 'Locks: evict',
+    about: 'Takes a lock away from work that hangs.',
+    type: 'EvictOptions',
+  },
+  {
     title: 'KeptLease.grant',
     about: 'A lease that renews itself.',
     type: 'KeptLeaseOptions',
