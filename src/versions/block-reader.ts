@@ -15,15 +15,17 @@ const ITEM_BYTES = 100;
 export type ChargeMemory = (bytes: number) => void;
 
 export class BlockReader {
-  readonly charge: ChargeMemory;
+  readonly #charge: ChargeMemory;
   readonly #source: Uint8Array;
   #at: number;
+  /** 2 once a string was not ASCII: one such character doubles the memory for a whole string. */
+  #unitBytes = 1;
   readonly #known: string[] = [];
 
   constructor(source: Uint8Array, at: number, charge: ChargeMemory) {
     this.#source = source;
     this.#at = at;
-    this.charge = charge;
+    this.#charge = charge;
   }
 
   byte(): number {
@@ -55,7 +57,7 @@ export class BlockReader {
   count(itemBytes: number = ITEM_BYTES): number {
     const count = this.number();
     if (count > this.#source.length - this.#at) throw frameError(`${count} items cannot follow`);
-    if (count > 0) this.charge(count * itemBytes);
+    if (count > 0) this.#charge(count * itemBytes);
     return count;
   }
 
@@ -65,17 +67,28 @@ export class BlockReader {
     const end = from + length;
     if (end > this.#source.length) throw frameError('the block ends too soon');
     if (length > SHORT_BYTES) {
-      this.charge(length);
-      return decodeUtf8(this.raw(length));
+      this.#charge(length);
+      return this.#decoded(length);
     }
     let text = '';
     for (let at = from; at < end; at++) {
       const byte = this.#source[at] ?? 0;
-      if (byte > 0x7f) return decodeUtf8(this.raw(length));
+      if (byte > 0x7f) return this.#decoded(length);
       text += fromCharCode(byte);
     }
     this.#at = end;
     return text;
+  }
+
+  #decoded(length: number): string {
+    const text = decodeUtf8(this.raw(length));
+    if (text.length < length) this.#unitBytes = 2;
+    return text;
+  }
+
+  /** Charges for a copy of a string that was read before. */
+  chargeCopy({ length }: string): void {
+    if (length > SHORT_BYTES) this.#charge(length * this.#unitBytes);
   }
 
   repeated(): string {
@@ -88,7 +101,7 @@ export class BlockReader {
     const text = this.#known[place - 1];
     if (text === undefined) throw frameError('a text is named that was not there before');
     // The string is shared here, but each version has a copy once it is stored or turned into JSON.
-    if (text.length > SHORT_BYTES) this.charge(text.length);
+    this.chargeCopy(text);
     return text;
   }
 

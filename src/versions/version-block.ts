@@ -32,7 +32,7 @@ const ALL_MORE = 0x0f;
 /** Roughly the memory for one version without its strings, however short its row is. */
 const VERSION_BYTES = 600;
 /** The memory that `decodeVersions` allows for any block, and in addition for each of its bytes. */
-const ALLOWED = { bytes: 64 * 1024 * 1024, perByte: 128 };
+const ALLOWED = { bytes: 64 * 1024 * 1024, perByte: 256 };
 
 /** So many versions are looked at before they are written. */
 const AHEAD = 32;
@@ -191,7 +191,7 @@ function readRow(reader: BlockReader, before: Before): Version {
   const deleted = (flags & DELETED) > 0;
   const namespace = reader.repeated();
   const prefix = before.key.slice(0, reader.number());
-  reader.charge(prefix.length);
+  reader.chargeCopy(prefix);
   const key = prefix + reader.text();
   const version = reader.number();
   const revision = reader.step(before.revision);

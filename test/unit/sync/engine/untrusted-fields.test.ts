@@ -98,7 +98,7 @@ test.each([
 test('shared prefixes and repeated strings count with their whole length', async () => {
   const version = await versionOfUs({});
   const long = 'k'.repeat(10_000);
-  for (const fields of [{ key: long }, { createdBy: long }]) {
+  for (const fields of [{ key: long }, { createdBy: long }, { key: `ē${long.slice(5000)}` }]) {
     const versions = Array.from({ length: 200 }, () => ({ ...version, ...fields }));
     const bytes = codec.encode({ type: 'push', standing, batch: { ...batch, versions } });
     expect(bytes.length).toBeLessThan(20_000);
@@ -109,7 +109,7 @@ test('shared prefixes and repeated strings count with their whole length', async
 
 test('decodeVersions refuses a short block that stands for a hundred megabytes', async () => {
   const version = await versionOfUs({ createdBy: 'k'.repeat(100_000) });
-  const block = encodeVersions(Array(1000).fill(version), checksum);
+  const block = encodeVersions(Array(1200).fill(version), checksum);
   expect(() => decodeVersions(block, checksum)).toThrow('the block expands to more than');
 });
 
