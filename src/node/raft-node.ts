@@ -28,7 +28,7 @@ import {
 import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import type { Role } from '../raft/index.ts';
 import { Engine } from './engine.ts';
-import type { BackupTarget } from './machine/backing-up.ts';
+import { type BackupTarget, runBackup, watchTarget } from './machine/backing-up.ts';
 import { closingGrace } from './machine/closing-grace.ts';
 import type { MetricsSnapshot } from './metrics/metrics-snapshot.ts';
 import type { NodeEvents } from './observe/events.ts';
@@ -261,12 +261,13 @@ export class RaftNode<C, R, Q = never, A = never>
    * folder or the stream, and with ERR_INVALID_OPTION if the folder is not empty.
    */
   async backup(to: BackupTarget, options: WaitOptions = {}): Promise<LogPosition> {
+    // First of all: a stream reports a missing folder by itself, whatever becomes of this call.
+    const failure = watchTarget(to);
     checkObject('backup: options', options);
     const known = ['signal', 'timeoutMs'];
     const wait = this.#checkWait('backup', { timeoutMs: BACKUP_MS, ...options }, known);
-    checkTarget(to);
-    await this.takeSnapshot(wait);
-    return this.#engine.backUp(to, wait.signal);
+    const snapshot = (signal: AbortSignal) => this.takeSnapshot({ ...wait, signal });
+    return runBackup(failure, wait.signal, snapshot, (signal) => this.#engine.backUp(to, signal));
   }
 
   /** Makes this member campaign now. While a leader is alive its followers refuse their votes. */
@@ -431,12 +432,6 @@ export class RaftNode<C, R, Q = never, A = never>
     }
     return { signal, timeoutMs };
   }
-}
-
-function checkTarget(to: unknown): void {
-  if (typeof to === 'string' && to !== '') return;
-  if (typeof to === 'object' && to !== null && 'write' in to && 'end' in to) return;
-  throw invalidOption('backup: to', to, 'the path of a new folder, or a writable stream');
 }
 
 function checkSignal(call: string, signal: unknown): void {

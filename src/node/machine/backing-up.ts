@@ -1,6 +1,6 @@
 // Backs up a running member: its latest snapshot, which has all of its state, in a folder or a
 // stream. A new cluster can begin with it, but no member can run on it.
-import { Readable, type Writable } from 'node:stream';
+import { finished, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { LogPosition, Storage, StoredSnapshot } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -12,7 +12,8 @@ import {
   encodeIdentity,
   type StoreIdentity,
 } from '../../formats/index.ts';
-import { invalidOption } from '../../host/index.ts';
+import { invalidOption, whenAborted } from '../../host/index.ts';
+import { withMethods } from '../../lib/check-arguments.ts';
 
 export interface BackupParts {
   readonly storage: Storage;
@@ -25,6 +26,59 @@ export type BackupTarget = string | Writable;
 
 /** Only a newer snapshot removes one, so few attempts are needed even while many are taken. */
 const ATTEMPTS = 5;
+
+/**
+ * Returns a signal that aborts, with the error, as soon as the stream can no longer take a backup.
+ * The listener stays on the stream for good, because an `error` event without one ends the process.
+ * Throws ERR_INVALID_OPTION if `target` is neither a path nor a writable stream.
+ */
+export function watchTarget(target: BackupTarget): AbortSignal {
+  const failure = new AbortController();
+  if (typeof target === 'string' && target !== '') return failure.signal;
+  if (!withMethods('write', 'end', 'on').accepts(target)) {
+    throw invalidOption('backup: to', target, 'the path of a new folder, or a writable stream');
+  }
+  const stream = target as Writable;
+  stream.on('error', (error) => failure.abort(error));
+  if (stream.errored) failure.abort(stream.errored);
+  if (stream.writableEnded) {
+    const message = 'backup: the stream has ended already; pass a new one for each backup';
+    failure.abort(new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' }));
+  }
+  // This also tells of a stream that is closed without an error, as when a client hangs up.
+  finished(stream, { readable: false }, (error) => error && failure.abort(error));
+  return failure.signal;
+}
+
+/**
+ * Takes a snapshot, and copies it. Both end when the target has failed, which rejects with the
+ * target's error, or when the caller's signal aborts, which rejects with ERR_ABORTED.
+ */
+export async function runBackup(
+  failure: AbortSignal,
+  signal: AbortSignal | undefined,
+  takeSnapshot: (signal: AbortSignal) => Promise<unknown>,
+  copy: (signal: AbortSignal) => Promise<LogPosition>,
+): Promise<LogPosition> {
+  failure.throwIfAborted();
+  const stop = new AbortController();
+  const aborted = () => {
+    const details = { cause: signal?.reason, outcome: 'not-applied', retryable: true } as const;
+    stop.abort(new CoxswainError('ERR_ABORTED', 'backup: the signal was aborted', details));
+  };
+  const cancels = [
+    whenAborted(signal, aborted),
+    whenAborted(failure, () => stop.abort(failure.reason)),
+  ];
+  try {
+    await takeSnapshot(stop.signal);
+    return await copy(stop.signal);
+  } catch (error) {
+    throw stop.signal.aborted ? stop.signal.reason : error;
+  } finally {
+    for (const cancel of cancels) cancel();
+  }
+}
 
 /** Returns the last entry that the backup includes. */
 export async function backUp(

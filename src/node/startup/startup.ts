@@ -124,7 +124,8 @@ async function reopen(stored: StoredState, meta: Uint8Array, options: Options): 
   if (known.incarnation === BACKUP) throw backupOf(known);
   const { bootstrap, cluster, id, storage } = options;
   if (!isSameCluster(known.clusterId, joinerClusterId(cluster)) || known.id !== id) {
-    throw wrongCluster(known, `it was opened as ${id} of cluster ${JSON.stringify(cluster)}`);
+    const opened = `it was opened as ${id} of cluster ${JSON.stringify(cluster)}`;
+    throw wrongCluster(known, `${opened}. ${adviceOnOwner(known, options)}`);
   }
   if (bootstrap !== undefined && !isSameCluster(known.clusterId, clusterIdOf(cluster, bootstrap))) {
     await checkList(stored, known, options, bootstrap);
@@ -159,6 +160,22 @@ async function checkList(
     'others are added with changeMembers';
   const isUnused = 'This member has taken no part yet: with an empty folder it can begin anew';
   throw wrongCluster(known, `${found}. ${advice}${known.admitted ? '' : `. ${isUnused}`}`);
+}
+
+/** The id and the address of the only member of a `FileVersionStore` or `LevelVersionStore`. */
+const VERSION_STORE_ID = 'local';
+
+function adviceOnOwner(known: StoreIdentity, { address, cluster, id }: Options): string {
+  // `recover` refuses the old name, because old members might come back.
+  const isSameName = isSameCluster(known.clusterId, joinerClusterId(cluster));
+  const name = isSameName ? 'NEW_NAME' : cluster;
+  const member = `--id ${id} --address ${address}`;
+  const command = `npx coxswain log recover FOLDER --to NEW --cluster ${name} ${member}`;
+  if (known.id !== VERSION_STORE_ID) {
+    return `Check the options and the folder. To begin a new cluster with it, run: ${command}`;
+  }
+  if (id === VERSION_STORE_ID) return 'Pass the name of that cluster as the option `cluster`';
+  return `It is the folder of a VersionStore. To take its keys into a cluster, run: ${command}`;
 }
 
 function wrongCluster({ clusterId, id }: StoreIdentity, why: string): CoxswainError {

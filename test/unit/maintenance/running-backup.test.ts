@@ -2,12 +2,14 @@
 import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createMemoryCluster, MemoryNetwork, RaftNode, type StateMachine } from 'coxswain';
 import { FileStorage, FileVersionStore } from 'coxswain/file';
-import { KvClient } from 'coxswain/kv';
+import { KvClient, KvMachine } from 'coxswain/kv';
 import { recover, stat, verify } from 'coxswain/maintenance';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { runCommandLine } from '../../../src/maintenance/command-line.ts';
 
 let folder = '';
 
@@ -100,4 +102,79 @@ describe('a backup of a running member', () => {
     await expect(verify(join(folder, 'other'))).rejects.toThrow("neither a member's folder nor a");
     expect(await recovered(path)).toBe('one');
   });
+});
+
+describe('a backup into a stream that fails', () => {
+  const error = new Error('the volume is gone');
+  const accept = (_chunk, _encoding, done) => done();
+  const hanging = () => new Writable({ write: () => undefined });
+
+  /** A slow one never finishes its snapshot. */
+  async function open(isSlow = false) {
+    const machine = new Lines();
+    const never = { [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }) };
+    if (isSlow) Object.assign(machine, { snapshot: () => never });
+    const cluster = await createMemoryCluster({ size: 1, stateMachine: () => machine });
+    onTestFinished(() => cluster.close());
+    return cluster.leader();
+  }
+
+  test('rejects at once for a missing folder, even while the snapshot takes long', async () => {
+    const backup = (await open(true)).backup(createWriteStream(join(folder, 'no', 'backup')));
+    await expect(backup).rejects.toMatchObject({ code: 'ENOENT' });
+  });
+
+  test('rejects if it fails before, at a write, at its end or on closing', async () => {
+    const node = await open();
+    const streams = [
+      () => hanging().destroy(error),
+      () => new Writable({ write: (_chunk, _encoding, done) => done(error) }),
+      () => new Writable({ write: accept, final: (done) => done(error) }),
+      () => new Writable({ write: accept, destroy: (_error, done) => done(error) }),
+    ];
+    for (const create of streams) await expect(node.backup(create())).rejects.toBe(error);
+    await expect(node.backup(hanging().end())).rejects.toThrow('has ended already');
+    await expect(node.backup(hanging().destroy())).rejects.toThrow('Premature close');
+  });
+
+  test('raises no uncaught exception after the call was refused for another reason', async () => {
+    const stream = hanging();
+    await expect((await open()).backup(stream, { timeoutMs: -1 })).rejects.toThrow('timeoutMs');
+    expect(() => stream.emit('error', error)).not.toThrow();
+  });
+
+  test('ends with ERR_ABORTED when the stream hangs and the signal aborts', async () => {
+    const caller = new AbortController();
+    const stream = new Writable({ write: () => caller.abort() });
+    const backup = (await open()).backup(stream, { signal: caller.signal });
+    await expect(backup).rejects.toMatchObject({ code: 'ERR_ABORTED', retryable: true });
+  });
+});
+
+test("the error for a VersionStore's folder names a command that moves its keys", async () => {
+  const [from, to] = [join(folder, 'laptop'), join(folder, 'a')];
+  const store = await FileVersionStore.open(from);
+  await new KvClient({ proposer: store, namespace: 'flags' }).set('beta', true);
+  await store.close();
+  const open = async (path: string) => {
+    const member = { id: 'a', address: 'a' };
+    const storage = await FileStorage.open(path);
+    const transport = new MemoryNetwork().transport('a');
+    const parts = { stateMachine: await KvMachine.create(), storage, transport };
+    const timing = { heartbeatMs: 5, electionTimeoutMs: [15, 30] as const };
+    return RaftNode.open({
+      cluster: 'centre',
+      ...member,
+      bootstrap: [member],
+      ...parts,
+      ...timing,
+    });
+  };
+  const { message } = await open(from).catch((error) => error);
+  const [, typed = ''] = message.split('run: npx coxswain ');
+  const args = typed.split(' ').map((word) => ({ FOLDER: from, NEW: to })[word] ?? word);
+  const drop = async () => undefined;
+  expect(await runCommandLine(args, drop, drop)).toBe(0);
+  await using proposer = await open(to);
+  expect((await new KvClient({ proposer, namespace: 'flags' }).get('beta'))?.content).toBe(true);
 });
