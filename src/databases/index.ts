@@ -23,13 +23,18 @@ export type {
   StreamPosition,
   TableShape,
 } from '../contracts/index.ts';
+export { KvSink, type KvSinkOptions } from './kv/kv-sink.ts';
+export { KvSource, type KvSourceOptions } from './kv/kv-source.ts';
+export { type KeyValues, type TableMap, type TableMapOptions, tableMap } from './kv/table-map.ts';
 export {
-  type DualWrite,
-  DualWriter,
-  type DualWriterOptions,
-  type ReadDifference,
-  type ShadowReads,
-} from './dual-writer.ts';
+  fromMysql2,
+  type Mysql2Connection,
+  type Mysql2Pool,
+  type Mysql2Query,
+} from './mysql/from-mysql2.ts';
+export type { SyncWaitOptions } from './pipeline/sync-requests.ts';
+export type { SyncError, SyncState, SyncStatus } from './pipeline/sync-status.ts';
+export type { SyncLeadership, SyncStatements, TableSync } from './pipeline/table-sync.ts';
 export {
   fromPg,
   type PgClient,
@@ -37,24 +42,7 @@ export {
   type PgPool,
   type PgQuery,
   type PgResult,
-} from './from-pg.ts';
-export type { HostPool, HostWork } from './host-transaction.ts';
-export { KvSink, type KvSinkOptions } from './kv/kv-sink.ts';
-export { KvSource, type KvSourceOptions } from './kv/kv-source.ts';
-export {
-  fromMysql2,
-  type Mysql2Connection,
-  type Mysql2Pool,
-  type Mysql2Query,
-} from './mysql/from-mysql2.ts';
-export {
-  type DatabaseSession,
-  ReadWriteRouter,
-  type ReadWriteRouterOptions,
-  type RoutedReadOptions,
-  type RoutedWrite,
-  type RoutedWriteOptions,
-} from './read-write-router.ts';
+} from './postgres/from-pg.ts';
 export type { RedisClient } from './redis/redis-client.ts';
 export { RedisEventSink, type RedisEventSinkOptions } from './redis/redis-event-sink.ts';
 export {
@@ -63,6 +51,22 @@ export {
   type RedisEvents,
   type RedisEventsOptions,
 } from './redis/redis-event-source.ts';
+export {
+  type DualWrite,
+  DualWriter,
+  type DualWriterOptions,
+  type ReadDifference,
+  type ShadowReads,
+} from './routing/dual-writer.ts';
+export type { HostPool, HostWork } from './routing/host-transaction.ts';
+export {
+  type DatabaseSession,
+  ReadWriteRouter,
+  type ReadWriteRouterOptions,
+  type RoutedReadOptions,
+  type RoutedWrite,
+  type RoutedWriteOptions,
+} from './routing/read-write-router.ts';
 export type {
   CopiedLines,
   SqlConnection,
@@ -70,7 +74,8 @@ export type {
   SqlDatabase,
   SqlParameter,
   SqlResult,
-} from './sql-database.ts';
+} from './shared/sql-database.ts';
+export type { TableOptions } from './shared/table-options.ts';
 export {
   fromSqlite,
   type SqliteConnection,
@@ -79,9 +84,4 @@ export {
   type SqliteStatement,
   type SqliteValue,
 } from './sqlite/from-sqlite.ts';
-export type { SyncWaitOptions } from './sync-requests.ts';
-export type { SyncError, SyncState, SyncStatus } from './sync-status.ts';
 export { type SyncTablesOptions, syncTables } from './sync-tables.ts';
-export { type KeyValues, type TableMap, type TableMapOptions, tableMap } from './table-map.ts';
-export type { TableOptions } from './table-options.ts';
-export type { SyncLeadership, SyncStatements, TableSync } from './table-sync.ts';

@@ -19,20 +19,20 @@ import {
   wholeNumber,
   withMethods,
 } from '../lib/check-arguments.ts';
-import { BETWEEN, CopyPace } from './copy-pace.ts';
-import { IncrementalSource } from './incremental-source.ts';
 import { MysqlSink, type MysqlSinkOptions } from './mysql/mysql-sink.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
+import { BETWEEN, CopyPace } from './pipeline/copy-pace.ts';
+import { TableSync } from './pipeline/table-sync.ts';
+import { IncrementalSource } from './postgres/incremental-source.ts';
+import { SqlSink } from './postgres/sql-sink.ts';
+import { TableReader } from './postgres/table-reader.ts';
+import { TriggerTableSource } from './postgres/trigger-table-source.ts';
 import { RedisEventSink } from './redis/redis-event-sink.ts';
-import type { SqlDatabase } from './sql-database.ts';
-import { SqlSink } from './sql-sink.ts';
+import type { SqlDatabase } from './shared/sql-database.ts';
+import { readTableOptions, type TableMapping, type TableOptions } from './shared/table-options.ts';
 import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
 import { SqliteSink } from './sqlite/sqlite-sink.ts';
 import { SqliteSource } from './sqlite/sqlite-source.ts';
-import { readTableOptions, type TableMapping, type TableOptions } from './table-options.ts';
-import { TableReader } from './table-reader.ts';
-import { TableSync } from './table-sync.ts';
-import { TriggerTableSource } from './trigger-table-source.ts';
 
 export interface SyncTablesOptions {
   /**

@@ -1,9 +1,9 @@
 // Rows that pass from server to server as text, and are only parsed if something is wrong.
 import { fromPg } from 'coxswain/databases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseLine, toPackedRows } from '../../src/databases/copied-rows.ts';
-import { NewRows } from '../../src/databases/new-rows.ts';
-import { joinTexts, parseTexts } from '../../src/databases/packed-rows.ts';
+import { parseLine, toPackedRows } from '../../src/databases/postgres/copied-rows.ts';
+import { NewRows } from '../../src/databases/postgres/new-rows.ts';
+import { joinTexts, parseTexts } from '../../src/databases/shared/packed-rows.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 const PARTS = ['a', ' ', '\\', '"', ',', '{', '}', '\n', '\r', '\t', '\b', '\f', '\v', '😀', 'N'];

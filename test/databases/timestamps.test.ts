@@ -2,8 +2,8 @@
 import { fromPg, type SqlDatabase } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { IncrementalSource } from '../../src/databases/incremental-source.ts';
-import { readTableOptions } from '../../src/databases/table-options.ts';
+import { IncrementalSource } from '../../src/databases/postgres/incremental-source.ts';
+import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import { howMany } from '../support/how-many.ts';

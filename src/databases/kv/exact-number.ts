@@ -1,6 +1,6 @@
 // Finds numbers that JavaScript would round. JSON has no limit for the digits of a number, and
 // `JSON.parse` does not tell when it drops some.
-import { decimalOf } from '../decimal.ts';
+import { decimalOf } from '../shared/decimal.ts';
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /** Up to 15 digits without an exponent are never rounded. */

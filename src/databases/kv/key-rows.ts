@@ -3,7 +3,7 @@ import type { Change, RejectedRow } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
-import type { TableMap } from '../table-map.ts';
+import type { TableMap } from './table-map.ts';
 
 /** More keys that are no rows stop the stream: then not the keys are wrong, but the map. */
 const MOST_REFUSED = 100;

@@ -21,8 +21,7 @@ import {
   type Rules,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { beginCopies, readProgress, writeProgress } from '../copy-progress.ts';
-import { TABLE_MAPS, type TableMap } from '../table-map.ts';
+import { beginCopies, readProgress, writeProgress } from '../shared/copy-progress.ts';
 import { fitsColumn } from './column-value.ts';
 import { hasSameKeyForm } from './key-text.ts';
 import { CURSOR, KeyWriter, MOST_WRITES, type RowWrite, type StreamCursor } from './key-writer.ts';
@@ -30,6 +29,7 @@ import { type PlannedWrite, planWrites } from './plan-writes.ts';
 import { RefusedRows, readRefused, removeRefused } from './refused-rows.ts';
 import { AUTHOR, moved, StreamClaim } from './stream-claim.ts';
 import { StreamNotes } from './stream-notes.ts';
+import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
 export interface KvSinkOptions {
   /** A node whose state machine is a `KvMachine`, or a `FileVersionStore`. */

@@ -22,8 +22,8 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
-import { TABLE_MAPS, type TableMap } from '../table-map.ts';
 import { KeyRows } from './key-rows.ts';
+import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
 export interface KvSourceOptions {
   /** A node whose state machine is a `KvMachine`, or a `FileVersionStore`. */

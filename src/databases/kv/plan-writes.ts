@@ -1,7 +1,7 @@
 // Decides which keys a batch of changed rows writes and deletes, and which rows have none.
 import type { Change, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { TableMap } from '../table-map.ts';
+import type { TableMap } from './table-map.ts';
 
 export interface PlannedWrite {
   readonly row: RowKey;

@@ -2,7 +2,7 @@
 import type { Change, RejectedRow, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Write } from '../../kv/index.ts';
-import { hashText } from '../sql-text.ts';
+import { hashText } from '../shared/sql-text.ts';
 import { type RefusedRow, rowName } from './plan-writes.ts';
 import type { StreamNotes } from './stream-notes.ts';
 

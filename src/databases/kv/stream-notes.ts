@@ -2,7 +2,7 @@
 // too, so one transaction writes both.
 import type { KeyCondition, KvProposer, Write } from '../../kv/index.ts';
 import { jsonValues } from '../../kv/index.ts';
-import { hashText } from '../sql-text.ts';
+import { hashText } from '../shared/sql-text.ts';
 
 /** No `SyncEngine` is told to replicate it, so each site has its own. */
 const NAMESPACE = '.tables';

@@ -1,8 +1,13 @@
 // Adapts a pool of the package `mysql2`, for MariaDB and MySQL.
 import type { ColumnValue } from '../../contracts/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
-import { messageOf } from '../database-error.ts';
-import type { SqlConnection, SqlDatabase, SqlParameter, SqlResult } from '../sql-database.ts';
+import { messageOf } from '../shared/database-error.ts';
+import type {
+  SqlConnection,
+  SqlDatabase,
+  SqlParameter,
+  SqlResult,
+} from '../shared/sql-database.ts';
 
 /** What `fromMysql2` needs from a pool of `mysql2/promise`. */
 export interface Mysql2Pool {

@@ -1,9 +1,9 @@
 // The foreign keys with `on delete cascade` between the tables of a target in MariaDB.
 import type { Cascade, ColumnValue } from '../../contracts/index.ts';
-import { keyRow } from '../rejected-rows.ts';
-import type { SqlConnection, SqlDatabase } from '../sql-database.ts';
-import { list } from '../sql-text.ts';
-import { withConnection } from '../transaction.ts';
+import { keyRow } from '../shared/rejected-rows.ts';
+import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
+import { list } from '../shared/sql-text.ts';
+import { withConnection } from '../shared/transaction.ts';
 import { asText, fromText, quoteMysqlName } from './mysql-catalog.ts';
 import { textFor } from './mysql-rows.ts';
 import type { MysqlTargetTable } from './mysql-target.ts';

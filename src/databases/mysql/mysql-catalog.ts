@@ -2,9 +2,9 @@
 // is written as text.
 import type { TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { SqlConnection } from '../sql-database.ts';
-import { hashText } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
+import type { SqlConnection } from '../shared/sql-database.ts';
+import { hashText } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
 
 export interface MysqlColumn {
   readonly name: string;

@@ -1,6 +1,6 @@
 // Pages of a table of MariaDB, in the order of its keys.
 import type { ColumnValue } from '../../contracts/index.ts';
-import { list } from '../sql-text.ts';
+import { list } from '../shared/sql-text.ts';
 import { fromText, type MysqlColumn, quoteMysqlName } from './mysql-catalog.ts';
 
 /**

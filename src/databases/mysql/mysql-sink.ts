@@ -11,13 +11,13 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { keyRow, rejectedRows } from '../rejected-rows.ts';
-import type { SqlConnection, SqlDatabase } from '../sql-database.ts';
-import { hashText, list } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
-import { orderTables, type Reference } from '../target-table.ts';
-import { inTransaction, withConnection } from '../transaction.ts';
-import { keyText, planSteps } from '../write-rows.ts';
+import { orderTables, type Reference } from '../postgres/target-table.ts';
+import { keyText, planSteps } from '../postgres/write-rows.ts';
+import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
+import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
+import { hashText, list } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import { inTransaction, withConnection } from '../shared/transaction.ts';
 import { readMysqlCascades } from './mysql-cascades.ts';
 import { asText, quoteMysqlName } from './mysql-catalog.ts';
 import { boundsOf, isAfter } from './mysql-keys.ts';

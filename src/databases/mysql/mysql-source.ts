@@ -18,12 +18,12 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { PageSize } from '../page-size.ts';
-import { Pause } from '../pause.ts';
-import type { SqlConnection, SqlDatabase } from '../sql-database.ts';
-import { list } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
-import { withConnection } from '../transaction.ts';
+import { PageSize } from '../shared/page-size.ts';
+import { Pause } from '../shared/pause.ts';
+import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
+import { list } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import { withConnection } from '../shared/transaction.ts';
 import {
   asText,
   fromText,

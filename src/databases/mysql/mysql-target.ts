@@ -2,9 +2,9 @@
 // Errors have the statement that corrects the target.
 import type { ColumnShape, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { SqlConnection } from '../sql-database.ts';
-import { list } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
+import type { SqlConnection } from '../shared/sql-database.ts';
+import { list } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
 import { type MysqlColumn, quoteMysqlName } from './mysql-catalog.ts';
 
 export interface MysqlTargetColumn extends MysqlColumn {

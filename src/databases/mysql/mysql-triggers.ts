@@ -1,7 +1,7 @@
 // The triggers that note changed keys in MariaDB and MySQL, for one reader. Each reader has
 // triggers and notes of its own, so it can delete its notes once they are done.
-import type { SqlConnection } from '../sql-database.ts';
-import { hashText, list } from '../sql-text.ts';
+import type { SqlConnection } from '../shared/sql-database.ts';
+import { hashText, list } from '../shared/sql-text.ts';
 import {
   asTextInTrigger,
   type MysqlTable,

@@ -1,6 +1,6 @@
 // The connection to Redis, as this folder needs it, and the names of its keys.
 import { CoxswainError } from '../../errors.ts';
-import { messageOf } from '../database-error.ts';
+import { messageOf } from '../shared/database-error.ts';
 
 /** A client of the package `ioredis`. */
 export interface RedisClient {

@@ -20,7 +20,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { readProgress } from '../copy-progress.ts';
+import { readProgress } from '../shared/copy-progress.ts';
 import { callRedis, type RedisClient, stateKey } from './redis-client.ts';
 
 export interface RedisEventSinkOptions {

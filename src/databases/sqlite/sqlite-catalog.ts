@@ -1,6 +1,6 @@
 // Reads from SQLite's schema what a table looks like.
 import { CoxswainError } from '../../errors.ts';
-import { quoteName } from '../sql-text.ts';
+import { quoteName } from '../shared/sql-text.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import { type Affinity, affinityOf } from './sqlite-values.ts';
 

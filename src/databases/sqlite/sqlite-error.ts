@@ -2,8 +2,8 @@
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { messageOf } from '../database-error.ts';
-import { Pause } from '../pause.ts';
+import { messageOf } from '../shared/database-error.ts';
+import { Pause } from '../shared/pause.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 
 /** Result codes, which `node:sqlite` reports as numbers. https://sqlite.org/rescode.html */

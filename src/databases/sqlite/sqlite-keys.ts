@@ -1,6 +1,6 @@
 // Finds rows of SQLite by their keys, for both the source and the sink.
 import type { ColumnValue } from '../../contracts/index.ts';
-import { list } from '../sql-text.ts';
+import { list } from '../shared/sql-text.ts';
 import type { SqliteConnection, SqliteValue } from './from-sqlite.ts';
 import {
   type Affinity,

@@ -1,8 +1,8 @@
 // Reads present rows of a table of SQLite, as changes for the sink.
 import type { Change, ColumnValue, Row, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { hashText, list, quoteName } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
+import { hashText, list, quoteName } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
 import type { SqliteConnection, SqliteValue } from './from-sqlite.ts';
 import {
   collationOf,

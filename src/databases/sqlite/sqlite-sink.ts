@@ -11,10 +11,10 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { rejectedRows } from '../rejected-rows.ts';
-import { list } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
-import { keyText, planSteps } from '../write-rows.ts';
+import { keyText, planSteps } from '../postgres/write-rows.ts';
+import { rejectedRows } from '../shared/rejected-rows.ts';
+import { list } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
 import { isAfter, selectFields, textOf } from './sqlite-keys.ts';

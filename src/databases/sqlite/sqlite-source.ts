@@ -15,9 +15,9 @@ import type {
   SourceDescription,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { PageSize } from '../page-size.ts';
-import { list } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
+import { PageSize } from '../shared/page-size.ts';
+import { list } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
 import { isAfter, selectFields } from './sqlite-keys.ts';

@@ -2,8 +2,8 @@
 // Errors have the statement that corrects the target.
 import type { ColumnShape, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { list, quoteName } from '../sql-text.ts';
-import type { TableMapping } from '../table-options.ts';
+import { list, quoteName } from '../shared/sql-text.ts';
+import type { TableMapping } from '../shared/table-options.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import { readSqliteTable, type SqliteIndex, type SqliteTable } from './sqlite-catalog.ts';
 import type { TargetField } from './sqlite-fit.ts';

@@ -3,7 +3,7 @@
 // `insert or replace` deletes each row that has a unique value of the new one, and fires no delete
 // trigger for it, unless the program has set `recursive_triggers`. So the keys of such rows are
 // noted before the insert. A note too many does no harm: it only says which rows to read again.
-import { hashText, list, quoteName } from '../sql-text.ts';
+import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import {
   collationOf,

@@ -14,14 +14,14 @@ import type { ChangeSinkUnderTest, ChangeSourceUnderTest } from 'coxswain/testki
 import type { Redis } from 'ioredis';
 import type mysql from 'mysql2/promise';
 import type pg from 'pg';
-import { IncrementalSource } from '../../../src/databases/incremental-source.ts';
 import { MysqlSink } from '../../../src/databases/mysql/mysql-sink.ts';
 import { MysqlSource } from '../../../src/databases/mysql/mysql-source.ts';
-import { SqlSink } from '../../../src/databases/sql-sink.ts';
+import { IncrementalSource } from '../../../src/databases/postgres/incremental-source.ts';
+import { SqlSink } from '../../../src/databases/postgres/sql-sink.ts';
+import { TriggerTableSource } from '../../../src/databases/postgres/trigger-table-source.ts';
+import { readTableOptions } from '../../../src/databases/shared/table-options.ts';
 import { SqliteSink } from '../../../src/databases/sqlite/sqlite-sink.ts';
 import { SqliteSource } from '../../../src/databases/sqlite/sqlite-source.ts';
-import { readTableOptions } from '../../../src/databases/table-options.ts';
-import { TriggerTableSource } from '../../../src/databases/trigger-table-source.ts';
 import { systemClock as clock, silentLogger as logger } from '../../../src/host/index.ts';
 import { openKeys, readKeys } from './keys.ts';
 import { createFolder, type SqliteUnderTest } from './sqlite.ts';

@@ -1,0 +1,182 @@
+// Maps the rows of a table to keys with JSON values, and back.
+import type { ColumnValue, Row } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { invalidOption } from '../../host/index.ts';
+import {
+  checkOptions,
+  isPlainObject,
+  type Rule,
+  type Rules,
+  TEXT,
+} from '../../lib/check-arguments.ts';
+import { encodeUtf8 } from '../../lib/encodings.ts';
+import { canonicalJson, type JsonValue } from '../../versions/index.ts';
+import { hashText } from '../shared/sql-text.ts';
+import { jsonOf, textOf } from './column-value.ts';
+import { findRoundedNumber } from './exact-number.ts';
+import { joinKey, keyFormOf, keyPartOf, splitKey } from './key-text.ts';
+
+export interface TableMapOptions {
+  /** The table, by the name that it has in the `tables` of `syncTables`. */
+  readonly table: string;
+  /** The namespace of the keys. It must have no other keys. */
+  readonly namespace: string;
+  /** The columns of the primary key. Their values are the key, with slashes between them. */
+  readonly key: readonly string[];
+  /**
+   * The SQL type of each column, those of the key included: `{ id: 'bigint', name: 'text' }`.
+   * Columns that are not listed have no part in it.
+   */
+  readonly columns: Readonly<Record<string, string>>;
+}
+
+/** The values of a key, by column name. */
+export type KeyValues = Readonly<Record<string, string | number | bigint | boolean | null>>;
+
+const LIST: Rule = {
+  accepted: 'a list of column names',
+  accepts: (value) => Array.isArray(value) && value.length > 0 && value.every(TEXT.accepts),
+};
+const TYPES: Rule = {
+  accepted: 'an object with the SQL type of each column',
+  accepts: (value) => isPlainObject(value) && Object.values(value).every(TEXT.accepts),
+};
+const RULES: Rules = { table: TEXT, namespace: TEXT, key: LIST, columns: TYPES };
+const MOST_KEY_BYTES = 1024;
+/** It has no UTF-8, so two different ones would become the same bytes. */
+const HALF_PAIR = /\p{Surrogate}/u;
+
+/** `tableMap` makes it. */
+export class TableMap {
+  readonly table: string;
+  readonly namespace: string;
+  readonly key: readonly string[];
+  readonly columns: ReadonlyMap<string, string>;
+  /** It differs if rows are written in another way. @internal */
+  readonly layout: string;
+
+  /** @internal */
+  constructor({ columns, key, namespace, table }: TableMapOptions) {
+    this.table = table;
+    this.namespace = namespace;
+    this.key = [...key];
+    this.columns = new Map(Object.entries(columns));
+    this.layout = hashText(JSON.stringify([namespace, key, [...this.columns]]));
+  }
+
+  /** The key of the row with these values: `orders.keyOf({ id: 7 })`. */
+  keyOf(values: KeyValues): string {
+    const parts = this.key.map((name) => {
+      const value = Object.hasOwn(values, name) ? values[name] : undefined;
+      const type = this.columns.get(name) ?? '';
+      const part = value === undefined || value === null ? undefined : keyPartOf(type, `${value}`);
+      if (part !== undefined) return part;
+      throw this.#refuse(`a key cannot have this value of ${name}, which is ${type}`, value);
+    });
+    const key = joinKey(parts);
+    if (HALF_PAIR.test(key)) throw this.#refuse('a key cannot have half a character', key);
+    if (Buffer.byteLength(key) <= MOST_KEY_BYTES) return key;
+    throw this.#refuse(`a key has at most ${MOST_KEY_BYTES} bytes, which is too few for`, key);
+  }
+
+  /** The values of the columns of a key. Throws ERR_SCHEMA if no row can have this key. */
+  keyRowOf(key: string): Row {
+    const row = this.findKeyRow(key);
+    if (row === undefined) throw this.#refuse('no row has the key', key);
+    return row;
+  }
+
+  /** Like `keyRowOf`, but returns undefined if no row can have this key. @internal */
+  findKeyRow(key: string): Row | undefined {
+    const parts = splitKey(key, this.key.length);
+    const isKey = this.key.every((name, at) => {
+      const [type = '', part = ''] = [this.columns.get(name), parts?.[at]];
+      return parts !== undefined && keyPartOf(type, part) === part;
+    });
+    if (!isKey || HALF_PAIR.test(key) || Buffer.byteLength(key) > MOST_KEY_BYTES) return undefined;
+    return Object.fromEntries(this.key.map((name, at) => [name, parts?.[at] ?? null]));
+  }
+
+  /** The value for a row, as JSON without the columns of the key. Throws ERR_SCHEMA. */
+  contentOf(row: Row): Uint8Array {
+    const fields = this.#rest().map(([name, type]) => {
+      const text = Object.hasOwn(row, name) ? row[name] : null;
+      return [name, this.#convert(name, () => jsonOf(type, text ?? null))] as const;
+    });
+    const value = Object.fromEntries(fields) as JsonValue;
+    return encodeUtf8(this.#convert('', () => canonicalJson(value)));
+  }
+
+  /** The row that a key and its value stand for. Throws ERR_SCHEMA if they are none. */
+  rowOf(key: string, content: Uint8Array): Row {
+    const keyRow = this.keyRowOf(key);
+    const value = this.#convert('', () => parse(content));
+    const rest = this.#rest().map(([name, type]): [string, ColumnValue] => {
+      const field: unknown = Object.hasOwn(value, name) ? value[name] : undefined;
+      return [name, this.#convert(name, () => textOf(type, field))];
+    });
+    return { ...keyRow, ...Object.fromEntries(rest) };
+  }
+
+  #rest(): readonly (readonly [name: string, type: string])[] {
+    return [...this.columns].filter(([name]) => !this.key.includes(name));
+  }
+
+  #convert<T>(column: string, work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      const { message } = error as Error;
+      const what = column === '' ? 'the value' : `the value of ${column}`;
+      throw new CoxswainError('ERR_SCHEMA', `${this.table}: ${what} is refused: ${message}`);
+    }
+  }
+
+  #refuse(reason: string, value: unknown): CoxswainError {
+    const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 80)) : String(value);
+    return new CoxswainError('ERR_SCHEMA', `${this.table}: ${reason}: ${shown}`);
+  }
+}
+
+function parse(content: Uint8Array): Readonly<Record<string, unknown>> {
+  const text = new TextDecoder('utf-8', { fatal: true }).decode(content);
+  const value: unknown = JSON.parse(text);
+  if (!isPlainObject(value)) throw new Error('it is no JSON object with a field for each column');
+  const rounded = findRoundedNumber(text);
+  if (rounded === undefined) return value;
+  throw new Error(`JavaScript would round ${rounded}; write it as a string`);
+}
+
+/** The option `tables` of `KvSink` and `KvSource`. */
+export const TABLE_MAPS: Rule = {
+  accepted: 'a list of what tableMap returns, with each table and each namespace once',
+  accepts: (value) =>
+    Array.isArray(value) &&
+    value.length > 0 &&
+    value.every((each) => each instanceof TableMap) &&
+    new Set(value.map(({ table }) => table)).size === value.length &&
+    new Set(value.map(({ namespace }) => namespace)).size === value.length,
+};
+
+/**
+ * Says which keys the rows of a table have, and how their values are written. `KvSink` and
+ * `KvSource` need one for each table.
+ */
+export function tableMap(options: TableMapOptions): TableMap {
+  checkOptions('tableMap', options, RULES);
+  const { columns, key, namespace, table } = options;
+  for (const [name, value] of Object.entries({ table, namespace, key, columns })) {
+    if (value === undefined) throw invalidOption(`tableMap: ${name}`, value, 'a value');
+  }
+  if (namespace === '' || namespace.includes('/')) {
+    throw invalidOption('tableMap: namespace', namespace, "a name without '/'");
+  }
+  if (new Set(key).size < key.length) throw invalidOption('tableMap: key', key, 'each column once');
+  for (const name of key) {
+    const type = Object.hasOwn(columns, name) ? columns[name] : undefined;
+    if (type !== undefined && keyFormOf(type) !== undefined) continue;
+    const accepted = 'a type whose equal values have the same text, such as bigint or text';
+    throw invalidOption(`tableMap: columns.${name}, which is in the key,`, type, accepted);
+  }
+  return new TableMap(options);
+}

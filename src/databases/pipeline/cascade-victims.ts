@@ -1,0 +1,98 @@
+// Finds the rows that a cascade in the target would delete although the source still has them.
+//
+// An order moves to another customer, and its former customer is deleted. In the target, that
+// delete may come first, and then takes the order and its items with it. The order has changed, so
+// it is written again. Its items have not changed, and nothing would bring them back. Writing rows
+// before deleting others is no cure: the move may be in a later batch.
+import type { Cascade, Change, ChangeSource, Row, RowKey } from '../../contracts/index.ts';
+import { type PackedBatch, unpackChanges } from '../shared/packed-rows.ts';
+
+export interface CascadeVictims {
+  /** Rows to write after the deletes, in the same transaction. */
+  readonly puts: readonly Change[];
+  /** Tables that may lose too many rows to look at each. They have to be copied again. */
+  readonly tables: readonly string[];
+}
+
+/** Keys of rows, by their table. */
+type Keys = Map<string, Row[]>;
+
+const MOST_ROWS = 50_000;
+const READ_AT_ONCE = 1000;
+
+export async function findVictims(
+  cascades: readonly Cascade[],
+  source: Pick<ChangeSource, 'readRows'>,
+  batch: { readonly changes: readonly Change[] } & PackedBatch,
+  signal: AbortSignal,
+): Promise<CascadeVictims> {
+  const deletes = (batch.packed ?? []).filter(({ type }) => type === 'delete');
+  const changes = [...batch.changes, ...deletes.flatMap((each) => unpackChanges(each.names, each))];
+  const deleted = changes.flatMap((change) => (change.type === 'delete' ? [change] : []));
+  const truncated = changes.filter(({ type }) => type === 'truncate').map(({ table }) => table);
+  const reached = await readReached(cascades, deleted, signal);
+  const unseen = reached === undefined ? deleted.map(({ table }) => table) : [];
+  const tables = tablesBelow(cascades, [...truncated, ...unseen]);
+  const puts: Change[] = [];
+  for (let at = 0; reached !== undefined && at < reached.length; at += READ_AT_ONCE) {
+    const rows = await source.readRows(reached.slice(at, at + READ_AT_ONCE), signal);
+    puts.push(...rows.filter(({ type }) => type === 'put'));
+  }
+  // All rows of a table that the source has truncated are on their way.
+  return { puts, tables: tables.filter((table) => !truncated.includes(table)) };
+}
+
+/** The other rows that go with these, level by level. Undefined if there are too many. */
+async function readReached(
+  cascades: readonly Cascade[],
+  deleted: readonly RowKey[],
+  signal: AbortSignal,
+): Promise<readonly RowKey[] | undefined> {
+  const seen = new Set(deleted.map(idOf));
+  const reached: RowKey[] = [];
+  for (let level = deleted; level.length > 0; ) {
+    const keys = byTable(level);
+    const before = reached.length;
+    for (const cascade of cascades) {
+      const parents = keys.get(cascade.parent);
+      if (parents === undefined) continue;
+      const children = await cascade.readChildren(parents, MOST_ROWS + 1, signal);
+      for (const key of children) {
+        const row = { table: cascade.child, key };
+        const id = idOf(row);
+        if (!seen.has(id)) reached.push(row);
+        seen.add(id);
+      }
+      if (Math.max(children.length, reached.length) > MOST_ROWS) return undefined;
+    }
+    level = reached.slice(before);
+  }
+  return reached;
+}
+
+function idOf({ key, table }: RowKey): string {
+  return JSON.stringify([table, key]);
+}
+
+function byTable(rows: readonly RowKey[]): Keys {
+  const keys: Keys = new Map();
+  for (const { key, table } of rows) {
+    const own = keys.get(table) ?? [];
+    own.push(key);
+    keys.set(table, own);
+  }
+  return keys;
+}
+
+/** The tables that a delete in one of these can reach. */
+function tablesBelow(cascades: readonly Cascade[], tables: readonly string[]): readonly string[] {
+  const below = new Set<string>();
+  const open = new Set(tables);
+  for (const table of open) {
+    for (const { child } of cascades.filter(({ parent }) => parent === table)) {
+      below.add(child);
+      open.add(child);
+    }
+  }
+  return [...below];
+}

@@ -1,0 +1,294 @@
+// One opened stream: reads from the source, writes to the sink, and keeps count of the cursor.
+// After any error it is thrown away, and the next one continues from what the sink has stored.
+import type {
+  Batch,
+  Change,
+  ChangedRows,
+  ChangeSink,
+  ChangeSource,
+  Clock,
+  PageQuery,
+  Row,
+  RowKey,
+} from '../../contracts/index.ts';
+import type { CopiedPage } from '../postgres/packed-reader.ts';
+import {
+  advance,
+  beginCopies,
+  type CopyPhase,
+  type CopyProgress,
+  type CopyStep,
+  nextStep,
+  writeProgress,
+} from '../shared/copy-progress.ts';
+import { countPacked, type PackedBatch } from '../shared/packed-rows.ts';
+import { PageSize } from '../shared/page-size.ts';
+import { findVictims } from './cascade-victims.ts';
+import type { CopyPace } from './copy-pace.ts';
+import type { StatusKeeper } from './sync-status.ts';
+
+export interface SessionParts {
+  readonly source: ChangeSource;
+  readonly sink: ChangeSink;
+  readonly clock: Clock;
+  readonly status: StatusKeeper;
+  readonly stream: string;
+  /** With which phase the copy of a table begins. */
+  readonly firstPhase: CopyPhase;
+  /** How often to look for deleted rows, in ms, if the source does not report them. */
+  readonly sweepMs: number | undefined;
+  readonly pace: CopyPace;
+  /** Reads pages in the form that the sink takes fastest; undefined if there is no such form. */
+  readonly copies: CopyReader | undefined;
+}
+
+export interface CopyReader {
+  /** Resolves with undefined if pages have to be read from the source as usual. */
+  readCopied(query: PageQuery, signal: AbortSignal): Promise<CopiedPage | undefined>;
+}
+
+export interface SessionStart {
+  readonly fencingToken: number;
+  readonly cursor: string;
+  readonly progress: CopyProgress;
+  readonly order: readonly string[];
+  readonly rejected: number;
+}
+
+/** How often the source hears how far the sink has come. */
+const RELEASE_MS = 10_000;
+/** How often rejected rows are tried again. */
+const RETRY_MS = 30_000;
+const RETRIED_AT_ONCE = 500;
+/** After so many batches, requests and copies have their turn. */
+const MOST_BATCHES = 32;
+/** For how long changes may wait for a copy. */
+const COPY_MS = 500;
+
+type RowsToWrite = Pick<Batch, 'changes'> & PackedBatch;
+
+interface Page {
+  readonly rows: RowsToWrite;
+  /** How many rows were looked at. */
+  readonly count: number;
+  /** The last key; undefined after the last page. */
+  readonly last: Row | undefined;
+}
+
+const NOTHING: RowsToWrite = { changes: [] };
+
+export class StreamSession {
+  readonly #parts: SessionParts;
+  readonly #order: readonly string[];
+  readonly fencingToken: number;
+  /** What the sink has stored. */
+  #cursor: string;
+  #progress: CopyProgress;
+  #rejected: number;
+  readonly #size = new PageSize();
+  /** Nobody looks at such rows, so there may be more of them. */
+  readonly #copiedSize = new PageSize({ mostRows: 50_000, mostBytes: 4 * 1024 * 1024 });
+  /** The table that both are about. */
+  #copied = '';
+  #releaseAt: number;
+  #retryAt = 0;
+  #sweepAt: number;
+  #isWaiting = false;
+
+  constructor(parts: SessionParts, start: SessionStart) {
+    this.#parts = parts;
+    this.fencingToken = start.fencingToken;
+    this.#cursor = start.cursor;
+    this.#progress = start.progress;
+    this.#order = start.order;
+    this.#rejected = start.rejected;
+    this.#releaseAt = parts.clock.now() + RELEASE_MS;
+    this.#sweepAt = parts.clock.now() + (parts.sweepMs ?? Number.POSITIVE_INFINITY);
+    parts.status.enter(this.#isCopying() ? 'copying' : 'running');
+  }
+
+  #isCopying(): boolean {
+    return nextStep(this.#progress, this.#order) !== undefined;
+  }
+
+  /** Whether nothing is left to do but a copy whose time has not come. */
+  get isWaiting(): boolean {
+    return this.#isWaiting;
+  }
+
+  /** Returns true if the sink has everything that had been committed when the call was made. */
+  async step(signal: AbortSignal): Promise<boolean> {
+    const { clock, pace, source, status, sweepMs } = this.#parts;
+    const hasAllChanges = await this.#follow(signal);
+    if (clock.now() >= this.#releaseAt) {
+      const released = await source.release(this.#cursor, signal);
+      await this.#apply(NOTHING, released, this.#progress, signal);
+      this.#releaseAt = clock.now() + RELEASE_MS;
+    }
+    if (clock.now() >= this.#sweepAt && !this.#isCopying()) {
+      await this.#begin(this.#order, 'deletes', signal);
+      this.#sweepAt = clock.now() + (sweepMs ?? 0);
+    }
+    if (pace.isCopyDue()) {
+      if (!this.#isCopying()) await this.beginCopies(undefined, signal);
+      pace.planNextCopy();
+    }
+    const mayCopy = pace.mayCopy();
+    const isCopying = mayCopy ? await this.#copy(signal) : this.#isCopying();
+    this.#isWaiting = hasAllChanges && isCopying && !mayCopy;
+    const isDone = hasAllChanges && !isCopying;
+    if (isDone && this.#rejected > 0 && clock.now() >= this.#retryAt) await this.retry(signal);
+    // A row that was deleted only now may have made a copy necessary.
+    const isComplete = isDone && !this.#isCopying();
+    if (isComplete) status.catchUp();
+    return isComplete;
+  }
+
+  /**
+   * Applies what has changed, batch by batch. If the source allows it, the next batch is read while
+   * one is written. Both have ended before this returns or fails, so that nothing of a failed
+   * attempt is left when the next one begins. Returns true if no change is left.
+   */
+  async #follow(signal: AbortSignal): Promise<boolean> {
+    const { clock, source, status } = this.#parts;
+    const mostBatches = source.readsAhead === true && !this.#isCopying() ? MOST_BATCHES : 1;
+    let read: ChangedRows & PackedBatch = await source.read(signal);
+    for (let batches = 1; ; batches++) {
+      const count = read.changes.length + countPacked(read);
+      const isReleaseDue = clock.now() >= this.#releaseAt;
+      status.refuse(source.refused?.length ?? 0);
+      if (count > 0) status.receive(read.ageMs);
+      // A row may be refused only because its parent, or its children, are in a later batch.
+      if (!read.isComplete) this.#retryAt = 0;
+      // The cursor of a source without changes moves as well, but is not worth a write each time.
+      const isMoved = !read.isComplete || (isReleaseDue && read.to !== this.#cursor);
+      if (count === 0 && !isMoved) return read.isComplete;
+      const writing = this.#apply(read, read.to, this.#progress, signal);
+      if (read.isComplete || isReleaseDue || batches >= mostBatches) {
+        await writing;
+        return read.isComplete;
+      }
+      [read] = await both(source.read(signal), writing);
+    }
+  }
+
+  async #apply(
+    rows: RowsToWrite,
+    to: string,
+    planned: CopyProgress,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { firstPhase, sink, source, status } = this.#parts;
+    const { copied, packed } = rows;
+    const victims = sink.cascades?.length
+      ? await findVictims(sink.cascades, source, rows, signal)
+      : { puts: [], tables: [] };
+    const changes = rows.changes.concat(victims.puts);
+    const progress = beginCopies(planned, victims.tables, firstPhase);
+    const place = { from: this.#cursor, to, progress: writeProgress(progress) };
+    // Only a sink that knows them is given packed rows.
+    const batch: Batch & PackedBatch = { ...place, changes, copied, packed };
+    this.#rejected = await sink.apply(batch, signal);
+    this.#cursor = to;
+    this.#progress = progress;
+    status.apply(changes.length + countPacked(rows), this.#rejected);
+    if (victims.tables.length > 0) status.enter('copying');
+  }
+
+  /** Copies tables from the start, while changes go on. */
+  async beginCopies(tables: readonly string[] | undefined, signal: AbortSignal): Promise<void> {
+    await this.#begin(tables ?? this.#order, this.#parts.firstPhase, signal);
+  }
+
+  async #begin(tables: readonly string[], phase: CopyPhase, signal: AbortSignal): Promise<void> {
+    const progress = beginCopies(this.#progress, tables, phase);
+    await this.#apply(NOTHING, this.#cursor, progress, signal);
+    this.#parts.status.enter('copying');
+  }
+
+  /**
+   * Copies some pages; the next one is read while one is written. Returns false if there is nothing
+   * to copy.
+   */
+  async #copy(signal: AbortSignal): Promise<boolean> {
+    const first = nextStep(this.#progress, this.#order);
+    if (first === undefined) return false;
+    const { clock, pace, source, status } = this.#parts;
+    const until = clock.now() + (source.readsAhead === true ? COPY_MS : 0);
+    let step: CopyStep = first;
+    let page = await this.#readPage(step, signal);
+    for (;;) {
+      const progress = advance(this.#progress, step, page.last);
+      const writing = this.#apply(page.rows, this.#cursor, progress, signal);
+      pace.count(page.count);
+      const next = nextStep(progress, this.#order);
+      // A sweep reads the target, which must have the last page then, and may begin other copies.
+      const isRows = step.phase === 'rows' && next?.phase === 'rows';
+      const isNext = isRows && clock.now() < until && pace.mayCopy();
+      if (next === undefined || !isNext) {
+        await writing;
+        break;
+      }
+      step = next;
+      [page] = await both(this.#readPage(step, signal), writing);
+    }
+    if (!this.#isCopying()) {
+      // A row may have been refused only because its parent had not been copied.
+      this.#retryAt = 0;
+      status.enter('running');
+    }
+    return true;
+  }
+
+  async #readPage({ after, phase, table }: CopyStep, signal: AbortSignal): Promise<Page> {
+    const { copies, pace, sink, source } = this.#parts;
+    if (phase !== 'rows') {
+      const limit = Math.min(SWEPT_AT_ONCE, pace.mostRows);
+      const keys = await sink.readKeys({ table, after, limit }, signal);
+      const rows = keys.map((key): RowKey => ({ table, key }));
+      const changes = rows.length === 0 ? [] : await source.findMissing(rows, signal);
+      return { rows: { changes }, count: keys.length, last: keys.at(-1) };
+    }
+    if (table !== this.#copied) for (const size of [this.#size, this.#copiedSize]) size.reset();
+    this.#copied = table;
+    const limit = Math.min(this.#copiedSize.rows, pace.mostRows);
+    const page = await copies?.readCopied({ table, after, limit }, signal);
+    if (page !== undefined) {
+      const { last, rows } = page;
+      this.#copiedSize.learnBytes(rows.count, rows.lines.length);
+      const copied = rows.count === 0 ? undefined : rows;
+      return { rows: { changes: [], copied }, count: rows.count, last };
+    }
+    const query = { table, after, limit: Math.min(this.#size.rows, pace.mostRows) };
+    const changes = await source.readPage(query, signal);
+    this.#size.learn(changes);
+    return { rows: { changes }, count: changes.length, last: keyOf(changes.at(-1)) };
+  }
+
+  /** Reads the rows again that the sink has refused, and writes them as they are now. */
+  async retry(signal: AbortSignal): Promise<number> {
+    const { clock, sink, source, stream } = this.#parts;
+    const rejected = await sink.readRejected(stream, signal);
+    for (let at = 0; at < rejected.length; at += RETRIED_AT_ONCE) {
+      const changes = await source.readRows(rejected.slice(at, at + RETRIED_AT_ONCE), signal);
+      await this.#apply({ changes }, this.#cursor, this.#progress, signal);
+    }
+    this.#retryAt = clock.now() + RETRY_MS;
+    return this.#rejected;
+  }
+}
+
+const SWEPT_AT_ONCE = 1000;
+
+/** Waits for both, also if one fails. */
+async function both<One, Other>(
+  one: Promise<One>,
+  other: Promise<Other>,
+): Promise<readonly [One, Other]> {
+  await Promise.allSettled([one, other]);
+  return [await one, await other];
+}
+
+function keyOf(change: Change | undefined): Row | undefined {
+  return change === undefined || change.type === 'truncate' ? undefined : change.key;
+}

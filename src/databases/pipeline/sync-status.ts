@@ -1,0 +1,123 @@
+// What `TableSync.status` reports.
+import type { Clock } from '../../contracts/index.ts';
+
+export type SyncState =
+  | 'idle'
+  | 'starting'
+  | 'copying'
+  | 'running'
+  | 'paused'
+  | 'retrying'
+  | 'stopped';
+
+export interface SyncError {
+  readonly time: Date;
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface SyncStatus {
+  /**
+   * - `idle`: this process does not run it, because another one leads, or because it is closed.
+   * - `starting`: it connects to both databases.
+   * - `copying`: whole tables are being copied. Changes are applied as well.
+   * - `running`: changes are applied as they come.
+   * - `paused`: `pause` was called. The source goes on noting changes.
+   * - `retrying`: the last attempt has failed. `reason` says why; it goes on by itself.
+   * - `stopped`: it cannot go on. `reason` says why.
+   */
+  readonly state: SyncState;
+  readonly reason: string | undefined;
+  /** When this process had applied everything last. */
+  readonly lastSyncTime: Date | undefined;
+  /** How many rows this process has written or deleted. */
+  readonly recordsSynced: number;
+  /** How many attempts have failed. */
+  readonly errorCount: number;
+  /** The last ten, the newest last. */
+  readonly recentErrors: readonly SyncError[];
+  /** The number of rows that the target refuses. `rejected()` lists them. */
+  readonly rejected: number;
+  /** For how long the oldest change that is not applied has waited, in ms, as far as is known. */
+  readonly lagMs: number;
+  /**
+   * How much room PostgreSQL uses for noted changes, in bytes, as of the last half minute. If it
+   * keeps growing, some stream is behind, or was given up without `uninstall`.
+   */
+  readonly retainedBytes: number | undefined;
+}
+
+const MOST_ERRORS = 10;
+
+export class StatusKeeper {
+  readonly #clock: Clock;
+  #state: SyncState = 'idle';
+  #reason: string | undefined;
+  #lastSyncTime: Date | undefined;
+  #recordsSynced = 0;
+  #errorCount = 0;
+  #recentErrors: readonly SyncError[] = [];
+  #rejected = 0;
+  #refused = 0;
+  /** Since when the target has lacked a change, by the clock. */
+  #behindSince: number | undefined;
+  #retainedBytes: number | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  enter(state: SyncState): void {
+    this.#state = state;
+    this.#reason = undefined;
+    if (state === 'paused') this.receive(0);
+    // The lag is that of the process that runs the stream.
+    if (state === 'idle') this.#behindSince = undefined;
+  }
+
+  /** `ageMs`: how old the oldest of the changes is. */
+  receive(ageMs: number): void {
+    this.#behindSince ??= this.#clock.now() - ageMs;
+  }
+
+  /** The number of rows that the source itself cannot read. */
+  refuse(rows: number): void {
+    this.#refused = rows;
+  }
+
+  apply(records: number, rejected: number): void {
+    this.#recordsSynced += records;
+    this.#rejected = rejected;
+    this.#behindSince = undefined;
+  }
+
+  retain(bytes: number | undefined): void {
+    this.#retainedBytes = bytes;
+  }
+
+  catchUp(): void {
+    this.#behindSince = undefined;
+    this.#lastSyncTime = new Date(this.#clock.wallMs());
+  }
+
+  fail(state: 'retrying' | 'stopped', code: string, message: string): void {
+    this.#state = state;
+    this.#reason = message;
+    this.#errorCount++;
+    // Changes that come from now on wait as well, although nobody can count them.
+    this.#behindSince ??= this.#clock.now();
+    const error = { time: new Date(this.#clock.wallMs()), code, message };
+    this.#recentErrors = [...this.#recentErrors, error].slice(-MOST_ERRORS);
+  }
+
+  read(): SyncStatus {
+    const since = this.#behindSince;
+    return {
+      ...{ state: this.#state, reason: this.#reason, lastSyncTime: this.#lastSyncTime },
+      ...{ recordsSynced: this.#recordsSynced, errorCount: this.#errorCount },
+      ...{ recentErrors: this.#recentErrors, rejected: this.#rejected + this.#refused },
+      retainedBytes: this.#retainedBytes,
+      lagMs: since === undefined ? 0 : Math.max(0, Math.round(this.#clock.now() - since)),
+    };
+  }
+}

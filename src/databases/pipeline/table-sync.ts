@@ -1,0 +1,357 @@
+// Runs one stream from a source to a sink: opens it, keeps it going, and opens it again after an
+// error. A new attempt relies on nothing but what the databases have stored.
+import type {
+  ChangeSink,
+  ChangeSource,
+  Clock,
+  Logger,
+  OpenedSource,
+  RejectedRow,
+} from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { invalidOption, whenAborted } from '../../host/index.ts';
+import { retryDelayMs } from '../../lib/retry-delay.ts';
+import {
+  beginCopies,
+  type CopyPhase,
+  readProgress,
+  writeProgress,
+} from '../shared/copy-progress.ts';
+import { messageOf } from '../shared/database-error.ts';
+import { Pause } from '../shared/pause.ts';
+import type { CopyPace } from './copy-pace.ts';
+import { type CopyReader, StreamSession } from './stream-session.ts';
+import { SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
+import { StatusKeeper, type SyncStatus } from './sync-status.ts';
+import { Watchdog } from './watchdog.ts';
+
+/** What `whileLeader` passes to its work. */
+export interface SyncLeadership {
+  readonly signal: AbortSignal;
+  readonly fencingToken?: number;
+}
+
+/** SQL statements that prepare both databases, for those who keep them in migrations. */
+export interface SyncStatements {
+  readonly source: string;
+  readonly target: string;
+}
+
+export interface TableSyncParts {
+  readonly source: ChangeSource;
+  readonly sink: ChangeSink;
+  readonly stream: string;
+  readonly tables: readonly string[];
+  readonly firstPhase: CopyPhase;
+  readonly sweepMs: number | undefined;
+  /** Whether tables are copied again when changes have been lost. */
+  readonly isResynced: boolean;
+  readonly pollMs: number;
+  readonly pace: CopyPace;
+  readonly copies?: CopyReader | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  ddl(signal: AbortSignal): Promise<SyncStatements>;
+}
+
+/** When the noted changes take this much room in the source, somebody should know. */
+const MUCH_BYTES = 1024 ** 3;
+const RETRY = { firstMs: 200, mostMs: 30_000 };
+/** Any long time would do: `resume` ends the wait. */
+const PAUSED_MS = 3_600_000;
+/** Other errors may go away, even if a person has to do something first. */
+const FINAL: readonly string[] = [
+  'ERR_FENCED',
+  'ERR_COMPACTED',
+  'ERR_INVALID_OPTION',
+  'ERR_INVARIANT',
+];
+
+/** Keeps tables of one database equal to those of another one. `syncTables` makes it. */
+export class TableSync implements AsyncDisposable {
+  readonly #parts: TableSyncParts;
+  readonly #status: StatusKeeper;
+  readonly #pause: Pause;
+  readonly #requests: SyncRequests;
+  readonly #closing = new AbortController();
+  #running: Promise<void> | undefined;
+  /** Why it cannot go on. */
+  #stopped: CoxswainError | undefined;
+  #lastReason = '';
+  #isPaused = false;
+  /** Ends a pause, and the wait after an error. */
+  readonly #resumed: Pause;
+  /** Resolves when the step that is under way has ended, in whichever way. */
+  #step: Promise<unknown> = Promise.resolve();
+
+  /** @internal */
+  constructor(parts: TableSyncParts) {
+    this.#parts = parts;
+    this.#status = new StatusKeeper(parts.clock);
+    this.#pause = new Pause(parts.clock);
+    this.#resumed = new Pause(parts.clock);
+    this.#requests = new SyncRequests(parts.clock, () => this.#pause.wake());
+  }
+
+  /**
+   * Runs until the signal is aborted. Pass it to `whileLeader`, and only the leader replicates:
+   * `node.whileLeader((leadership) => sync.run(leadership))`.
+   */
+  async run(leadership: SyncLeadership): Promise<void> {
+    const { fencingToken } = leadership;
+    const signal = AbortSignal.any([leadership.signal, this.#closing.signal]);
+    await this.#begin(() => this.#goOn(signal, fencingToken, undefined), signal);
+    if (!signal.aborted && this.#stopped !== undefined) throw this.#stopped;
+  }
+
+  /** Resolves once both databases are open; then it goes on by itself. @internal */
+  async start(): Promise<void> {
+    const { signal } = this.#closing;
+    const session = await this.#open(signal, undefined);
+    // The error is in `status`, and `caughtUp` rejects with it.
+    void this.#begin(() => this.#goOn(signal, undefined, session), signal);
+  }
+
+  #begin(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    if (this.#running !== undefined) {
+      throw new CoxswainError('ERR_REJECTED', 'this process runs the stream already');
+    }
+    this.#running = this.#runWatched(work, signal);
+    return this.#running;
+  }
+
+  /** The source may wake the loop for as long as it runs. */
+  async #runWatched(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const ended = new AbortController();
+    const watched = this.#watch(AbortSignal.any([signal, ended.signal]));
+    try {
+      await work();
+    } finally {
+      ended.abort();
+      await watched;
+      this.#running = undefined;
+    }
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    const { logger, source, stream } = this.#parts;
+    try {
+      await source.watch?.(() => this.#pause.wake(), signal);
+    } catch (error) {
+      logger.warn({ stream }, `changes are only found by asking: ${messageOf(error)}`);
+    }
+  }
+
+  async #goOn(
+    signal: AbortSignal,
+    token: number | undefined,
+    first: StreamSession | undefined,
+  ): Promise<void> {
+    const { clock, pollMs } = this.#parts;
+    let session = first;
+    let fencingToken = token;
+    let failures = 0;
+    let watchdog = new Watchdog(clock, signal);
+    this.#stopped = undefined;
+    /** Returns true if there is nothing to do for now. */
+    const takeStep = async () => {
+      session ??= await this.#open(watchdog.signal, fencingToken);
+      fencingToken = session.fencingToken;
+      return (await this.#requests.serve(session, watchdog.signal)) || session.isWaiting;
+    };
+    while (!signal.aborted && this.#stopped === undefined) {
+      if (this.#isPaused) {
+        // Tables are often altered during a pause, so both databases are opened anew.
+        session = undefined;
+        this.#status.enter('paused');
+        await this.#resumed.wait(PAUSED_MS, signal);
+        continue;
+      }
+      try {
+        watchdog.start();
+        const step = takeStep().finally(() => this.#noteRetained());
+        this.#step = step.catch(() => undefined);
+        const isIdle = await step;
+        watchdog.stop();
+        failures = 0;
+        this.#lastReason = '';
+        if (isIdle) await this.#pause.wait(pollMs, signal);
+      } catch (error) {
+        session = undefined;
+        watchdog.end();
+        watchdog = new Watchdog(clock, signal);
+        if (signal.aborted) break;
+        // Another process has the stream now. If this one leads again, it gets a larger token.
+        const isFenced = this.#fail(error) === 'ERR_FENCED' && token !== undefined;
+        const delayMs = retryDelayMs(++failures, RETRY, Math.random());
+        if (isFenced) await aborted(signal);
+        else await this.#resumed.wait(delayMs, signal);
+      }
+    }
+    watchdog.end();
+    if (this.#stopped === undefined) this.#status.enter('idle');
+  }
+
+  #noteRetained(): void {
+    const { logger, source, stream } = this.#parts;
+    const before = this.#status.read().retainedBytes ?? 0;
+    const bytes = source.retainedBytes;
+    this.#status.retain(bytes);
+    if (bytes === undefined || bytes < MUCH_BYTES || before >= MUCH_BYTES) return;
+    const advice = 'see whether a stream is behind, or was given up without uninstall()';
+    logger.warn({ stream, bytes }, `noted changes take over 1 GiB in the source; ${advice}`);
+  }
+
+  #fail(error: unknown): string {
+    const { logger, stream } = this.#parts;
+    const known =
+      error instanceof CoxswainError
+        ? error
+        : new CoxswainError('ERR_INVARIANT', messageOf(error), { cause: error });
+    const { code, message } = known;
+    const isFinal = FINAL.includes(code);
+    this.#status.fail(isFinal ? 'stopped' : 'retrying', code, message);
+    if (isFinal) {
+      this.#stopped = known;
+      this.#requests.rejectAll(known);
+      logger.error({ stream, code }, `replication has stopped: ${message}`);
+    } else if (message !== this.#lastReason) {
+      logger.warn({ stream, code }, `replication has failed and is tried again: ${message}`);
+    }
+    this.#lastReason = message;
+    return code;
+  }
+
+  async #open(signal: AbortSignal, fencingToken: number | undefined): Promise<StreamSession> {
+    const { clock, copies, firstPhase, pace, sink, source, stream, sweepMs } = this.#parts;
+    this.#status.enter('starting');
+    const order = await sink.prepare(await source.describe(signal), signal);
+    const position = await sink.open(stream, fencingToken, signal);
+    const { cursor, incomplete } = await this.#openSource(position.cursor, signal);
+    const progress = beginCopies(readProgress(position.progress), incomplete, firstPhase);
+    if (cursor !== position.cursor || incomplete.length > 0) {
+      const start = { from: position.cursor, to: cursor, progress: writeProgress(progress) };
+      await sink.apply({ ...start, changes: [] }, signal);
+    }
+    const status = this.#status;
+    const parts = { source, sink, clock, stream, firstPhase, sweepMs, pace, copies, status };
+    const { rejected } = position;
+    const start = { fencingToken: position.fencingToken, cursor, progress, order, rejected };
+    return new StreamSession(parts, start);
+  }
+
+  async #openSource(cursor: string | undefined, signal: AbortSignal): Promise<OpenedSource> {
+    const { isResynced, logger, source, stream } = this.#parts;
+    try {
+      return await source.open(cursor, stream, signal);
+    } catch (error) {
+      const isLost = error instanceof CoxswainError && error.code === 'ERR_COMPACTED';
+      if (!isLost || !isResynced) throw error;
+      logger.warn({ stream }, `all tables are copied again: ${error.message}`);
+      return source.open(undefined, stream, signal);
+    }
+  }
+
+  /**
+   * Resolves when the target has everything that the source had committed at the time of the call.
+   * Rows that the target refuses are not waited for.
+   */
+  caughtUp(options: SyncWaitOptions = {}): Promise<void> {
+    return this.#ask('caughtUp', options, undefined);
+  }
+
+  /**
+   * Leaves both databases alone until `resume`, and resolves once this process no longer writes to
+   * them. Nothing is lost: the source goes on noting changes. In a cluster, call it on all members.
+   */
+  async pause(): Promise<void> {
+    this.#isPaused = true;
+    this.#pause.wake();
+    await this.#step;
+    const isActive = this.#running !== undefined && this.#stopped === undefined;
+    if (this.#isPaused && isActive) this.#status.enter('paused');
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#resumed.wake();
+  }
+
+  /** Copies tables again, all of them by default, while changes go on. */
+  async copy(tables?: readonly string[], options: SyncWaitOptions = {}): Promise<void> {
+    const isList = tables === undefined || Array.isArray(tables);
+    if (!isList) throw invalidOption('sync.copy: tables', tables, 'a list of tables');
+    const unknown = tables?.find((name) => !this.#parts.tables.includes(name));
+    if (unknown !== undefined) {
+      const accepted = `one of ${this.#parts.tables.join(', ')}`;
+      throw invalidOption('sync.copy: tables', unknown, accepted);
+    }
+    return this.#ask('copy', options, (session, signal) => session.beginCopies(tables, signal));
+  }
+
+  /**
+   * Writes the rows again that the target has refused, as they are now. Returns how many it still
+   * refuses. This also happens by itself twice a minute.
+   */
+  async retry(options: SyncWaitOptions = {}): Promise<number> {
+    await this.#ask('retry', options, async (session, signal) => {
+      await session.retry(signal);
+    });
+    return this.#status.read().rejected;
+  }
+
+  #ask(
+    call: string,
+    options: SyncWaitOptions,
+    work: Parameters<SyncRequests['add']>[2],
+  ): Promise<void> {
+    if (this.#closing.signal.aborted) return Promise.reject(closed());
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    return this.#requests.add(`sync.${call}`, options, work);
+  }
+
+  /** The rows that the target has refused, and why. Of a `KvSource`, also keys that are no rows. */
+  async rejected(): Promise<readonly RejectedRow[]> {
+    const { sink, source, stream } = this.#parts;
+    const rejected = await sink.readRejected(stream, this.#closing.signal);
+    return [...(source.refused ?? []), ...rejected];
+  }
+
+  status(): SyncStatus {
+    return this.#status.read();
+  }
+
+  ddl(): Promise<SyncStatements> {
+    return this.#parts.ddl(this.#closing.signal);
+  }
+
+  /**
+   * Ends the replication for good: closes it, and removes its triggers and its own tables from both
+   * databases, unless another stream needs them.
+   */
+  async uninstall(): Promise<void> {
+    await this.close();
+    const { sink, source, stream } = this.#parts;
+    const { signal } = new AbortController();
+    await source.forget(await sink.forget(stream, signal), signal);
+  }
+
+  /** Ends the replication. It continues from the same place when it is started again. */
+  async close(): Promise<void> {
+    this.#closing.abort(closed());
+    this.#requests.rejectAll(closed());
+    await this.#running;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+function closed(): CoxswainError {
+  return new CoxswainError('ERR_CLOSED', 'the replication was closed');
+}
+
+function aborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => void whenAborted(signal, resolve));
+}

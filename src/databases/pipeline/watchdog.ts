@@ -1,0 +1,43 @@
+// Gives up on a database that does not answer. A connection can be dead without any error: when a
+// machine or a firewall between the two disappears, nobody says so.
+import type { Cancel, Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { whenAborted } from '../../host/index.ts';
+
+/** No batch takes so long, and deleting all rows of a large table hardly does. */
+const ANSWER_MS = 600_000;
+
+export class Watchdog {
+  readonly #clock: Clock;
+  readonly #controller = new AbortController();
+  readonly #leave: Cancel;
+  #cancel: Cancel | undefined;
+
+  /** `signal` is aborted with `outer`, or when it has taken too long since `start`. */
+  constructor(clock: Clock, outer: AbortSignal) {
+    this.#clock = clock;
+    this.#leave = whenAborted(outer, () => this.#controller.abort(outer.reason));
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  start(): void {
+    this.stop();
+    this.#cancel = this.#clock.after(ANSWER_MS, () => {
+      const message = `a database has not answered for ${ANSWER_MS / 60_000} minutes`;
+      this.#controller.abort(new CoxswainError('ERR_TIMEOUT', message, { retryable: true }));
+    });
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  end(): void {
+    this.stop();
+    this.#leave();
+  }
+}

@@ -1,0 +1,117 @@
+// Reads rows of PostgreSQL in forms that another PostgreSQL server takes as they are.
+import type { PageQuery, Row } from '../../contracts/index.ts';
+import { type CopiedRows, joinTexts, type PackedRows } from '../shared/packed-rows.ts';
+import type { SqlConnection, SqlCopy, SqlParameter } from '../shared/sql-database.ts';
+import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
+import { parseLine } from './copied-rows.ts';
+import type { SourceTable } from './row-reader.ts';
+
+/** A page of a table; `last` is the key of its last row. */
+export interface CopiedPage {
+  readonly rows: CopiedRows;
+  readonly last: Row | undefined;
+}
+
+/**
+ * How many rows are put into one list by the server. With more, it needs so much memory for a query
+ * that it gives it back afterwards, and getting it anew takes longer than the query itself.
+ */
+const LISTED = 50;
+/** Longer lists are not sent, and rows of a page after that are dropped: they are read again. */
+const MOST_BYTES = 16 * 1024 * 1024;
+/** `copy` writes all other types in another way than a cast to text, such as t for true. */
+const SAME_AS_TEXT =
+  /^(smallint|integer|bigint|numeric|text|character varying|uuid|date|timestamp.*|jsonb?|bytea)$/;
+
+/**
+ * The present rows with these keys, each once, and the keys without a row. There is one parameter
+ * for each column of the key. Returns undefined if the rows are too long to be read at once.
+ */
+export async function readPacked(
+  connection: SqlConnection,
+  table: SourceTable,
+  keys: readonly SqlParameter[],
+): Promise<{ readonly rows: readonly PackedRows[]; readonly bytes: number } | undefined> {
+  const { columns, key, shape } = table;
+  const { rows } = await connection.query(packedText(table), keys);
+  const sum = (at: number) => rows.reduce((total, row) => total + Number(row[at]), 0);
+  const [bytes, deletes, puts] = [sum(0), sum(1), sum(2)];
+  if (rows.some(([, , , isSent]) => isSent !== 't')) return undefined;
+  const lists = (from: number, count: number) =>
+    Array.from({ length: count }, (_, at) => joinTexts(rows.map((row) => row[from + at] ?? null)));
+  const parts: PackedRows[] = [
+    {
+      ...{ table: shape.name, type: 'delete', count: deletes, names: shape.key },
+      columns: lists(FIRST_LIST, key.length),
+    },
+    {
+      ...{ table: shape.name, type: 'put', count: puts },
+      names: columns.map(({ name }) => name),
+      columns: lists(FIRST_LIST + key.length, columns.length),
+    },
+  ];
+  return { rows: parts.filter(({ count }) => count > 0), bytes };
+}
+
+/** The place of the first list in a row of the answer. */
+const FIRST_LIST = 4;
+
+function packedText({ catalog, columns, isAlive, key }: SourceTable): string {
+  const names = list(key, (_, at) => `c${at}`);
+  // A key may be noted several times, and be written in several ways: 1.0 and 1.00.
+  const typed = list(key, ({ type }, at) => `x.c${at}::${type} as c${at}`);
+  const keys = `select ${names}, min(n) / ${LISTED} as part
+    from (select ${typed}, x.n from ${unnest(key.length)}) k group by ${names} order by part`;
+  const isSame = list(key, ({ name }, at) => `t.${quoteName(name)} = x.c${at}`, ' and ');
+  const texts = [
+    ...key.map((_, at) => `x.c${at}::text as k${at}`),
+    ...columns.map(({ name }, at) => `t.${quoteName(name)}::text as r${at}`),
+  ];
+  const isGone = `t.${quoteName(key[0]?.name ?? '')} is null`;
+  const found = `select x.part, ${isGone} as gone, ${texts.join(', ')}
+    from (${keys}) x left join ${catalog.sql} t on ${isSame} and ${isAlive ?? 'true'}`;
+  const lists = [...key.map((_, at) => `k${at}`), ...columns.map((_, at) => `r${at}`)];
+  const aggregates = list(lists, (name) => {
+    const isOwn = name.startsWith('k') ? 'gone' : 'not gone';
+    return `(array_agg(${name}) filter (where ${isOwn}))::text as ${name}`;
+  });
+  const bytes = list(lists, (name) => `coalesce(octet_length(${name}), 0)`, ' + ');
+  const sent = list(lists, (name) => `case when is_sent then ${name} end`);
+  return `select bytes, deletes, puts, is_sent, ${sent} from (
+    select *, bytes <= ${MOST_BYTES} or deletes + puts = 1 as is_sent from (
+      select *, ${bytes} as bytes from (
+        select count(*) filter (where gone) as deletes, count(*) filter (where not gone) as puts,
+          ${aggregates} from (${found}) f group by part) a) b) c`;
+}
+
+/** The rows after a key, in the order of their keys. */
+export async function readCopiedPage(
+  connection: SqlConnection,
+  copy: SqlCopy,
+  { catalog, columns, isAlive, key, shape }: SourceTable,
+  { after, limit }: PageQuery,
+): Promise<CopiedPage> {
+  const names = list(key, ({ name }) => `t.${quoteName(name)}`);
+  const setting = (at: number) => `'${SCHEMA}.after_${at}'`;
+  if (after !== undefined) {
+    // The statement `copy` takes no parameters.
+    const values = key.map(({ name }) => after[name] ?? null);
+    const set = list(key, (_, at) => `set_config(${setting(at)}, $${at + 1}, true)`);
+    await connection.query(`select ${set}`, values);
+  }
+  const bounds = list(key, ({ type }, at) => `current_setting(${setting(at)})::${type}`);
+  const start = after === undefined ? 'true' : `(${names}) > (${bounds})`;
+  const values = list(columns, ({ name, type }) => {
+    return `t.${quoteName(name)}${SAME_AS_TEXT.test(type) ? '' : '::text'}`;
+  });
+  const text = `copy (select ${values} from ${catalog.sql} t where ${start} and ${isAlive ?? 'true'}
+    order by ${names} limit ${limit}) to stdout`;
+  const { count, last, lines } = await copy.read(text, MOST_BYTES);
+  const sources = columns.map(({ name }) => name);
+  const end = last === undefined ? undefined : parseLine(Buffer.from(last).toString());
+  const row = shape.key.map((name) => [name, end?.[sources.indexOf(name)] ?? null]);
+  return {
+    rows: { table: shape.name, count, names: sources, lines },
+    last: end === undefined ? undefined : Object.fromEntries(row),
+  };
+}

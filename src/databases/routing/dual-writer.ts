@@ -1,0 +1,239 @@
+// Writes to two databases while one replaces the other. To write to both at once would leave them
+// different whenever the second write fails. So each write is one transaction on the primary, and
+// the replication of the tables carries it to the secondary, however long that is down.
+import { isDeepStrictEqual } from 'node:util';
+import type { Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { HostMistakes, silentLogger, systemClock } from '../../host/index.ts';
+import {
+  CLOCK,
+  checkArgument,
+  checkOptions,
+  FUNCTION,
+  oneOf,
+  type Rule,
+  type Rules,
+  wholeNumber,
+  withMethods,
+} from '../../lib/check-arguments.ts';
+import type { TableSync } from '../pipeline/table-sync.ts';
+import type { PgClient } from '../postgres/from-pg.ts';
+import { messageOf } from '../shared/database-error.ts';
+import type { HostPool, HostWork } from './host-transaction.ts';
+import { ServerLink } from './server-link.ts';
+
+export interface DualWriterOptions<Client extends PgClient> {
+  /** The `pg.Pool` of the database that counts. */
+  readonly primary: HostPool<Client>;
+  /** The `pg.Pool` of the database that `sync` writes to. Needed for `shadow`. */
+  readonly secondary?: HostPool<Client> | undefined;
+  /** The replication from the primary to the secondary, as `syncTables` returns it. */
+  readonly sync: Pick<TableSync, 'caughtUp' | 'status'>;
+  /**
+   * - `async`: `write` does not wait for the secondary.
+   * - `strict`: `write` waits for it. This process must be the one that runs `sync`.
+   * - `shadow`: as `async`; `read` also asks the secondary afterwards, and compares.
+   *
+   * Default `async`.
+   */
+  readonly mode?: 'async' | 'strict' | 'shadow' | undefined;
+  /** How long to wait for the secondary, in ms. Default 5000. */
+  readonly timeoutMs?: number | undefined;
+  /** Is called for each read to which the secondary gives another answer. */
+  readonly onDifference?: ((difference: ReadDifference) => void) | undefined;
+  /** Default: the system's. */
+  readonly clock?: Clock | undefined;
+}
+
+export interface DualWrite<T> {
+  readonly value: T;
+  /**
+   * Whether the secondary has this write, and all earlier ones. If false, the write counts all the
+   * same, and arrives later. Undefined if nobody has waited for it.
+   */
+  readonly isCopied: boolean | undefined;
+}
+
+export interface ReadDifference {
+  /** What the primary has answered, and the caller was given. */
+  readonly primary: unknown;
+  readonly secondary: unknown;
+  /** Why the secondary could not answer. */
+  readonly error: Error | undefined;
+}
+
+export interface ShadowReads {
+  readonly equal: number;
+  readonly different: number;
+  /** The rows changed meanwhile, the secondary was too far behind, or 1000 other reads waited. */
+  readonly undecided: number;
+}
+
+const POOL = withMethods('connect', 'on', 'listenerCount');
+const SYNC = withMethods('caughtUp', 'status');
+const RULES: Rules = {
+  ...{ primary: POOL, secondary: POOL, sync: SYNC },
+  ...{ mode: oneOf('async', 'strict', 'shadow'), timeoutMs: wholeNumber(0) },
+  ...{ onDifference: FUNCTION, clock: CLOCK },
+};
+const ANSWER_MS = 5000;
+const ATTEMPTS = 3;
+/** Each keeps an answer in memory for as long as a slow secondary takes. */
+const MOST_COMPARISONS = 1000;
+
+type Answer = { readonly value: unknown } | { readonly error: Error };
+type Verdict = keyof ShadowReads;
+
+export class DualWriter<Client extends PgClient> {
+  readonly #options: DualWriterOptions<Client>;
+  readonly #primary: ServerLink<Client>;
+  readonly #secondary: ServerLink<Client> | undefined;
+  readonly #mistakes = new HostMistakes(silentLogger);
+  readonly #comparisons = new Set<Promise<void>>();
+  #reads: ShadowReads = { equal: 0, different: 0, undecided: 0 };
+
+  constructor(options: DualWriterOptions<Client>) {
+    checkOptions('new DualWriter', options, RULES);
+    const { clock = systemClock, mode, primary, secondary, sync } = options;
+    const required: readonly (readonly [string, unknown, Rule])[] = [
+      ['primary', primary, POOL],
+      ['sync', sync, SYNC],
+      ...(mode === 'shadow' ? [['secondary', secondary, POOL] as const] : []),
+    ];
+    for (const [name, value, rule] of required) {
+      checkArgument(`new DualWriter: ${name}`, value, rule);
+    }
+    this.#options = options;
+    this.#primary = new ServerLink(primary, clock, ANSWER_MS);
+    this.#secondary = secondary && new ServerLink(secondary, clock, ANSWER_MS);
+  }
+
+  /**
+   * Runs `work` in a transaction on the primary, once, and commits it. If `work` rejects, nothing
+   * is written, and its error is passed on. An error of the secondary never fails a write.
+   */
+  async write<T>(work: HostWork<Client, T>): Promise<DualWrite<T>> {
+    checkArgument('write: work', work, FUNCTION);
+    const client = await this.#primary.beginWriting().catch(refuse);
+    if (client === undefined) return refuse(`${this.#primary.label}: it is read-only`);
+    const { value } = await this.#primary.commit(client, work);
+    const isCopied = this.#options.mode === 'strict' ? await this.#isCopied() : undefined;
+    return { value, isCopied };
+  }
+
+  async #isCopied(): Promise<boolean> {
+    const { sync, timeoutMs = 5000 } = this.#options;
+    const isCaughtUp = await sync.caughtUp({ timeoutMs }).then(
+      () => true,
+      () => false,
+    );
+    // Nobody waits for rows that the secondary refuses.
+    return isCaughtUp && sync.status().rejected === 0;
+  }
+
+  /**
+   * Runs `work` in a transaction of the primary that only reads, and returns its answer. With
+   * `shadow`, `work` is called again afterwards, for both databases.
+   */
+  async read<T>(work: HostWork<Client, T>): Promise<T> {
+    checkArgument('read: work', work, FUNCTION);
+    const answer = await readFrom(this.#primary, work);
+    if ('error' in answer) throw answer.error;
+    const secondary = this.#secondary;
+    if (this.#options.mode === 'shadow' && secondary !== undefined) {
+      this.#beginComparison(secondary, work, answer);
+    }
+    return answer.value as T;
+  }
+
+  #beginComparison(
+    secondary: ServerLink<Client>,
+    work: HostWork<Client, unknown>,
+    answer: Answer,
+  ): void {
+    const count = (verdict: Verdict) => {
+      this.#reads = { ...this.#reads, [verdict]: this.#reads[verdict] + 1 };
+    };
+    if (this.#comparisons.size >= MOST_COMPARISONS) {
+      count('undecided');
+      return;
+    }
+    const comparison = this.#compare(secondary, work, answer).then((verdict) => {
+      count(verdict);
+      this.#comparisons.delete(comparison);
+    });
+    this.#comparisons.add(comparison);
+  }
+
+  async #compare(
+    secondary: ServerLink<Client>,
+    work: HostWork<Client, unknown>,
+    first: Answer,
+  ): Promise<Verdict> {
+    let before = first;
+    for (let attempts = 0; attempts < ATTEMPTS; attempts++) {
+      if (!(await this.#isCopied())) return 'undecided';
+      const shadow = await readFrom(secondary, work);
+      if (isSame(shadow, before)) return 'equal';
+      const after = await readFrom(this.#primary, work);
+      if (isSame(shadow, after)) return 'equal';
+      // Only if the rows have not changed meanwhile, the secondary should have had the same.
+      if (isSame(before, after)) {
+        this.#report(before, shadow);
+        return 'different';
+      }
+      before = after;
+    }
+    return 'undecided';
+  }
+
+  #report(primary: Answer, secondary: Answer): void {
+    try {
+      this.#options.onDifference?.({
+        primary: 'value' in primary ? primary.value : undefined,
+        secondary: 'value' in secondary ? secondary.value : undefined,
+        error: 'error' in secondary ? secondary.error : undefined,
+      });
+    } catch (error) {
+      this.#mistakes.tell('onDifference of a DualWriter threw', error);
+    }
+  }
+
+  /** How many reads have been compared. Waits for those that are being compared. */
+  async shadowReads(): Promise<ShadowReads> {
+    await Promise.all(this.#comparisons);
+    return this.#reads;
+  }
+}
+
+async function readFrom<Client extends PgClient, T>(
+  server: ServerLink<Client>,
+  work: HostWork<Client, T>,
+): Promise<Answer> {
+  try {
+    const { client } = await server.beginReading(true).catch(refuse);
+    try {
+      return { value: await work(client) };
+    } finally {
+      await server.undo(client);
+    }
+  } catch (error) {
+    return { error: error instanceof Error ? error : new Error(String(error)) };
+  }
+}
+
+/** The result of a query also describes its columns, by numbers that each database chooses. */
+function isSame(one: Answer, other: Answer): boolean {
+  if ('error' in one || 'error' in other) return false;
+  return isDeepStrictEqual(rowsOf(one.value), rowsOf(other.value));
+}
+
+function rowsOf(value: unknown): unknown {
+  const rows: unknown = typeof value === 'object' && value !== null && Reflect.get(value, 'rows');
+  return Array.isArray(rows) ? rows : value;
+}
+
+function refuse(reason: unknown): never {
+  const message = typeof reason === 'string' ? reason : messageOf(reason);
+  throw new CoxswainError('ERR_DATABASE', message, { outcome: 'not-applied', retryable: true });
+}

@@ -1,0 +1,331 @@
+// Sends writes to the primary of several PostgreSQL servers, and reads to its standbys.
+//
+// A standby is always a little behind. So each write returns a token, the place in the log where it
+// ends, and a read with this token is answered by a standby only if that has replayed the place.
+import type { Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { systemClock } from '../../host/index.ts';
+import {
+  CLOCK,
+  checkArgument,
+  checkOptions,
+  FUNCTION,
+  isObject,
+  type Rule,
+  type Rules,
+  wholeNumber,
+  withMethods,
+} from '../../lib/check-arguments.ts';
+import type { PgClient } from '../postgres/from-pg.ts';
+import {
+  includes,
+  isLater,
+  parseToken,
+  type ServerState,
+  type WalPosition,
+  writeToken,
+} from '../postgres/wal-position.ts';
+import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { FreshnessMarks } from './freshness-marks.ts';
+import type { HostPool, HostWork } from './host-transaction.ts';
+import { type FoundServer, ServerLink } from './server-link.ts';
+
+export interface ReadWriteRouterOptions<Client extends PgClient> {
+  /**
+   * A `pg.Pool` for the primary and one for each standby, in any order. The router finds out which
+   * server is the primary, and finds the new one after a failover.
+   */
+  readonly servers: readonly HostPool<Client>[];
+  /** How old the answer of a standby may be, for reads that do not say it. Default: no limit. */
+  readonly maxStalenessMs?: number | undefined;
+  /** After which silence, in ms, a server counts as lost. Default 2000. */
+  readonly answerMs?: number | undefined;
+  /** Default: the system's. */
+  readonly clock?: Clock | undefined;
+}
+
+/**
+ * An object of yours for each user, such as the session of a web request. The router keeps the
+ * token of the last write in it, so that reads with the same object see that write.
+ */
+export interface DatabaseSession {
+  databaseToken?: string | undefined;
+}
+
+export interface RoutedWriteOptions {
+  readonly session?: DatabaseSession | undefined;
+}
+
+export interface RoutedReadOptions {
+  /** The answer includes the write that has returned this token, and all earlier ones. */
+  readonly token?: string | undefined;
+  /** The answer includes the last write with this session. */
+  readonly session?: DatabaseSession | undefined;
+  /** The answer includes every write that was committed this long before the call, in ms. */
+  readonly maxStalenessMs?: number | undefined;
+}
+
+export interface RoutedWrite<T> {
+  readonly value: T;
+  /** Pass it to `read`, in any process. */
+  readonly token: string;
+}
+
+const SERVERS: Rule = {
+  accepted: 'a list of pools',
+  accepts: (value) => Array.isArray(value) && value.length > 0,
+};
+const OPTIONS: Rules = {
+  servers: SERVERS,
+  maxStalenessMs: wholeNumber(0),
+  answerMs: wholeNumber(1),
+  clock: CLOCK,
+};
+const TOKEN: Rule = {
+  accepted: "a token that 'write' has returned",
+  accepts: (value) => typeof value === 'string' && parseToken(value) !== undefined,
+};
+const SESSION: Rule = {
+  accepted: 'an object, of which only the router sets databaseToken',
+  accepts: (value) => {
+    const token: unknown = isObject(value) ? Reflect.get(value, 'databaseToken') : null;
+    return token === undefined || TOKEN.accepts(token);
+  },
+};
+const WRITE: Rules = { session: SESSION };
+const READ: Rules = { session: SESSION, token: TOKEN, maxStalenessMs: wholeNumber(0) };
+
+export class ReadWriteRouter<Client extends PgClient> {
+  readonly #servers: readonly ServerLink<Client>[];
+  readonly #clock: Clock;
+  readonly #maxStalenessMs: number | undefined;
+  readonly #marks = new FreshnessMarks();
+  #primary: ServerLink<Client> | undefined;
+  /** The latest timeline of a primary. A former primary that is started again has an older one. */
+  #timeline = 0;
+  #search: { readonly askedAt: number; readonly found: Promise<ServerState> } | undefined;
+  #hasSearched = false;
+  #turn = 0;
+
+  constructor(options: ReadWriteRouterOptions<Client>) {
+    checkOptions('new ReadWriteRouter', options, OPTIONS);
+    const { answerMs = 2000, clock = systemClock, maxStalenessMs, servers } = options;
+    checkArgument('new ReadWriteRouter: servers', servers, SERVERS);
+    for (const [at, pool] of servers.entries()) {
+      const name = `new ReadWriteRouter: servers[${at}]`;
+      checkArgument(name, pool, withMethods('connect', 'on', 'listenerCount'));
+    }
+    this.#clock = clock;
+    this.#maxStalenessMs = maxStalenessMs;
+    this.#servers = servers.map((pool) => new ServerLink(pool, clock, answerMs));
+  }
+
+  /**
+   * Runs `work` in a transaction on the primary, once, and commits it. If `work` rejects, nothing
+   * is written, and its error is passed on. The `outcome` of any other error says whether the
+   * transaction may have been committed.
+   */
+  async write<T>(
+    work: HostWork<Client, T>,
+    options: RoutedWriteOptions = {},
+  ): Promise<RoutedWrite<T>> {
+    checkArgument('write: work', work, FUNCTION);
+    checkOptions('write', options, WRITE);
+    const { client, server } = await this.#beginWriting();
+    const { askedAt, state, value } = await server.commit(client, work);
+    this.#learn(server, state, askedAt);
+    keepToken(options.session, state);
+    return { value, token: writeToken(state) };
+  }
+
+  async #beginWriting(): Promise<{ client: Client; server: ServerLink<Client> }> {
+    let reason = '';
+    // Nothing has been written while a transaction begins, so another server can be tried.
+    for (let attempts = 0; attempts < 2; attempts++) {
+      if (this.#primary === undefined) await this.#findPrimary();
+      const server = this.#primary;
+      if (server === undefined) continue;
+      try {
+        const client = await server.beginWriting();
+        if (client !== undefined) return { client, server };
+        reason = `${server.label}: it is read-only`;
+      } catch (error) {
+        reason = messageOf(error);
+      }
+      if (this.#primary === server) this.#primary = undefined;
+    }
+    throw unavailable(`no server takes writes: ${reason}`);
+  }
+
+  /**
+   * Runs `work` in a transaction that only reads: on a standby if it is new enough, otherwise on
+   * the primary. If that server fails meanwhile, `work` is called again with another one.
+   */
+  async read<T>(work: HostWork<Client, T>, options: RoutedReadOptions = {}): Promise<T> {
+    checkArgument('read: work', work, FUNCTION);
+    checkOptions('read', options, READ);
+    const needs = await this.#needsOf(options);
+    const reasons: string[] = [];
+    for (const server of this.#order()) {
+      const answer = await this.#readFrom(server, needs, work);
+      if (typeof answer === 'string') {
+        reasons.push(answer);
+        continue;
+      }
+      // After a failover, no standby can tell whether it has a write of the time before.
+      const { timeline } = parseToken(options.session?.databaseToken ?? '') ?? answer.state;
+      if (answer.state.isPrimary && timeline < answer.state.timeline) {
+        keepToken(options.session, answer.state);
+      }
+      return answer.value;
+    }
+    throw unavailable(`no server can answer: ${reasons.join('; ')}`);
+  }
+
+  /** The places that a standby must have replayed; undefined if only the primary may answer. */
+  async #needsOf(options: RoutedReadOptions): Promise<readonly WalPosition[] | undefined> {
+    const { maxStalenessMs = this.#maxStalenessMs, session, token } = options;
+    const tokens = [token ?? [], session?.databaseToken ?? []].flat();
+    const needs = tokens.flatMap((each) => parseToken(each) ?? []);
+    if (this.#primary === undefined) {
+      const search = this.#findPrimary().catch(() => undefined);
+      if (!this.#hasSearched) await search;
+    }
+    if (maxStalenessMs === undefined) return needs;
+    const fresh = await this.#findMark(this.#clock.now() - maxStalenessMs, maxStalenessMs / 2);
+    return fresh === undefined ? undefined : [...needs, fresh];
+  }
+
+  /** What the primary had written at a time, or later. */
+  async #findMark(timeMs: number, renewMs: number): Promise<WalPosition | undefined> {
+    const mark = this.#marks.since(timeMs);
+    const isCurrent = this.#marks.since(timeMs + renewMs) !== undefined;
+    if (mark !== undefined && isCurrent) return mark;
+    const asked = this.#findPrimary(timeMs).catch(() => undefined);
+    return mark ?? asked;
+  }
+
+  /** The servers in the order in which they are asked: a standby, the primary, all others. */
+  #order(): readonly ServerLink<Client>[] {
+    const primary = this.#primary;
+    const others = this.#servers.filter((server) => server !== primary);
+    const at = this.#turn++ % Math.max(others.length, 1);
+    const turned = restingLast([...others.slice(at), ...others.slice(0, at)]);
+    const [first = [], ...rest] = turned;
+    return restingLast([first, primary ?? [], rest].flat());
+  }
+
+  /** Returns the reason if this server cannot answer. */
+  async #readFrom<T>(
+    server: ServerLink<Client>,
+    needs: readonly WalPosition[] | undefined,
+    work: HostWork<Client, T>,
+  ): Promise<{ readonly value: T; readonly state: ServerState } | string> {
+    const askedAt = this.#clock.now();
+    const opened = await server.beginReading(server === this.#primary).catch(messageOf);
+    if (typeof opened === 'string') return opened;
+    const { client, state } = opened;
+    if (!this.#canAnswer(state, needs)) {
+      await server.undo(client);
+      return `${server.label}: ${state.isPrimary ? FORMER : 'it is a standby and too old'}`;
+    }
+    this.#learn(server, state, askedAt);
+    try {
+      const value = await work(client);
+      await server.undo(client);
+      return { value, state };
+    } catch (error) {
+      const isConnected = await server.undo(client);
+      // A standby cancels a query that reads rows which the primary has removed since.
+      const isCancelled = !state.isPrimary && sqlStateOf(error) === '40001';
+      if (isConnected && !isCancelled) throw error;
+      return `${server.label}: ${messageOf(error)}`;
+    }
+  }
+
+  #canAnswer(state: ServerState, needs: readonly WalPosition[] | undefined): boolean {
+    if (!state.isPrimary) return needs?.every((need) => includes(state, need)) === true;
+    const timelines = (needs ?? []).map(({ timeline }) => timeline);
+    return state.timeline >= Math.max(this.#timeline, ...timelines);
+  }
+
+  #learn(server: ServerLink<Client>, state: ServerState, askedAt: number): void {
+    if (!state.isPrimary || state.timeline < this.#timeline) return;
+    this.#primary = server;
+    this.#timeline = state.timeline;
+    this.#marks.add(askedAt, state);
+  }
+
+  /** Asks all servers, or waits for the answers if that was done at `timeMs` or later. */
+  #findPrimary(timeMs = Number.NEGATIVE_INFINITY): Promise<ServerState> {
+    const current = this.#search;
+    if (current !== undefined && current.askedAt >= timeMs) return current.found;
+    const askedAt = this.#clock.now();
+    const found = this.#askAll(askedAt).finally(() => {
+      this.#hasSearched = true;
+      if (this.#search?.found === found) this.#search = undefined;
+    });
+    this.#search = { askedAt, found };
+    return found;
+  }
+
+  async #askAll(askedAt: number): Promise<ServerState> {
+    const reasons: string[] = [];
+    const found: (FoundServer & { readonly server: ServerLink<Client> })[] = [];
+    const ask = async (server: ServerLink<Client>) => {
+      const answer = await server.find().catch(messageOf);
+      if (typeof answer === 'string') reasons.push(answer);
+      else found.push({ ...answer, server });
+    };
+    await Promise.all(this.#servers.map(ask));
+    const [first] = found;
+    const stranger = found.find(({ system }) => system !== first?.system);
+    if (first !== undefined && stranger !== undefined) {
+      const labels = `${first.server.label} and ${stranger.server.label}`;
+      throw refused(`${labels} are not copies of the same server`);
+    }
+    const primaries = found
+      .filter(({ state }) => state.isPrimary && state.timeline >= this.#timeline)
+      .sort((one, other) => other.state.timeline - one.state.timeline);
+    const [best, second] = primaries;
+    if (best === undefined) {
+      const others = found.map(({ server, state }) => {
+        return `${server.label}: ${state.isPrimary ? FORMER : 'it is a standby'}`;
+      });
+      throw unavailable(`no server is the primary: ${[...reasons, ...others].join('; ')}`);
+    }
+    const isSplit = second?.state.timeline === best.state.timeline;
+    if (isSplit && second.startedAt !== best.startedAt) {
+      const labels = `${best.server.label} and ${second.server.label}`;
+      throw refused(`${labels} are both primaries, on the same timeline; stop one of them`);
+    }
+    this.#learn(best.server, best.state, askedAt);
+    return best.state;
+  }
+}
+
+const FORMER = 'it was the primary before a failover';
+
+function restingLast<Server extends { readonly isResting: boolean }>(
+  servers: readonly Server[],
+): readonly Server[] {
+  return [
+    ...servers.filter(({ isResting }) => !isResting),
+    ...servers.filter(({ isResting }) => isResting),
+  ];
+}
+
+/** Of two writes at the same time, the one that was committed later counts. */
+function keepToken(session: DatabaseSession | undefined, position: WalPosition): void {
+  if (session === undefined) return;
+  const kept = parseToken(session.databaseToken ?? '');
+  if (kept === undefined || isLater(position, kept)) session.databaseToken = writeToken(position);
+}
+
+function unavailable(message: string): CoxswainError {
+  return new CoxswainError('ERR_DATABASE', message, { outcome: 'not-applied', retryable: true });
+}
+
+function refused(message: string): CoxswainError {
+  return new CoxswainError('ERR_DATABASE', message, { outcome: 'not-applied' });
+}

@@ -1,0 +1,171 @@
+// One of the servers that a `ReadWriteRouter` knows: takes connections from its pool, and learns
+// from each which role the server has at the moment.
+import type { Cancel, Clock } from '../../contracts/index.ts';
+import { labelOf, type PgClient } from '../postgres/from-pg.ts';
+import { READ_STATE, readState, type ServerState } from '../postgres/wal-position.ts';
+import { messageOf } from '../shared/database-error.ts';
+import { commit, type HostPool, type HostWork, runStatements } from './host-transaction.ts';
+
+/** For how long a server that has failed is only asked when no other one can answer. */
+const REST_MS = 2000;
+
+/** Which copies belong together, and which of them are the same server. */
+const READ_IDENTITY = `
+  select system_identifier::text, extract(epoch from pg_postmaster_start_time())::text
+  from pg_control_system()`;
+
+export interface FoundServer {
+  readonly state: ServerState;
+  /** The same for all copies of a primary. */
+  readonly system: string;
+  /** When the server was started. */
+  readonly startedAt: string;
+}
+
+export interface Committed<T> {
+  readonly value: T;
+  readonly askedAt: number;
+  readonly state: ServerState;
+}
+
+const ignore = () => undefined;
+
+export class ServerLink<Client extends PgClient> {
+  readonly label: string;
+  readonly #pool: HostPool<Client>;
+  readonly #clock: Clock;
+  readonly #answerMs: number;
+  #restUntil = Number.NEGATIVE_INFINITY;
+  #inUse = 0;
+
+  constructor(pool: HostPool<Client>, clock: Clock, answerMs: number) {
+    this.#pool = pool;
+    this.#clock = clock;
+    this.#answerMs = answerMs;
+    this.label = labelOf(pool);
+    if (pool.listenerCount('error') === 0) pool.on('error', ignore);
+  }
+
+  get isResting(): boolean {
+    return this.#clock.now() < this.#restUntil;
+  }
+
+  /**
+   * Begins a transaction that only reads. It must see each commit as it comes: a snapshot that
+   * covers all of its statements may be older than the state that is returned.
+   */
+  async beginReading(
+    isPatient: boolean,
+  ): Promise<{ readonly client: Client; readonly state: ServerState }> {
+    const begin = `begin isolation level read committed read only; ${READ_STATE}`;
+    const { client, rows } = await this.#ask(begin, isPatient);
+    return { client, state: readState(rows[1] ?? []) };
+  }
+
+  /**
+   * Begins a transaction in which the host can still choose the isolation level. Resolves with
+   * undefined if the server refuses writes.
+   */
+  async beginWriting(): Promise<Client | undefined> {
+    const { client, rows } = await this.#ask('begin; show transaction_read_only', true);
+    if (rows[1]?.[0] === 'off') return client;
+    await this.undo(client);
+    return undefined;
+  }
+
+  async find(): Promise<FoundServer> {
+    const { client, rows } = await this.#ask(`${READ_STATE}; ${READ_IDENTITY}`, false);
+    this.release(client);
+    const [state = [], [system, startedAt] = []] = rows;
+    return { state: readState(state), system: String(system), startedAt: String(startedAt) };
+  }
+
+  /**
+   * Runs `work` in the transaction that has begun, and commits. `askedAt` is the time just before
+   * that. If `work` rejects, nothing is written, and its error is passed on.
+   */
+  async commit<T>(client: Client, work: HostWork<Client, T>): Promise<Committed<T>> {
+    let value: T;
+    try {
+      value = await work(client);
+    } catch (error) {
+      await this.undo(client);
+      throw error;
+    }
+    const askedAt = this.#clock.now();
+    try {
+      const row = await commit(client, this.label, READ_STATE);
+      this.release(client);
+      return { value, askedAt, state: readState(row) };
+    } catch (error) {
+      this.release(client, toError(error));
+      throw error;
+    }
+  }
+
+  /** Rolls back and gives the connection back. Resolves with false if the connection was lost. */
+  async undo(client: Client): Promise<boolean> {
+    const lost = await runStatements(client, 'rollback').then(ignore, toError);
+    this.release(client, lost);
+    return lost === undefined;
+  }
+
+  /** After an error, the connection is closed. */
+  release(client: Client, error?: Error): void {
+    this.#inUse--;
+    client.release(error);
+    if (error === undefined) client.off('error', ignore);
+  }
+
+  /** Returns the first row of each statement. */
+  async #ask(
+    text: string,
+    isPatient: boolean,
+  ): Promise<{ readonly client: Client; readonly rows: readonly (readonly unknown[])[] }> {
+    try {
+      const client = await this.#connect(isPatient);
+      this.#inUse++;
+      // Without a listener, a connection that breaks between two queries would end the process.
+      client.on('error', ignore);
+      try {
+        const answer = this.#within(runStatements(client, text), () => true);
+        return { client, rows: (await answer).map(({ rows }) => rows[0] as readonly unknown[]) };
+      } catch (error) {
+        this.release(client, toError(error));
+        throw error;
+      }
+    } catch (error) {
+      this.#restUntil = this.#clock.now() + REST_MS;
+      throw new Error(`${this.label}: ${messageOf(error)}`, { cause: error });
+    }
+  }
+
+  /** With patience, it waits for as long as the connections of the pool are in use. */
+  async #connect(isPatient: boolean): Promise<Client> {
+    const connecting = this.#pool.connect();
+    return this.#within(connecting, () => {
+      if (isPatient && this.#inUse > 0) return false;
+      connecting.then((late) => late.release(), ignore);
+      return true;
+    });
+  }
+
+  /** `giveUp` is asked each time the limit has passed. */
+  #within<T>(answer: Promise<T>, giveUp: () => boolean): Promise<T> {
+    return new Promise((resolve, reject) => {
+      let cancel: Cancel = ignore;
+      const begin = () => {
+        cancel = this.#clock.after(this.#answerMs, () => {
+          if (giveUp()) reject(new Error(`no answer within ${this.#answerMs} ms`));
+          else begin();
+        });
+      };
+      begin();
+      answer.finally(() => cancel()).then(resolve, reject);
+    });
+  }
+}
+
+function toError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}

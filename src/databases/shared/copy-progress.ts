@@ -1,0 +1,59 @@
+// How far the copies of whole tables have come. First, rows that the source no longer has are
+// deleted from the target, because they may hold unique values that other rows need. Then all rows
+// are copied. Changes are applied all the while, so a copy is never out of date.
+import type { Row } from '../../contracts/index.ts';
+
+/** `deletes` is a `sweep` without a copy after it. */
+export type CopyPhase = 'sweep' | 'rows' | 'deletes';
+
+export interface CopyStep {
+  readonly table: string;
+  readonly phase: CopyPhase;
+  /** The last key that is done. */
+  readonly after?: Row | undefined;
+}
+
+/** The tables that are not complete. */
+export type CopyProgress = readonly CopyStep[];
+
+export function readProgress(text: string | undefined): CopyProgress {
+  return text === undefined ? [] : JSON.parse(text);
+}
+
+export function writeProgress(progress: CopyProgress): string {
+  return JSON.stringify(progress);
+}
+
+/** Begins with these tables from the start, whatever was done of them before. */
+export function beginCopies(
+  progress: CopyProgress,
+  tables: readonly string[],
+  phase: CopyPhase,
+): CopyProgress {
+  const others = progress.filter(({ table }) => !tables.includes(table));
+  return [...others, ...tables.map((table) => ({ table, phase }))];
+}
+
+/**
+ * The next step. `order` has parents before their children: children are swept first, and parents
+ * copied first. Undefined if everything is complete.
+ */
+export function nextStep(progress: CopyProgress, order: readonly string[]): CopyStep | undefined {
+  const rank = ({ phase, table }: CopyStep) =>
+    phase === 'rows' ? order.indexOf(table) : -1 - order.indexOf(table);
+  return progress
+    .filter(({ table }) => order.includes(table))
+    .sort((one, other) => rank(one) - rank(other))[0];
+}
+
+/** `last` is the last key of the page that was applied; undefined after the last page. */
+export function advance(
+  progress: CopyProgress,
+  step: CopyStep,
+  last: Row | undefined,
+): CopyProgress {
+  const { phase, table } = step;
+  const others = progress.filter((each) => each.table !== table);
+  if (last !== undefined) return [...others, { table, phase, after: last }];
+  return phase === 'sweep' ? [...others, { table, phase: 'rows' }] : others;
+}

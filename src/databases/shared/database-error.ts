@@ -1,0 +1,38 @@
+// Errors of a database, as errors of this library.
+import { CoxswainError } from '../../errors.ts';
+import type { SqlDatabase } from './sql-database.ts';
+
+/** The SQLSTATE of an error; undefined if the server did not send it, as for a lost connection. */
+export function sqlStateOf(error: unknown): string | undefined {
+  const code: unknown = error instanceof Error ? Reflect.get(error, 'code') : undefined;
+  return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : undefined;
+}
+
+/** Whether the values of a row are to blame, so that other rows of the same statement may pass. */
+export function isAboutRow(error: unknown): boolean {
+  return /^(22|23|44|54|P0)/.test(sqlStateOf(error) ?? '');
+}
+
+export function isAboutValue(error: unknown): boolean {
+  return sqlStateOf(error)?.startsWith('22') === true;
+}
+
+/** Errors of this library stay as they are. */
+export function databaseError(database: SqlDatabase, error: unknown): CoxswainError {
+  if (error instanceof CoxswainError) return error;
+  const state = sqlStateOf(error);
+  const reason = messageOf(error) + (state === undefined ? '' : ` (SQLSTATE ${state})`);
+  // A role that lacks a right, or a column that is gone, needs a person.
+  const retryable = !/^(28|3D|42)/.test(state ?? '');
+  return new CoxswainError('ERR_DATABASE', `${database.label}: ${reason}`, {
+    retryable,
+    cause: error,
+  });
+}
+
+export function messageOf(error: unknown): string {
+  // Node.js reports a refused connection as an AggregateError without a message.
+  const [first]: unknown[] = error instanceof AggregateError ? error.errors : [];
+  const { message = '' } = (first ?? error) as Partial<Error>;
+  return message === '' ? String(error) : message;
+}

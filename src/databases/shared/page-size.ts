@@ -1,0 +1,63 @@
+// How many rows are read at once. Rows may be a few bytes or many megabytes long, and nobody knows
+// before they are read. So the number follows the size of the last rows.
+import type { Change } from '../../contracts/index.ts';
+
+const FIRST = 50;
+
+export interface PageLimits {
+  /** Default 5000. */
+  readonly mostRows?: number;
+  /** Default 2 MiB. */
+  readonly mostBytes?: number;
+}
+
+export class PageSize {
+  readonly #mostRows: number;
+  readonly #mostBytes: number;
+  #rows = FIRST;
+  /** For how many rows it does not grow. */
+  #carefulFor = 0;
+
+  constructor({ mostBytes = 2 * 1024 * 1024, mostRows = 5000 }: PageLimits = {}) {
+    this.#mostRows = mostRows;
+    this.#mostBytes = mostBytes;
+  }
+
+  get rows(): number {
+    return this.#rows;
+  }
+
+  /** For rows of another table, or after an error, which may be due to their length. */
+  reset(rows: number = FIRST): void {
+    this.#rows = rows;
+    this.#carefulFor = 0;
+  }
+
+  /** For rows that were too long to be read at once. The longest may be the last of them. */
+  shrink(): void {
+    this.#carefulFor = this.#rows;
+    this.#rows = Math.max(1, this.#rows >> 5);
+  }
+
+  learn(changes: readonly Change[]): void {
+    this.learnBytes(changes.length, bytesOf(changes));
+  }
+
+  learnBytes(rows: number, bytes: number): void {
+    if (rows === 0) return;
+    const fitting = Math.floor((this.#mostBytes * rows) / Math.max(1, bytes));
+    this.#carefulFor -= rows;
+    // It grows slowly, because the next rows may be longer.
+    const growth = this.#carefulFor > 0 ? 1 : 5;
+    this.#rows = Math.max(1, Math.min(this.#mostRows, fitting, this.#rows * growth));
+  }
+}
+
+function bytesOf(changes: readonly Change[]): number {
+  let bytes = 0;
+  for (const change of changes) {
+    if (change.type !== 'put') continue;
+    for (const value of Object.values(change.row)) bytes += value?.length ?? 0;
+  }
+  return bytes;
+}

@@ -1,0 +1,33 @@
+// Waits, by a clock that tests can replace.
+import type { Clock } from '../../contracts/index.ts';
+import { pause, whenAborted } from '../../host/index.ts';
+
+/** A wait that can be ended. */
+export class Pause {
+  readonly #clock: Clock;
+  #end: (() => void) | undefined;
+  #isWoken = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Ends the wait, or the next one if nobody waits at the moment. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#end?.();
+  }
+
+  /** Resolves after `delayMs`, after `wake`, or as soon as `signal` is aborted. */
+  async wait(delayMs: number, signal: AbortSignal): Promise<void> {
+    if (!this.#isWoken && !signal.aborted) {
+      const over = new AbortController();
+      this.#end = () => over.abort();
+      const leave = whenAborted(signal, this.#end);
+      await pause(this.#clock, delayMs, over.signal);
+      leave();
+    }
+    this.#end = undefined;
+    this.#isWoken = false;
+  }
+}

@@ -1,0 +1,80 @@
+// The option `tables`, checked.
+import { invalidOption } from '../../host/index.ts';
+import {
+  checkOptions,
+  isPlainObject,
+  type Rule,
+  type Rules,
+  TEXT,
+} from '../../lib/check-arguments.ts';
+
+export interface TableOptions {
+  /** The table in the source, `users` or `sales.users`. */
+  readonly from: string;
+  /** The table in the target. Default: the same name. */
+  readonly to?: string | undefined;
+  /**
+   * The columns to replicate; those of the primary key always are. `{ name: 'full_name' }` gives a
+   * column another name in the target. Default: all columns.
+   */
+  readonly columns?: readonly string[] | Readonly<Record<string, string>> | undefined;
+  /**
+   * A column that marks deleted rows: with a value, or with true if it is a boolean. The target
+   * does not get these rows. Only for a source in PostgreSQL. Default: every row counts.
+   */
+  readonly deletedColumn?: string | undefined;
+  /**
+   * With `capture: 'timestamps'`, the column that the server sets whenever it writes the row.
+   * Default `updated_at`.
+   */
+  readonly updatedColumn?: string | undefined;
+}
+
+export interface TableMapping {
+  /** `from`, as the host wrote it. */
+  readonly name: string;
+  readonly target: string;
+  /** The name of each chosen column in the target. Undefined: all, with the same names. */
+  readonly columns: ReadonlyMap<string, string> | undefined;
+  readonly deletedColumn: string | undefined;
+  readonly updatedColumn: string;
+}
+
+const COLUMNS: Rule = {
+  accepted: 'a list of column names, or an object with the new name for each',
+  accepts: (value) =>
+    (Array.isArray(value) || isPlainObject(value)) &&
+    Object.values(value).every((name) => typeof name === 'string'),
+};
+const RULES: Rules = {
+  ...{ from: TEXT, to: TEXT, columns: COLUMNS },
+  ...{ deletedColumn: TEXT, updatedColumn: TEXT },
+};
+
+export function readTableOptions(tables: unknown): readonly TableMapping[] {
+  if (!Array.isArray(tables) || tables.length === 0) {
+    throw invalidOption('syncTables: tables', tables, 'a list with at least one table');
+  }
+  const mappings = tables.map(mappingOf);
+  const names = mappings.map(({ name }) => name);
+  const twice = names.find((name, at) => names.indexOf(name) !== at);
+  if (twice !== undefined) throw invalidOption('syncTables: tables', twice, 'each table once');
+  return mappings;
+}
+
+function mappingOf(table: unknown): TableMapping {
+  const options = (typeof table === 'string' ? { from: table } : table) as TableOptions;
+  checkOptions('syncTables: tables', options, RULES);
+  const { columns, deletedColumn, from, to = from, updatedColumn = 'updated_at' } = options;
+  for (const name of [from, to]) {
+    if (typeof name !== 'string' || name.trim() === '' || name.includes('\0')) {
+      throw invalidOption('syncTables: tables', name, 'the name of a table');
+    }
+  }
+  const mapping = { name: from, target: to, deletedColumn, updatedColumn };
+  if (columns === undefined) return { ...mapping, columns: undefined };
+  const renamed: readonly (readonly [string, string])[] = Array.isArray(columns)
+    ? columns.map((name: string) => [name, name])
+    : Object.entries(columns);
+  return { ...mapping, columns: new Map(renamed) };
+}
