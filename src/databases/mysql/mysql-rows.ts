@@ -1,10 +1,10 @@
 // Writes changed rows into MariaDB. `insert … on duplicate key update` would not do: if a new row
 // has a unique value of another one, it silently changes that other row.
 import type { Row } from '../../contracts/index.ts';
-import type { Step } from '../postgres/write-rows.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
+import type { Step } from '../shared/steps.ts';
 import { fromText, quoteMysqlName } from './mysql-catalog.ts';
 import type { MysqlTargetColumn, MysqlTargetTable } from './mysql-target.ts';
 

@@ -11,11 +11,11 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { orderTables, type Reference } from '../postgres/target-table.ts';
-import { keyText, planSteps } from '../postgres/write-rows.ts';
+import { orderTables, type Reference } from '../shared/order-tables.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
+import { keyText, planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
 import { readMysqlCascades } from './mysql-cascades.ts';

@@ -11,7 +11,6 @@ import type {
   Row,
   RowKey,
 } from '../../contracts/index.ts';
-import type { CopiedPage } from '../postgres/packed-reader.ts';
 import {
   advance,
   beginCopies,
@@ -21,7 +20,7 @@ import {
   nextStep,
   writeProgress,
 } from '../shared/copy-progress.ts';
-import { countPacked, type PackedBatch } from '../shared/packed-rows.ts';
+import { type CopiedPage, countPacked, type PackedBatch } from '../shared/packed-rows.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { findVictims } from './cascade-victims.ts';
 import type { CopyPace } from './copy-pace.ts';

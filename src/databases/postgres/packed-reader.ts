@@ -1,16 +1,10 @@
 // Reads rows of PostgreSQL in forms that another PostgreSQL server takes as they are.
-import type { PageQuery, Row } from '../../contracts/index.ts';
-import { type CopiedRows, joinTexts, type PackedRows } from '../shared/packed-rows.ts';
+import type { PageQuery } from '../../contracts/index.ts';
+import { type CopiedPage, joinTexts, type PackedRows } from '../shared/packed-rows.ts';
 import type { SqlConnection, SqlCopy, SqlParameter } from '../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { parseLine } from './copied-rows.ts';
 import type { SourceTable } from './row-reader.ts';
-
-/** A page of a table; `last` is the key of its last row. */
-export interface CopiedPage {
-  readonly rows: CopiedRows;
-  readonly last: Row | undefined;
-}
 
 /**
  * How many rows are put into one list by the server. With more, it needs so much memory for a query

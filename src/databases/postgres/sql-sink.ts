@@ -13,21 +13,21 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isAboutRow } from '../shared/database-error.ts';
+import { orderTables, type Reference } from '../shared/order-tables.ts';
 import { type CopiedRows, type PackedBatch, unpackChanges } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../shared/sql-text.ts';
+import { keyText, planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { inTransaction } from '../shared/transaction.ts';
 import { readTable } from './catalog.ts';
 import { toPackedRows } from './copied-rows.ts';
 import { NewRows } from './new-rows.ts';
 import { readCascades } from './pg-cascades.ts';
-import { matchTable, orderTables, type Reference, type TargetTable } from './target-table.ts';
+import { matchTable, type TargetTable } from './target-table.ts';
 import {
   canCopy,
-  keyText,
-  planSteps,
   type Refusal,
   runPossible,
   runStep,

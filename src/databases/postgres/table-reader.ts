@@ -2,11 +2,12 @@
 // are now.
 import type { Change, PageQuery, RowKey, SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import type { CopiedPage } from '../shared/packed-rows.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { inTransaction } from '../shared/transaction.ts';
-import { type CopiedPage, readCopiedPage } from './packed-reader.ts';
+import { readCopiedPage } from './packed-reader.ts';
 import {
   findMissing,
   readByKeys,

@@ -23,6 +23,12 @@ export interface CopiedRows {
   readonly lines: Uint8Array;
 }
 
+/** A page of a table; `last` is the key of its last row. */
+export interface CopiedPage {
+  readonly rows: CopiedRows;
+  readonly last: Row | undefined;
+}
+
 /**
  * What passes from a source in PostgreSQL to a target in PostgreSQL beside the changes of a batch.
  * They come after those changes.

@@ -1,6 +1,6 @@
 // Reads keys and refused rows as the sinks store them.
 import type { ColumnValue, RejectedRow, Row } from '../../contracts/index.ts';
-import type { KeyedTable } from '../postgres/write-rows.ts';
+import type { KeyedTable } from './steps.ts';
 
 /** `values` are in the order of the columns of the key. */
 export function keyRow({ key }: KeyedTable, values: readonly ColumnValue[]): Row {

@@ -11,9 +11,9 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { keyText, planSteps } from '../postgres/write-rows.ts';
 import { rejectedRows } from '../shared/rejected-rows.ts';
 import { list } from '../shared/sql-text.ts';
+import { keyText, planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';

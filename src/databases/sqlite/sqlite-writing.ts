@@ -1,9 +1,9 @@
 // Writes changed rows into SQLite, one by one: a statement that fails leaves nothing behind, and
 // the transaction goes on. So a row that is refused keeps no other one from being written.
 import type { Row } from '../../contracts/index.ts';
-import type { Step } from '../postgres/write-rows.ts';
 import { messageOf } from '../shared/database-error.ts';
 import { list } from '../shared/sql-text.ts';
+import type { Step } from '../shared/steps.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import { sqliteCodeOf } from './sqlite-error.ts';
 import { fitValue, type TargetField } from './sqlite-fit.ts';
