@@ -1,6 +1,13 @@
 // A sink applies changed rows, and stores with them how far it has come. Both happen in one
 // transaction, so that a batch that is sent twice takes effect once.
-import type { Change, PageQuery, RejectedRow, Row, SourceDescription } from './change-source.ts';
+import type {
+  Change,
+  PageQuery,
+  RejectedRow,
+  Row,
+  RowKey,
+  SourceDescription,
+} from './change-source.ts';
 
 export interface StreamPosition {
   /** The token that `apply` is going to use. */
@@ -47,6 +54,8 @@ export interface ChangeSink {
    * the batch if the source still has them, so `apply` must delete rows before it writes others.
    */
   readonly cascades?: readonly Cascade[];
+  /** What `prepare` has found. See `SourceDescription.objections`. */
+  readonly objections?: readonly string[];
 
   /**
    * Finds out where the rows of the source go. Rejects with ERR_SCHEMA if a table cannot take them;
@@ -75,6 +84,15 @@ export interface ChangeSink {
 
   /** A page of the keys that the sink has, in any fixed order. An empty page is the end. */
   readKeys(query: PageQuery, signal: AbortSignal): Promise<readonly Row[]>;
+
+  /**
+   * The keys of the changes that `apply` would still have to make: rows that the sink lacks or
+   * holds with other values, and deleted rows that it still has. It must write nothing.
+   */
+  findDifferent?(changes: readonly Change[], signal: AbortSignal): Promise<readonly RowKey[]>;
+
+  /** Whether a cursor is stored for the stream. It writes nothing, and claims nothing. */
+  hasCursor?(stream: string, signal: AbortSignal): Promise<boolean>;
 
   readRejected(stream: string, signal: AbortSignal): Promise<readonly RejectedRow[]>;
 

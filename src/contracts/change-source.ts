@@ -43,6 +43,28 @@ export interface SourceDescription {
   /** The same for every connection to this database, and different for any other database. */
   readonly database: string;
   readonly tables: readonly TableShape[];
+  /** With `isPartial`: the tables that cannot be followed now. They are left out of `tables`. */
+  readonly suspended?: readonly SuspendedTable[] | undefined;
+  /**
+   * Reasons to refuse a new stream, each with its remedy. A stream that has a cursor continues, and
+   * logs them as warnings. A fault that would lose data is no objection: `describe` rejects for it.
+   */
+  readonly objections?: readonly string[] | undefined;
+}
+
+/** A table that waits until somebody corrects it, while the other tables are replicated. */
+export interface SuspendedTable {
+  readonly table: string;
+  /** What is wrong, and the remedy. */
+  readonly reason: string;
+}
+
+export interface DescribeOptions {
+  /**
+   * Allows the source to list a table as `suspended`, instead of rejecting. It then skips the
+   * changes to that table. The table is copied again when a later description has it.
+   */
+  readonly isPartial?: boolean | undefined;
 }
 
 export interface OpenedSource {
@@ -91,7 +113,13 @@ export interface ChangeSource {
   readonly refused?: readonly RejectedRow[];
 
   /** Rejects with ERR_SCHEMA if a table cannot be followed. */
-  describe(signal: AbortSignal): Promise<SourceDescription>;
+  describe(signal: AbortSignal, options?: DescribeOptions): Promise<SourceDescription>;
+
+  /**
+   * Rejects if the tables are no longer as `describe` said, or if changes may have been missed, so
+   * that the stream is opened again. It is called before `caughtUp` resolves, and must be cheap.
+   */
+  checkLayout?(signal: AbortSignal): Promise<void>;
 
   /**
    * Continues after `cursor`, or starts now. It must reject with ERR_COMPACTED if changes after

@@ -6,12 +6,14 @@ export type {
   ChangeSource,
   ColumnShape,
   ColumnValue,
+  DescribeOptions,
   OpenedSource,
   PageQuery,
   RejectedRow,
   Row,
   RowKey,
   SourceDescription,
+  SuspendedTable,
   TableShape,
 } from './change-source.ts';
 export type { Cancel, Clock } from './clock.ts';

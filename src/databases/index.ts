@@ -14,6 +14,7 @@ export type {
   ChangeSource,
   ColumnShape,
   ColumnValue,
+  DescribeOptions,
   OpenedSource,
   PageQuery,
   RejectedRow,
@@ -21,6 +22,7 @@ export type {
   RowKey,
   SourceDescription,
   StreamPosition,
+  SuspendedTable,
   TableShape,
 } from '../contracts/index.ts';
 export { KvSink, type KvSinkOptions } from './kv/kv-sink.ts';
@@ -75,7 +77,7 @@ export type {
   SqlParameter,
   SqlResult,
 } from './shared/sql-database.ts';
-export type { TableOptions } from './shared/table-options.ts';
+export type { RowFilter, TableOptions } from './shared/table-options.ts';
 export {
   fromSqlite,
   type SqliteConnection,
@@ -84,4 +86,5 @@ export {
   type SqliteStatement,
   type SqliteValue,
 } from './sqlite/from-sqlite.ts';
-export { type SyncTablesOptions, syncTables } from './sync-tables.ts';
+export { syncTables } from './sync-tables.ts';
+export type { SyncTablesOptions } from './sync-tables-options.ts';

@@ -55,3 +55,7 @@ export interface SqlResult {
   /** The number of rows that the statement has written or returned. */
   readonly count: number;
 }
+
+export function isMysqlDatabase(database: object): boolean {
+  return 'dialect' in database && database.dialect === 'mysql';
+}

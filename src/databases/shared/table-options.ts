@@ -8,6 +8,11 @@ import {
   TEXT,
 } from '../../lib/check-arguments.ts';
 
+/** A condition in the SQL of the source, or the value that each of some columns must have. */
+export type RowFilter =
+  | string
+  | Readonly<Record<string, string | number | bigint | boolean | null>>;
+
 export interface TableOptions {
   /** The table in the source, `users` or `sales.users`. */
   readonly from: string;
@@ -18,6 +23,12 @@ export interface TableOptions {
    * column another name in the target. Default: all columns.
    */
   readonly columns?: readonly string[] | Readonly<Record<string, string>> | undefined;
+  /**
+   * Replicates only some rows; a row that no longer matches leaves the target. `{ customer: 7 }`
+   * compares columns with values, and is safe for values from anywhere. A string, such as
+   * `'total > 0'`, is SQL that the source runs as it is. Default: all rows.
+   */
+  readonly where?: RowFilter | undefined;
   /**
    * A column that marks deleted rows: with a value, or with true if it is a boolean. The target
    * does not get these rows. Only for a source in PostgreSQL. Default: every row counts.
@@ -36,6 +47,7 @@ export interface TableMapping {
   readonly target: string;
   /** The name of each chosen column in the target. Undefined: all, with the same names. */
   readonly columns: ReadonlyMap<string, string> | undefined;
+  readonly where?: RowFilter | undefined;
   readonly deletedColumn: string | undefined;
   readonly updatedColumn: string;
 }
@@ -46,9 +58,23 @@ const COLUMNS: Rule = {
     (Array.isArray(value) || isPlainObject(value)) &&
     Object.values(value).every((name) => typeof name === 'string'),
 };
+const VALUE_TYPES = ['string', 'number', 'bigint', 'boolean'];
+const WHERE: Rule = {
+  accepted: 'a condition in SQL, or an object with a value for each of some columns',
+  accepts: (value) =>
+    typeof value === 'string'
+      ? value.trim() !== ''
+      : isPlainObject(value) &&
+        Object.keys(value).length > 0 &&
+        Object.values(value).every((each) => each === null || VALUE_TYPES.includes(typeof each)),
+};
 const RULES: Rules = {
-  ...{ from: TEXT, to: TEXT, columns: COLUMNS },
-  ...{ deletedColumn: TEXT, updatedColumn: TEXT },
+  from: TEXT,
+  to: TEXT,
+  columns: COLUMNS,
+  where: WHERE,
+  deletedColumn: TEXT,
+  updatedColumn: TEXT,
 };
 
 export function readTableOptions(tables: unknown): readonly TableMapping[] {
@@ -65,13 +91,13 @@ export function readTableOptions(tables: unknown): readonly TableMapping[] {
 function mappingOf(table: unknown): TableMapping {
   const options = (typeof table === 'string' ? { from: table } : table) as TableOptions;
   checkOptions('syncTables: tables', options, RULES);
-  const { columns, deletedColumn, from, to = from, updatedColumn = 'updated_at' } = options;
+  const { columns, deletedColumn, from, to = from, updatedColumn = 'updated_at', where } = options;
   for (const name of [from, to]) {
     if (typeof name !== 'string' || name.trim() === '' || name.includes('\0')) {
       throw invalidOption('syncTables: tables', name, 'the name of a table');
     }
   }
-  const mapping = { name: from, target: to, deletedColumn, updatedColumn };
+  const mapping = { name: from, target: to, where, deletedColumn, updatedColumn };
   if (columns === undefined) return { ...mapping, columns: undefined };
   const renamed: readonly (readonly [string, string])[] = Array.isArray(columns)
     ? columns.map((name: string) => [name, name])

@@ -1,0 +1,146 @@
+// The options of `syncTables`, and their rules.
+import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
+import {
+  BOOLEAN,
+  CLOCK,
+  LOGGER,
+  oneOf,
+  type Rule,
+  type Rules,
+  TEXT,
+  wholeNumber,
+  withMethods,
+} from '../lib/check-arguments.ts';
+import { BETWEEN } from './pipeline/copy-pace.ts';
+import type { SqlDatabase } from './shared/sql-database.ts';
+import type { TableOptions } from './shared/table-options.ts';
+import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
+
+export interface SyncTablesOptions {
+  /**
+   * The database that is followed, `fromPg(pool)`, `fromMysql2(pool)` or `fromSqlite(database)`, or
+   * a source of your own.
+   */
+  readonly from: SqlDatabase | SqliteDatabase | ChangeSource;
+  /**
+   * The database that is kept equal, `fromPg(pool)`, `fromMysql2(pool)` or `fromSqlite(database)`,
+   * or a sink of yours, for a search index.
+   */
+  readonly to: SqlDatabase | SqliteDatabase | ChangeSink;
+  /** The names of the tables, or an object for each that has another name or fewer columns. */
+  readonly tables: readonly (string | TableOptions)[];
+  /**
+   * Under which name the target remembers how far it has come. Default: made from the source and
+   * the tables, so another list of tables begins anew. With a name, only added tables are copied.
+   */
+  readonly name?: string | undefined;
+  /**
+   * Whether triggers and tables are created where they are missing. Default true. If not, run the
+   * statements of `ddl()` yourself.
+   */
+  readonly install?: boolean | undefined;
+  /** Whether tables that the target lacks are created, with their types. Default false. */
+  readonly createTables?: boolean | undefined;
+  /**
+   * `replica` writes rows without running the target's triggers and foreign keys, `origin` as an
+   * application does. Default: an existing stream keeps its mode. A new one writes as a replica if
+   * the role may, and the target has no trigger or foreign key that the source lacks.
+   */
+  readonly writeAs?: 'replica' | 'origin' | undefined;
+  /** Default true. Pass false to run it with `whileLeader`. */
+  readonly start?: boolean | undefined;
+  /**
+   * How changes are found. `triggers` note every change. `timestamps` needs no more than the right
+   * to read, but each table must have a column with the time of the last write, which the server
+   * sets, and an index that begins with it. Default `triggers`.
+   */
+  readonly capture?: 'triggers' | 'timestamps' | undefined;
+  /**
+   * Whether each transaction at the source wakes the replication, so that a change arrives within
+   * milliseconds. PostgreSQL then commits the transactions that change these tables one after
+   * another, and one more connection is used. Only for triggers in PostgreSQL. Default false.
+   */
+  readonly notify?: boolean | undefined;
+  /**
+   * With timestamps, and for MariaDB and MySQL, whose triggers do not notice `truncate`: how often
+   * to look for deleted rows, in ms, which means comparing all keys. Default 1 hour.
+   */
+  readonly sweepMs?: number | undefined;
+  /**
+   * With timestamps: how long transactions may take if the role is not a member of
+   * `pg_read_all_stats`, in ms. Changes of longer ones are missed. Default 60 000.
+   */
+  readonly overlapMs?: number | undefined;
+  /**
+   * What becomes of rows that only the target has when a table is copied: `sweep` deletes them,
+   * `keep` leaves them. Default `sweep`.
+   */
+  readonly deletes?: 'sweep' | 'keep' | undefined;
+  /**
+   * What happens when changes have been lost, because a database was restored from a backup, or the
+   * replication was off for a week: `resync` copies the tables again, `stop` stops. Default
+   * `resync`.
+   */
+  readonly onLost?: 'resync' | 'stop' | undefined;
+  /**
+   * Accepts a smaller fencing token than before. Pass true once when a new cluster has replaced the
+   * old one. Default false.
+   */
+  readonly takeOver?: boolean | undefined;
+  /**
+   * How long to wait before asking an idle source again, in ms. Default 100, with timestamps 1000.
+   */
+  readonly pollMs?: number | undefined;
+  /** How many rows a copy may read in a second. Changes are not limited. Default: no limit. */
+  readonly maxRowsPerSecond?: number | undefined;
+  /**
+   * When tables may be copied, such as `['01:00', '05:00']`, in the time zone of this process. The
+   * first copy waits as well. Changes are applied at any time. Default: always.
+   */
+  readonly between?: readonly [from: string, to: string] | undefined;
+  /**
+   * How often all tables are copied again, in ms, which repairs what no trigger has noticed. With
+   * 86 400 000, that is at midnight UTC. It is left out while a copy is under way. Default: never.
+   */
+  readonly copyEveryMs?: number | undefined;
+  /** Default: nothing is logged. */
+  readonly logger?: Logger | undefined;
+  /** Default: the system's. */
+  readonly clock?: Clock | undefined;
+}
+
+/** A database, or what does its work. */
+function databaseOr(...methods: readonly string[]): Rule {
+  const [database, own] = [withMethods('connect'), withMethods(...methods)];
+  const sqlite = withMethods('transact');
+  return {
+    accepted: `a database, as fromPg returns it, or ${own.accepted}`,
+    accepts: (value) => [database, sqlite, own].some((each) => each.accepts(value)),
+  };
+}
+
+export const SYNC_TABLES_RULES: Rules = {
+  from: databaseOr(
+    ...['describe', 'open', 'read', 'readPage', 'readRows', 'findMissing', 'release', 'forget'],
+  ),
+  to: databaseOr('prepare', 'open', 'apply', 'readKeys', 'readRejected', 'forget'),
+  tables: { accepted: 'a list of tables', accepts: Array.isArray },
+  name: TEXT,
+  install: BOOLEAN,
+  createTables: BOOLEAN,
+  writeAs: oneOf('replica', 'origin'),
+  start: BOOLEAN,
+  capture: oneOf('triggers', 'timestamps'),
+  notify: BOOLEAN,
+  sweepMs: wholeNumber(1000),
+  overlapMs: wholeNumber(0),
+  deletes: oneOf('sweep', 'keep'),
+  onLost: oneOf('resync', 'stop'),
+  takeOver: BOOLEAN,
+  pollMs: wholeNumber(1, 3_600_000),
+  maxRowsPerSecond: wholeNumber(1),
+  between: BETWEEN,
+  copyEveryMs: wholeNumber(1000),
+  logger: LOGGER,
+  clock: CLOCK,
+};
