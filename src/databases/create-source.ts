@@ -38,7 +38,7 @@ export function createSource(
     }
     if (!install)
       throw invalidOption('syncTables: install', install, 'true, for MariaDB and MySQL');
-    return new MysqlSource({ database, tables, clock });
+    return new MysqlSource({ database, tables, clock, logger });
   }
   if (capture === 'timestamps') {
     return new IncrementalSource({ database, tables, overlapMs, logger });

@@ -119,16 +119,13 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables from 
   });
 
   test('refuses what it cannot follow, by name', async () => {
-    await shop.query(`create table parent (id int primary key); create table keyless (a int);
-      create table child (id int primary key, p int,
-        constraint goes foreign key (p) references parent (id) on delete cascade)`);
+    await shop.query(`create table parent (id int primary key); create table keyless (a int)`);
     const refused = (message: string) => ({
       code: 'ERR_SCHEMA',
       message: expect.stringContaining(message),
     });
     await expect(follow(['nowhere'])).rejects.toMatchObject(refused('nowhere does not exist'));
     await expect(follow(['keyless'])).rejects.toMatchObject(refused('no primary key'));
-    await expect(follow(['child'])).rejects.toMatchObject(refused('drop foreign key `goes`'));
     await expect(follow(['parent'])).rejects.toMatchObject(refused('("id" integer not null'));
     const timestamps = follow(['parent'], { capture: 'timestamps' });
     await expect(timestamps).rejects.toThrow('syncTables: capture');

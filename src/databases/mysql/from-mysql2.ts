@@ -8,12 +8,15 @@ import type {
   SqlParameter,
   SqlResult,
 } from '../shared/sql-database.ts';
+import { list } from '../shared/sql-text.ts';
 
 /** What `fromMysql2` needs from a pool of `mysql2/promise`. */
 export interface Mysql2Pool {
   getConnection(): Promise<Mysql2Connection>;
   readonly pool?: {
     readonly config?: {
+      /** Unused. The driver's types do not declare `connectionConfig`, and must have one match. */
+      readonly host?: string | undefined;
       readonly connectionConfig?: {
         readonly host?: string | undefined;
         readonly port?: number | undefined;
@@ -26,6 +29,7 @@ export interface Mysql2Pool {
 export interface Mysql2Connection {
   execute(query: Mysql2Query): Promise<readonly [unknown, ...unknown[]]>;
   query(query: Mysql2Query): Promise<readonly [unknown, ...unknown[]]>;
+  unprepare?(query: Mysql2Query): unknown;
   release(): void;
   destroy(): void;
 }
@@ -37,14 +41,47 @@ export interface Mysql2Query {
 }
 
 /**
- * Times are sent as UTC, values that do not fit are refused and not cut, and an id of 0 is kept.
- * A session that waits for a table blocks all that come after it, so it gives up soon.
+ * The settings that our statements rely on. Any of them may be changed while a connection is in
+ * use: all are restored when it is given back.
  */
-const PREPARE = `set @coxswain_zone = @@session.time_zone, @coxswain_mode = @@session.sql_mode,
-  @coxswain_wait = @@session.lock_wait_timeout, session time_zone = '+00:00',
-  session sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO', session lock_wait_timeout = 2`;
-const RESTORE = `set session time_zone = @coxswain_zone, session sql_mode = @coxswain_mode,
-  session lock_wait_timeout = @coxswain_wait`;
+const SETTINGS = Object.entries({
+  time_zone: "'+00:00'",
+  // Values that do not fit are refused and not cut, and an id of 0 is kept.
+  sql_mode: "'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO'",
+  // A session that waits for a table blocks all that come after it, so it gives up soon.
+  lock_wait_timeout: '2',
+  character_set_client: "'utf8mb4'",
+  character_set_results: "'utf8mb4'",
+  collation_connection: "'utf8mb4_general_ci'",
+  autocommit: '1',
+  foreign_key_checks: '1',
+  sql_safe_updates: '0',
+  sql_select_limit: '18446744073709551615',
+  // Long keys are sorted by all their characters.
+  max_sort_length: '8192',
+});
+const PREPARE = `set ${list(SETTINGS, ([name]) => `@coxswain_${name} = @@session.${name}`)},
+  ${list(SETTINGS, ([name, value]) => `session ${name} = ${value}`)}`;
+const RESTORE = `set ${list(SETTINGS, ([name]) => `session ${name} = @coxswain_${name}`)},
+  ${list(SETTINGS, ([name]) => `@coxswain_${name} = null`)}`;
+
+/** These override the options of the pool, which would change the form of results. */
+const PLAIN_ROWS = {
+  rowsAsArray: true,
+  nestTables: false,
+  namedPlaceholders: false,
+  typeCast: true,
+} as const;
+
+/** The server has one limit on prepared statements for all its clients. */
+const MAX_PREPARED = 32;
+
+/** The server's number for an error, which does not depend on the language of its messages. */
+export function errorNumberOf(error: unknown): number | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const errno: unknown = Reflect.get(error, 'errno');
+  return typeof errno === 'number' && errno > 0 ? errno : errorNumberOf(error.cause);
+}
 
 /**
  * Uses the connections of a pool of `mysql2/promise`, one at a time, and gives them back with the
@@ -69,6 +106,7 @@ export function fromMysql2(pool: Mysql2Pool): SqlDatabase {
 
 class MysqlConnection implements SqlConnection {
   readonly #connection: Mysql2Connection;
+  readonly #prepared = new Set<string>();
   #isReleased = false;
 
   constructor(connection: Mysql2Connection) {
@@ -90,10 +128,14 @@ class MysqlConnection implements SqlConnection {
       const values = parameters?.map((value) =>
         Array.isArray(value) ? JSON.stringify(value) : value,
       );
+      if (values !== undefined && !this.#prepared.has(sql)) {
+        if (this.#prepared.size >= MAX_PREPARED) this.#unprepare();
+        this.#prepared.add(sql);
+      }
       const [result] =
         values === undefined
-          ? await this.#connection.query({ sql, rowsAsArray: true })
-          : await this.#connection.execute({ sql, rowsAsArray: true, values: values as string[] });
+          ? await this.#connection.query({ ...PLAIN_ROWS, sql })
+          : await this.#connection.execute({ ...PLAIN_ROWS, sql, values: values as string[] });
       if (!Array.isArray(result)) {
         return { rows: [], count: Number(Reflect.get(Object(result), 'affectedRows') ?? 0) };
       }
@@ -114,13 +156,25 @@ class MysqlConnection implements SqlConnection {
       connection.destroy();
       return;
     }
-    connection.query({ sql: RESTORE, rowsAsArray: true }).then(
+    this.#restore().then(
       () => connection.release(),
       () => connection.destroy(),
     );
   }
+
+  async #restore(): Promise<void> {
+    this.#unprepare();
+    await this.#connection.query({ ...PLAIN_ROWS, sql: RESTORE });
+  }
+
+  #unprepare(): void {
+    for (const sql of this.#prepared) this.#connection.unprepare?.({ ...PLAIN_ROWS, sql });
+    this.#prepared.clear();
+  }
 }
 
+/** Bytes are written as PostgreSQL writes them. */
 function textOf(value: unknown): ColumnValue {
+  if (Buffer.isBuffer(value)) return `\\x${value.toString('hex')}`;
   return value === null ? null : String(value);
 }

@@ -1,47 +1,33 @@
-// Reads from the catalog of MariaDB and MySQL what a table looks like, and how each of its columns
-// is written as text.
-import type { TableShape } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
-import { hashText } from '../shared/sql-text.ts';
-import type { TableMapping } from '../shared/table-options.ts';
+// The columns of MariaDB and MySQL, and how their values are written as text and read from it.
+import type { ColumnValue } from '../../contracts/index.ts';
 
 export interface MysqlColumn {
   readonly name: string;
   /** Without a length: `varchar`. */
   readonly type: string;
+  /** The catalog's `column_type`, such as `decimal(40,2)` or `enum('a','b')`. */
+  readonly fullType?: string | undefined;
   readonly isUnsigned: boolean;
   readonly isNullable: boolean;
   /** The character set and the collation; undefined if it is no text. */
   readonly text: { readonly charset: string; readonly collation: string } | undefined;
 }
 
-export interface MysqlTable {
-  readonly shape: TableShape;
-  /** Quoted. */
-  readonly sql: string;
-  /** Those that are replicated. */
-  readonly columns: readonly MysqlColumn[];
-  readonly key: readonly MysqlColumn[];
-  /** It differs once the table has other columns. */
-  readonly layout: string;
-}
+/** What `readMysqlColumn` needs from `information_schema.columns`. More may follow. */
+export const COLUMN_FIELDS = `column_name, data_type, column_type like '%unsigned%',
+  is_nullable = 'YES', character_set_name, collation_name, column_type`;
 
-const COLUMNS = `
-  select column_name, data_type, column_type like '%unsigned%', is_nullable = 'YES',
-    character_set_name, collation_name, column_type,
-    character_maximum_length, numeric_precision, numeric_scale
-  from information_schema.columns where table_schema = database() and table_name = ?
-  order by ordinal_position`;
-const KEY = `
-  select column_name from information_schema.statistics
-  where table_schema = database() and table_name = ? and index_name = 'PRIMARY'
-  order by seq_in_index`;
-/** Rows that a foreign key deletes or changes fire no triggers. */
-const CASCADES = `
-  select constraint_name from information_schema.referential_constraints
-  where constraint_schema = database() and table_name = ?
-    and (delete_rule in ('CASCADE', 'SET NULL') or update_rule in ('CASCADE', 'SET NULL'))`;
+export function readMysqlColumn(row: readonly ColumnValue[]): MysqlColumn {
+  const [name, type, isUnsigned, isNullable, charset, collation, fullType] = row;
+  return {
+    name: String(name),
+    type: String(type),
+    fullType: String(fullType),
+    isUnsigned: isUnsigned === '1',
+    isNullable: isNullable === '1',
+    text: charset && collation ? { charset, collation } : undefined,
+  };
+}
 
 export function quoteMysqlName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
@@ -51,101 +37,108 @@ export function quoteMysqlText(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
-export async function readMysqlTable(
-  connection: SqlConnection,
-  database: string,
-  { columns: chosen, name }: TableMapping,
-): Promise<MysqlTable> {
-  const sql = quoteMysqlName(name);
-  const refuse = (reason: string) =>
-    new CoxswainError('ERR_SCHEMA', `${database}: table ${name} ${reason}`);
-  const { rows } = await connection.query(COLUMNS, [name]);
-  if (rows.length === 0) throw refuse('does not exist in this database');
-  const keyNames = (await connection.query(KEY, [name])).rows.map(([column]) => String(column));
-  if (keyNames.length === 0) {
-    throw refuse(`has no primary key; add one: alter table ${sql} add primary key (…)`);
-  }
-  const [cascade] = (await connection.query(CASCADES, [name])).rows;
-  if (cascade !== undefined) {
-    const statement = `alter table ${sql} drop foreign key ${quoteMysqlName(String(cascade[0]))}`;
-    const reason = 'has a foreign key that changes rows by itself, which no trigger notices';
-    throw refuse(`${reason}; replace it by one without cascade or set null: ${statement}`);
-  }
-  const wanted = chosen === undefined ? undefined : new Set([...keyNames, ...chosen.keys()]);
-  const used = rows.filter(([column]) => wanted?.has(String(column)) ?? true);
-  const columns = used.map(
-    ([column, type, isUnsigned, isNullable, charset, collation]): MysqlColumn => ({
-      ...{ name: String(column), type: String(type), isUnsigned: isUnsigned === '1' },
-      ...{ isNullable: isNullable === '1' },
-      text: charset && collation ? { charset, collation } : undefined,
-    }),
-  );
-  const missing = [...(wanted ?? [])].find((each) => !columns.some((own) => own.name === each));
-  if (missing !== undefined) throw refuse(`has no column ${missing}`);
-  const shape: TableShape = {
-    ...{ name, fullName: `${database}.${name}`, key: keyNames },
-    columns: columns.map((column, at) => {
-      const [length, precision, scale] = (used[at] ?? []).slice(7);
-      const type = postgresType(column, [length ?? precision, scale]);
-      return { name: column.name, type, isNullable: column.isNullable };
-    }),
-  };
-  const key = keyNames.flatMap((each) => columns.filter((column) => column.name === each));
-  const layout = hashText(JSON.stringify(used));
-  return { shape, sql, columns, key, layout };
-}
-
 const SAME_TYPES = /^(smallint|bigint|date|time|json|uuid)$/;
 const TYPES: Readonly<Record<string, string>> = {
-  ...{ tinyint: 'smallint', mediumint: 'integer', int: 'integer', year: 'smallint' },
-  ...{ float: 'real', double: 'double precision', bit: 'numeric(20)' },
-  ...{ datetime: 'timestamp', timestamp: 'timestamptz', inet4: 'inet', inet6: 'inet' },
+  tinyint: 'smallint',
+  mediumint: 'integer',
+  int: 'integer',
+  year: 'smallint',
+  float: 'real',
+  double: 'double precision',
+  bit: 'numeric(20)',
+  datetime: 'timestamp',
+  timestamp: 'timestamptz',
+  inet4: 'inet',
+  inet6: 'inet',
 };
 const UNSIGNED: Readonly<Record<string, string>> = {
-  ...{ smallint: 'integer', mediumint: 'integer', int: 'bigint', bigint: 'numeric(20)' },
+  smallint: 'integer',
+  mediumint: 'integer',
+  int: 'bigint',
+  bigint: 'numeric(20)',
 };
 
 /** The type that PostgreSQL needs to keep every value. */
-function postgresType(
-  { isUnsigned, type }: MysqlColumn,
-  [size, scale]: readonly (string | null | undefined)[],
-): string {
+export function postgresType(column: MysqlColumn): string {
+  const { isUnsigned, type } = column;
   if (isBinary(type)) return 'bytea';
   const unsigned = isUnsigned ? UNSIGNED[type] : undefined;
   if (unsigned !== undefined) return unsigned;
+  const [size, scale] = sizesOf(column);
   if (type === 'decimal') return `numeric(${size}, ${scale})`;
-  if (type === 'varchar' || type === 'char') return `varchar(${size})`;
+  if ((type === 'varchar' || type === 'char') && size !== 0) return `varchar(${size})`;
   return TYPES[type] ?? (SAME_TYPES.test(type) ? type : 'text');
 }
 
-function isBinary(type: string): boolean {
-  return /blob$|binary$/.test(type);
+/** The numbers in the type: 40 and 2 for `decimal(40,2)`. */
+export function sizesOf({ fullType = '' }: MysqlColumn): readonly number[] {
+  return /^\w+\(([\d,]+)\)/.exec(fullType)?.[1]?.split(',').map(Number) ?? [];
 }
 
-/** The text of a value, in the form that PostgreSQL reads as well. */
+/** Whether values travel as bytes. A geometry does, in the form in which it is stored. */
+export function isBinary(type: string): boolean {
+  return /(blob|binary|point|linestring|polygon)$|^(geom|vector$)/.test(type);
+}
+
+/** Not `point`. */
+export function isWholeNumber(type: string): boolean {
+  return /^((tiny|small|medium|big)?int|bit|year)$/.test(type);
+}
+
+/**
+ * The text of a value, in the form that PostgreSQL reads as well. For bytes, it is NULL if it would
+ * be longer than `max_allowed_packet`: `selectValue` has no such limit.
+ */
 export function asText({ type }: MysqlColumn, value: string): string {
   if (isBinary(type)) return `concat('\\\\x', lower(hex(${value})))`;
   if (type === 'bit') return `cast(cast(${value} as unsigned) as char)`;
   // As a float, it would be written with six digits.
   if (type === 'float') return `cast(cast(${value} as double) as char)`;
-  return `cast(${value} as char)`;
+  // Unlike `cast`, this does not turn a long text into NULL.
+  return `convert(${value} using utf8mb4)`;
 }
 
-/** The same in a trigger, where times have the zone of the application's session. */
+/** An item of a `select` for which the connection returns the text of a value of any length. */
+export function selectValue(column: MysqlColumn, value: string): string {
+  return isBinary(column.type) ? `convert(${value} using binary)` : asText(column, value);
+}
+
+/** As `asText` in a trigger, where times have the zone of the application's session. */
 export function asTextInTrigger(column: MysqlColumn, value: string): string {
   if (column.type !== 'timestamp') return asText(column, value);
-  return `cast('1970-01-01 00:00:00' + interval unix_timestamp(${value}) second as char)`;
+  const seconds = `unix_timestamp(${value})`;
+  const type = `datetime(${sizesOf(column)[0] ?? 0})`;
+  const utc = `cast('1970-01-01 00:00:00' + interval ${seconds} second as ${type})`;
+  // The zero date is the same in every zone.
+  return `if(${seconds} > 0, ${asText(column, utc)}, ${asText(column, value)})`;
 }
 
-/** A text as a value that is compared with the column, so that an index is used. */
-export function fromText({ isUnsigned, text: form, type }: MysqlColumn, text: string): string {
+const CASTS: Readonly<Record<string, string>> = {
+  datetime: 'datetime(6)',
+  timestamp: 'datetime(6)',
+  date: 'date',
+  time: 'time(6)',
+  float: 'float',
+  double: 'double',
+  uuid: 'uuid',
+  inet4: 'inet4',
+  inet6: 'inet6',
+};
+
+/**
+ * A text as a value that is compared with the column, so that an index is used. A cast makes the
+ * best of a text that does not fit: `spellMysqlKey` tells whether it does.
+ */
+export function fromText(column: MysqlColumn, text: string): string {
+  const { isUnsigned, text: form, type } = column;
   if (isBinary(type)) return `unhex(substr(${text}, 3))`;
   if (form !== undefined) {
     return `convert(${text} using ${form.charset}) collate ${form.collation}`;
   }
-  if (/int$|^(bit|year)$/.test(type)) return `cast(${text} as ${isUnsigned ? 'un' : ''}signed)`;
-  if (type === 'decimal') return `cast(${text} as decimal(65, 30))`;
-  if (type === 'datetime' || type === 'timestamp') return `cast(${text} as datetime(6))`;
-  if (type === 'date') return `cast(${text} as date)`;
-  return text;
+  // MySQL would give a bare parameter the type of the cast, and cut it to 2^63 - 1.
+  const cast = (to: string) => `cast(convert(${text} using utf8mb4) as ${to})`;
+  if (isWholeNumber(type)) return cast(isUnsigned || type === 'bit' ? 'unsigned' : 'signed');
+  const [precision = 65, scale = 30] = sizesOf(column);
+  const to = type === 'decimal' ? `decimal(${precision}, ${scale})` : CASTS[type];
+  return to === undefined ? text : cast(to);
 }

@@ -15,3 +15,18 @@ export function decimalOf(text: string): string | undefined {
   const power = Number(exponent) - fraction.length + digits.length - significant.length;
   return `${sign === '-' ? '-' : ''}${significant}e${power}`;
 }
+
+/** No database has a number with more digits in a key. */
+const MAX_POWER = 1000;
+
+/** Without an exponent or needless zeros: 1.5 for 150e-2. Undefined if it is no number. */
+export function plainDecimal(text: string): string | undefined {
+  const decimal = decimalOf(text);
+  if (decimal === undefined || decimal === '0') return decimal;
+  const [, sign = '', digits = '', exponent] = /^(-?)(\d+)e(.+)$/.exec(decimal) ?? [];
+  const power = Number(exponent);
+  if (!(Math.abs(power) <= MAX_POWER)) return undefined;
+  if (power >= 0) return sign + digits + '0'.repeat(power);
+  const padded = digits.padStart(1 - power, '0');
+  return `${sign}${padded.slice(0, power)}.${padded.slice(power)}`;
+}

@@ -1,0 +1,186 @@
+// Creates, replaces and removes the triggers of a reader in MariaDB and MySQL.
+import type { Clock, Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { messageOf } from '../shared/database-error.ts';
+import { Pause } from '../shared/pause.ts';
+import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
+import { withConnection } from '../shared/transaction.ts';
+import { errorNumberOf } from './from-mysql2.ts';
+import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
+import type { MysqlTable } from './mysql-source-table.ts';
+import { type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
+
+export interface InstalledTrigger {
+  readonly name: string;
+  readonly created: string;
+  readonly table: MysqlTableName;
+}
+
+const TRIGGERS = `
+  select trigger_name, cast(created as char), event_object_schema, event_object_table
+  from information_schema.triggers where left(trigger_name, 26) = ?`;
+/** A copy of the database has triggers with the same names, which must be left alone. */
+const CHANGE_TABLE = "concat('`', replace(database(), '`', '``'), '`.`coxswain_change`')";
+const WRITES_HERE = `(event_object_schema = database()
+  or locate(${CHANGE_TABLE}, action_statement) > 0)`;
+
+const LOCK_WAIT_TIMEOUT = 1205;
+const NO_SUCH_TRIGGER = 1360;
+const NEEDS_SUPER = 1419;
+const DENIED = 1142;
+const MAX_TRIES = 8;
+
+/** The triggers of a reader in these databases. */
+export async function readTriggers(
+  connection: SqlConnection,
+  reader: string,
+  schemas: readonly string[],
+): Promise<readonly InstalledTrigger[]> {
+  const found: (readonly InstalledTrigger[])[] = [];
+  for (const schema of new Set(schemas)) {
+    const condition = `event_object_schema = ? and ${WRITES_HERE}`;
+    found.push(await selectTriggers(connection, condition, [triggerPrefix(reader), schema]));
+  }
+  return found.flat();
+}
+
+async function selectTriggers(
+  connection: SqlConnection,
+  condition: string,
+  values: readonly string[],
+): Promise<readonly InstalledTrigger[]> {
+  const text = `${TRIGGERS} and ${condition} order by trigger_name`;
+  return (await connection.query(text, values)).rows.map(([name, created, schema, table]) => ({
+    name: String(name),
+    created: String(created),
+    table: { schema: String(schema), name: String(table) },
+  }));
+}
+
+/** The triggers go first, so that nothing is recorded for a reader that does not exist. */
+export async function removeReader(connection: SqlConnection, reader: string): Promise<void> {
+  for (const trigger of await selectTriggers(connection, WRITES_HERE, [triggerPrefix(reader)])) {
+    await dropTrigger(connection, trigger);
+  }
+  // Otherwise this would also lock the places where the application adds records.
+  await connection.query('set transaction isolation level read committed');
+  await connection.query('delete from coxswain_change where reader = ?', [reader]);
+  await connection.query('delete from coxswain_reader where id = ?', [reader]);
+}
+
+async function dropTrigger(connection: SqlConnection, trigger: InstalledTrigger): Promise<void> {
+  const name = qualifiedName({ schema: trigger.table.schema, name: trigger.name });
+  try {
+    await connection.query(`drop trigger ${name}`);
+  } catch (error) {
+    if (errorNumberOf(error) !== NO_SUCH_TRIGGER) throw error;
+  }
+}
+
+export interface MysqlInstallerOptions {
+  readonly database: SqlDatabase;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class MysqlInstaller {
+  readonly #options: MysqlInstallerOptions;
+
+  constructor(options: MysqlInstallerOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Creates new triggers before it drops the old ones, so that no change is missed in between. The
+   * tables in `intact` are captured already, and keep their triggers if those cannot be replaced.
+   */
+  async install(
+    planned: readonly MysqlTrigger[],
+    installed: readonly InstalledTrigger[],
+    intact: readonly MysqlTable[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { database, logger } = this.#options;
+    const present = new Map(installed.map((trigger) => [trigger.name, trigger]));
+    const missing = planned.filter(({ name, table }) => {
+      const found = present.get(name);
+      return found === undefined || !isSameTable(found.table, table);
+    });
+    const isUpgrade = ({ captured }: MysqlTrigger) => captured.every((one) => intact.includes(one));
+    for (const trigger of missing.filter((each) => !isUpgrade(each))) {
+      await this.#create(trigger, present.get(trigger.name), MAX_TRIES, signal);
+    }
+    const names = new Set(planned.map(({ name }) => name));
+    try {
+      for (const trigger of missing.filter(isUpgrade)) {
+        await this.#create(trigger, present.get(trigger.name), 1, signal);
+      }
+      for (const trigger of installed.filter(({ name }) => !names.has(name))) {
+        await withConnection(database, signal, (each) => dropTrigger(each, trigger));
+      }
+    } catch (error) {
+      if (errorNumberOf(error) === undefined) throw error;
+      const fact = 'outdated triggers remain until the next start';
+      const risk = 'with them, renaming a key column may make writes fail';
+      logger.warn({}, `${database.label}: ${fact}; ${risk}: ${messageOf(error)}`);
+    }
+  }
+
+  /** A table that was renamed has taken its trigger along: `stray` has the name that is needed. */
+  async #create(
+    trigger: MysqlTrigger,
+    stray: InstalledTrigger | undefined,
+    maxTries: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    try {
+      await this.whenFree(maxTries, signal, async (connection) => {
+        if (stray !== undefined) await dropTrigger(connection, stray);
+        await connection.query(trigger.statement);
+      });
+    } catch (error) {
+      const table = qualifiedName(trigger.table);
+      const remedy = new Map([
+        [DENIED, `: grant trigger on ${table} to current_user`],
+        [
+          NEEDS_SUPER,
+          ' while the binary log is on: set global log_bin_trust_function_creators = 1',
+        ],
+      ]).get(errorNumberOf(error) ?? 0);
+      if (remedy === undefined) throw error;
+      const message = `${this.#options.database.label}: this role may not create triggers`;
+      throw new CoxswainError('ERR_SCHEMA', `${message} on ${table}${remedy}`, { cause: error });
+    }
+  }
+
+  /** Triggers are only created or dropped when no transaction uses their table. */
+  async whenFree(
+    maxTries: number,
+    signal: AbortSignal,
+    work: (connection: SqlConnection) => Promise<void>,
+  ): Promise<void> {
+    const { clock, database } = this.#options;
+    for (let tries = 1; ; tries++) {
+      try {
+        return await withConnection(database, signal, work);
+      } catch (error) {
+        if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT || tries >= maxTries) throw error;
+        const delayMs = retryDelayMs(tries, { firstMs: 200, mostMs: 2000 }, Math.random());
+        await new Pause(clock).wait(delayMs, signal);
+      }
+    }
+  }
+
+  /** Removes a reader, and the tables of change records after the last one. */
+  uninstall(reader: string | undefined, signal: AbortSignal): Promise<void> {
+    return this.whenFree(MAX_TRIES, signal, async (connection) => {
+      const exists = `select 1 from information_schema.tables
+        where table_schema = database() and table_name = 'coxswain_reader'`;
+      if ((await connection.query(exists)).rows.length === 0) return;
+      if (reader !== undefined) await removeReader(connection, reader);
+      const { rows } = await connection.query('select id from coxswain_reader limit 1');
+      if (rows.length === 0) await connection.query('drop table coxswain_change, coxswain_reader');
+    });
+  }
+}

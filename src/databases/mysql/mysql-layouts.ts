@@ -1,0 +1,72 @@
+// The state of the tables and triggers of a source in MariaDB or MySQL. A cursor has it, and a
+// table whose state differs from that in the cursor is copied again.
+import type { SqlConnection } from '../shared/sql-database.ts';
+import { hashText } from '../shared/sql-text.ts';
+import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
+import { isSameTable, qualifiedName } from './mysql-foreign-keys.ts';
+import { type InstalledTrigger, readTriggers } from './mysql-installer.ts';
+import { askIfAllowed, type MysqlServer, readServer, readStorageIds } from './mysql-server.ts';
+import type { MysqlTable } from './mysql-source-table.ts';
+
+export interface MysqlLayouts {
+  /** For each table, since when its changes have been captured, and with which columns. */
+  readonly layouts: Readonly<Record<string, string>>;
+  readonly traits?: TableTraits | undefined;
+}
+
+export interface MysqlState extends MysqlLayouts {
+  readonly server: MysqlServer;
+  readonly installed: readonly InstalledTrigger[];
+}
+
+export async function readState(
+  connection: SqlConnection,
+  tables: readonly MysqlTable[],
+  reader: string,
+): Promise<MysqlState> {
+  const server = await readServer(connection);
+  const parents = tables.flatMap(({ cascades }) => cascades.map(({ parent }) => parent.schema));
+  const installed = await readTriggers(connection, reader, [server.schema, ...parents]);
+  const storage = await readStorageIds(connection, server, tables);
+  const layouts = tables.map((table) => {
+    const own = installed.filter((trigger) => isSameTable(trigger.table, table));
+    const triggers = JSON.stringify(own.map(({ created, name }) => [name, created]));
+    return [table.shape.name, `${hashText(triggers)}/${table.layout}`];
+  });
+  const traits = tables.map(({ cascades, mapping, shape }, at) => {
+    const above = installed
+      .filter(({ table }) => cascades.some(({ parent }) => isSameTable(parent, table)))
+      .map((trigger) => `t${hashText(JSON.stringify(trigger))}`);
+    const key = `k${hashText(JSON.stringify(shape.key))}`;
+    const start = server.start === undefined ? [] : [`s${server.start}`];
+    return [shape.name, [mappingTrait(mapping), key, ...above, ...(storage[at] ?? []), ...start]];
+  });
+  return {
+    server,
+    installed,
+    layouts: Object.fromEntries(layouts),
+    traits: Object.fromEntries(traits),
+  };
+}
+
+/** Whether all changes of a table have been captured between two states. */
+export function isIntact(table: string, known: MysqlLayouts, now: MysqlLayouts): boolean {
+  return (
+    known.layouts[table] === now.layouts[table] &&
+    !hasLostTrait(traitsOf(known.traits, table), traitsOf(now.traits, table))
+  );
+}
+
+/** A text that differs once a table or one of its parents is altered. It is quick to read. */
+export async function readDefinitions(
+  connection: SqlConnection,
+  tables: readonly MysqlTable[],
+): Promise<string> {
+  const all = tables.flatMap((table) => [table, ...table.cascades.map(({ parent }) => parent)]);
+  const definitions: string[] = [];
+  for (const name of new Set(all.map(qualifiedName))) {
+    const [row] = (await askIfAllowed(connection, `show create table ${name}`)) ?? [];
+    definitions.push(String(row?.[1]).replace(/ AUTO_INCREMENT=\d+/, ''));
+  }
+  return hashText(definitions.join());
+}

@@ -1,0 +1,83 @@
+// What a server of MariaDB or MySQL does to rows without running a trigger, and how that shows.
+import { sqlStateOf } from '../shared/database-error.ts';
+import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
+import type { MysqlTableName } from './mysql-foreign-keys.ts';
+
+export interface MysqlServer {
+  readonly isMariadb: boolean;
+  readonly schema: string;
+  readonly account: string;
+  readonly isReadOnly: boolean;
+  /**
+   * It differs after each start of a server that shows commits before they are on disk. A crash
+   * takes those back, together with their change records. Undefined if commits are durable.
+   */
+  readonly start: string | undefined;
+}
+
+/** The upper bits of `uuid_short()` are the time at which the server was started. */
+const SERVER = `
+  select version() like '%MariaDB%', database(), current_user(), @@global.read_only in (1, 'ON'),
+    if(@@innodb_flush_log_at_trx_commit in (1, 3), null, cast(uuid_short() >> 24 as char))`;
+
+export async function readServer(connection: SqlConnection): Promise<MysqlServer> {
+  const [isMariadb, schema, account, isReadOnly, start] =
+    (await connection.query(SERVER)).rows[0] ?? [];
+  return {
+    isMariadb: isMariadb === '1',
+    schema: schema ?? '',
+    account: String(account),
+    isReadOnly: isReadOnly === '1',
+    start: start ?? undefined,
+  };
+}
+
+/** Undefined if this role may not ask, or the server does not know the statement. */
+export async function askIfAllowed(
+  connection: SqlConnection,
+  text: string,
+): Promise<SqlResult['rows'] | undefined> {
+  try {
+    return (await connection.query(text)).rows;
+  } catch (error) {
+    if (sqlStateOf(error)?.startsWith('42') === true) return undefined;
+    throw error;
+  }
+}
+
+export async function isReplica(connection: SqlConnection, server: MysqlServer): Promise<boolean> {
+  const text = server.isMariadb ? 'show all replicas status' : 'show replica status';
+  const sources = await askIfAllowed(connection, text);
+  if (sources !== undefined) return sources.length > 0;
+  if (!server.isMariadb) return server.isReadOnly;
+  const [row] = (await askIfAllowed(connection, "show global status like 'Slaves_running'")) ?? [];
+  return Number(row?.[1]) > 0;
+}
+
+/**
+ * InnoDB's numbers for each table and its partitions. `truncate`, and dropping or exchanging a
+ * partition, take a number away. There are none without the right `process`.
+ */
+export async function readStorageIds(
+  connection: SqlConnection,
+  { isMariadb, schema }: MysqlServer,
+  tables: readonly MysqlTableName[],
+): Promise<readonly (readonly string[])[]> {
+  const view = `information_schema.${isMariadb ? 'innodb_sys_tables' : 'innodb_tables'}`;
+  const folder = schema.replace(/\W/g, '%');
+  const text = `select name, cast(table_id as char) from ${view} where name like '${folder}/%'`;
+  const rows = (await askIfAllowed(connection, text)) ?? [];
+  return tables.map(({ name }) => {
+    const file = new RegExp(`^${filePattern(schema)}/${filePattern(name)}(#[pP]#|$)`);
+    return rows.filter(([each]) => file.test(String(each))).map(([, id]) => `i${id}`);
+  });
+}
+
+/** InnoDB has the names of files: a space is `@0020`, and many letters have shorter codes. */
+function filePattern(name: string): string {
+  return name.replace(/\W/g, (character) => {
+    const code = character.charCodeAt(0);
+    const long = code.toString(16).padStart(4, '0');
+    return code < 128 ? `@${long}` : `@(${long}|[^/#]{2})`;
+  });
+}

@@ -1,0 +1,49 @@
+// Warns of streams that no longer read their change records, which then pile up in the source.
+//
+// The default name of a stream is made from its tables. So a deployment that changes the list of
+// tables starts a new stream, and abandons the old one without anybody meaning to.
+import type { Clock, Logger } from '../../contracts/index.ts';
+
+export interface OtherReader {
+  readonly id: string;
+  readonly stream: string;
+  /** For how long it has not reported its progress, by the clock of the source. */
+  readonly idleMs: number;
+}
+
+/** A running stream reports every ten seconds. */
+const MIN_IDLE_MS = 15_000;
+/** A stream that has run beside this one may be paused, or wait for its target. */
+const MAX_IDLE_MS = 3_600_000;
+
+export class IdleReaders {
+  readonly #label: string;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #startedAt: number;
+  #reported = new Set<string>();
+
+  constructor(label: string, clock: Clock, logger: Logger) {
+    this.#label = label;
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#startedAt = clock.now();
+  }
+
+  /** Warns once of each reader, until it has run again. */
+  report(readers: readonly OtherReader[]): void {
+    const runningMs = this.#clock.now() - this.#startedAt;
+    const limitMs = Math.max(MIN_IDLE_MS, Math.min(runningMs, MAX_IDLE_MS));
+    const idle = readers.filter(
+      ({ id, idleMs }) => idleMs >= (this.#reported.has(id) ? MIN_IDLE_MS : limitMs),
+    );
+    for (const { id, idleMs, stream } of idle) {
+      if (this.#reported.has(id)) continue;
+      const fact = `the stream "${stream}" is not running, so its change records pile up`;
+      const call = 'syncTables({ …its former options, start: false })';
+      const remedy = `if it was replaced or given up, call uninstall() on ${call}`;
+      this.#logger.warn({ stream, idleMs }, `${this.#label}: ${fact} for up to a week; ${remedy}`);
+    }
+    this.#reported = new Set(idle.map(({ id }) => id));
+  }
+}

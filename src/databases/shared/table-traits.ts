@@ -1,0 +1,31 @@
+// Notices that rows have changed although no trigger ran.
+//
+// A trait is a fact about a table, such as the file of a partition or the name of an enum value. A
+// cursor lists the traits of each table. When one of them no longer holds, the table is copied
+// again. A new trait means nothing, so adding an enum value or an empty partition costs no copy.
+import { hashText } from './sql-text.ts';
+import type { TableMapping } from './table-options.ts';
+
+/** By the name of the table. */
+export type TableTraits = Readonly<Record<string, readonly string[]>>;
+
+/** A cursor from before 0.2 has no traits. */
+export function traitsOf(traits: TableTraits | undefined, table: string): readonly string[] {
+  return traits !== undefined && Object.hasOwn(traits, table) ? (traits[table] ?? []) : [];
+}
+
+export function hasLostTrait(known: readonly string[], now: readonly string[]): boolean {
+  const present = new Set(now);
+  return known.some((trait) => !present.has(trait));
+}
+
+/** It differs once the rows go to another table or to other columns, or other rows go there. */
+export function mappingTrait({ columns, deletedColumn, target }: TableMapping): string {
+  const renamed = [...(columns ?? [])].filter(([from, to]) => from !== to).sort();
+  return `m${hashText(JSON.stringify([target, renamed, deletedColumn]))}`;
+}
+
+/** The end of the layout of a table. It is empty without a condition, as in cursors before 0.2. */
+export function conditionSuffix(condition: string | undefined): string {
+  return condition === undefined ? '' : `/${hashText(condition)}`;
+}
