@@ -53,6 +53,8 @@ export async function startPostgres(
   );
   const ended = once(server, 'exit');
   await isReady(createInterface(server.stderr), ended);
+  // A server whose log nobody reads would block once the pipe is full.
+  server.stderr.resume();
   const stop = async () => {
     server.kill('SIGINT');
     await ended;
@@ -60,7 +62,14 @@ export async function startPostgres(
   return { port: used, pid: server.pid, stop };
 }
 
-async function findPort(): Promise<number> {
+/** Starts an empty server. `stop` removes its folder. */
+export async function startNewPostgres(programs: string): Promise<PostgresProcess> {
+  const { folder, remove } = await createData(programs);
+  const server = await startPostgres(programs, folder, ['max_connections=200']);
+  return { ...server, stop: () => server.stop().then(remove) };
+}
+
+export async function findPort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();

@@ -1,0 +1,38 @@
+// Decides whether the library may refuse a schema, and carries out the remedy that it proposes.
+import type { Side } from './create-schema.ts';
+import { messageOf } from './database.ts';
+import type { Trait } from './plan.ts';
+import { Broken, type World } from './world.ts';
+
+const REMEDY = /: ((?:create|alter|drop|grant) .*)$/s;
+
+export function hasRemedy(message: string): boolean {
+  return REMEDY.test(message);
+}
+
+/** The database that has the cause of a justified refusal; undefined for any other refusal. */
+export function findCause(world: World, message: string): Side | undefined {
+  const { plan, tables } = world;
+  const has = (trait: Trait) => tables.some(({ traits }) => traits.includes(trait));
+  if (has('unlogged') && message.includes('unlogged')) return 'source';
+  if (plan.target === 'proposed statements') return world.hasTarget ? undefined : 'target';
+  if (plan.target !== 'same schema') return undefined;
+  // Only PostgreSQL can switch triggers off, and then those of the target's own would stop as well.
+  const runsTriggers =
+    plan.to !== 'postgres' || world.has('plain target role') || has('target trigger');
+  if (runsTriggers && /\b(stamp|audit)_\d/.test(message)) return 'target';
+  const loose = tables.filter(({ traits }) => traits.includes('loose key'));
+  return loose.some(({ name }) => message.includes(name)) ? 'target' : undefined;
+}
+
+export async function runRemedy(world: World, side: Side, message: string): Promise<void> {
+  const [, statements] = REMEDY.exec(message) ?? [];
+  if (statements === undefined) throw new Broken('remedy fails', `none is proposed: ${message}`);
+  try {
+    await world.run(side, [statements]);
+  } catch (error) {
+    throw new Broken('remedy fails', `${messageOf(error)}, after: ${message}`);
+  }
+  await world[side].grant(side);
+  world.count('remedies run');
+}

@@ -1,0 +1,304 @@
+// Carries out a plan between two real databases, and checks three rules:
+//
+// 1. After `caughtUp`, each row is equal in the target or listed as rejected. What cannot work is
+//    refused at the start, with a remedy that works (`judge.ts`, `refusals.ts`).
+// 2. The application's own writes never fail because of the library (`application.ts`).
+// 3. One row, or one table, never holds up the others (`#expectOthers`).
+//
+// A seed fixes every statement, but not when the servers run them. A race may need several replays.
+import { Application } from './application.ts';
+import { SchemaWriter } from './create-schema.ts';
+import { type Database, type Library, messageOf } from './database.ts';
+import { Dice } from './dice.ts';
+import { Judge } from './judge.ts';
+import { Migrations } from './migrations.ts';
+import { type Plan, relatedTables, type Step, type Table } from './plan.ts';
+import { quote } from './sql.ts';
+import { Stream } from './stream.ts';
+import { Broken, type Fault, World } from './world.ts';
+
+export interface Failure {
+  /** `search fails`: a statement of the search itself has failed. */
+  readonly fault: Fault | 'search fails';
+  readonly message: string;
+}
+
+export interface Report {
+  readonly failure: Failure | undefined;
+  /** How often each thing has happened. */
+  readonly events: ReadonlyMap<string, number>;
+}
+
+export interface Stage {
+  readonly library: Library;
+  readonly source: Database;
+  readonly target: Database;
+}
+
+const HOUR_MS = 3_600_000;
+/** If a target refuses more rows, their tables may wait until somebody corrects them. */
+const MAX_REJECTED = 100;
+
+export async function simulateTables(
+  plan: Plan,
+  { library, source, target }: Stage,
+  trace: (line: string) => void = () => undefined,
+): Promise<Report> {
+  const world = new World(plan, source, target, trace);
+  const stream = new Stream(world, library);
+  const cuts = source.line.cuts + target.line.cuts;
+  let failure: Failure | undefined;
+  try {
+    await new Run(world, stream).run();
+  } catch (error) {
+    const fault = error instanceof Broken ? error.fault : 'search fails';
+    failure = { fault, message: messageOf(error) };
+  }
+  for (const { line } of [source, target]) line.spare();
+  await stream.stop();
+  world.count('connections lost', source.line.cuts + target.line.cuts - cuts);
+  return { failure, events: world.events };
+}
+
+class Run {
+  readonly #world: World;
+  readonly #stream: Stream;
+  readonly #judge: Judge;
+  readonly #application: Application;
+  readonly #migrations: Migrations;
+
+  constructor(world: World, stream: Stream) {
+    this.#world = world;
+    this.#stream = stream;
+    this.#judge = new Judge(world);
+    this.#application = new Application(world, world.source.application[0]);
+    this.#migrations = new Migrations(world, async () => void (await this.#check()));
+  }
+
+  async run(): Promise<void> {
+    const world = this.#world;
+    const { plan } = world;
+    for (const side of ['source', 'target'] as const) {
+      await world[side].reset();
+      const hasTables = side === 'source' || world.hasTarget;
+      if (hasTables) await world.run(side, new SchemaWriter(plan, side).createAll());
+      await world[side].grant(side);
+    }
+    for (const event of [plan.target, ...plan.settings]) world.count(`plan: ${event}`);
+    for (const trait of plan.tables.flatMap(({ traits }) => traits)) world.count(`table: ${trait}`);
+    for (const step of plan.steps) await this.#take(step);
+  }
+
+  async #take(step: Step): Promise<unknown> {
+    const { action } = step;
+    const [world, stream] = [this.#world, this.#stream];
+    switch (action) {
+      case 'start':
+        return stream.start();
+      case 'stop':
+        world.count('restarts', Number(stream.isRunning));
+        return stream.stop();
+      case 'check':
+        return this.#check();
+      case 'copy':
+        return (await this.#check()) && stream.call('copy', (sync) => sync.copy());
+      case 'pass an hour':
+        world.trace('an hour passes');
+        return stream.pass(HOUR_MS);
+      case 'cut source':
+      case 'cut target':
+        world.trace(`${action} after ${step.count} answers`);
+        return world[action === 'cut source' ? 'source' : 'target'].line.cutAfter(step.count);
+      case 'roll back':
+        return this.#application.write('delete', step, 'rollback');
+      case 'commit late':
+        return this.#commitLate(step);
+      case 'change list':
+        return this.#changeList(step);
+      case 'break table':
+        return this.#breakTable(step);
+      case 'uninstall':
+        return this.#uninstall();
+      case 'insert':
+      case 'update':
+      case 'change key':
+      case 'change parent':
+      case 'rotate unique':
+      case 'replace':
+      case 'delete':
+      case 'truncate':
+        return this.#application.write(action, step);
+      default:
+        return this.#migrations.apply(action, step);
+    }
+  }
+
+  /** The tables that may wait, because the target refuses too many rows. */
+  async #findAiling(): Promise<readonly Table[]> {
+    const counts = new Map<Table, number>();
+    for (const table of this.#world.listed) {
+      const mayBeUnfit = this.#world.has('extremes') || table.columns.some(isLimited);
+      const rows = mayBeUnfit ? await this.#judge.read('source', table) : new Map();
+      counts.set(table, this.#judge.findUnfit(table, rows).size);
+    }
+    const ailing = this.#world.listed.filter((table) => this.#judge.isTainted(table));
+    let rows = 0;
+    // Rows that refer to a refused row are refused as well.
+    for (const table of ailing) {
+      const isBound = table.references.length > 0 || table.columns.some((each) => each.isUnique);
+      rows += isBound ? (await this.#judge.read('source', table)).size : (counts.get(table) ?? 0);
+    }
+    return rows > MAX_REJECTED ? ailing : [];
+  }
+
+  /** Returns false if some tables were not judged. */
+  async #check(): Promise<boolean> {
+    const [world, stream] = [this.#world, this.#stream];
+    await stream.start();
+    const ailing = await this.#findAiling();
+    if (ailing.length > 0) {
+      await this.#expectOthers(ailing);
+      return false;
+    }
+    await stream.catchUp();
+    if (this.#isSwept()) {
+      for (const { line } of [world.source, world.target]) line.spare();
+      await stream.catchUp();
+      world.trace('an hour passes');
+      stream.pass(HOUR_MS);
+      await stream.catchUp();
+    }
+    const tables = world.listed;
+    // A row that waited for one that did not fit is only tried again twice a minute.
+    if (this.#isSwept() || tables.some((table) => this.#judge.isTainted(table))) {
+      await stream.call('retry', (sync) => sync.retry());
+    }
+    const rejected = await stream.rejected();
+    world.count('rows compared', await this.#judge.compare(tables, rejected));
+    world.count('rows rightly rejected', rejected.length);
+    world.count('checks');
+    return true;
+  }
+
+  #isSwept(): boolean {
+    return this.#world.needsSweep || this.#world.has('timestamps');
+  }
+
+  /** The tables that have nothing to do with the ailing ones must become equal. */
+  async #expectOthers(ailing: readonly Table[]): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    const excused = ailing.flatMap(({ id }) => [...relatedTables(world.tables, id)]);
+    const others = world.listed.filter(({ id }) => !excused.includes(id));
+    if (others.length === 0) return;
+    world.trace(`waiting for ${others.map(({ name }) => name).join(', ')}`);
+    let difference = '';
+    const areEqual = async () => {
+      try {
+        // The list itself may need the ailing table.
+        await this.#judge.compare(others, await stream.rejected().catch(() => []));
+        return true;
+      } catch (error) {
+        if (!(error instanceof Broken)) throw error;
+        if (this.#isSwept() && difference === '') stream.pass(HOUR_MS);
+        difference = difference === '' || !this.#isSwept() ? error.message : '';
+        return false;
+      }
+    };
+    await stream.waitUntil('table held up', areEqual).catch((error) => {
+      if (error instanceof Broken) error.message += `; ${difference}`;
+      throw error;
+    });
+    world.count('checks beside a table that cannot be written');
+  }
+
+  /** A transaction begins before another one, and commits after the stream has passed both. */
+  async #commitLate(step: Step): Promise<void> {
+    const world = this.#world;
+    if (world.plan.from === 'sqlite' || world.has('timestamps') || !(await this.#check())) return;
+    const slow = new Application(world, world.source.application[1]);
+    const one = { ...step, count: 1 };
+    const statements = await slow.prepare('insert', one, true);
+    const later = await this.#application.prepare('insert', { ...one, salt: step.salt + 1 }, true);
+    const table = world.table(step.table);
+    // Without a column of its own in the key, the second row might wait for the first one.
+    const isJoinTable = table?.references.some(({ columns }) =>
+      columns.includes(table.key.at(-1) ?? 0),
+    );
+    if (isJoinTable || statements.length === 0 || !(await slow.send(['begin', ...statements])))
+      return;
+    try {
+      await this.#application.send(later);
+      await this.#stream.catchUp();
+    } finally {
+      await slow.send(['commit']);
+    }
+    world.count('late commits');
+  }
+
+  async #changeList({ table: id }: Step): Promise<void> {
+    const world = this.#world;
+    const related = relatedTables(world.tables, id);
+    if (!world.hasTarget || world.table(id) === undefined) return;
+    if (world.unlisted.has(id)) for (const each of related) world.unlisted.delete(each);
+    else if (related.size < world.listed.length)
+      for (const each of related) world.unlisted.add(each);
+    else return;
+    await this.#stream.stop();
+    await this.#stream.start();
+    world.count('changed lists');
+  }
+
+  /** A migration reaches only one of the databases, while the application writes to all tables. */
+  async #breakTable(step: Step): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    const table = world.listed.find(({ id }) => id === step.table);
+    if (table === undefined || table.traits.includes('audit table') || !(await this.#check()))
+      return;
+    // A missing table of the target would be created again.
+    const sides =
+      world.plan.target === 'createTables'
+        ? (['source'] as const)
+        : (['source', 'target'] as const);
+    const side = sides[new Dice(step.salt).below(sides.length + 1)];
+    const rename = (from: string, to: string) =>
+      side ? world.run(side, [`alter table ${from} rename to ${to}`]) : undefined;
+    const name = quote(world[side ?? 'source'].kind, table);
+    stream.listen();
+    if (side === undefined) await this.#migrations.addColumn(table, step, ['source']);
+    if (side === 'source') await this.#application.write('insert', step);
+    await rename(name, 'moved');
+    const related = relatedTables(world.tables, table.id);
+    for (const { id } of world.tables.filter(
+      (each) => side !== 'source' || !related.has(each.id),
+    )) {
+      await this.#application.write('insert', {
+        ...step,
+        table: id,
+        count: 2,
+        salt: step.salt + 1,
+      });
+    }
+    const others = side === 'source' ? [] : await this.#findAiling();
+    await this.#expectOthers([table, ...others]);
+    await rename('moved', name);
+    if (side === undefined) await stream.catchUp(true);
+    world.count('broken tables');
+  }
+
+  async #uninstall(): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    await stream.start();
+    for (const { line } of [world.source, world.target]) line.spare();
+    await stream.call('uninstall', (sync) => sync.uninstall());
+    await stream.stop();
+    for (const side of ['source', 'target'] as const) {
+      const left = await world[side].findInstalled();
+      if (left.length > 0) throw new Broken('objects left', `in the ${side}: ${left.join(', ')}`);
+    }
+    world.count('uninstalls');
+  }
+}
+
+function isLimited({ type }: Table['columns'][number]): boolean {
+  return type === 'checked' || type.startsWith('large');
+}

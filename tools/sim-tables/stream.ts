@@ -1,0 +1,215 @@
+// The replication under test, used through its public API alone.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Clock } from 'coxswain';
+import type { RejectedRow, SyncTablesOptions, TableSync } from 'coxswain/databases';
+import { fieldOf, type Library, messageOf } from './database.ts';
+import { findCause, hasRemedy, runRemedy } from './refusals.ts';
+import { Broken, type Fault, type World } from './world.ts';
+
+const MAX_REMEDIES = 12;
+/** After so many failed attempts without a cut, the next one would fail as well. */
+const MAX_ERRORS = 10;
+const MAX_WAIT_MS = 30_000;
+/** No plan has nearly as many rows, so a copy that has written more goes round in circles. */
+const MAX_RECORDS = 50_000;
+const TICK_MS = 10;
+/** Longer than any interval at which the library tries something again. */
+const RETRY_MS = 61_000;
+
+/** The time of the system, with jumps: nobody waits for an hourly sweep. */
+class JumpingClock implements Clock {
+  aheadMs = 0;
+
+  now(): number {
+    return performance.now() + this.aheadMs;
+  }
+
+  wallMs(): number {
+    return Date.now();
+  }
+
+  after(delayMs: number, callback: () => void): () => void {
+    const timer = setTimeout(callback, delayMs);
+    return () => clearTimeout(timer);
+  }
+
+  soon(callback: () => void): void {
+    setImmediate(callback);
+  }
+}
+
+export class Stream {
+  readonly #world: World;
+  readonly #library: Library;
+  readonly #clock = new JumpingClock();
+  #sync: TableSync | undefined;
+  /** The last warning or error. */
+  #complaint = '';
+
+  constructor(world: World, library: Library) {
+    this.#world = world;
+    this.#library = library;
+  }
+
+  get isRunning(): boolean {
+    return this.#sync !== undefined;
+  }
+
+  pass(ms: number): void {
+    this.#clock.aheadMs += ms;
+  }
+
+  #options(): SyncTablesOptions {
+    const world = this.#world;
+    const hasOldCharset = world.has('old charset');
+    const open = (side: 'source' | 'target') =>
+      world[side].forLibrary(this.#library, {
+        isPlain: world.has(`plain ${side} role`),
+        hasOldCharset,
+      });
+    const chosen = {
+      tables: world.listed.map(({ name }) => name),
+      ...(world.has('named stream') && { name: 'search' }),
+      ...(world.has('notify') && { notify: true }),
+      ...(world.has('timestamps') && { capture: 'timestamps' as const }),
+      ...(world.plan.target === 'createTables' && { createTables: true }),
+    };
+    world.trace(`syncTables(${JSON.stringify(chosen)})`);
+    const complain = (_: unknown, message: string) => {
+      this.#complaint = message;
+      world.trace(`  logged: ${message}`);
+    };
+    const logger = {
+      debug: () => undefined,
+      info: () => undefined,
+      warn: complain,
+      error: complain,
+    };
+    const { pollMs } = world.plan;
+    return {
+      ...chosen,
+      from: open('source'),
+      to: open('target'),
+      pollMs,
+      logger,
+      clock: this.#clock,
+    };
+  }
+
+  #cuts(): number {
+    return this.#world.source.line.cuts + this.#world.target.line.cuts;
+  }
+
+  /** A call that has lost its connection is made again. */
+  async #survive<T>(call: () => Promise<T>): Promise<T> {
+    for (;;) {
+      const cuts = this.#cuts();
+      try {
+        return await call();
+      } catch (error) {
+        if (this.#cuts() === cuts) throw error;
+        await sleep(TICK_MS);
+      }
+    }
+  }
+
+  async start(): Promise<TableSync> {
+    const world = this.#world;
+    for (let remedies = 0; this.#sync === undefined; remedies++) {
+      try {
+        this.#sync = await this.#survive(() => this.#library.syncTables(this.#options()));
+      } catch (error) {
+        const message = messageOf(error);
+        world.trace(`  ${fieldOf(error, 'code')}: ${message}`);
+        const side =
+          fieldOf(error, 'code') === 'ERR_SCHEMA' ? findCause(world, message) : undefined;
+        if (side === undefined) throw new Broken('schema refused', message);
+        if (remedies === MAX_REMEDIES) throw new Broken('remedy fails', `again: ${message}`);
+        await runRemedy(world, side, message);
+      }
+    }
+    world.hasTarget = true;
+    return this.#sync;
+  }
+
+  async stop(): Promise<void> {
+    const sync = this.#sync;
+    this.#sync = undefined;
+    if (sync !== undefined) this.#world.trace('close()');
+    await sync?.close();
+  }
+
+  /** Calls a method that must succeed. */
+  async call<T>(name: string, call: (sync: TableSync) => Promise<T>): Promise<T> {
+    const sync = await this.start();
+    if (name !== 'rejected') this.#world.trace(`${name}()`);
+    let isSettled = false;
+    const result = this.#survive(() => call(sync)).finally(() => {
+      isSettled = true;
+    });
+    const settled = result.catch(() => undefined);
+    await this.waitUntil('never catches up', async () => isSettled, settled);
+    return result.catch((error) => {
+      throw new Broken('call fails', `${name}: ${messageOf(error)}`);
+    });
+  }
+
+  rejected(): Promise<readonly RejectedRow[]> {
+    return this.call('rejected', (sync) => sync.rejected());
+  }
+
+  /** Forgets earlier warnings, so that `catchUp` runs no remedy that is out of date. */
+  listen(): void {
+    this.#complaint = '';
+  }
+
+  /** With `needsRemedy`, the target lacks something, and the library has to say what to run. */
+  async catchUp(needsRemedy = false): Promise<void> {
+    const sync = await this.start();
+    this.#world.trace('caughtUp()');
+    const ended = new AbortController();
+    let [isDone, mayRun] = [false, needsRemedy];
+    // A call may reject while a table is suspended, and a later one must resolve.
+    const ask = async () => {
+      while (!isDone && !ended.signal.aborted) {
+        try {
+          await sync.caughtUp({ signal: ended.signal });
+          isDone = true;
+        } catch (error) {
+          if (!ended.signal.aborted) this.#complaint = messageOf(error);
+          this.pass(RETRY_MS);
+          await sleep(5 * TICK_MS);
+        }
+      }
+    };
+    const condition = async () => {
+      if (!mayRun || !hasRemedy(this.#complaint)) return isDone;
+      mayRun = false;
+      await runRemedy(this.#world, 'target', this.#complaint);
+      return isDone;
+    };
+    await this.waitUntil('never catches up', condition, ask()).finally(() => ended.abort());
+  }
+
+  /** Waits while the library makes progress. `wake` makes it look at the condition at once. */
+  async waitUntil(
+    fault: Fault,
+    isMet: () => Promise<boolean>,
+    wake?: Promise<unknown>,
+  ): Promise<void> {
+    const sync = await this.start();
+    const failures = () => sync.status().errorCount - 2 * this.#cuts();
+    const [before, began] = [failures(), performance.now()];
+    for (let ticks = 1; !(await isMet()); ticks++) {
+      const { reason = this.#complaint, recordsSynced, state } = sync.status();
+      const isLate = performance.now() - began > MAX_WAIT_MS || recordsSynced > MAX_RECORDS;
+      if (state === 'stopped' || failures() - before > MAX_ERRORS || isLate) {
+        throw new Broken(fault, `${state}${isLate ? ' for too long' : ''}: ${reason}`);
+      }
+      // This ends the backoff after an error.
+      if (state === 'retrying') sync.resume();
+      if (ticks % 50 === 0) this.pass(RETRY_MS);
+      await Promise.race([sleep(TICK_MS), ...(wake === undefined ? [] : [wake])]);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+// The servers of a search, and the databases in them. Runs that take place at the same time have
+// databases of their own; a later run uses them again.
+import { randomBytes } from 'node:crypto';
+import type { Database, Library } from './database.ts';
+import type { Kind, Plan } from './plan.ts';
+import { findServer, type Server, type ServerChoice } from './servers.ts';
+import { type Report, simulateTables } from './simulate-tables.ts';
+
+export class Workshop {
+  /** Why there is no server of a kind. */
+  readonly missing = new Map<Kind, string>();
+  readonly #library: Library;
+  readonly #servers = new Map<Kind, Server>();
+  readonly #all: Database[] = [];
+  readonly #idle = new Set<Database>();
+
+  constructor(library: Library) {
+    this.#library = library;
+  }
+
+  async open(kinds: readonly Kind[], choices: readonly ServerChoice[]): Promise<void> {
+    const find = async (kind: Kind) => {
+      const found = await findServer(kind, choices);
+      if (typeof found === 'string') this.missing.set(kind, found);
+      else this.#servers.set(kind, found);
+    };
+    await Promise.all([...new Set(kinds)].map(find));
+  }
+
+  canRun({ from, to }: Plan): boolean {
+    return this.#servers.has(from) && this.#servers.has(to);
+  }
+
+  async run(plan: Plan, trace?: (line: string) => void): Promise<Report> {
+    const [source, target] = [await this.#take(plan.from), await this.#take(plan.to)];
+    const report = await simulateTables(plan, { library: this.#library, source, target }, trace);
+    // After such a failure, a session may be broken or in a transaction.
+    const isSound = !/^(search|application) fails$/.test(report.failure?.fault ?? '');
+    if (isSound) this.#idle.add(source).add(target);
+    return report;
+  }
+
+  async #take(kind: Kind): Promise<Database> {
+    const idle = [...this.#idle].find((database) => database.kind === kind);
+    if (idle !== undefined && this.#idle.delete(idle)) return idle;
+    const server = this.#servers.get(kind);
+    if (server === undefined) throw new Error(`${kind} is missing: ${this.missing.get(kind)}`);
+    const database = await server.open(`coxswain_sim_${randomBytes(4).toString('hex')}`);
+    this.#all.push(database);
+    return database;
+  }
+
+  async close(): Promise<void> {
+    try {
+      for (const database of this.#all.splice(0)) await database.close();
+    } finally {
+      await Promise.all([...this.#servers.values()].map((server) => server.stop()));
+    }
+  }
+}
