@@ -27,6 +27,11 @@ export interface Batch {
   /** How far the copies of whole tables have come. Only its writer understands it. */
   readonly progress: string;
   readonly changes: readonly Change[];
+  /**
+   * Rows that could not be read or converted, and have no entry in `changes`. They are kept like
+   * the sink's own rejected rows. Only a sink with `supports.refusedRows` is given any.
+   */
+  readonly refused?: readonly Omit<RejectedRow, 'sinceMs'>[] | undefined;
 }
 
 /** A foreign key by which the sink deletes rows of `child` together with their row of `parent`. */
@@ -48,6 +53,8 @@ export interface ChangeSink {
      * the last one moves the cursor. Undefined: any number.
      */
     readonly transactionRows?: number;
+    /** Whether `apply` keeps `Batch.refused`. */
+    readonly refusedRows?: boolean;
   };
   /**
    * Where the sink deletes more than it is told to, as `prepare` has found. Such rows are added to
