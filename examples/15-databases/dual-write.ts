@@ -4,10 +4,6 @@ import type pg from 'pg';
 import type { Output } from '../01-memory-cluster/output.ts';
 import type { Servers } from './servers.ts';
 
-const SHUT = `alter database successor allow_connections false;
-  select pg_terminate_backend(pid) from pg_stat_activity where datname = 'successor'`;
-const OPEN = 'alter database successor allow_connections true';
-
 export async function writeToBoth(out: Output, servers: Servers): Promise<void> {
   const { shop } = servers;
   const successor = await servers.create('successor');
@@ -22,11 +18,13 @@ export async function writeToBoth(out: Output, servers: Servers): Promise<void> 
   };
 
   await order('milk');
-  await shop.query(SHUT);
+  const { database } = successor.options;
+  await shop.query(`alter database ${database} allow_connections false;
+    select pg_terminate_backend(pid) from pg_stat_activity where datname = '${database}'`);
   out.say('the second database is shut');
   await order('sugar');
   out.say(`the replication says: ${sync.status().recentErrors.at(-1)?.message}`);
-  await shop.query(OPEN);
+  await shop.query(`alter database ${database} allow_connections true`);
   await sync.caughtUp();
 
   const items = async (pool: pg.Pool) => {

@@ -14,6 +14,11 @@ async function ask(client: pg.PoolClient): Promise<readonly [server: string, ord
 }
 
 export async function routeReads(out: Output, { shop, standby }: Servers): Promise<void> {
+  if (standby === undefined) {
+    out.say('This step is left out: a standby needs the programs of PostgreSQL, such as initdb.');
+    await shop.query("insert into orders (item, price) values ('tea', 4), ('coffee', 4)");
+    return;
+  }
   const router = new ReadWriteRouter({ servers: [shop, standby] });
   const untilCopied = async (token: string) => {
     while ((await router.read(ask, { token }))[0] !== 'standby');

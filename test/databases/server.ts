@@ -1,8 +1,13 @@
-// Finds a PostgreSQL server for the tests in this folder: the one that the environment names
-// (PGHOST, PGPORT, PGUSER), the one of this machine, or one from npm. POSTGRES=npm asks for that.
+// Finds the servers for the tests in this folder: those that the environment names (PGHOST, PGPORT,
+// PGUSER, MYSQL_PORT, REDIS_PORT), those that run on 127.0.0.1, or ones that it starts itself.
+import mysql from 'mysql2/promise';
 import pg from 'pg';
 import type { TestProject } from 'vitest/node';
-import { startNpmPostgres } from '../support/databases/npm-postgres.ts';
+import { findMysqlProgram, startMysql } from '../support/databases/mysql-process.ts';
+import { startNewPostgres } from '../support/databases/postgres-process.ts';
+import { findPrograms } from '../support/databases/postgres-programs.ts';
+import { startRedis } from '../support/databases/redis-process.ts';
+import { isListening, type ServerProcess } from '../support/databases/server-process.ts';
 
 export interface TestServer {
   readonly host: string;
@@ -19,26 +24,78 @@ declare module 'vitest' {
   }
 }
 
-export async function setup({ provide }: TestProject): Promise<() => Promise<void>> {
+type Teardown = () => Promise<void>;
+
+const nothing: Teardown = async () => undefined;
+
+export async function setup(project: TestProject): Promise<Teardown> {
+  const teardowns = await Promise.all([
+    providePostgres(project),
+    provideOwn('MYSQL', 'MariaDB', 'mariadb-server', hasMariadb, startMariadb),
+    provideOwn('REDIS', 'Redis', 'redis-server', () => isListening(6379), startRedis),
+  ]);
+  return async () => void (await Promise.all(teardowns.map((teardown) => teardown())));
+}
+
+async function providePostgres({ provide }: TestProject): Promise<Teardown> {
   const { PGHOST = '127.0.0.1', PGPORT = '5432', PGUSER = 'postgres' } = process.env;
   const prefix = `coxswain_test_${process.pid}`;
   const present = { host: PGHOST, port: Number(PGPORT), user: PGUSER, prefix };
-  const isWanted = process.env['POSTGRES'] !== 'npm';
-  const refusal = isWanted ? await tryServer(present) : 'POSTGRES is npm';
+  const refusal = await tryServer(present);
   if (refusal === undefined) {
     provide('postgres', present);
     return () => dropDatabases(present);
   }
   try {
-    const { port, stop } = await startNpmPostgres();
+    const programs = findPrograms();
+    if (programs === undefined) throw new Error('initdb is not installed');
+    const { port, stop } = await startNewPostgres(programs);
     provide('postgres', { host: '127.0.0.1', port, user: 'postgres', prefix });
     return stop;
   } catch (error) {
-    const here = `${present.host}:${present.port}: ${refusal}`;
-    console.warn(`Tests with PostgreSQL are skipped. ${here}. The one from npm: ${error}`);
+    warn('PostgreSQL', `${present.host}:${present.port}: ${refusal}; ${error}`, 'postgresql');
     provide('postgres', undefined);
-    return async () => undefined;
+    return nothing;
   }
+}
+
+/** Starts a server if none is named or running. Test files find its port in the environment. */
+async function provideOwn(
+  variable: string,
+  name: string,
+  debianPackage: string,
+  isRunning: () => Promise<boolean>,
+  start: () => Promise<ServerProcess>,
+): Promise<Teardown> {
+  const isNamed = `${variable}_HOST` in process.env || `${variable}_PORT` in process.env;
+  if (isNamed || (await isRunning())) return nothing;
+  try {
+    const { port, stop } = await start();
+    process.env[`${variable}_PORT`] = String(port);
+    return stop;
+  } catch (error) {
+    warn(name, `None runs on 127.0.0.1, and none could be started: ${error}`, debianPackage);
+    return nothing;
+  }
+}
+
+function warn(name: string, reason: string, debianPackage: string): void {
+  const help = `To run them: apt-get install ${debianPackage}`;
+  console.warn(`Tests with ${name} are skipped. ${reason}. ${help}`);
+}
+
+/** The server that Debian's package starts does not let `root` in by TCP. */
+async function hasMariadb(): Promise<boolean> {
+  const pool = mysql.createPool({ host: '127.0.0.1', user: process.env['MYSQL_USER'] ?? 'root' });
+  const answer = await pool.query('select 1').catch(() => undefined);
+  await pool.end();
+  return answer !== undefined;
+}
+
+async function startMariadb(): Promise<ServerProcess> {
+  const program = findMysqlProgram('mariadb');
+  if (program === undefined) throw new Error('mariadbd is not installed');
+  return startMysql('mariadb', program);
 }
 
 async function dropDatabases({ prefix, ...server }: TestServer): Promise<void> {

@@ -3,11 +3,22 @@ import { chmodSync, mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { findPrograms } from '../support/databases/postgres-programs.ts';
+import { hasSqlite } from '../support/databases/sqlite.ts';
 import { prepareExample } from '../support/run-example.ts';
 
 const runExample = await prepareExample('example:15');
 
-test('a shop keeps other databases equal, and leaves no files', async () => {
+const hasPostgres = findPrograms() !== undefined;
+if (!hasPostgres) console.warn('The example with a standby is skipped: apt-get install postgresql');
+
+test.skipIf(!hasSqlite)('without a server, a shop keeps a database of SQLite equal', async () => {
+  const { stdout } = await runExample('--sqlite');
+  expect(stdout).toMatch(/after sync.copy\(\), the reports have tea 5, coffee 4, milk 2\n/);
+  expect(stdout).toMatch(/order 4 was refused: .*is_cheap.*\n.*milk 2, samovar 99, sugar 1\n/);
+});
+
+test.skipIf(!hasPostgres)('a shop keeps other databases equal, and leaves no files', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-databases-'));
   // The servers run as another user if this is root.
   chmodSync(folder, 0o755);

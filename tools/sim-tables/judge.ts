@@ -42,14 +42,22 @@ export class Judge {
     });
     const families = table.columns.map((column) => typeOf(column).family);
     const positions = table.key.map((id) => table.columns.findIndex((each) => each.id === id));
+    const nulled = table.columns.flatMap((each, at) => (this.#losesZero(table, each) ? [at] : []));
     const rows = new Map<string, JudgedRow>();
     for (const values of found) {
       const forms = values.map((value, at) => canonical(families[at] ?? 'text', value));
+      for (const at of side === 'source' ? nulled : []) if (isZeroDate(forms[at])) forms[at] = null;
       const key = JSON.stringify(positions.map((at) => forms[at]));
       if (rows.has(key)) throw new Broken('rows differ', `the ${side} has ${key} twice`);
       rows.set(key, { values, canonical: forms });
     }
     return rows;
+  }
+
+  /** PostgreSQL has no zero date, and gets null instead. */
+  #losesZero({ key }: Table, column: Column): boolean {
+    const isDate = typeOf(column).family === 'time' && !key.includes(column.id);
+    return isDate && this.#world.plan.to === 'postgres';
   }
 
   #isExact(): boolean {
@@ -85,6 +93,7 @@ export class Judge {
     const [from, to] = [dialectOf(plan.from), dialectOf(plan.to)];
     const value = row.values[at] ?? null;
     if (value === null) return true;
+    if (row.canonical[at] === null) return column.isNullable;
     if (column.type === 'checked') return plan.target !== 'same schema' || Number(value) < 1000;
     if (value.length > MAX_CERTAIN_LENGTH) return from !== 'mysql' && to !== 'mysql';
     const { extremes, family } = typeOf(column);
@@ -119,6 +128,10 @@ export class Judge {
     }
     return sources.reduce((sum, rows) => sum + rows.size, 0);
   }
+}
+
+function isZeroDate(value: Value | undefined): boolean {
+  return value?.startsWith('0000-00-00') ?? false;
 }
 
 function hasUnique({ columns }: Table): boolean {

@@ -69,6 +69,12 @@ async function main(): Promise<number> {
   const kinds = plan === undefined ? readKinds(values.only) : [plan.from, plan.to];
   const choices = readChoices(values.servers, plan === undefined);
   const workshop = new Workshop(await loadLibrary(values.build));
+  const interrupt = () => {
+    workshop.isInterrupted = true;
+  };
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
+  // A reader that stops early must not end the process before its servers.
+  process.stdout.removeAllListeners('error').on('error', interrupt);
   try {
     await workshop.open(kinds, choices);
     for (const [kind, reason] of workshop.missing) console.log(`${kind} is skipped: ${reason}`);
@@ -142,7 +148,8 @@ async function minimize(workshop: Workshop, plan: Plan): Promise<Plan> {
   if (failure === undefined) return plan;
   return shrink(
     plan,
-    async (smaller) => (await workshop.run(smaller)).failure?.fault === failure.fault,
+    async (smaller) =>
+      !workshop.isInterrupted && (await workshop.run(smaller)).failure?.fault === failure.fault,
   );
 }
 

@@ -9,6 +9,8 @@ import { type Report, simulateTables } from './simulate-tables.ts';
 export class Workshop {
   /** Why there is no server of a kind. */
   readonly missing = new Map<Kind, string>();
+  /** No further run begins, so that the servers can be stopped in good order. */
+  isInterrupted = false;
   readonly #library: Library;
   readonly #servers = new Map<Kind, Server>();
   readonly #all: Database[] = [];
@@ -51,10 +53,8 @@ export class Workshop {
   }
 
   async close(): Promise<void> {
-    try {
-      for (const database of this.#all.splice(0)) await database.close();
-    } finally {
-      await Promise.all([...this.#servers.values()].map((server) => server.stop()));
-    }
+    const closed = await Promise.allSettled(this.#all.splice(0).map((each) => each.close()));
+    await Promise.all([...this.#servers.values()].map((server) => server.stop()));
+    for (const result of closed) if (result.status === 'rejected') throw result.reason;
   }
 }

@@ -1,19 +1,12 @@
 // Runs a MariaDB or MySQL server that belongs to a test, on a free port of this machine.
-import { execFile, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findPort } from './postgres-process.ts';
+import { findPort, launch, type ServerProcess } from './server-process.ts';
 
 export type MysqlKind = 'mariadb' | 'mysql';
-
-export interface MysqlProcess {
-  readonly port: number;
-  /** Also removes the server's folder. */
-  stop(): Promise<void>;
-}
 
 const run = promisify(execFile);
 /** Nobody needs the data after a crash. */
@@ -40,8 +33,8 @@ export function findMysqlProgram(kind: MysqlKind): string | undefined {
   });
 }
 
-/** Starts an empty server, whose user `root` has no password. */
-export async function startMysql(kind: MysqlKind, program: string): Promise<MysqlProcess> {
+/** Starts an empty server, whose user `root` has no password. `stop` removes its folder. */
+export async function startMysql(kind: MysqlKind, program: string): Promise<ServerProcess> {
   const folder = mkdtempSync(join(tmpdir(), `coxswain-${kind}-`));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   const place = ['--no-defaults', `--datadir=${folder}/data`, `--user=${userInfo().username}`];
@@ -58,28 +51,14 @@ export async function startMysql(kind: MysqlKind, program: string): Promise<Mysq
     }
     const port = await findPort();
     const address = [`--port=${port}`, '--bind-address=127.0.0.1', `--socket=${folder}/socket`];
-    const stop = await launch(program, [...options, ...address, '--max-connections=300']);
+    const stop = await launch(
+      program,
+      [...options, ...address, '--max-connections=300'],
+      'ready for connections',
+    );
     return { port, stop: () => stop().then(remove) };
   } catch (error) {
     remove();
     throw error;
   }
-}
-
-/** Resolves, once the server takes connections, with the function that ends it. */
-function launch(program: string, options: readonly string[]): Promise<() => Promise<void>> {
-  const server = spawn(program, options, { stdio: ['ignore', 'ignore', 'pipe'] });
-  const ended = once(server, 'exit');
-  const stop = async () => {
-    server.kill('SIGKILL');
-    await ended;
-  };
-  return new Promise((resolve, reject) => {
-    let log = '';
-    server.stderr.on('data', (chunk) => {
-      log = (log + chunk).slice(-4000);
-      if (log.includes('ready for connections')) resolve(stop);
-    });
-    ended.then(() => reject(new Error(`${program} has ended: ${log}`)), reject);
-  });
 }

@@ -2,11 +2,11 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import { findPort } from './server-process.ts';
 
 const run = promisify(execFile);
 /** PostgreSQL refuses to run as root. */
@@ -67,15 +67,6 @@ export async function startNewPostgres(programs: string): Promise<PostgresProces
   const { folder, remove } = await createData(programs);
   const server = await startPostgres(programs, folder, ['max_connections=200']);
   return { ...server, stop: () => server.stop().then(remove) };
-}
-
-export async function findPort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  if (address === null || typeof address === 'string') throw new Error('no free port');
-  return address.port;
 }
 
 async function isReady(lines: AsyncIterable<string>, ended: Promise<unknown>): Promise<void> {
