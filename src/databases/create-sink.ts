@@ -2,34 +2,70 @@
 
 import type { ChangeSink, Clock, Logger } from '../contracts/index.ts';
 import { invalidOption } from '../host/index.ts';
-import { MysqlSink } from './mysql/mysql-sink.ts';
-import { SqlSink } from './postgres/sql-sink.ts';
+import { mysqlDialect } from './mysql/mysql-dialect.ts';
+import { mysqlInspector } from './mysql/mysql-schema.ts';
+import { postgresDialect } from './postgres/postgres-dialect.ts';
+import { postgresInspector } from './postgres/postgres-inspector.ts';
 import { RedisEventSink } from './redis/redis-event-sink.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import type { TableMapping } from './shared/table-options.ts';
-import { SqliteSink } from './sqlite/sqlite-sink.ts';
+import type { SourceInspector } from './sink/schema.ts';
+import { SqlSink, type SqlSinkOptions } from './sink/sql-sink.ts';
+import { sqliteDialect } from './sqlite/sqlite-dialect.ts';
+import { sqliteInspector } from './sqlite/sqlite-schema.ts';
 import type { SyncTablesOptions } from './sync-tables-options.ts';
 
 export function createSink(
-  { capture, from, takeOver = false, to }: SyncTablesOptions,
+  options: SyncTablesOptions,
   tables: readonly TableMapping[],
-  { clock, install }: { clock: Clock; install: boolean; logger: Logger },
+  { clock, install, logger }: { clock: Clock; install: boolean; logger: Logger },
 ): ChangeSink {
-  const options = { tables, install, takeOver, isExact: !isMysqlDatabase(from) };
-  if ('transact' in to) {
-    return new SqliteSink({ ...options, database: to, clock, isExact: 'transact' in from });
+  const { createTables, deletes, from, takeOver = false, to, writeAs } = options;
+  const all: SqlSinkOptions = {
+    tables,
+    source: inspectorOf(from, clock),
+    install,
+    takeOver,
+    createTables,
+    writeAs,
+    keepsRows: deletes === 'keep',
+    logger,
+  };
+  if ('transact' in to) return new SqlSink(sqliteDialect(to, clock), all);
+  if (!('connect' in to)) return checkOwnSink(to, options, logger);
+  if (isMysqlDatabase(to)) return new SqlSink(mysqlDialect(to), all);
+  return new SqlSink(postgresDialect(to), all);
+}
+
+function inspectorOf(from: SyncTablesOptions['from'], clock: Clock): SourceInspector | undefined {
+  if ('transact' in from) return sqliteInspector(from, clock);
+  if (!('connect' in from)) return undefined;
+  return isMysqlDatabase(from) ? mysqlInspector(from) : postgresInspector(from);
+}
+
+/** A sink that is passed in has its own options, so those for an SQL database do not reach it. */
+function checkOwnSink(
+  sink: ChangeSink,
+  { capture, createTables, takeOver, writeAs }: SyncTablesOptions,
+  logger: Logger,
+): ChangeSink {
+  if (sink instanceof RedisEventSink && capture === 'timestamps') {
+    throw invalidOption('syncTables: capture', capture, 'triggers, for a RedisEventSink');
   }
-  if (!('connect' in to)) {
-    if (to instanceof RedisEventSink && capture === 'timestamps') {
-      throw invalidOption('syncTables: capture', capture, 'triggers, for a RedisEventSink');
-    }
-    return to;
+  const accepted = 'given only if `to` is an SQL database';
+  if (createTables === true) throw invalidOption('syncTables: createTables', true, accepted);
+  if (writeAs !== undefined) throw invalidOption('syncTables: writeAs', writeAs, accepted);
+  if (takeOver === true) {
+    const remedy = 'pass it to the KvSink, the RedisEventSink or your own sink instead';
+    logger.warn(
+      {},
+      `syncTables: takeOver has no effect unless \`to\` is an SQL database; ${remedy}`,
+    );
   }
-  const all = { ...options, database: to };
-  return isMysqlDatabase(to) ? new MysqlSink(all) : new SqlSink(all);
+  return sink;
 }
 
 /** Whether the sink takes rows in the format of PostgreSQL's `copy`. */
 export function takesCopiedRows(sink: ChangeSink): boolean {
-  return sink instanceof SqlSink;
+  return sink instanceof SqlSink && sink.takesCopiedRows;
 }

@@ -2,8 +2,8 @@
 import { fromPg } from 'coxswain/databases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseLine, toPackedRows } from '../../src/databases/postgres/copied-rows.ts';
-import { NewRows } from '../../src/databases/postgres/new-rows.ts';
 import { joinTexts, parseTexts } from '../../src/databases/shared/packed-rows.ts';
+import { NewRows } from '../../src/databases/sink/new-rows.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 const PARTS = ['a', ' ', '\\', '"', ',', '{', '}', '\n', '\r', '\t', '\b', '\f', '\v', '😀', 'N'];

@@ -72,17 +72,18 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
     ]);
   });
 
-  test('stops nothing for good, even if there are too many of them', async () => {
+  test('holds up no other row, however many of them there are', async () => {
     await pair.from.query('create table many (id int primary key, name text)');
     await pair.to.query('create table many (id int primary key, name int)');
     await pair.from.query("insert into many select g, 'n' || g from generate_series(1, 500) g");
     const sync = await pair.sync(['many']);
-    const done = sync.caughtUp();
-    while (sync.status().state !== 'retrying') await pair.from.query('select');
-    expect(sync.status().reason).toContain('refuses more than 100 rows, of many first');
+    await pair.from.query("insert into many values (501, '7')");
+    await sync.caughtUp();
+    expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 500 });
+    expect((await pair.to.query('select * from many')).rows).toEqual([{ id: 501, name: 7 }]);
     await pair.to.query('alter table many alter column name type text');
-    await done;
-    expect(await pair.same('select * from many order by id')).toHaveLength(500);
+    expect(await sync.retry()).toBe(0);
+    expect(await pair.same('select * from many order by id')).toHaveLength(501);
   });
 
   test('may only have come before its parent, or before its value was free', async () => {

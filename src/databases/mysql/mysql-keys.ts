@@ -69,7 +69,7 @@ function compare(column: MysqlColumn, operator: '>' | '=', value: ColumnValue = 
  * The values of an enum. Undefined if the catalog does not tell them for sure: it has `?` in place
  * of a character of four bytes, and escapes some others.
  */
-function membersOf({ fullType, type }: MysqlColumn): readonly string[] | undefined {
+export function membersOf({ fullType, type }: MysqlColumn): readonly string[] | undefined {
   if (type !== 'enum' || fullType === undefined || /[?\\]|''[,)]|[(,]x'/.test(fullType)) {
     return undefined;
   }
@@ -133,23 +133,4 @@ function spellMoment(type: string, text: string): string | undefined {
   const { date, fraction, time } = moment;
   if (type !== 'date') return `${date} ${time}.${fraction.padEnd(6, '0')}`;
   return time === '00:00:00' && fraction === '' ? date : undefined;
-}
-
-/**
- * The condition for rows after a key. With `(a, b) > (?, ?)`, the server would not use the index.
- * `boundsOf` returns its parameters.
- */
-export function isAfter(key: readonly MysqlColumn[]): string {
-  const compare = (column: MysqlColumn, operator: string) =>
-    `t.${quoteMysqlName(column.name)} ${operator} ${fromText(column, '?')}`;
-  const parts = key.map((column, at) => {
-    const same = key.slice(0, at).map((before) => `${compare(before, '=')} and `);
-    return `(${same.join('')}${compare(column, '>')})`;
-  });
-  return `(${list(parts, (part) => part, ' or ')})`;
-}
-
-/** For each column, the values up to that one. */
-export function boundsOf(values: readonly ColumnValue[]): readonly ColumnValue[] {
-  return values.flatMap((_, at) => values.slice(0, at + 1));
 }

@@ -1,130 +1,307 @@
-// Writes changed rows into MariaDB. `insert … on duplicate key update` would not do: if a new row
-// has a unique value of another one, it silently changes that other row.
-import type { Row } from '../../contracts/index.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
+// The statements that write and compare rows in MariaDB and MySQL. The rows are one parameter, a
+// JSON array, which becomes a table `x` with one column of texts for each column of the target.
+//
+// `insert … on duplicate key update` would not do: if a new row has a unique value of another one,
+// it silently changes that other row.
+import type { ColumnValue, Row } from '../../contracts/index.ts';
+import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
-import type { Step } from '../shared/steps.ts';
-import { fromText, quoteMysqlName } from './mysql-catalog.ts';
-import type { MysqlTargetColumn, MysqlTargetTable } from './mysql-target.ts';
+import { splitBySize } from '../shared/steps.ts';
+import type { Fault, Link, RefusedRow, RowWriter, TableStep } from '../sink/dialect.ts';
+import { Savepoints } from '../sink/savepoint.ts';
+import type { TargetTable } from '../sink/schema.ts';
+import type { Work } from '../sink/work.ts';
+import { asText, fromText, isBinary, quoteMysqlName } from './mysql-catalog.ts';
+import { type Column, fitterFor, spellForSource } from './mysql-fit.ts';
+import { pageClauses } from './mysql-keys.ts';
+import type { MysqlStoredColumn } from './mysql-schema.ts';
 
-export type MysqlStep = Step<MysqlTargetTable>;
+type Table = TargetTable<MysqlStoredColumn>;
+type Step = TableStep<MysqlStoredColumn>;
 
-export interface MysqlRefusal {
-  readonly step: MysqlStep;
-  readonly code: string;
-  readonly message: string;
+interface EncodedRow {
+  readonly row: Row;
+  readonly json: string;
+  readonly bytes: number;
+  /** Values that do not fit into one packet with the row, by the position of their column. */
+  readonly staged?: ReadonlyMap<number, Buffer>;
 }
 
-const BOOLEANS: Readonly<Record<string, string>> = { true: '1', false: '0' };
-const NOT_UNIQUE = /duplicate entry/i;
-
-/** Whether the values of a row are to blame. Warnings become errors of the class 01. */
-export function isAboutMysqlRow(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return /^(01|22|23|44|45)/.test(sqlStateOf(error) ?? '') || /incorrect/i.test(messageOf(error));
+/** The table `x`, and how a statement gets at its values. */
+interface Input {
+  readonly from: string;
+  /** The text of the value for a column. */
+  text(at: number): string;
+  /** The value itself, if it is bytes. */
+  bytes(at: number): string;
 }
 
-/** A statement that fails leaves nothing behind; earlier ones of the transaction remain. */
-export async function runMysqlStep(connection: SqlConnection, step: MysqlStep): Promise<void> {
-  const { rows, table, type } = step;
-  const { columns, key, sql } = table;
-  if (type === 'truncate') {
-    await connection.query(`delete from ${sql}`);
-    return;
+/** Room for what the protocol adds to a parameter. */
+const PACKET_OVERHEAD = 512;
+const MAX_STATEMENT_BYTES = 16 * 1024 * 1024;
+const MIN_STAGED_LENGTH = 1024;
+
+export class MysqlRows implements RowWriter<MysqlStoredColumn> {
+  readonly #connection: SqlConnection;
+  readonly #savepoints: Savepoints;
+  /** A row is checked, written and compared, but encoded only once. */
+  readonly #encoded = new WeakMap<readonly Column[], WeakMap<Row, EncodedRow | RefusedRow>>();
+
+  constructor(connection: SqlConnection, blame: (error: unknown) => Fault | undefined) {
+    this.#connection = connection;
+    this.#savepoints = new Savepoints(
+      (statement) => connection.query(statement),
+      (error) => blame(error) !== undefined,
+    );
   }
-  const used = type === 'delete' ? key : columns;
-  const values = rows.map((row) => used.map((column) => textFor(column, row)));
-  const parameters = [JSON.stringify(values)];
-  const paths = list(used, (_, at) => `c${at} longtext path '$[${at}]'`);
-  const from = `json_table(?, '$[*]' columns (n for ordinality, ${paths})) x`;
-  const nameOf = ({ name }: MysqlTargetColumn) => `t.${quoteMysqlName(name)}`;
-  const same = list(key, (each, at) => `${nameOf(each)} = ${fromText(each, `x.c${at}`)}`, ' and ');
-  if (type === 'delete') {
-    await connection.query(`delete t from ${sql} t join ${from} on ${same}`, parameters);
-    return;
+
+  atomically(work: Work<boolean>): Work<boolean> {
+    return this.#savepoints.atomically(work);
   }
-  const rest = columns.slice(key.length);
-  // The key is written as well: it may have changed from 'a' to 'A'.
-  const set = list([...key, ...rest], (each, at) => `${nameOf(each)} = ${written(each, at)}`);
-  await connection.query(`update ${sql} t join ${from} on ${same} set ${set}`, parameters);
-  const names = list(columns, ({ name }) => quoteMysqlName(name));
-  const insert = `insert into ${sql} (${names}) select ${list(columns, written)} from ${from}
-    where not exists (select 1 from ${sql} t where ${same}) order by x.n`;
-  await connection.query(insert, parameters);
+
+  #encode(columns: readonly Column[], rows: readonly Row[]): readonly (EncodedRow | RefusedRow)[] {
+    const known = this.#encoded.get(columns) ?? new WeakMap<Row, EncodedRow | RefusedRow>();
+    this.#encoded.set(columns, known);
+    const encode = encoderFor(columns);
+    return rows.map((row) => {
+      const encoded = known.get(row) ?? encode(row);
+      known.set(row, encoded);
+      return encoded;
+    });
+  }
+
+  findUnfit(step: Step): readonly RefusedRow[] {
+    return this.#encode(columnsOf(step), step.rows).filter((each) => 'fault' in each);
+  }
+
+  /** Runs statements for the rows that fit, in as many parts as the size of a packet demands. */
+  async #run(
+    columns: readonly Column[],
+    rows: readonly Row[],
+    statements: (input: Input) => readonly string[],
+    found?: (result: SqlResult['rows'], part: readonly EncodedRow[]) => void,
+  ): Promise<void> {
+    const maxBytes = Math.min(MAX_STATEMENT_BYTES, roomFor(columns));
+    const fitting = this.#encode(columns, rows).filter((each) => 'json' in each);
+    const sizeOf = ({ bytes, staged }: EncodedRow) => (staged === undefined ? bytes + 1 : maxBytes);
+    for (const part of splitBySize(fitting, sizeOf, maxBytes)) {
+      const staged = part[0]?.staged ?? new Map<number, Buffer>();
+      const parameters = [`[${list(part, ({ json }) => json, ',')}]`];
+      try {
+        for (const [at, bytes] of staged) await this.#stage(at, bytes, maxBytes >> 1);
+        for (const text of statements(inputFor(columns, staged))) {
+          const result = await this.#connection.query(text, parameters);
+          found?.(result.rows, part);
+        }
+      } finally {
+        for (const at of staged.keys()) await this.#connection.query(`set ${variable(at)} = null`);
+      }
+    }
+  }
+
+  /** Sends a long value in pieces, to a variable of the session. */
+  async #stage(at: number, bytes: Buffer, pieceBytes: number): Promise<void> {
+    const name = variable(at);
+    await this.#connection.query(`set ${name} = cast('' as binary)`);
+    for (let start = 0; start < bytes.length; start += pieceBytes) {
+      const piece = bytes.toString('hex', start, start + pieceBytes);
+      await this.#connection.query(`set ${name} = concat(${name}, unhex(?))`, [piece]);
+    }
+  }
+
+  async write(step: Step): Promise<void> {
+    if (step.type === 'truncate') await this.#connection.query(`delete from ${step.table.sql}`);
+    else await this.#run(columnsOf(step), step.rows, (input) => statementsOf(step, input));
+  }
+
+  async findDifferent(step: Step): Promise<readonly Row[]> {
+    const { table, type } = step;
+    const columns = columnsOf(step);
+    const query = (input: Input) => {
+      const isEqual = type === 'delete' ? '' : ` and ${isEqualRow(columns, input)}`;
+      const [first] = table.key.map(nameOf);
+      return [
+        `select cast(x.n as char) from ${input.from}
+        left join ${table.sql} t on ${isSameKey(table, input)}${isEqual}
+        where ${first} is ${type === 'delete' ? 'not null' : 'null'}`,
+      ];
+    };
+    const different = type === 'delete' ? [] : this.findUnfit(step).map(({ row }) => row);
+    await this.#run(columns, step.rows, query, (rows, part) => {
+      for (const [n] of rows) different.push(part[Number(n) - 1]?.row ?? {});
+    });
+    return different;
+  }
+
+  async readKeys(table: Table, after: Row | undefined, limit: number): Promise<readonly Row[]> {
+    const { key, sql } = table;
+    const start = after && key.map((column) => fitterFor(column)(after[column.source] ?? null));
+    const page = pageClauses(
+      key,
+      start?.map((value, at) =>
+        typeof value === 'string' ? value : (after?.[key[at]?.source ?? ''] ?? null),
+      ),
+    );
+    const isKeyed = list(key, (column) => `${nameOf(column)} is not null`, ' and ');
+    const clauses = page.text.replace(
+      /^(?:where (.*) )?order by/s,
+      (_, range = 'true') => `where ${isKeyed} and (${range}) order by`,
+    );
+    const text = `select ${selectKey(table, 't')} from ${sql} t ${clauses} limit ${limit}`;
+    const { rows } = await this.#connection.query(text, page.values);
+    return rows.map((row) => keyOf(table, row));
+  }
+
+  async readChildren(
+    { child, foreignKey, parent }: Link<MysqlStoredColumn>,
+    parents: readonly Row[],
+    limit: number,
+  ): Promise<readonly Row[]> {
+    const isChild = list(
+      foreignKey.columns,
+      (name, at) =>
+        `c.${quoteMysqlName(name)} = t.${quoteMysqlName(foreignKey.parentColumns[at] ?? '')}`,
+      ' and ',
+    );
+    const query = (input: Input) => [
+      `select ${selectKey(child, 'c')} from ${input.from}
+      join ${parent.sql} t on ${isSameKey(parent, input)} join ${child.sql} c on ${isChild}
+      limit ${limit}`,
+    ];
+    const children: Row[] = [];
+    await this.#run(parent.key, parents, query, (rows) => {
+      for (const row of rows.slice(0, limit - children.length)) children.push(keyOf(child, row));
+    });
+    return children;
+  }
 }
 
-function written({ type }: MysqlTargetColumn, at: number): string {
-  if (/blob$|binary$/.test(type)) return `unhex(substr(x.c${at}, 3))`;
-  return type === 'bit' ? `cast(x.c${at} as unsigned)` : `x.c${at}`;
+function roomFor([first]: readonly Column[]): number {
+  return (first?.limits.maxPacketBytes ?? MAX_STATEMENT_BYTES) - PACKET_OVERHEAD;
 }
 
-/** PostgreSQL writes some values in another way. */
-export function textFor({ source, type }: MysqlTargetColumn, row: Row): string | null {
-  const value = row[source] ?? null;
-  if (value === null) return null;
-  if (/^(datetime|timestamp)$/.test(type)) return value.replace(/\+00$/, '');
-  if (/int$|^bit$/.test(type)) return BOOLEANS[value] ?? value;
-  return value;
+function encoderFor(columns: readonly Column[]): (row: Row) => EncodedRow | RefusedRow {
+  const fitters = columns.map((column) => ({ source: column.source, convert: fitterFor(column) }));
+  const room = roomFor(columns);
+  return (row) => {
+    const values: ColumnValue[] = [];
+    for (const { convert, source } of fitters) {
+      const value = convert(row[source] ?? null);
+      if (value !== null && typeof value === 'object') return { row, fault: value };
+      values.push(value);
+    }
+    const json = JSON.stringify(values);
+    const bytes = Buffer.byteLength(json);
+    return bytes <= room ? { row, json, bytes } : encodeLong(columns, row, values);
+  };
+}
+
+function encodeLong(
+  columns: readonly Column[],
+  row: Row,
+  values: readonly ColumnValue[],
+): EncodedRow | RefusedRow {
+  const staged = new Map<number, Buffer>();
+  const rest = values.map((value, at) => {
+    const column = columns[at];
+    if (value === null || value.length < MIN_STAGED_LENGTH || column?.from.isKey) return value;
+    const isBytes = isBinary(column?.type ?? '');
+    staged.set(at, isBytes ? Buffer.from(value.slice(2), 'hex') : Buffer.from(value));
+    return '';
+  });
+  const json = JSON.stringify(rest);
+  const bytes = Buffer.byteLength(json);
+  const longest = Math.max(bytes, ...[...staged.values()].map(({ length }) => length));
+  if (longest <= roomFor(columns)) return { row, json, bytes, staged };
+  const message = `the row has a value of ${longest} bytes; raise max_allowed_packet in the target`;
+  return { row, fault: { kind: 'value', code: '22001', message } };
+}
+
+function variable(at: number): string {
+  return `@coxswain_value_${at}`;
+}
+
+function inputFor(columns: readonly Column[], staged: ReadonlyMap<number, Buffer>): Input {
+  const paths = list(columns, (_, at) => `c${at} longtext character set utf8mb4 path '$[${at}]'`);
+  return {
+    from: `json_table(?, '$[*]' columns (n for ordinality, ${paths})) x`,
+    text: (at) => (staged.has(at) ? `convert(${variable(at)} using utf8mb4)` : `x.c${at}`),
+    bytes: (at) => (staged.has(at) ? variable(at) : `unhex(substr(x.c${at}, 3))`),
+  };
+}
+
+function columnsOf({ table, type }: Step): readonly Column[] {
+  return type === 'delete' ? table.key : table.columns;
+}
+
+function nameOf({ name }: Column): string {
+  return `t.${quoteMysqlName(name)}`;
+}
+
+function selectKey({ key }: Table, alias: string): string {
+  return list(key, (column) => asText(column, `${alias}.${quoteMysqlName(column.name)}`));
+}
+
+function keyOf({ key }: Table, values: readonly ColumnValue[]): Row {
+  return Object.fromEntries(
+    key.map((column, at) => [column.source, spellForSource(column, values[at] ?? null)]),
+  );
+}
+
+function isSameText(one: string, other: string): string {
+  const bytes = (text: string) => `convert(convert(${text} using utf8mb4) using binary)`;
+  return `${bytes(one)} <=> ${bytes(other)}`;
+}
+
+/** Whether the column of the row `t` has exactly the value of the row `x`. */
+function holds(column: Column, at: number, input: Input): string {
+  const [stored, text] = [nameOf(column), input.text(at)];
+  if (isBinary(column.type)) return `convert(${stored} using binary) <=> ${input.bytes(at)}`;
+  if (column.type === 'json') return isSameText(stored, `cast(${text} as json)`);
+  if (column.text !== undefined) return isSameText(stored, text);
+  const isFloat = column.type === 'float' || column.type === 'double';
+  const hasSign = isFloat ? ` and (concat(${stored}) = '-0') = (${text} = '-0')` : '';
+  const isEqual = `${stored} = ${fromText(column, text)}${hasSign}`;
+  // A cast returns null for a text that it cannot read.
+  return `if(${text} is null, ${stored} is null, (${isEqual}) is true)`;
+}
+
+function isEqualRow(columns: readonly Column[], input: Input): string {
+  return list(columns, (column, at) => `(${holds(column, at, input)})`, ' and ');
 }
 
 /**
- * Writes whatever can be written. A row may have to wait for others, so refused rows are tried
- * again as long as others succeed.
+ * The condition for the row `t` that has the key of the row `x`. Unless the source has the same
+ * collation, a key that is only equal by the collation belongs to another row.
  */
-export async function runPossibleMysql(
-  connection: SqlConnection,
-  steps: readonly MysqlStep[],
-): Promise<readonly MysqlRefusal[]> {
-  let open = steps;
-  for (;;) {
-    const refusals: MysqlRefusal[] = [];
-    for (const step of open) refusals.push(...(await tryHalves(connection, step)));
-    const count = open.reduce((sum, { rows }) => sum + rows.length, 0);
-    if (refusals.length === 0 || refusals.length >= count) return replaceAll(connection, refusals);
-    open = refusals.map(({ step }) => step);
-  }
+function isSameKey({ key }: Table, input: Input): string {
+  const isSame = (column: Column, at: number) => {
+    const isEqual = `${nameOf(column)} = ${fromText(column, input.text(at))}`;
+    const { from, text } = column;
+    const isStrict = text !== undefined && text.collation !== from.native?.looseCollation;
+    return isStrict ? `${isEqual} and ${holds(column, at, input)}` : isEqual;
+  };
+  return list(key, isSame, ' and ');
 }
 
-async function tryHalves(
-  connection: SqlConnection,
-  step: MysqlStep,
-): Promise<readonly MysqlRefusal[]> {
-  try {
-    await runMysqlStep(connection, step);
-    return [];
-  } catch (error) {
-    if (!isAboutMysqlRow(error) || step.rows.length === 0) throw error;
-    if (step.rows.length === 1) {
-      return [{ step, code: sqlStateOf(error) ?? 'HY000', message: messageOf(error) }];
-    }
-    const half = step.rows.length >> 1;
-    const first = await tryHalves(connection, { ...step, rows: step.rows.slice(0, half) });
-    const second = await tryHalves(connection, { ...step, rows: step.rows.slice(half) });
-    return [...first, ...second];
-  }
-}
-
-/** Rows that exchange a unique value only fit once all of them are gone. */
-async function replaceAll(
-  connection: SqlConnection,
-  refusals: readonly MysqlRefusal[],
-): Promise<readonly MysqlRefusal[]> {
-  const isTaken = ({ message, step }: MysqlRefusal) =>
-    step.type === 'put' && step.table.isReplaceable && NOT_UNIQUE.test(message);
-  const rest = new Set(refusals);
-  for (const table of new Set(refusals.filter(isTaken).map(({ step }) => step.table))) {
-    const own = refusals.filter((each) => isTaken(each) && each.step.table === table);
-    const rows = own.flatMap(({ step }) => step.rows);
-    await connection.query('savepoint replacing');
-    try {
-      await runMysqlStep(connection, { table, type: 'delete', rows });
-      await runMysqlStep(connection, { table, type: 'put', rows });
-      for (const each of own) rest.delete(each);
-    } catch (error) {
-      if (!isAboutMysqlRow(error)) throw error;
-      await connection.query('rollback to savepoint replacing');
-    }
-  }
-  return [...rest];
+function statementsOf({ table, type }: Step, input: Input): readonly string[] {
+  const { columns, sql } = table;
+  const same = isSameKey(table, input);
+  if (type === 'delete') return [`delete t from ${input.from} straight_join ${sql} t on ${same}`];
+  // The key is written as well: it may have changed from 'a' to 'A'.
+  const written = columns.flatMap((column, at) => {
+    if (column.isGenerated) return [];
+    const text = column.type === 'bit' ? `cast(${input.text(at)} as unsigned)` : input.text(at);
+    return [
+      { name: quoteMysqlName(column.name), value: isBinary(column.type) ? input.bytes(at) : text },
+    ];
+  });
+  const update = `update ${input.from} straight_join ${sql} t on ${same}
+    set ${list(written, ({ name, value }) => `t.${name} = ${value}`)}
+    where not (${isEqualRow(columns, input)})`;
+  const insert = `insert into ${sql} (${list(written, ({ name }) => name)})
+    select ${list(written, ({ value }) => value)} from ${input.from}
+    where not exists (select 1 from ${sql} t where ${same}) order by x.n`;
+  if (type === 'insert') return [insert];
+  return type === 'update' ? [update] : [update, insert];
 }

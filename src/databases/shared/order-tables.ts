@@ -1,24 +1,33 @@
-// Sorts tables by their foreign keys.
+// Sorts tables, or rows, by their foreign keys.
 
-/** `oid` of a table, and of one that it references. */
-export type Reference = readonly [child: string, parent: string];
+export interface Reference<T> {
+  readonly child: T;
+  readonly parent: T;
+}
 
-/** Parents come before their children. Tables that reference each other keep their order. */
-export function orderTables<Table extends { readonly oid: string }>(
-  tables: readonly Table[],
-  references: readonly Reference[],
-): readonly Table[] {
-  const ordered: Table[] = [];
-  const seen = new Set<Table>();
-  const visit = (table: Table) => {
-    if (seen.has(table)) return;
-    seen.add(table);
-    for (const [child, parent] of references) {
-      const found = tables.find(({ oid }) => child === table.oid && oid === parent);
-      if (found !== undefined) visit(found);
-    }
-    ordered.push(table);
+/** Parents come before their children. Items that refer to each other keep their order. */
+export function orderTables<T>(
+  items: readonly T[],
+  references: readonly Reference<T>[],
+): readonly T[] {
+  const parents = new Map<T, T[]>(items.map((item) => [item, []]));
+  for (const { child, parent } of references) parents.get(child)?.push(parent);
+  for (const each of parents.values()) each.reverse();
+  const ordered: T[] = [];
+  const seen = new Set<T>();
+  // A chain of rows can be deeper than the call stack.
+  const path: T[] = [];
+  const enter = (item: T) => {
+    if (!seen.has(item)) path.push(item);
+    seen.add(item);
   };
-  for (const table of tables) visit(table);
+  for (const item of items) {
+    enter(item);
+    for (let last = path.at(-1); last !== undefined; last = path.at(-1)) {
+      const parent = parents.get(last)?.pop();
+      if (parent === undefined) ordered.push(...path.splice(-1));
+      else enter(parent);
+    }
+  }
   return ordered;
 }

@@ -10,40 +10,67 @@ export interface KeyedTable {
 /** Rows that one statement writes. */
 export interface Step<Table extends KeyedTable> {
   readonly table: Table;
-  readonly type: Change['type'] | 'replace';
+  /** `insert` leaves existing rows alone, and `update` ignores missing ones. */
+  readonly type: Change['type'] | 'insert' | 'update';
   /** By the columns of the source; for `delete`, only those of the key. */
   readonly rows: readonly Row[];
 }
 
-/** The last change of each row counts. Children are deleted first, and parents written first. */
+/**
+ * The last change of each row counts. Children are deleted first, and parents written first.
+ * Changes to other tables are ignored.
+ */
 export function planSteps<Table extends KeyedTable>(
   tables: readonly Table[],
   changes: readonly Change[],
 ): readonly Step<Table>[] {
+  const plans = new Map(
+    tables.map((table) => [table.name, { table, last: new Map<string, Change>() }]),
+  );
+  const truncated = new Set<Table>();
+  for (const change of changes) {
+    const plan = plans.get(change.table);
+    if (plan === undefined) continue;
+    if (change.type === 'truncate') {
+      truncated.add(plan.table);
+      plan.last.clear();
+    } else {
+      plan.last.set(keyText(plan.table, change.key), change);
+    }
+  }
   const puts: Step<Table>[] = [];
   const deletes: Step<Table>[] = [];
-  for (const table of tables) {
-    const last = new Map<string, Change>();
-    let isTruncated = false;
-    for (const change of changes) {
-      if (change.table !== table.name) continue;
-      if (change.type === 'truncate') {
-        isTruncated = true;
-        last.clear();
-      } else {
-        last.set(keyText(table, change.key), change);
-      }
-    }
+  for (const { last, table } of plans.values()) {
     const all = [...last.values()];
     const put = all.flatMap((change) => (change.type === 'put' ? [change.row] : []));
     const gone = all.flatMap((change) => (change.type === 'delete' ? [change.key] : []));
     if (put.length > 0) puts.push({ table, type: 'put', rows: put });
     if (gone.length > 0) deletes.unshift({ table, type: 'delete', rows: gone });
-    if (isTruncated) deletes.unshift({ table, type: 'truncate', rows: [] });
+    if (truncated.has(table)) deletes.unshift({ table, type: 'truncate', rows: [] });
   }
   return [...deletes, ...puts];
 }
 
 export function keyText({ key }: KeyedTable, row: Row): string {
   return JSON.stringify(key.map(({ source }) => row[source] ?? null));
+}
+
+/** Splits a list into parts of at most `maxSize`. An item that is larger is a part by itself. */
+export function splitBySize<T>(
+  items: readonly T[],
+  sizeOf: (item: T) => number,
+  maxSize: number,
+): readonly (readonly T[])[] {
+  const parts: T[][] = [];
+  let size = Number.POSITIVE_INFINITY;
+  for (const item of items) {
+    const own = sizeOf(item);
+    if (size + own > maxSize) {
+      parts.push([]);
+      size = 0;
+    }
+    parts.at(-1)?.push(item);
+    size += own;
+  }
+  return parts;
 }

@@ -2,9 +2,13 @@
 // '007' into 7 and a long number into a shorter one without a word. Such rows are refused.
 import type { ColumnValue } from '../../contracts/index.ts';
 import { decimalOf } from '../shared/decimal.ts';
+import { quoteName } from '../shared/sql-text.ts';
+import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import type { SqliteField } from './sqlite-keys.ts';
+import type { SqliteStoredColumn } from './sqlite-schema.ts';
 import {
   type Affinity,
+  affinityOf,
   type ExactValue,
   exactValue,
   looksNumeric,
@@ -16,6 +20,22 @@ export interface TargetField extends SqliteField {
   /** The type of the column in the source. */
   readonly sourceType: string;
   readonly targetAffinity: Affinity;
+}
+
+export function fieldOf(column: TargetColumn<SqliteStoredColumn>): TargetField {
+  const { affinity: targetAffinity, from, name, source } = column;
+  const isExact = from.dialect === 'sqlite';
+  // A column of text gets the values of a domain as they are written.
+  const sourceType = targetAffinity === 'text' ? from.type : baseTypeOf(from);
+  return {
+    source,
+    sourceType,
+    sql: quoteName(name),
+    affinity: isExact ? affinityOf(sourceType) : targetAffinity,
+    targetAffinity,
+    isExact,
+    isBytes: !isExact && sourceType === 'bytea',
+  };
 }
 
 /** The column would change the value. */
@@ -32,15 +52,16 @@ export function fitValue(field: TargetField, text: ColumnValue): ExactValue {
   const number = typeof value === 'string' && looksNumeric(value) ? numberOf(value) : value;
   if (typeof number === 'string') return number;
   const isLost =
+    Object.is(number, -0) ||
     (typeof value === 'string' && String(number) !== value) ||
     (targetAffinity === 'real' && !isSameNumber(String(value), Number(number)));
   if (!isLost) return number;
-  const message = `column ${field.sql} would change the value ${value}; declare it as text`;
+  const message = `column ${field.sql} would change the value ${text}; declare it as text`;
   throw new ChangedValue(message);
 }
 
 const FLOAT = /^(real|float|double)/i;
-const NUMBER = /^(smallint|int|bigint|numeric|decimal|real|float|double)/i;
+const NUMBER = /^(smallint|int(?!erval)|bigint|numeric|decimal|real|float|double)/i;
 
 function plainValue(type: string, target: Affinity, text: string): ExactValue {
   if (/^bytea/i.test(type) && text.startsWith('\\x')) return Buffer.from(text.slice(2), 'hex');
@@ -51,6 +72,7 @@ function plainValue(type: string, target: Affinity, text: string): ExactValue {
   if (!NUMBER.test(type)) return text;
   if (/^-?Infinity$/.test(text)) return Number(text);
   if (!looksNumeric(text)) return text;
+  if (FLOAT.test(type) && text === '-0') return -0;
   const number = numberOf(text);
   if (FLOAT.test(type) || isSameNumber(text, number)) return number;
   if (target === 'none') return text;

@@ -1,130 +1,118 @@
-// Finds out which table of SQLite takes the rows of a table of the source, and whether it can.
-// Errors have the statement that corrects the target.
-import type { ColumnShape, TableShape } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+// The catalog of a target in SQLite, and the statements that correct it.
+
+import { messageOf } from '../shared/database-error.ts';
 import { list, quoteName } from '../shared/sql-text.ts';
-import type { TableMapping } from '../shared/table-options.ts';
+import type { TargetCatalog } from '../sink/dialect.ts';
+import {
+  baseTypeOf,
+  mayBeNull,
+  type SourceColumn,
+  type SourceTable,
+  type StoredTable,
+  type TargetTable,
+} from '../sink/schema.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
-import { readSqliteTable, type SqliteIndex, type SqliteTable } from './sqlite-catalog.ts';
-import type { TargetField } from './sqlite-fit.ts';
-import type { KeyedRows } from './sqlite-keys.ts';
-import { affinityOf } from './sqlite-values.ts';
+import type { SqliteIndex } from './sqlite-catalog.ts';
+import { sqliteCodeOf } from './sqlite-error.ts';
+import { keyIndexes, readStoredTable, type SqliteStoredColumn } from './sqlite-schema.ts';
 
-export interface SqliteTarget extends KeyedRows {
-  /** The name that the host gave to the table. */
-  readonly name: string;
-  /** Its name in the target. */
-  readonly target: string;
-  readonly key: readonly TargetField[];
-  /** Those of the key come first. */
-  readonly fields: readonly TargetField[];
-  /** Whether a row can be deleted and written again without losing anything else. */
-  readonly isReplaceable: boolean;
+type Table = TargetTable<SqliteStoredColumn>;
+
+export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
+  readonly #connection: SqliteConnection;
+  readonly #label: string;
+
+  constructor(connection: SqliteConnection, label: string) {
+    this.#connection = connection;
+    this.#label = label;
+  }
+
+  readIdentity(): string {
+    return this.#label;
+  }
+
+  readTables(names: readonly string[]): readonly (StoredTable<SqliteStoredColumn> | undefined)[] {
+    return names.map((name) => readStoredTable(this.#connection, this.#label, name));
+  }
+
+  readLayouts(tables: readonly Table[]): readonly string[] {
+    const version = String(this.#connection.select('pragma schema_version')[0]);
+    return tables.map(() => version);
+  }
+
+  findObstacle(table: Table): string | undefined {
+    try {
+      this.#connection.execute(`delete from ${table.sql} where false`);
+    } catch (error) {
+      // A file that is read-only is no fault of this table.
+      if (sqliteCodeOf(error) !== 'SQLITE_ERROR') throw error;
+      return `cannot be written (${messageOf(error)}); correct or drop its triggers`;
+    }
+    // If only the source distinguishes 'a' from 'A', one row would replace the other.
+    const loose = keyIndexOf(table).find(({ collation, name }) => {
+      const { from } = table.key.find((column) => column.name === name) ?? {};
+      return collation !== 'BINARY' && collation !== from?.native?.looseCollation;
+    });
+    if (loose === undefined) return undefined;
+    const problem = `compares its key by ${loose.collation}, which the source does not`;
+    const aside = `alter table ${table.sql} rename to ${quoteName(`${table.stored.id} before`)}`;
+    return `${problem}: ${aside}; ${proposeTable(table.from)}`;
+  }
+
+  checkReplica(): undefined {
+    return undefined;
+  }
+
+  proposeTables(tables: readonly SourceTable[]): readonly string[] {
+    return tables.map(proposeTable);
+  }
+
+  proposeColumns(
+    { sql }: StoredTable<SqliteStoredColumn>,
+    columns: readonly SourceColumn[],
+  ): readonly string[] {
+    return columns.map((column) => `alter table ${sql} add column ${defineColumn(column)}`);
+  }
+
+  execute(statement: string): void {
+    this.#connection.execute(statement);
+  }
 }
 
-export function matchSqliteTable(
-  connection: SqliteConnection,
-  database: string,
-  shape: TableShape,
-  mapping: TableMapping,
-  isExact: boolean,
-): SqliteTarget {
-  const nameOf = (name: string) => mapping.columns?.get(name) ?? name;
-  const refuse = (reason: string, statement: string) =>
-    new CoxswainError('ERR_SCHEMA', `${database}: table ${mapping.target} ${reason}: ${statement}`);
-  const define = ({ name, type }: ColumnShape) =>
-    `${quoteName(nameOf(name))} ${isExact ? type : sqliteType(type)}`.trim();
-  const keyNames = list(shape.key, (name) => quoteName(nameOf(name)));
-  const definitions = list(
-    shape.columns,
-    (column) => `${define(column)}${column.isNullable ? '' : ' not null'}`,
-  );
-  const contents = `${definitions}, primary key (${keyNames})`;
-  const create = `create table ${quoteName(mapping.target)} (${contents})`;
-  const table = readSqliteTable(connection, database, mapping.target);
-  if (table === undefined) throw refuse('does not exist', create);
-  const { columns, isUtf8, name: target, sql } = table;
-  const missing = shape.columns.find(
-    (column) => !columns.some(({ name }) => isSameName(name, nameOf(column.name))),
-  );
-  if (missing !== undefined) {
-    throw refuse('lacks a column', `alter table ${sql} add column ${define(missing)}`);
-  }
-  const all = shape.columns.flatMap((column): readonly TargetField[] => {
-    const own = columns.find(({ name }) => isSameName(name, nameOf(column.name)));
-    if (own === undefined || own.isGenerated) return [];
-    const { name: source, type: sourceType } = column;
-    const affinity = isExact ? affinityOf(sourceType) : own.affinity;
-    return [
-      {
-        ...{ source, sourceType, affinity, isExact, sql: quoteName(own.name) },
-        ...{ isBytes: !isExact && sourceType === 'bytea', targetAffinity: own.affinity },
-      },
-    ];
-  });
-  const key = shape.key.flatMap((name) => all.filter(({ source }) => source === name));
-  const index = findKey(table, shape.key.map(nameOf));
-  if (index === undefined) {
-    const name = quoteName(`${target} key`);
-    const statement = `create unique index ${name} on ${sql} (${keyNames})`;
-    throw refuse('needs the key of the source', statement);
-  }
-  // If the source tells 'a' from 'A' and the target does not, one row would overwrite the other.
-  const loose = index.find((each) => {
-    const source = shape.columns.find(({ name }) => isSameName(nameOf(name), each.name));
-    return !isExactly(each) && source?.type.endsWith(`collate ${each.collation}`) !== true;
-  });
-  if (loose !== undefined) {
-    throw refuse(`compares its key by ${loose.collation}, which the source does not`, create);
-  }
-  const unfilled = columns.find(
-    ({ hasDefault, isGenerated, isNullable, name }) =>
-      !(hasDefault || isGenerated || isNullable) &&
-      !all.some((each) => each.sql === quoteName(name)),
-  );
-  if (unfilled !== undefined) {
-    const reason = `needs a value for ${unfilled.name}, which the source does not have`;
-    throw refuse(`${reason}; create it anew, with a default`, create);
-  }
-  return {
-    ...{ name: shape.name, target, sql, isUtf8, key },
-    fields: [...key, ...all.filter((field) => !key.includes(field))],
-    isReplaceable: all.length === columns.length,
-  };
-}
-
-/** SQLite does not tell `Name` from `name`. */
-function isSameName(one: string, other: string): boolean {
-  return one.toLowerCase() === other.toLowerCase();
-}
-
-/** The unique index on these columns, in any order. It compares them exactly if one does. */
-function findKey(
-  { key, uniques }: SqliteTable,
-  names: readonly string[],
-): SqliteIndex['columns'] | undefined {
-  const isIndexed = uniques.some(({ isPrimary }) => isPrimary);
-  const own = isIndexed ? [] : [key.map(({ name }) => ({ name, collation: 'BINARY' }))];
-  const indexes = uniques.flatMap((each) => (each.definition === undefined ? [each.columns] : []));
-  const fitting = [...own, ...indexes].filter(
+/** The unique index on the columns of the key. It compares them exactly if one does. */
+export function keyIndexOf({ key }: Table): SqliteIndex['columns'] {
+  const indexes = key[0] === undefined ? [] : keyIndexes(key[0].table);
+  const fitting = indexes.filter(
     (columns) =>
-      columns.length === names.length &&
-      columns.every(({ name }) => names.some((each) => isSameName(each, name))),
+      columns.length === key.length &&
+      columns.every(({ name }) => key.some((column) => column.name === name)),
   );
-  return fitting.find((columns) => columns.every(isExactly)) ?? fitting[0];
-}
-
-function isExactly({ collation }: SqliteIndex['columns'][number]): boolean {
-  return collation === 'BINARY';
+  const exact = fitting.find((columns) => columns.every(({ collation }) => collation === 'BINARY'));
+  return exact ?? fitting[0] ?? [];
 }
 
 const TYPES: readonly (readonly [RegExp, string])[] = [
-  [/^(smallint|int|bigint|bool)/i, 'integer'],
-  [/^(real|float|double)/i, 'real'],
-  [/^bytea/i, 'blob'],
+  [/^(smallint|int|integer|bigint|bool|boolean)$/i, 'integer'],
+  [/^(real|float\d?|double precision)$/i, 'real'],
+  [/^bytea$/i, 'blob'],
 ];
 
-/** The type that keeps every value of a PostgreSQL type. */
-function sqliteType(type: string): string {
-  return TYPES.find(([pattern]) => pattern.test(type))?.[1] ?? 'text';
+/** The type that keeps every value. */
+function typeOf(column: SourceColumn): string {
+  // Outside a strict table, only a column without a type keeps any value as it is.
+  if (column.dialect === 'sqlite') return column.type.replace(/^any\b/i, '');
+  return TYPES.find(([pattern]) => pattern.test(baseTypeOf(column)))?.[1] ?? 'text';
+}
+
+function defineColumn(column: SourceColumn): string {
+  return `${quoteName(column.target)} ${typeOf(column)}`.trim();
+}
+
+export function proposeTable({ columns, key, mapping }: SourceTable): string {
+  const definitions = list(
+    columns,
+    (each) => defineColumn(each) + (mayBeNull(each) ? '' : ' not null'),
+  );
+  const names = list(key, ({ target }) => quoteName(target));
+  return `create table ${quoteName(mapping.target)} (${definitions}, primary key (${names}))`;
 }

@@ -14,13 +14,15 @@ import type { ChangeSinkUnderTest, ChangeSourceUnderTest } from 'coxswain/testki
 import type { Redis } from 'ioredis';
 import type mysql from 'mysql2/promise';
 import type pg from 'pg';
-import { MysqlSink } from '../../../src/databases/mysql/mysql-sink.ts';
+import { mysqlDialect } from '../../../src/databases/mysql/mysql-dialect.ts';
 import { MysqlSource } from '../../../src/databases/mysql/mysql-source.ts';
 import { IncrementalSource } from '../../../src/databases/postgres/incremental-source.ts';
-import { SqlSink } from '../../../src/databases/postgres/sql-sink.ts';
+import { postgresDialect } from '../../../src/databases/postgres/postgres-dialect.ts';
 import { TriggerTableSource } from '../../../src/databases/postgres/trigger-table-source.ts';
 import { readTableOptions } from '../../../src/databases/shared/table-options.ts';
-import { SqliteSink } from '../../../src/databases/sqlite/sqlite-sink.ts';
+import { SqlSink } from '../../../src/databases/sink/sql-sink.ts';
+import { sqliteDialect } from '../../../src/databases/sqlite/sqlite-dialect.ts';
+import { sqliteInspector } from '../../../src/databases/sqlite/sqlite-schema.ts';
 import { SqliteSource } from '../../../src/databases/sqlite/sqlite-source.ts';
 import { systemClock as clock, silentLogger as logger } from '../../../src/host/index.ts';
 import { openKeys, readKeys } from './keys.ts';
@@ -28,7 +30,7 @@ import { createFolder, type SqliteUnderTest } from './sqlite.ts';
 
 const tables = readTableOptions(['items']);
 const install = true;
-const sinkOptions = { tables, install, takeOver: false };
+const sinkOptions = { tables, install, takeOver: false, logger };
 
 /** `isTimed`: with `capture: 'timestamps'`. */
 export async function postgresSource(
@@ -68,7 +70,7 @@ export async function postgresSink(pool: pg.Pool): Promise<ChangeSinkUnderTest> 
   await pool.query(
     'drop table if exists items; create table items (id int primary key, name text)',
   );
-  const make = () => new SqlSink({ ...sinkOptions, database: fromPg(pool) });
+  const make = () => new SqlSink(postgresDialect(fromPg(pool)), sinkOptions);
   const query = { text: 'select id::text, name from items', rowMode: 'array' } as const;
   return {
     ...{ sink: make(), reopen: async () => make() },
@@ -80,13 +82,13 @@ export async function postgresSink(pool: pg.Pool): Promise<ChangeSinkUnderTest> 
   };
 }
 
-const MARIADB_ITEMS = `create or replace table items (id int primary key,
-  name longtext character set utf8mb4 collate utf8mb4_nopad_bin)`;
+const MARIADB_ITEMS = `drop table if exists items; create table items (id int primary key,
+  name longtext character set utf8mb4 collate utf8mb4_bin)`;
 
 export async function mariadbSource(pool: mysql.Pool): Promise<ChangeSourceUnderTest> {
   await pool.query(MARIADB_ITEMS);
   const make = () => new MysqlSource({ database: fromMysql2(pool), tables, clock });
-  const text = 'insert into items values (?, ?) on duplicate key update name = value(name)';
+  const text = 'insert into items values (?, ?) on duplicate key update name = values(name)';
   return {
     ...{ source: make(), reopen: async () => make() },
     put: async (key, value) => void (await pool.query(text, [key, value])),
@@ -107,7 +109,7 @@ export async function mariadbSource(pool: mysql.Pool): Promise<ChangeSourceUnder
 export async function mariadbSink(pool: mysql.Pool): Promise<ChangeSinkUnderTest> {
   await pool.query(MARIADB_ITEMS);
   const database: SqlDatabase = fromMysql2(pool);
-  const make = () => new MysqlSink({ ...sinkOptions, database, isExact: true });
+  const make = () => new SqlSink(mysqlDialect(database), sinkOptions);
   const query = { sql: 'select cast(id as char), name from items', rowsAsArray: true };
   return {
     ...{ sink: make(), reopen: async () => make() },
@@ -151,7 +153,10 @@ export async function sqliteSink(
   const folder = createFolder();
   const file = open(folder.path('items.db'));
   file.exec(SQLITE_ITEMS);
-  const make = () => new SqliteSink({ ...sinkOptions, database: fromSqlite(file), clock, isExact });
+  const other = open(':memory:');
+  const source = isExact ? sqliteInspector(fromSqlite(other), clock) : undefined;
+  const make = () =>
+    new SqlSink(sqliteDialect(fromSqlite(file), clock), { ...sinkOptions, source });
   return {
     ...{ sink: make(), reopen: async () => make() },
     rows: async () => {
@@ -159,6 +164,7 @@ export async function sqliteSink(
       return new Map(rows.map((row) => Object.values(row as object) as [string, string | null]));
     },
     dispose: async () => {
+      other.close();
       file.close();
       folder.remove();
     },

@@ -1,0 +1,166 @@
+// Turns the text of a value into the form in which a column of MariaDB or MySQL takes it.
+//
+// Even in strict mode, these servers round numbers and times, cut spaces off a string, pad bytes,
+// take 'A' for the 'a' of an enum, and fill in a number for null. Such values are refused here.
+import type { ColumnValue } from '../../contracts/index.ts';
+import { decimalOf } from '../shared/decimal.ts';
+import { momentIn, numberIn } from '../shared/key-spellings.ts';
+import type { Fault } from '../sink/dialect.ts';
+import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
+import { isBinary, isWholeNumber, sizesOf } from './mysql-catalog.ts';
+import { membersOf, spellMysqlKey } from './mysql-keys.ts';
+import type { MysqlStoredColumn } from './mysql-schema.ts';
+
+export type Column = TargetColumn<MysqlStoredColumn>;
+
+/** Returns undefined if the column would not store the value as it is. */
+type Fit = (text: string) => string | undefined;
+
+/** Returns the function that converts the values for this column. */
+export function fitterFor(column: Column): (value: ColumnValue) => ColumnValue | Fault {
+  const { fullType, isNullable, name, text } = column;
+  const convert = chooseFit(column);
+  return (value) => {
+    if (value === null) {
+      const message = `column ${name} cannot be null`;
+      return isNullable ? null : { kind: 'value', code: '23000', message };
+    }
+    const fitted = convert(value);
+    if (fitted !== undefined) return fitted;
+    const problem = `column ${name} of the type ${fullType} cannot keep the value`;
+    const code = text === undefined ? '22000' : '22001';
+    return { kind: 'value', code, message: `${problem} ${value.slice(0, 80)}; widen the type` };
+  };
+}
+
+function chooseFit(column: Column): Fit {
+  const { type } = column;
+  if (isBinary(type)) return fitBytes(column);
+  if (isWholeNumber(type) || type === 'decimal') return fitExact(column);
+  if (type === 'float' || type === 'double') return fitFloat(column);
+  if (/^(date|datetime|timestamp)$/.test(type)) return fitMoment(column);
+  if (type === 'time') return fitTime(column);
+  if (type === 'enum' || type === 'set') return fitMembers(column);
+  if (type === 'json') return (text) => (keepsJson(text) ? text : undefined);
+  if (type === 'uuid') return (text) => (/^(-?[\da-f]){32}$/i.test(text) ? text : undefined);
+  return column.text === undefined ? (text) => spellMysqlKey(column, text)[0] : fitText(column);
+}
+
+/** Like PostgreSQL, it takes any text but the hexadecimal form for its bytes in UTF-8. */
+function fitBytes({ maxBytes, type }: Column): Fit {
+  return (text) => {
+    const isHex =
+      text.startsWith('\\x') && text.length % 2 === 0 && !/[^\da-f]/i.test(text.slice(2));
+    const bytes = isHex ? text : `\\x${Buffer.from(text).toString('hex')}`;
+    return type === 'binary' && bytes.length !== 2 + 2 * maxBytes ? undefined : bytes;
+  };
+}
+
+function fitExact(column: Column): Fit {
+  const { from, isUnsigned, type } = column;
+  const isBits = type === 'bit' && baseTypeOf(from).startsWith('bit');
+  // Two strings such as '7' and '007' would become one key.
+  const isSpelled = from.isKey && /^(text|character|varchar)/.test(baseTypeOf(from));
+  const isPlain = type !== 'decimal' && type !== 'year' && !isBits;
+  return (text) => {
+    if (isPlain && /^[1-9]\d{0,14}$/.test(text)) return text;
+    const decimal = isBits && /^[01]+$/.test(text) ? String(BigInt(`0b${text}`)) : text;
+    const [number] = spellMysqlKey(column, decimal);
+    if (isSpelled && number !== text) return undefined;
+    if (isUnsigned && number?.startsWith('-')) return undefined;
+    // The server would take '0' for the year 2000.
+    return type === 'year' && number === '0' ? '0000' : number;
+  };
+}
+
+function fitFloat(column: Column): Fit {
+  const { from, limits, type } = column;
+  const [, scale] = sizesOf(column);
+  const round = type === 'float' ? Math.fround : Number;
+  const isFloat = from.isTyped && /^(real|double)/.test(baseTypeOf(from));
+  return (text) => {
+    const plain = numberIn(text);
+    const number = plain === '0' && text.startsWith('-') ? -0 : Number(plain);
+    const stored = round(scale === undefined ? number : Number(number.toFixed(scale)));
+    if (!Number.isFinite(stored) || stored !== round(number)) return undefined;
+    if (Object.is(stored, -0) && number === 0) return limits.isMariadb ? undefined : '-0';
+    const isSame = (digits: string) => decimalOf(digits) === decimalOf(plain ?? '');
+    if ((isFloat && stored === number) || isSame(String(stored))) return String(stored);
+    // 0.1 is the shortest text of a float, although the float is 0.10000000149011612.
+    const shortest = FLOAT_DIGITS.map((digits) => stored.toPrecision(digits));
+    return type === 'float' && shortest.some(isSame) ? String(stored) : undefined;
+  };
+}
+
+const FLOAT_DIGITS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
+function fitMoment(column: Column): Fit {
+  const [digits = 0] = sizesOf(column);
+  return (text) => {
+    const moment = momentIn(text.replace(/^([\d-]{10}[ T]\d\d:\d\d)(?!:)/, '$1:00'));
+    if (moment === undefined || moment.fraction.length > digits) return undefined;
+    const { date, fraction, time } = moment;
+    if (column.type === 'date') return time === '00:00:00' ? date : undefined;
+    return fraction === '' ? `${date} ${time}` : `${date} ${time}.${fraction}`;
+  };
+}
+
+function fitTime(column: Column): Fit {
+  const [digits = 0] = sizesOf(column);
+  return (text) => {
+    const [time] = spellMysqlKey(column, /^\d+:\d\d$/.test(text) ? `${text}:00` : text);
+    const fraction = time?.split('.')[1]?.replace(/0+$/, '') ?? '';
+    return fraction.length <= digits ? time : undefined;
+  };
+}
+
+function fitMembers(column: Column): Fit {
+  const members = membersOf({ ...column, type: 'enum' });
+  if (members === undefined) return (text) => text;
+  if (column.type === 'enum') return (text) => (members.includes(text) ? text : undefined);
+  return (text) => {
+    const given = text === '' ? [] : text.split(',');
+    const sorted = members.filter((member) => given.includes(member));
+    return sorted.length === given.length ? sorted.join() : undefined;
+  };
+}
+
+/** The server refuses a string that is too long, unless only white space is too much. */
+function fitText(column: Column): Fit {
+  const { maxBytes, text: form, type } = column;
+  const [maxLength] = sizesOf(column);
+  const sizeOf = form?.charset.startsWith('utf8')
+    ? Buffer.byteLength
+    : (text: string) => [...text].length;
+  return (text) => {
+    if (!/\s/.test(text.slice(-1))) return text;
+    if (type === 'char' && text.endsWith(' ')) return undefined;
+    const fits = maxLength === undefined ? sizeOf(text) <= maxBytes : [...text].length <= maxLength;
+    return fits ? text : undefined;
+  };
+}
+
+/** MySQL stores the numbers in JSON as integers of 64 bits, or as doubles. */
+function keepsJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+  } catch {
+    return false;
+  }
+  const outsideStrings = text.replace(/\\./g, '').replace(/"[^"]*"/g, '');
+  return (outsideStrings.match(/-?\d[\d.e+-]*/gi) ?? []).every((number) => {
+    const whole = /^-?\d+$/.test(number) ? BigInt(number) : undefined;
+    if (whole !== undefined && whole >= -(2n ** 63n) && whole < 2n ** 64n) return true;
+    return decimalOf(String(Number(number))) === decimalOf(number);
+  });
+}
+
+/** The opposite of `fitterFor`, for keys: spells a value so that the source recognises it. */
+export function spellForSource({ from, type }: Column, value: ColumnValue): ColumnValue {
+  if (value === null) return null;
+  const sourceType = baseTypeOf(from);
+  if (isBinary(type) && sourceType !== 'bytea')
+    return Buffer.from(value.slice(2), 'hex').toString();
+  const bits = type === 'bit' ? /^bit\((\d+)\)$/.exec(sourceType)?.[1] : undefined;
+  return bits === undefined ? value : BigInt(value).toString(2).padStart(Number(bits), '0');
+}

@@ -1,0 +1,104 @@
+// The statements that create tables and columns in MariaDB and MySQL, with types that keep every
+// value as far as these servers have such types.
+import { list } from '../shared/sql-text.ts';
+import { baseTypeOf, type SourceColumn, type SourceTable } from '../sink/schema.ts';
+import { quoteMysqlName } from './mysql-catalog.ts';
+
+export interface ProposalTarget {
+  readonly isMariadb: boolean;
+  readonly collations: ReadonlySet<string>;
+}
+
+/** InnoDB's limits are 3,072 bytes for a key and 65,535 for a row, at four bytes a character. */
+const MAX_KEY_BYTES = 3072;
+const MAX_ROW_CHARACTERS = 12_000;
+/** No other type takes more room in a key. */
+const FIXED_BYTES = 36 * 4;
+
+const TYPES: readonly (readonly [RegExp, string])[] = [
+  [/^(smallint|bigint|date)$/, '$1'],
+  [/^integer$/, 'int'],
+  [/^boolean$/, 'tinyint(1)'],
+  [/^real$/, 'float'],
+  [/^double precision$/, 'double'],
+  [/^timestamp[^[]*$/, 'datetime(6)'],
+  [/^time(\(\d\))?( without time zone)?$/, 'time(6)'],
+  [/^uuid$/, 'char(36)'],
+];
+
+/** The collation that distinguishes all strings. */
+export function exactText({ isMariadb }: Pick<ProposalTarget, 'isMariadb'>): string {
+  return `character set utf8mb4 collate utf8mb4_${isMariadb ? 'nopad' : '0900'}_bin`;
+}
+
+/** The type for a column whose values have a fixed size; undefined for strings and bytes. */
+function fixedType(type: string): string | undefined {
+  if (type === 'numeric') return 'decimal(65, 30)';
+  const [, precision, scale = '0'] = /^numeric\((\d+)(?:, ?(\d+))?\)$/.exec(type) ?? [];
+  const isDecimal = Number(precision) <= 65 && Number(scale) <= Math.min(30, Number(precision));
+  if (isDecimal) return `decimal(${precision}, ${scale})`;
+  const found = TYPES.find(([pattern]) => pattern.test(type));
+  return found && type.replace(...found);
+}
+
+function lengthOf(column: SourceColumn): number | undefined {
+  const length = /^(?:character varying|varchar|character)\((\d+)\)$/.exec(baseTypeOf(column))?.[1];
+  return length === undefined ? undefined : Number(length);
+}
+
+const ONLY_IN_MARIADB: Readonly<Record<string, string>> = {
+  uuid: 'char(36)',
+  inet4: 'varchar(15)',
+  inet6: 'varchar(45)',
+};
+
+/** The type that the column has in MariaDB or MySQL. */
+function sameType({ native }: SourceColumn, target: ProposalTarget): string | undefined {
+  if (native === undefined) return undefined;
+  const { text, type } = native;
+  if (text === undefined) return (target.isMariadb ? undefined : ONLY_IN_MARIADB[type]) ?? type;
+  if (target.collations.has(text.collation)) return `${type} collate ${text.collation}`;
+  return `${type} ${exactText(target)}`;
+}
+
+/** `maxLength` limits a string; one that may be longer gets a type without a length. */
+function typeOf(column: SourceColumn, target: ProposalTarget, maxLength: number): string {
+  const type = baseTypeOf(column);
+  const known = column.dialect === 'mysql' ? sameType(column, target) : fixedType(type);
+  if (known !== undefined) return known;
+  if (type === 'bytea') return column.isKey ? `varbinary(${4 * maxLength})` : 'longblob';
+  const length = lengthOf(column) ?? Number.POSITIVE_INFINITY;
+  const isBounded = column.isKey || length <= maxLength;
+  const text = isBounded ? `varchar(${Math.min(length, maxLength)})` : 'longtext';
+  return `${text} ${exactText(target)}`;
+}
+
+/** The column allows null, because the table may have rows. */
+export function defineColumn(column: SourceColumn, target: ProposalTarget): string {
+  return `${quoteMysqlName(column.target)} ${typeOf(column, target, 255)}`;
+}
+
+export function proposeTable(
+  { columns, key, mapping }: SourceTable,
+  target: ProposalTarget,
+): string {
+  const strings = key.filter((column) => fixedType(baseTypeOf(column)) === undefined).length;
+  const keyBytes = MAX_KEY_BYTES - FIXED_BYTES * (key.length - strings);
+  const keyLength = Math.max(1, Math.floor(keyBytes / 4 / Math.max(1, strings)));
+  const short = columns.map(lengthOf).filter((length) => length !== undefined && length <= 1000);
+  const total = short.reduce((sum: number, length = 0) => sum + length, 0);
+  const maxLength = total <= MAX_ROW_CHARACTERS ? 1000 : MAX_ROW_CHARACTERS / short.length;
+  const definitions = list(columns, (column) => {
+    const type = typeOf(column, target, column.isKey ? keyLength : maxLength);
+    // Only a column that begins a key can be numbered.
+    const isNumbered = column.native?.isIdentity && column === key[0] && /^\w*int\b/.test(type);
+
+    // Without `null`, older servers make a `timestamp` required.
+    const nullable = type.startsWith('timestamp') ? ' null' : '';
+    const suffix = column.isNullable && !column.isKey ? nullable : ' not null';
+    const numbering = isNumbered ? ' auto_increment' : '';
+    return `${quoteMysqlName(column.target)} ${type}${suffix}${numbering}`;
+  });
+  const names = list(key, ({ target: name }) => quoteMysqlName(name));
+  return `create table ${quoteMysqlName(mapping.target)} (${definitions}, primary key (${names}))`;
+}

@@ -1,0 +1,58 @@
+// PostgreSQL as the target of `SqlSink`.
+
+import type { SqlDatabase } from '../shared/sql-database.ts';
+import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../shared/sql-text.ts';
+import { inTransaction } from '../shared/transaction.ts';
+import type { Access, SinkDialect } from '../sink/dialect.ts';
+import { baseTypeOf } from '../sink/schema.ts';
+import { runAsync } from '../sink/work.ts';
+import { isRespelled, packCopied } from './copied-rows.ts';
+import { blamePostgres } from './postgres-faults.ts';
+import { isLooseKey, mayChange } from './postgres-fit.ts';
+import { truncateName } from './postgres-proposals.ts';
+import { PostgresRows } from './postgres-rows.ts';
+import type { PostgresColumn } from './postgres-schema.ts';
+import { installStreams, PostgresStreams, STREAM_TABLES } from './postgres-streams.ts';
+import { AS_REPLICA, PostgresTarget } from './postgres-target.ts';
+
+const BEGIN: Readonly<Record<Access, string>> = {
+  read: BEGIN_READING,
+  inspect: BEGIN_READING,
+  origin: BEGIN_WRITING,
+  replica: `${BEGIN_WRITING}; ${AS_REPLICA}`,
+};
+
+export function postgresDialect(database: SqlDatabase): SinkDialect<PostgresColumn> {
+  const { label } = database;
+  return {
+    label,
+    cursorTable: `${SCHEMA}.cursor`,
+    ddl: STREAM_TABLES,
+    nullKeyCode: '23502',
+    transact: (access, signal, work) =>
+      inTransaction(database, BEGIN[access], signal, (connection) =>
+        runAsync(
+          work({
+            streams: new PostgresStreams(connection),
+            catalog: new PostgresTarget(connection, label),
+            rows: new PostgresRows(connection),
+          }),
+        ),
+      ),
+    install: (signal) => inTransaction(database, BEGIN_WRITING, signal, installStreams),
+    blame: blamePostgres,
+    isSameName: (one, other) => one === truncateName(other),
+    proposeKey: ({ sql }, key) =>
+      `alter table ${sql} add unique (${list(key, ({ name }) => quoteName(name))})`,
+    proposeOptional: ({ sql }, { name }) =>
+      `alter table ${sql} alter column ${quoteName(name)} drop not null`,
+    // An identity column that only takes its own numbers can be inserted, but not updated.
+    needsReadBack: (column) => (column.from.isKey ? isLooseKey(column) : column.isAlwaysIdentity),
+    takesPacked: ({ columns }) =>
+      columns.every((column) => {
+        const type = baseTypeOf(column.from);
+        return !mayChange(column) && (type === column.native.type || !isRespelled(type));
+      }),
+    packCopied,
+  };
+}

@@ -1,0 +1,18 @@
+// Says what is to blame for an error of PostgreSQL, by its SQLSTATE.
+// https://www.postgresql.org/docs/current/errcodes-appendix.html
+import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import type { Fault } from '../sink/dialect.ts';
+
+/** Errors of the connection, the transaction or the server, and those of Node.js, such as EPIPE. */
+const TRANSIENT = /^(08|25|28|3B|3D|40|53|57|58|72|F0|XX|55P03|55006|E[A-Z]{4})/;
+
+export function faultOf(code: string, message: string): Fault {
+  if (code === '23505' || code === '23P01') return { kind: 'unique', code, message };
+  if (code === '23503' || code === '23001') return { kind: 'reference', code, message };
+  return { kind: /^(21|22|23|44|54|P0)/.test(code) ? 'value' : 'table', code, message };
+}
+
+export function blamePostgres(error: unknown): Fault | undefined {
+  const code = sqlStateOf(error);
+  return code === undefined || TRANSIENT.test(code) ? undefined : faultOf(code, messageOf(error));
+}

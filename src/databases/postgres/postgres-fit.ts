@@ -1,0 +1,106 @@
+// Conditions that say whether a column of PostgreSQL holds exactly the value of a text.
+//
+// PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
+// a string that is too long, and drops the time of day from a date, all without an error.
+import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
+import type { PostgresColumn } from './postgres-schema.ts';
+
+export type Column = TargetColumn<PostgresColumn>;
+
+/** Types whose values are equal only if their texts are, and that are compared faster. */
+export const EXACT: RegExp =
+  /^(smallint|integer|bigint|boolean|uuid|date|timestamp with(out)? time zone)$/;
+
+/** The types that change some values, also as arrays. So does any type with a modifier. */
+const LOSSY = /^(real|double precision|date|time.*|interval.*|money|name|"char"|bpchar)(\[\])?$|\(/;
+const NUMBER = /^(smallint|integer|bigint|numeric)/;
+const TEXT = /^(text|character|varchar)/;
+
+const SPELLINGS: readonly (readonly [RegExp, string])[] = [
+  [/^varchar/, 'character varying'],
+  [/^timestamptz(\(\d\))?$/, 'timestamp$1 with time zone'],
+  [/^(timestamp|time)(\(\d\))?$/, '$1$2 without time zone'],
+  [/^numeric\((\d+)\)$/, 'numeric($1,0)'],
+  [/, /, ','],
+];
+
+function hasSourceType({ from, native }: Column): boolean {
+  const type = SPELLINGS.reduce((text, [a, b]) => text.replace(a, b), baseTypeOf(from));
+  return from.isTyped && type === native.type;
+}
+
+/** Two strings such as '7' and '007' would become one key. */
+function isNumberForText({ from, type }: Column): boolean {
+  return from.isKey && NUMBER.test(type) && TEXT.test(baseTypeOf(from));
+}
+
+/** Whether the column may store another value than it is given. */
+export function mayChange(column: Column): boolean {
+  return !hasSourceType(column) && (LOSSY.test(column.native.type) || isNumberForText(column));
+}
+
+/** Whether the column takes two keys for one that the source distinguishes. */
+export function isLooseKey({ from, native }: Column): boolean {
+  const { looseCollation } = native;
+  return (
+    from.isKey && looseCollation !== undefined && looseCollation !== from.native?.looseCollation
+  );
+}
+
+/** `stored` is an expression of the column's type, and `text` one of the type text. */
+export function holds(column: Column, stored: string, text: string): string {
+  const { type } = column;
+  if (!mayChange(column) && EXACT.test(type)) {
+    return `${stored} is not distinct from ${text}::${type}`;
+  }
+  const isSpelledAlike = `${stored}::text collate "C" is not distinct from ${text}`;
+  const isEqual = mayChange(column) ? keeps(column, stored, text) : sameText(type, stored, text);
+  return `(${isSpelledAlike} or coalesce(${isEqual}, false))`;
+}
+
+function sameText(type: string, stored: string, text: string): string {
+  return `${stored}::text collate "C" = ${text}::${type}::text`;
+}
+
+/** Compares both in a type that is wide enough to show what the column has lost. */
+function keeps(column: Column, stored: string, text: string): string {
+  const { from, native, type } = column;
+  if (isNumberForText(column)) return 'false';
+  const array = type.endsWith('[]') ? '[]' : '';
+  const as = (wide: string, value = stored) =>
+    `${value}::${wide}${array} = ${text}::${wide}${array}`;
+  // Any time is rounded to microseconds as it is read.
+  const isWhole = `${text} !~ '[.][0-9]{6}0*[1-9]'`;
+  switch (type.replace('[]', '')) {
+    case 'numeric':
+      return as('numeric');
+    case 'real':
+      // The source may write a `real` with the digits of a `double precision`.
+      return `(${as('numeric', `${stored}::text`)} or ${as('double precision')})`;
+    case 'double precision':
+      return /^(real|double)/.test(baseTypeOf(from)) && from.isTyped
+        ? sameText(type, stored, text)
+        : as('numeric', `${stored}::text`);
+    case 'money':
+      return baseTypeOf(from).startsWith('money') ? as('money') : as('numeric');
+    case 'date':
+    case 'timestamp without time zone':
+    case 'timestamp with time zone':
+      return `${as('timestamptz')} and ${isWhole}`;
+    case 'time without time zone':
+    case 'time with time zone':
+      return `${as('timetz')} and ${isWhole} and ${text} !~ '[0-9]{4}-[0-9]+-'`;
+    case 'name':
+    case '"char"':
+      return as('text');
+    case 'bpchar': {
+      // The column pads each string, so spaces at the end only survive in one that fills it.
+      const length = /\((\d+)\)$/.exec(native.type)?.[1] ?? '-1';
+      const isPadded = array !== '' || baseTypeOf(from).startsWith('character(');
+      const isKept = isPadded ? 'true' : `(${text} !~ ' $' or length(${text}) = ${length})`;
+      return `${as('bpchar')} and ${isKept}`;
+    }
+    default:
+      return sameText(type, stored, text);
+  }
+}

@@ -1,0 +1,185 @@
+// What a database must provide to be the target of `SqlSink`: its catalog, its statements, and the
+// meaning of its errors. The rules of replication are not here; they are the same for all.
+import type { Batch, ColumnValue, Row } from '../../contracts/index.ts';
+import type { CopiedRows, PackedRows } from '../shared/packed-rows.ts';
+import type { Step } from '../shared/steps.ts';
+import type {
+  CursorRows,
+  ForeignKey,
+  SourceColumn,
+  SourceTable,
+  StoredColumn,
+  StoredTable,
+  TargetColumn,
+  TargetTable,
+  WriteMode,
+} from './schema.ts';
+import type { Answer, Work } from './work.ts';
+
+/** Why the database has refused a statement. */
+export interface Fault {
+  /**
+   * `value`: the row itself does not fit. `unique` and `reference`: it may fit once other rows have
+   * been written. `table`: something is wrong with the table, such as a right or a trigger.
+   */
+  readonly kind: 'value' | 'unique' | 'reference' | 'table';
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface RefusedRow {
+  readonly row: Row;
+  readonly fault: Fault;
+}
+
+export type TableStep<Column extends StoredColumn> = Step<TargetTable<Column>>;
+
+export interface StoredCursor {
+  readonly fence: number;
+  readonly cursor: string | undefined;
+  readonly progress: string | undefined;
+}
+
+/** A rejected row as it is stored. `key` is the result of `keyText`. */
+export interface StoredRejection {
+  readonly key: string;
+  readonly code: string;
+  readonly message: string;
+}
+
+/** The tables in which the target keeps cursors and rejected rows. */
+export interface StreamStore {
+  isInstalled(): Answer<boolean>;
+  /** Reads the `progress` of every row. */
+  readCursors(): Answer<CursorRows>;
+  /** With `isLocked`, the row stays locked until the transaction ends. */
+  readCursor(stream: string, isLocked: boolean): Answer<StoredCursor | undefined>;
+  /** Adds a row with the fence 0, unless the stream has one. */
+  addCursor(stream: string): Answer<void>;
+  setFence(stream: string, fence: number): Answer<void>;
+  setProgress(stream: string, progress: string): Answer<void>;
+  /** Returns false, and changes nothing, unless the row has this fence and `batch.from`. */
+  moveCursor(stream: string, fence: number, batch: Batch): Answer<boolean>;
+  /** Removes the cursor and the rejected rows. */
+  removeStream(stream: string): Answer<void>;
+  /** Drops the tables, if the role may. */
+  uninstall(): Answer<void>;
+
+  /** Returns each table that has rejected rows, and their number. */
+  countRejected(stream: string): Answer<readonly (readonly ColumnValue[])[]>;
+  /** Returns rows in the form that `rejectedRows` takes. */
+  readRejected(stream: string): Answer<readonly (readonly ColumnValue[])[]>;
+  /** Returns the number of rows that were listed. Without `keys`, it removes all of the table. */
+  removeRejected(stream: string, table: string, keys?: readonly string[]): Answer<number>;
+  /** A row that is listed already keeps its time. Returns the number of new rows. */
+  addRejected(stream: string, table: string, rows: readonly StoredRejection[]): Answer<number>;
+}
+
+/** The catalog of the target, and the statements that correct it. */
+export interface TargetCatalog<Column extends StoredColumn> {
+  /** See `SourceCatalog.identity`. */
+  readIdentity(): Answer<string>;
+  /** Returns undefined for each table that does not exist. */
+  readTables(names: readonly string[]): Answer<readonly (StoredTable<Column> | undefined)[]>;
+  /** A string that changes with the columns and triggers of a table. It is read for each batch. */
+  readLayouts(tables: readonly TargetTable<Column>[]): Answer<readonly string[]>;
+  /** Says why the role cannot write the table, with the remedy. */
+  findObstacle(table: TargetTable<Column>): Answer<string | undefined>;
+  /** Returns undefined if the role may write as a replica, and otherwise the remedy. */
+  checkReplica(): Answer<string | undefined>;
+  proposeTables(tables: readonly SourceTable[]): Answer<readonly string[]>;
+  proposeColumns(
+    table: StoredTable<Column>,
+    columns: readonly SourceColumn[],
+  ): Answer<readonly string[]>;
+  /** Keeps other processes from creating tables until the transaction ends. */
+  lock?(): Answer<void>;
+  /** Runs a proposed statement. */
+  execute(statement: string): Answer<void>;
+}
+
+/** Rows are given by the columns of the source; those of a `delete` have only the key. */
+export interface RowWriter<Column extends StoredColumn> {
+  /**
+   * Writes all rows of the step, or throws. Rows that are equal already must not be written, so
+   * that no trigger runs.
+   */
+  write(step: TableStep<Column>): Answer<void>;
+  /** Returns the rows that the table would store with other values, without an error. */
+  findUnfit(step: TableStep<Column>): Answer<readonly RefusedRow[]>;
+  /** Returns the rows of a `put` or a `delete` that are not as the step would leave them. */
+  findDifferent(step: TableStep<Column>): Answer<readonly Row[]>;
+  readKeys(
+    table: TargetTable<Column>,
+    after: Row | undefined,
+    limit: number,
+  ): Answer<readonly Row[]>;
+  /** Returns the keys of rows that refer to these parents. Needed where foreign keys cascade. */
+  readChildren?(link: Link<Column>, parents: readonly Row[], limit: number): Answer<readonly Row[]>;
+
+  /** Undoes everything that `work` has written if it throws or returns false. */
+  atomically(work: Work<boolean>): Work<boolean>;
+  /** Makes deferred constraints refuse the statement that breaks them, instead of the commit. */
+  checkImmediately?(): Answer<void>;
+  /** Writes the rows one by one, without a round trip for each. Undefined: not for these rows. */
+  writeEach?(step: TableStep<Column>): Answer<readonly RefusedRow[] | undefined>;
+  /** Writes steps so that foreign keys are checked only after the last one, or throws. */
+  writeTogether?(steps: readonly TableStep<Column>[]): Answer<void>;
+  writePacked?(table: TargetTable<Column>, rows: PackedRows): Answer<void>;
+  /** Writes rows that the table lacks, and throws if one exists. */
+  readonly writeCopied?:
+    | ((table: TargetTable<Column>, rows: CopiedRows) => Answer<void>)
+    | undefined;
+}
+
+/** A foreign key between two replicated tables. */
+export interface Link<Column extends StoredColumn> {
+  readonly child: TargetTable<Column>;
+  readonly parent: TargetTable<Column>;
+  readonly foreignKey: ForeignKey;
+}
+
+/** One open transaction. */
+export interface SinkSession<Column extends StoredColumn> {
+  readonly streams: StreamStore;
+  readonly catalog: TargetCatalog<Column>;
+  readonly rows: RowWriter<Column>;
+}
+
+/** `inspect` may try what the role is allowed to do, but changes nothing. */
+export type Access = 'read' | 'inspect' | WriteMode;
+
+export interface SinkDialect<Column extends StoredColumn> {
+  /** How messages name the database. */
+  readonly label: string;
+  /** The name of the table of cursors, for messages. */
+  readonly cursorTable: string;
+  /** The statements that create the tables of the `StreamStore`. */
+  readonly ddl: readonly string[];
+  /** The code for a row whose key contains null. */
+  readonly nullKeyCode: string;
+
+  /** Settings of the session must end with the transaction. An error undoes it. */
+  transact<T>(
+    access: Access,
+    signal: AbortSignal,
+    work: (session: SinkSession<Column>) => Work<T>,
+  ): Promise<T>;
+  /** Creates the tables of the `StreamStore`. */
+  install(signal: AbortSignal): Promise<void>;
+  /** Returns undefined if neither a row nor a table is to blame, as for a lost connection. */
+  blame(error: unknown): Fault | undefined;
+
+  /** Whether the database takes both for the name of the same column. */
+  isSameName(one: string, other: string): boolean;
+  /** The statement that adds a unique index on the key. */
+  proposeKey(table: StoredTable<Column>, key: readonly Column[]): string;
+  /** The statement that lets a column be left out. */
+  proposeOptional(table: StoredTable<Column>, column: Column, source: SourceTable): string;
+  /** Whether a value may arrive changed, or not at all, although no trigger runs. */
+  needsReadBack?(column: TargetColumn<Column>): boolean;
+  /** Whether rows of this table may be written without `findUnfit`. */
+  takesPacked?(table: TargetTable<Column>): boolean;
+  /** Converts a page that `writeCopied` cannot write. */
+  packCopied?(table: TargetTable<Column>, rows: CopiedRows): PackedRows;
+}

@@ -1,0 +1,127 @@
+// Decides whether a table of the target can take the rows of its source. Each error ends with the
+// statement that corrects the target.
+import type { SourceDescription } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import type { SinkDialect } from './dialect.ts';
+import type {
+  SourceCatalog,
+  SourceColumn,
+  SourceTable,
+  StoredColumn,
+  StoredTable,
+  TargetColumn,
+  TargetTable,
+} from './schema.ts';
+
+export function sourceTables(
+  { tables }: SourceDescription,
+  mappings: readonly TableMapping[],
+  catalog: SourceCatalog | undefined,
+): readonly SourceTable[] {
+  const dialect = catalog?.dialect;
+  return tables.flatMap((shape) => {
+    const mapping = mappings.find(({ name }) => name === shape.name);
+    if (mapping === undefined) return [];
+    const native = catalog?.tables.get(shape.name);
+    const isConverted = Reflect.get(mapping, 'convert') !== undefined;
+    const columns = shape.columns.map(
+      (column): SourceColumn => ({
+        ...column,
+        target: mapping.columns?.get(column.name) ?? column.name,
+        isKey: shape.key.includes(column.name),
+        dialect,
+        native: native?.columns.get(column.name),
+        isTyped: !isConverted && (dialect === 'postgres' || dialect === 'mysql'),
+      }),
+    );
+    const key = shape.key.flatMap((name) => columns.filter((column) => column.name === name));
+    return [{ shape, mapping, columns, key, native }];
+  });
+}
+
+export function schemaError(database: string, table: SourceTable, problem: string): CoxswainError {
+  return new CoxswainError('ERR_SCHEMA', `${database}: table ${table.mapping.target} ${problem}`);
+}
+
+/** `tables` has at least one. */
+export function missingTables(
+  database: string,
+  tables: readonly SourceTable[],
+  statements: readonly string[],
+): CoxswainError {
+  const [first, ...others] = tables.map(({ mapping }) => mapping.target);
+  const subject = others.length === 0 ? first : `${first}, like ${others.join(', ')},`;
+  const problem = `table ${subject} does not exist: ${statements.join('; ')}`;
+  return new CoxswainError('ERR_SCHEMA', `${database}: ${problem}`);
+}
+
+/** Finds the column of the target for each column of the source. */
+export function pairColumns<Column extends StoredColumn>(
+  dialect: Pick<SinkDialect<Column>, 'isSameName'>,
+  source: SourceTable,
+  { columns }: StoredTable<Column>,
+): { readonly paired: readonly TargetColumn<Column>[]; readonly missing: readonly SourceColumn[] } {
+  const byName = new Map(columns.map((column) => [column.name, column]));
+  const paired: TargetColumn<Column>[] = [];
+  const missing: SourceColumn[] = [];
+  for (const from of source.columns) {
+    const own =
+      byName.get(from.target) ?? columns.find(({ name }) => dialect.isSameName(name, from.target));
+    if (own === undefined) missing.push(from);
+    else paired.push({ ...own, source: from.name, from });
+  }
+  return { paired, missing };
+}
+
+/** `paired` has a column for each column of the source. */
+export function matchTable<Column extends StoredColumn>(
+  dialect: Pick<SinkDialect<Column>, 'label' | 'proposeKey' | 'proposeOptional'>,
+  from: SourceTable,
+  stored: StoredTable<Column>,
+  paired: readonly TargetColumn<Column>[],
+): TargetTable<Column> {
+  const refuse = (problem: string) => schemaError(dialect.label, from, problem);
+  const sources = new Map<string, string>();
+  for (const { name, source } of paired) {
+    const other = sources.get(name);
+    if (other !== undefined) {
+      const remedy = 'give one of them another name, with the option columns';
+      throw refuse(`would get both ${other} and ${source} in its column ${name}; ${remedy}`);
+    }
+    sources.set(name, source);
+  }
+  const key = from.key.flatMap((column) => paired.filter(({ source }) => source === column.name));
+  const isKey = (names: readonly string[]) =>
+    names.length === key.length && key.every(({ name }) => names.includes(name));
+  if (!stored.keys.some(isKey)) {
+    throw refuse(`needs the key of the source: ${dialect.proposeKey(stored, key)}`);
+  }
+  const unfilled = stored.columns.find(
+    ({ hasDefault, isGenerated, isNullable, name }) =>
+      !(hasDefault || isGenerated || isNullable || sources.has(name)),
+  );
+  if (unfilled !== undefined) {
+    const problem = `needs a value for ${unfilled.name}, which the source does not have`;
+    throw refuse(`${problem}: ${dialect.proposeOptional(stored, unfilled, from)}`);
+  }
+  const rest = paired.filter((column) => !column.from.isKey && !column.isGenerated);
+  return { name: from.shape.name, sql: stored.sql, stored, from, key, columns: [...key, ...rest] };
+}
+
+/** Two tables of the source would overwrite each other, and a table would follow itself. */
+export function refuseOverlap(
+  tables: readonly TargetTable[],
+  isSource: (table: TargetTable) => boolean,
+): void {
+  const taken = new Set<string>();
+  for (const table of tables) {
+    const { id } = table.stored;
+    if (isSource(table) || taken.has(id)) {
+      const reason = isSource(table) ? 'is itself a source' : 'is the target of two tables';
+      const message = `syncTables: the target of ${table.name}, ${id}, ${reason}`;
+      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    }
+    taken.add(id);
+  }
+}

@@ -1,0 +1,49 @@
+// Reasons to refuse a new stream that do not concern triggers; those are in `write-mode.ts`.
+import type { SinkDialect } from './dialect.ts';
+import { findRivals, type Register } from './register.ts';
+import type { SourceInspector, StoredColumn } from './schema.ts';
+import type { Survey } from './survey.ts';
+import { chooseMode, type ModeFacts } from './write-mode.ts';
+
+type Target = Pick<SinkDialect<StoredColumn>, 'label' | 'cursorTable'>;
+
+/** A table with two sources cannot be swept: nothing says from which source a row has come. */
+export function objectToRivals(
+  { cursorTable, label }: Target,
+  { feeds }: Pick<Survey<StoredColumn>, 'feeds'>,
+  register: Register,
+  stream: string | undefined,
+): readonly string[] {
+  return [...feeds.values()].flatMap((feed) =>
+    findRivals(register, stream, feed).map((rival) => {
+      const problem = `table ${feed.table} has another source, by the stream ${rival}`;
+      const keep = "pass deletes: 'keep' to both streams";
+      const end = `call uninstall() on that one, or delete its row from ${cursorTable}`;
+      return `${label}: ${problem}; ${keep}, or, if this stream replaces it, ${end}`;
+    }),
+  );
+}
+
+/** A constraint that is `not valid` spares the old rows of the source, but not their copies. */
+export async function objectToBrokenConstraints(
+  { label }: Target,
+  facts: ModeFacts,
+  source: SourceInspector | undefined,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const isReplica = chooseMode(facts) === 'replica';
+  const objections: string[] = [];
+  for (const { from, sql, stored } of facts.tables) {
+    const { native } = from;
+    for (const { kind, name, remedy } of stored.unchecked) {
+      if (isReplica && kind === 'foreign key') continue;
+      if (native === undefined || !native.unchecked.some((each) => each.name === name)) continue;
+      if ((await source?.isBroken?.(native.id, name, signal)) !== true) continue;
+      const problem = `rows of the source break the constraint ${name} on ${sql}`;
+      const replica = facts.replicaRemedy ?? "pass writeAs: 'replica'";
+      const ways = `correct those rows, or ${kind === 'check' ? remedy : replica}`;
+      objections.push(`${label}: ${problem}; ${ways}`);
+    }
+  }
+  return objections;
+}

@@ -1,0 +1,95 @@
+// Invents values that move a row out of the way of others. Two rows that exchange a unique value
+// can only be written if one of them holds a third value in between. No other transaction sees it.
+import type { ColumnValue, Row } from '../../contracts/index.ts';
+import { hashText } from '../shared/sql-text.ts';
+import { baseTypeOf, type TargetColumn, type TargetTable } from './schema.ts';
+
+/** A check constraint or a narrow type may refuse a value, so there are several kinds. */
+export const PARKING_ATTEMPTS = 7;
+
+/**
+ * Returns the rows with other values in their unique columns; undefined if the table has no such
+ * columns. Even attempts change one column of each index, and prefer null.
+ */
+export function parkRows(
+  table: TargetTable,
+  rows: readonly Row[],
+  attempt: number,
+): readonly Row[] | undefined {
+  const columns = new Set(table.stored.uniques.flatMap((each) => choose(table, each, attempt)));
+  if (columns.size === 0) return undefined;
+  const makers = [...columns].map((each) => [each.source, maker(each, rows, attempt)] as const);
+  return rows.map((row, at) => {
+    const parked = makers.map(([name, make]) => [name, make(row[name] ?? null, at)]);
+    return { ...row, ...Object.fromEntries(parked) };
+  });
+}
+
+function choose(
+  { columns, key, stored }: TargetTable,
+  unique: readonly string[],
+  attempt: number,
+): readonly TargetColumn[] {
+  if (key.every(({ name }) => unique.includes(name))) return [];
+  const own = columns.filter(({ from, name }) => !from.isKey && unique.includes(name));
+  const nullable = own.find(({ isNullable }) => isNullable);
+  if (attempt === 0 && nullable !== undefined) return [nullable];
+  const references = stored.foreignKeys.filter(({ child }) => child === stored.id);
+  const free = own.filter(({ name }) => !references.some((each) => each.columns.includes(name)));
+  const invented = free.filter((column) => kindOf(column) !== undefined);
+  return (invented.length > 0 ? invented : own).slice(-1);
+}
+
+const KINDS = [
+  ['number', /^(smallint|int(eger)?\b|bigint|numeric|decimal|real|double|float)/i],
+  ['time', /^(date|timestamp)/i],
+  ['uuid', /^uuid/i],
+  ['bytes', /^(bytea|blob)/i],
+  ['text', /char|text|clob|^$/i],
+] as const;
+
+function kindOf({ from }: TargetColumn): (typeof KINDS)[number][0] | undefined {
+  return KINDS.find(([, pattern]) => pattern.test(baseTypeOf(from)))?.[0];
+}
+
+type Maker = (wanted: ColumnValue, at: number) => ColumnValue;
+
+function maker(column: TargetColumn, rows: readonly Row[], attempt: number): Maker {
+  if (attempt === 0 && column.isNullable) return () => null;
+  const digits = (at: number) => hashText(`${attempt} ${at}`);
+  switch (kindOf(column)) {
+    case 'number':
+      return numbers(column, rows, attempt);
+    case 'time':
+      return (_, at) => {
+        const year = attempt % 2 === 0 ? 9000 - 300 * attempt : 1970 + attempt;
+        return new Date(Date.UTC(year, 0, 2 + at)).toISOString().slice(0, 10);
+      };
+    case 'uuid':
+      return (_, at) => `00000000-0000-4000-8000-${digits(at).slice(0, 12)}`;
+    case 'bytes':
+      return (wanted, at) => `\\x${digits(at).padEnd((wanted?.length ?? 0) - 2, '0')}`;
+    default:
+      return (wanted, at) => inventText(wanted ?? '', digits(at), at, attempt);
+  }
+}
+
+function numbers({ source }: TargetColumn, rows: readonly Row[], attempt: number): Maker {
+  const largest = rows.reduce((max, row) => Math.max(max, Number(row[source]) || 0), 0);
+  const above = Math.min(Math.ceil(largest) + 1, Number.MAX_SAFE_INTEGER - rows.length);
+  const downFrom = [2 ** 31 - 1, -1, 2 ** 15 - 1, 127, 99][attempt - 2];
+  return (_, at) => String(downFrom === undefined ? above + at : downFrom - at);
+}
+
+/** A prefix keeps most patterns; the later attempts keep the length, or are short. */
+function inventText(wanted: string, digits: string, at: number, attempt: number): string {
+  const letters = digits.replace(/\d/g, (digit) => 'ghijklmnop'.charAt(Number(digit)));
+  const characters = [...wanted];
+  const replace = (start: string) =>
+    start.slice(0, Math.max(1, characters.length)) + characters.slice(8).join('');
+  if (attempt < 2) return letters.slice(0, 8) + wanted;
+  if (attempt === 2) return replace(letters.slice(0, 8));
+  if (attempt === 3) return replace(letters.slice(0, 8).toUpperCase());
+  if (attempt === 4) return replace(String(Number.parseInt(digits.slice(0, 8), 16)).slice(-8));
+  return attempt === 5 ? `~${at.toString(36)}` : String.fromCharCode(33 + (at % 94));
+}

@@ -1,0 +1,111 @@
+// The register of a target says which stream writes which table, from which source, and in which
+// mode. It reveals two sources for one table, and streams that form a loop.
+//
+// Each stream has its entry in a second row of the table of cursors. A table of its own would need
+// rights that the role of an existing stream may lack. Earlier builds ignore such a row, and leave
+// it behind when they remove the stream, so an entry counts only while its cursor exists.
+import { hashText } from '../shared/sql-text.ts';
+import type { CursorRows, WriteMode } from './schema.ts';
+
+/** Where the rows of a table come from. */
+export interface Feed {
+  /** The `id` of the table in the target. */
+  readonly table: string;
+  /** The result of `addressOf` for the table in the source. */
+  readonly source: string;
+  /** A fingerprint of the option `where`; empty without one. */
+  readonly filter: string;
+  /** The addresses of all tables that feed the source, as far as they are known. */
+  readonly upstream: readonly string[];
+}
+
+export interface RegisterEntry {
+  readonly stream: string;
+  readonly writeAs: WriteMode;
+  readonly feeds: readonly Feed[];
+}
+
+export interface Register {
+  readonly entries: readonly RegisterEntry[];
+  /** Streams that only earlier builds have opened. */
+  readonly unregistered: readonly string[];
+}
+
+const PREFIX = 'coxswain register ';
+
+/** The name of the row that holds the entry of a stream. */
+export function entryName(stream: string): string {
+  return PREFIX + hashText(stream);
+}
+
+function isEntryName(name: string): boolean {
+  return name.startsWith(PREFIX);
+}
+
+/** Identifies a table among those of all databases. */
+export function addressOf(database: string, table: string): string {
+  return `${table} in ${database}`;
+}
+
+/** The JSON has only ASCII characters, which every encoding of a database can store. */
+export function writeEntry(entry: RegisterEntry): string {
+  return toAscii(JSON.stringify(entry));
+}
+
+/** Escapes all other characters in the way that JSON does. */
+export function toAscii(text: string): string {
+  const escaped = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return text.replace(/[^ -~]/g, escaped);
+}
+
+export function readRegister(rows: CursorRows): Register {
+  const streams = new Set([...rows.keys()].filter((name) => !isEntryName(name)));
+  const entries: RegisterEntry[] = [];
+  for (const [name, text] of rows) {
+    if (!isEntryName(name) || text === undefined) continue;
+    // A dialect may store a long name as its start and its hash.
+    const entry: RegisterEntry = JSON.parse(text);
+    const hash = name.slice(PREFIX.length);
+    const stored = streams.has(entry.stream)
+      ? entry.stream
+      : [...streams].find((stream) => stream.endsWith(hash));
+    if (stored !== undefined && streams.delete(stored)) entries.push(entry);
+  }
+  return { entries, unregistered: [...streams] };
+}
+
+/** The addresses of all tables whose rows reach `table`, by the register of its database. */
+export function upstreamOf({ entries }: Register, table: string): readonly string[] {
+  const feeds = entries.flatMap((entry) => entry.feeds.filter((feed) => feed.table === table));
+  return [...new Set(feeds.flatMap(({ source, upstream }) => [source, ...upstream]))];
+}
+
+/** The other streams that write other rows than `feed` into the same table. */
+export function findRivals(
+  { entries }: Register,
+  stream: string | undefined,
+  feed: Feed,
+): readonly string[] {
+  const isRival = ({ filter, source, table }: Feed) =>
+    table === feed.table && (source !== feed.source || filter !== feed.filter);
+  return entries
+    .filter((entry) => entry.stream !== stream && entry.feeds.some(isRival))
+    .map((entry) => entry.stream);
+}
+
+/**
+ * The unregistered streams that may write `table` from another database than `database`. Only their
+ * names are known, which list the source and the tables unless the host has chosen the name.
+ */
+export function guessRivals(
+  { unregistered }: Register,
+  stream: string | undefined,
+  database: string,
+  table: string,
+): readonly string[] {
+  const bare = table.split('.').at(-1)?.replaceAll('"', '') ?? table;
+  const mayWrite = (name: string) => !name.includes(': ') || name.includes(bare);
+  return unregistered.filter(
+    (name) => name !== stream && !name.startsWith(`${database}: `) && mayWrite(name),
+  );
+}

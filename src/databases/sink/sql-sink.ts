@@ -1,0 +1,327 @@
+// Writes changed rows into an SQL database. The cursor of the source is a row beside them, which is
+// moved in the same transaction, and only by the process that claimed the stream last.
+//
+// This is the one algorithm for PostgreSQL, MariaDB, MySQL and SQLite; `SinkDialect` has the SQL.
+import type {
+  Batch,
+  Cascade,
+  Change,
+  ChangeSink,
+  Logger,
+  PageQuery,
+  RejectedRow,
+  Row,
+  RowKey,
+  SourceDescription,
+  StreamPosition,
+} from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { beginCopies, readProgress, writeProgress } from '../shared/copy-progress.ts';
+import type { PackedBatch } from '../shared/packed-rows.ts';
+import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
+import { planSteps } from '../shared/steps.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import type { SinkDialect, SinkSession } from './dialect.ts';
+import { sourceTables } from './match-table.ts';
+import { objectToBrokenConstraints, objectToRivals } from './objections.ts';
+import { entryName, type Feed, findRivals, type Register, writeEntry } from './register.ts';
+import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
+import { decideClaim } from './stream-rules.ts';
+import { StreamWriter } from './stream-writer.ts';
+import { createTables, loadRegister, refuseLoops, type Survey, surveyTarget } from './survey.ts';
+import { type Work, wait } from './work.ts';
+import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
+
+export interface SqlSinkOptions {
+  readonly tables: readonly TableMapping[];
+  /** Undefined if the source is no SQL database. */
+  readonly source?: SourceInspector | undefined;
+  /** Whether the tables for cursors and rejected rows are created if they are missing. */
+  readonly install: boolean;
+  /** Takes the stream from a process that has claimed it with a larger token. */
+  readonly takeOver: boolean;
+  readonly createTables?: boolean | undefined;
+  readonly writeAs?: WriteMode | undefined;
+  /** Whether rows that only the target has are kept. */
+  readonly keepsRows?: boolean | undefined;
+  readonly logger: Logger;
+}
+
+/** What the target has stored about the stream, once its name is known. */
+interface KnownStream {
+  readonly name: string;
+  /** Undefined for a new stream. */
+  readonly mode: WriteMode | undefined;
+}
+
+export class SqlSink<Column extends StoredColumn> implements ChangeSink {
+  readonly supports: { readonly refusedRows: boolean } = { refusedRows: true };
+  readonly #dialect: SinkDialect<Column>;
+  readonly #options: SqlSinkOptions;
+  #survey: Survey<Column> | undefined;
+  #register: Register = { entries: [], unregistered: [] };
+  #stream: KnownStream | undefined;
+  #brokenConstraints: readonly string[] = [];
+  #writer: StreamWriter<Column> | undefined;
+
+  constructor(dialect: SinkDialect<Column>, options: SqlSinkOptions) {
+    this.#dialect = dialect;
+    this.#options = options;
+  }
+
+  /** Whether it takes rows in the format of PostgreSQL's `copy`. */
+  get takesCopiedRows(): boolean {
+    return this.#dialect.packCopied !== undefined;
+  }
+
+  get #modeFacts(): ModeFacts {
+    return {
+      wanted: this.#options.writeAs,
+      stored: this.#stream?.mode,
+      replicaRemedy: this.#survey?.replicaRemedy,
+      tables: this.#survey?.tables ?? [],
+    };
+  }
+
+  /** They are complete once `hasCursor` or `open` has named the stream. */
+  get objections(): readonly string[] {
+    if (this.#survey === undefined) return [];
+    const dialect = this.#dialect;
+    const facts = this.#modeFacts;
+    const rivals = this.#options.keepsRows
+      ? []
+      : objectToRivals(dialect, this.#survey, this.#register, this.#stream?.name);
+    const triggers = objectToMode(dialect.label, chooseMode(facts), facts);
+    return [...triggers, ...this.#brokenConstraints, ...rivals];
+  }
+
+  /** A replica runs no cascades. */
+  get cascades(): readonly Cascade[] {
+    if ((this.#writer?.mode ?? chooseMode(this.#modeFacts)) === 'replica') return [];
+    const links = this.#survey?.links.filter(({ foreignKey }) => foreignKey.onDelete !== 'refuse');
+    return (links ?? []).map((link) => ({
+      parent: link.parent.name,
+      child: link.child.name,
+      readChildren: (keys, limit, signal) =>
+        this.#dialect.transact('read', signal, function* ({ rows }) {
+          return (yield* wait(rows.readChildren?.(link, keys, limit))) ?? [];
+        }),
+    }));
+  }
+
+  async prepare(description: SourceDescription, signal: AbortSignal): Promise<readonly string[]> {
+    const dialect = this.#dialect;
+    const names = description.tables.map(({ name }) => name);
+    const catalog = await this.#options.source?.readCatalog(names, signal);
+    const tables = sourceTables(description, this.#options.tables, catalog);
+    if (this.#options.createTables === true) {
+      await dialect.transact('origin', signal, (each) => createTables(dialect, each, tables));
+    }
+    const [survey, register] = await dialect.transact('inspect', signal, function* (session) {
+      const found = yield* surveyTarget(dialect, session, { description, catalog, tables });
+      return [found, yield* loadRegister(session.streams)] as const;
+    });
+    refuseLoops(dialect.label, survey, catalog);
+    if (this.#options.writeAs === 'replica' && survey.replicaRemedy !== undefined) {
+      const problem = `${dialect.label}: this role may not write as a replica`;
+      throw new CoxswainError('ERR_SCHEMA', `${problem}; ${survey.replicaRemedy}`);
+    }
+    this.#survey = survey;
+    this.#register = register;
+    this.#writer?.use(survey);
+    return survey.tables.map(({ name }) => name);
+  }
+
+  async hasCursor(stream: string, signal: AbortSignal): Promise<boolean> {
+    const [stored, register] = await this.#dialect.transact('read', signal, function* (session) {
+      const { streams } = session;
+      const isInstalled = yield* wait(streams.isInstalled());
+      const row = isInstalled ? yield* wait(streams.readCursor(stream, false)) : undefined;
+      return [row, yield* loadRegister(streams)] as const;
+    });
+    const hasCursor = stored?.cursor !== undefined;
+    this.#learn(stream, hasCursor, register);
+    const facts = this.#modeFacts;
+    const { source } = this.#options;
+    // This may read whole tables of the source, which is not worth a warning.
+    this.#brokenConstraints = hasCursor
+      ? []
+      : await objectToBrokenConstraints(this.#dialect, facts, source, signal);
+    return hasCursor;
+  }
+
+  /** Earlier builds have always written as the origin. */
+  #learn(name: string, hasCursor: boolean, register: Register): void {
+    const entry = register.entries.find(({ stream }) => stream === name);
+    this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined };
+    this.#register = register;
+  }
+
+  async open(
+    stream: string,
+    fencingToken: number | undefined,
+    signal: AbortSignal,
+  ): Promise<StreamPosition> {
+    const dialect = this.#dialect;
+    const survey = this.#survey;
+    if (survey === undefined) throw misuse('open', 'prepare');
+    await this.#install(signal);
+    const { position, writer } = await dialect.transact('origin', signal, (session) =>
+      this.#claim(session, survey, stream, fencingToken),
+    );
+    if (position.cursor === undefined) await this.#refuseNewLoop(survey, stream, signal);
+    this.#writer = writer;
+    return position;
+  }
+
+  async #install(signal: AbortSignal): Promise<void> {
+    const dialect = this.#dialect;
+    const isInstalled = await dialect.transact('read', signal, ({ streams }) =>
+      wait(streams.isInstalled()),
+    );
+    if (isInstalled) return;
+    const problem = `${dialect.label} has no table ${dialect.cursorTable}`;
+    const remedy = 'run the statements of ddl().target';
+    if (!this.#options.install) throw new CoxswainError('ERR_SCHEMA', `${problem}; ${remedy}`);
+    try {
+      await dialect.install(signal);
+    } catch (error) {
+      const fault = dialect.blame(error instanceof CoxswainError ? error.cause : error);
+      if (fault?.kind !== 'table') throw error;
+      const message = `${problem}, and this role cannot create it (${fault.message})`;
+      const ways = `let the role create tables, or ${remedy} and let it write to those tables`;
+      throw new CoxswainError('ERR_SCHEMA', `${message}; ${ways}`, { cause: error });
+    }
+  }
+
+  *#claim(
+    session: SinkSession<Column>,
+    survey: Survey<Column>,
+    stream: string,
+    token: number | undefined,
+  ): Work<{ readonly position: StreamPosition; readonly writer: StreamWriter<Column> }> {
+    const { streams } = session;
+    const { keepsRows = false, logger, takeOver, writeAs } = this.#options;
+    yield* wait(streams.addCursor(stream));
+    const stored = yield* wait(streams.readCursor(stream, true));
+    const database = this.#dialect.label;
+    const claim = decideClaim({ database, stream }, stored?.fence ?? 0, { token, takeOver });
+    yield* wait(streams.setFence(stream, claim.fencingToken));
+    const cursor = stored?.cursor;
+    this.#learn(stream, cursor !== undefined, yield* loadRegister(streams));
+    const mode = chooseMode(this.#modeFacts);
+    const feeds = this.#feedsOf(survey, stream);
+    const entry = writeEntry({ stream, writeAs: writeAs ?? this.#stream?.mode ?? mode, feeds });
+    yield* wait(streams.addCursor(entryName(stream)));
+    yield* wait(streams.setProgress(entryName(stream), entry));
+    const writer = new StreamWriter(this.#dialect, survey, { claim, mode, keepsRows, logger });
+    const rejected = yield* writer.countRejected(session);
+    const isRefilled = this.#options.createTables === true && cursor !== undefined;
+    const progress = isRefilled
+      ? yield* copyEmptyTables(session, survey, stored?.progress)
+      : stored?.progress;
+    return { writer, position: { fencingToken: claim.fencingToken, cursor, progress, rejected } };
+  }
+
+  /** A suspended table still has the rows of this stream, so it stays in the register. */
+  #feedsOf(survey: Survey<Column>, stream: string): readonly Feed[] {
+    const feeds = [...survey.feeds.values()];
+    if (feeds.length === this.#options.tables.length) return feeds;
+    const before = this.#register.entries.find((entry) => entry.stream === stream)?.feeds ?? [];
+    return feeds.concat(before.filter(({ table }) => !feeds.some((each) => each.table === table)));
+  }
+
+  /** Each of two opposite streams that start at once registers first, and then looks again. */
+  async #refuseNewLoop(survey: Survey<Column>, stream: string, signal: AbortSignal): Promise<void> {
+    const catalog = await this.#options.source?.readCatalog([], signal);
+    try {
+      refuseLoops(this.#dialect.label, survey, catalog);
+    } catch (error) {
+      await this.forget(stream, signal);
+      throw error;
+    }
+  }
+
+  async apply(batch: Batch & PackedBatch, signal: AbortSignal): Promise<number> {
+    const writer = this.#writer;
+    if (writer === undefined) throw misuse('apply', 'open');
+    const rejected = await writer.apply(batch, signal);
+    this.#survey = writer.survey;
+    return rejected;
+  }
+
+  /** A sweep would delete the rows of another source, so a table that has two shows no keys. */
+  async readKeys(query: PageQuery, signal: AbortSignal): Promise<readonly Row[]> {
+    const table = this.#survey?.byName.get(query.table);
+    const feed = this.#survey?.feeds.get(query.table);
+    if (table === undefined || feed === undefined) return [];
+    const stream = this.#stream?.name;
+    // In this order, the register has every stream whose rows were read.
+    const [keys, register] = await this.#dialect.transact('read', signal, function* (session) {
+      const page = yield* wait(session.rows.readKeys(table, query.after, query.limit));
+      return [page, yield* loadRegister(session.streams)] as const;
+    });
+    const rivals = findRivals(register, stream, feed);
+    if (rivals.length === 0) return keys;
+    this.#writer?.warnOfRivals(table, rivals);
+    return [];
+  }
+
+  findDifferent(changes: readonly Change[], signal: AbortSignal): Promise<readonly RowKey[]> {
+    const steps = planSteps(this.#survey?.tables ?? [], changes);
+    return this.#dialect.transact('read', signal, function* ({ rows }) {
+      const keys: RowKey[] = [];
+      for (const step of steps.filter(({ type }) => type !== 'truncate')) {
+        const { table } = step;
+        for (const row of yield* wait(rows.findDifferent(step))) {
+          const values = table.key.map(({ source }) => row[source] ?? null);
+          keys.push({ table: table.name, key: keyRow(table, values) });
+        }
+      }
+      return keys;
+    });
+  }
+
+  readRejected(stream: string, signal: AbortSignal): Promise<readonly RejectedRow[]> {
+    const tables = this.#survey?.tables ?? [];
+    return this.#dialect.transact('read', signal, function* ({ streams }) {
+      if (!(yield* wait(streams.isInstalled()))) return [];
+      return rejectedRows(tables, yield* wait(streams.readRejected(stream)));
+    });
+  }
+
+  /** The statements that prepare this database. */
+  ddl(): Promise<string> {
+    return Promise.resolve(`${this.#dialect.ddl.join(';\n')};\n`);
+  }
+
+  forget(stream: string, signal: AbortSignal): Promise<string | undefined> {
+    return this.#dialect.transact('origin', signal, function* ({ streams }) {
+      if (!(yield* wait(streams.isInstalled()))) return undefined;
+      const stored = yield* wait(streams.readCursor(stream, true));
+      yield* wait(streams.removeStream(stream));
+      yield* wait(streams.removeStream(entryName(stream)));
+      const { entries, unregistered } = yield* loadRegister(streams);
+      if (entries.length + unregistered.length === 0) yield* wait(streams.uninstall());
+      return stored?.cursor;
+    });
+  }
+}
+
+/** A table that was dropped and created again has lost its rows, which no change brings back. */
+function* copyEmptyTables<Column extends StoredColumn>(
+  { rows }: SinkSession<Column>,
+  { tables }: Survey<Column>,
+  progress: string | undefined,
+): Work<string | undefined> {
+  const empty: string[] = [];
+  for (const table of tables) {
+    if ((yield* wait(rows.readKeys(table, undefined, 1))).length === 0) empty.push(table.name);
+  }
+  if (empty.length === 0) return progress;
+  return writeProgress(beginCopies(readProgress(progress), empty, 'rows'));
+}
+
+function misuse(call: string, first: string): CoxswainError {
+  return new CoxswainError('ERR_INVARIANT', `a sink needs ${first} before ${call}`);
+}

@@ -1,0 +1,282 @@
+// Applies the batches of a claimed stream. A batch is written in the fastest way that may work:
+//
+//   copy  ->  one statement for each table and kind of change  ->  careful, row by row if need be
+//
+// Each way is a transaction of its own. If a row makes it fail, the next one begins from the start.
+import type { Batch, Change, Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import {
+  type CopiedRows,
+  type PackedBatch,
+  type PackedRows,
+  unpackChanges,
+} from '../shared/packed-rows.ts';
+import { planSteps } from '../shared/steps.ts';
+import type { Refusal } from './attempts.ts';
+import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from './batch-writer.ts';
+import type { Fault, SinkDialect, SinkSession } from './dialect.ts';
+import { NewRows } from './new-rows.ts';
+import { findRivals, guessRivals } from './register.ts';
+import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
+import { type Claim, explainRefusedMove } from './stream-rules.ts';
+import { loadRegister, type Survey, surveyTarget } from './survey.ts';
+import { type Work, wait } from './work.ts';
+
+export interface StreamWriterOptions {
+  readonly claim: Claim;
+  readonly mode: WriteMode;
+  readonly keepsRows: boolean;
+  readonly logger: Logger;
+}
+
+type AnyBatch = Batch & PackedBatch;
+
+export class StreamWriter<Column extends StoredColumn> {
+  readonly #dialect: SinkDialect<Column>;
+  readonly #options: StreamWriterOptions;
+  readonly #newRows = new NewRows();
+  /** The tables whose other sources were mentioned in the log. */
+  readonly #warned = new Set<string>();
+  #survey: Survey<Column>;
+  #rejected: RejectedCounts = new Map();
+
+  constructor(dialect: SinkDialect<Column>, survey: Survey<Column>, options: StreamWriterOptions) {
+    this.#dialect = dialect;
+    this.#survey = survey;
+    this.#options = options;
+  }
+
+  get mode(): WriteMode {
+    return this.#options.mode;
+  }
+
+  get survey(): Survey<Column> {
+    return this.#survey;
+  }
+
+  use(survey: Survey<Column>): void {
+    this.#survey = survey;
+  }
+
+  *countRejected({ streams }: SinkSession<Column>): Work<number> {
+    const rows = yield* wait(streams.countRejected(this.#options.claim.stream));
+    this.#rejected = new Map(rows.map(([table, count]) => [String(table), Number(count)]));
+    return this.#total();
+  }
+
+  #total(): number {
+    return this.#survey.tables.reduce((sum, { name }) => sum + (this.#rejected.get(name) ?? 0), 0);
+  }
+
+  /** Returns the number of rejected rows. */
+  async apply(batch: AnyBatch, signal: AbortSignal): Promise<number> {
+    const { copied } = batch;
+    const table = copied && this.#survey.byName.get(copied.table);
+    if (copied !== undefined && table !== undefined && copied.count > 0) {
+      if (await this.#applyCopied(batch, table, copied, signal)) return this.#total();
+      const page = this.#dialect.packCopied?.(table, copied);
+      await this.#applyRows({ ...batch, packed: page && [page] }, signal);
+    } else {
+      await this.#applyRows(batch, signal);
+    }
+    return this.#total();
+  }
+
+  /** Returns false, and has written nothing, if the rows have to be written in another way. */
+  async #applyCopied(
+    batch: Batch,
+    table: TargetTable<Column>,
+    copied: CopiedRows,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    // The target computes its generated columns by itself.
+    const isWhole =
+      table.columns.filter(({ isGenerated }) => !isGenerated).length === copied.names.length;
+    const isAlone = batch.changes.length + (batch.refused?.length ?? 0) === 0;
+    const isPossible = isWhole && isAlone && this.#takesPacked(table);
+    if (!isPossible || !this.#newRows.areLikely(table.name)) return false;
+    try {
+      const isWritten = await this.#dialect.transact(this.mode, signal, (session) =>
+        this.#writeCopied(session, batch, table, copied),
+      );
+      if (isWritten) this.#newRows.learn(table.name, true);
+      return isWritten;
+    } catch (error) {
+      this.#blame(error);
+      this.#newRows.learn(table.name, false);
+      return false;
+    }
+  }
+
+  *#writeCopied(
+    session: SinkSession<Column>,
+    batch: Batch,
+    table: TargetTable<Column>,
+    copied: CopiedRows,
+  ): Work<boolean> {
+    const { rows } = session;
+    if (rows.writeCopied === undefined || (yield* this.#isStale(session, [table]))) return false;
+    yield* this.#move(session, batch);
+    yield* wait(rows.writeCopied(table, copied));
+    return true;
+  }
+
+  /** Whether rows can be written without looking at them. */
+  #takesPacked(table: TargetTable<Column>): boolean {
+    const dialect = this.#dialect;
+    if ((this.#rejected.get(table.name) ?? 0) > 0) return false;
+    return dialect.takesPacked?.(table) === true && !needsReadBack(dialect, table, this.mode);
+  }
+
+  async #applyRows(batch: AnyBatch, signal: AbortSignal): Promise<void> {
+    const dialect = this.#dialect;
+    const attempt = async (isCareful: boolean) => {
+      const work = (session: SinkSession<Column>) => this.#write(session, batch, isCareful);
+      // A deferred constraint may still refuse the commit, so nothing is counted before it.
+      const { rejected, survey } = await dialect.transact(this.mode, signal, work);
+      this.#rejected = rejected;
+      this.#survey = survey;
+    };
+    try {
+      await attempt(false);
+    } catch (error) {
+      if (this.#blame(error).kind === 'table') {
+        const { source } = this.#survey;
+        const work = (session: SinkSession<Column>) => surveyTarget(dialect, session, source);
+        this.#survey = await dialect.transact('inspect', signal, work);
+      }
+      await attempt(true);
+    }
+  }
+
+  /** Throws the error again unless a row or a table is to blame. */
+  #blame(error: unknown): Fault {
+    const isFromDatabase = error instanceof CoxswainError && error.code === 'ERR_DATABASE';
+    const fault = isFromDatabase ? this.#dialect.blame(error.cause) : undefined;
+    if (fault === undefined) throw error;
+    return fault;
+  }
+
+  *#write(
+    session: SinkSession<Column>,
+    batch: AnyBatch,
+    isCareful: boolean,
+  ): Work<{ readonly rejected: RejectedCounts; readonly survey: Survey<Column> }> {
+    const dialect = this.#dialect;
+    const { claim, mode } = this.#options;
+    yield* this.#move(session, batch);
+    const names = new Set([...batch.changes, ...(batch.packed ?? [])].map(({ table }) => table));
+    const touched = this.#survey.tables.filter(({ name }) => names.has(name));
+    const isStale = yield* this.#isStale(session, touched);
+    const { source } = this.#survey;
+    const survey = isStale ? yield* surveyTarget(dialect, session, source) : this.#survey;
+    const { changes, packed } = this.#choosePacked(survey, batch, isCareful);
+    const steps = planSteps(survey.tables, yield* this.#withoutSharedTruncates(session, changes));
+    const plan = { dialect, mode, links: survey.links, steps, isCareful };
+    const refusals = yield* writeSteps(session, plan);
+    yield* writePacked(session, survey.tables, packed);
+    // A table that a new survey finds fault with is suspended, instead of rejecting its rows.
+    if (refusals.some(({ fault }) => fault.kind === 'table')) {
+      yield* surveyTarget(dialect, session, source);
+    }
+    const all = refusals.concat(refusedEarlier(survey, batch));
+    const rejected = yield* updateRejected(session, claim.stream, this.#rejected, steps, all);
+    return { rejected, survey };
+  }
+
+  *#move({ streams }: SinkSession<Column>, batch: Batch): Work<void> {
+    const { claim } = this.#options;
+    if (yield* wait(streams.moveCursor(claim.stream, claim.fencingToken, batch))) return;
+    throw explainRefusedMove(claim, yield* wait(streams.readCursor(claim.stream, true)));
+  }
+
+  /** A column that has become narrower, or a new trigger, would change rows without an error. */
+  *#isStale(
+    { catalog }: SinkSession<Column>,
+    tables: readonly TargetTable<Column>[],
+  ): Work<boolean> {
+    if (tables.length === 0) return false;
+    const layouts = yield* wait(catalog.readLayouts(tables));
+    return tables.some(({ name }, at) => layouts[at] !== this.#survey.layouts.get(name));
+  }
+
+  /** Rows of both forms need one order, so either all packed rows are unpacked, or none. */
+  #choosePacked(
+    { byName }: Survey<Column>,
+    { changes, packed = [] }: AnyBatch,
+    isCareful: boolean,
+  ): { readonly changes: readonly Change[]; readonly packed: readonly PackedRows[] } {
+    const known = packed.flatMap((rows) => {
+      const table = byName.get(rows.table);
+      return table === undefined ? [] : [{ rows, table }];
+    });
+    const isMixed = known.length > 0 && changes.some(({ type }) => type === 'put');
+    if (!isCareful && !isMixed && known.every(({ table }) => this.#takesPacked(table))) {
+      return { changes, packed };
+    }
+    const unpacked = known.flatMap(({ rows, table }) => unpackChanges(table.from.shape.key, rows));
+    return { changes: changes.concat(unpacked), packed: [] };
+  }
+
+  /** A truncate would also delete the rows that another source has sent. */
+  *#withoutSharedTruncates(
+    { streams }: SinkSession<Column>,
+    changes: readonly Change[],
+  ): Work<readonly Change[]> {
+    if (!changes.some(({ type }) => type === 'truncate')) return changes;
+    const { claim, keepsRows } = this.#options;
+    const { byName, feeds, source } = this.#survey;
+    const register = yield* loadRegister(streams);
+    return changes.filter((change) => {
+      const [table, feed] = [byName.get(change.table), feeds.get(change.table)];
+      if (change.type !== 'truncate' || table === undefined || feed === undefined) return true;
+      const { database } = source.description;
+      const guessed = keepsRows ? guessRivals(register, claim.stream, database, feed.table) : [];
+      const rivals = [...findRivals(register, claim.stream, feed), ...guessed];
+      if (rivals.length === 0) return true;
+      this.#warn(table, rivals, 'the truncate of its source was skipped');
+      return false;
+    });
+  }
+
+  warnOfRivals(table: TargetTable<Column>, rivals: readonly string[]): void {
+    if (!this.#warned.has(table.name)) this.#warn(table, rivals, 'it is not swept');
+    this.#warned.add(table.name);
+  }
+
+  #warn({ name, sql }: TargetTable<Column>, rivals: readonly string[], outcome: string): void {
+    const { claim, logger } = this.#options;
+    const streams = rivals.join('; ');
+    const problem = `${claim.database}: table ${sql} has another source, by the stream ${streams}`;
+    const remedy = 'delete the rows that are no longer needed in the target yourself';
+    logger.warn({ stream: claim.stream, table: name }, `${problem}, so ${outcome}; ${remedy}`);
+  }
+}
+
+/** The rows that have failed before they reached the sink. */
+function refusedEarlier<Column extends StoredColumn>(
+  { byName }: Survey<Column>,
+  { refused = [] }: Batch,
+): readonly Refusal<Column>[] {
+  return refused.flatMap(({ code, key, message, table: name }): Refusal<Column>[] => {
+    const table = byName.get(name);
+    return table ? [{ table, type: 'put', row: key, fault: { kind: 'value', code, message } }] : [];
+  });
+}
+
+/** Children are deleted first, and parents written first. */
+function* writePacked<Column extends StoredColumn>(
+  { rows: writer }: SinkSession<Column>,
+  tables: readonly TargetTable<Column>[],
+  packed: readonly PackedRows[],
+): Work<void> {
+  if (packed.length === 0) return;
+  for (const type of ['delete', 'put'] as const) {
+    for (const table of type === 'delete' ? tables.toReversed() : tables) {
+      for (const rows of packed) {
+        if (rows.table !== table.name || rows.type !== type) continue;
+        yield* wait(writer.writePacked?.(table, rows));
+      }
+    }
+  }
+}

@@ -1,0 +1,181 @@
+// Reads the catalog of the target, and matches it with the source. The result is everything that a
+// sink knows about its tables until it is prepared again.
+import type { SourceDescription } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { orderTables } from '../shared/order-tables.ts';
+import { hashText } from '../shared/sql-text.ts';
+import type { Link, SinkDialect, SinkSession, StreamStore } from './dialect.ts';
+import {
+  matchTable,
+  missingTables,
+  pairColumns,
+  refuseOverlap,
+  schemaError,
+} from './match-table.ts';
+import { addressOf, type Feed, type Register, readRegister, upstreamOf } from './register.ts';
+import type {
+  SourceCatalog,
+  SourceTable,
+  StoredColumn,
+  StoredTable,
+  TargetTable,
+} from './schema.ts';
+import { type Work, wait } from './work.ts';
+
+export interface SurveyedSource {
+  readonly description: SourceDescription;
+  readonly catalog: SourceCatalog | undefined;
+  readonly tables: readonly SourceTable[];
+}
+
+export interface Survey<Column extends StoredColumn> {
+  readonly source: SurveyedSource;
+  /** See `SourceCatalog.identity`. */
+  readonly identity: string;
+  /** Parents come before their children. */
+  readonly tables: readonly TargetTable<Column>[];
+  readonly byName: ReadonlyMap<string, TargetTable<Column>>;
+  readonly links: readonly Link<Column>[];
+  /** The results of `readLayouts`, and the origin of the rows, by the names of the tables. */
+  readonly layouts: ReadonlyMap<string, string | undefined>;
+  readonly feeds: ReadonlyMap<string, Feed>;
+  /** The remedy if the role may not write as a replica. */
+  readonly replicaRemedy: string | undefined;
+}
+
+/** Throws ERR_SCHEMA if a table cannot take the rows of its source. */
+export function* surveyTarget<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  session: SinkSession<Column>,
+  source: SurveyedSource,
+): Work<Survey<Column>> {
+  const { catalog } = session;
+  const found = yield* wait(catalog.readTables(source.tables.map(targetName)));
+  const missing = source.tables.filter((_, at) => found[at] === undefined);
+  if (missing.length > 0) {
+    throw missingTables(dialect.label, missing, yield* wait(catalog.proposeTables(missing)));
+  }
+  const matched: TargetTable<Column>[] = [];
+  for (const [at, from] of source.tables.entries()) {
+    const stored = found[at];
+    if (stored !== undefined) matched.push(yield* match(dialect, session, from, stored));
+  }
+  const identity = yield* wait(catalog.readIdentity());
+  const isSameDatabase = identity === source.catalog?.identity;
+  const sources = new Set(source.tables.map(({ native }) => native?.id));
+  refuseOverlap(matched, ({ stored }) => isSameDatabase && sources.has(stored.id));
+  const links = linksOf(matched);
+  const tables = orderTables(matched, links);
+  const layouts = yield* wait(catalog.readLayouts(tables));
+  return {
+    source,
+    identity,
+    tables,
+    byName: new Map(tables.map((table) => [table.name, table])),
+    links,
+    layouts: new Map(tables.map(({ name }, at) => [name, layouts[at]])),
+    feeds: feedsOf(source, tables),
+    replicaRemedy: yield* wait(catalog.checkReplica()),
+  };
+}
+
+function targetName({ mapping }: SourceTable): string {
+  return mapping.target;
+}
+
+function* match<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  { catalog }: SinkSession<Column>,
+  from: SourceTable,
+  stored: StoredTable<Column>,
+): Work<TargetTable<Column>> {
+  const { missing, paired } = pairColumns(dialect, from, stored);
+  if (missing.length > 0) {
+    const statements = yield* wait(catalog.proposeColumns(stored, missing));
+    const problem = missing.length === 1 ? 'lacks a column' : 'lacks columns';
+    throw schemaError(dialect.label, from, `${problem}: ${statements.join('; ')}`);
+  }
+  const table = matchTable(dialect, from, stored, paired);
+  const obstacle = yield* wait(catalog.findObstacle(table));
+  if (obstacle !== undefined) throw schemaError(dialect.label, from, obstacle);
+  return table;
+}
+
+/** Creates the tables that the target lacks. */
+export function* createTables<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  { catalog }: SinkSession<Column>,
+  tables: readonly SourceTable[],
+): Work<void> {
+  yield* wait(catalog.lock?.());
+  const found = yield* wait(catalog.readTables(tables.map(targetName)));
+  const missing = tables.filter((_, at) => found[at] === undefined);
+  const statements = missing.length === 0 ? [] : yield* wait(catalog.proposeTables(missing));
+  for (const statement of statements) {
+    try {
+      yield* wait(catalog.execute(statement));
+    } catch (error) {
+      const fault = dialect.blame(error);
+      if (fault === undefined) throw error;
+      const problem = `${dialect.label}: createTables has failed (${fault.message})`;
+      const remedy = `create the tables yourself: ${statements.join('; ')}`;
+      throw new CoxswainError('ERR_SCHEMA', `${problem}; ${remedy}`, { cause: error });
+    }
+  }
+}
+
+function linksOf<Column extends StoredColumn>(
+  tables: readonly TargetTable<Column>[],
+): readonly Link<Column>[] {
+  const byId = new Map(tables.map((table) => [table.stored.id, table]));
+  return tables.flatMap((child) =>
+    child.stored.foreignKeys.flatMap((foreignKey) => {
+      const parent = byId.get(foreignKey.parent);
+      return parent && foreignKey.child === child.stored.id ? [{ child, parent, foreignKey }] : [];
+    }),
+  );
+}
+
+function feedsOf(
+  { catalog, description }: SurveyedSource,
+  tables: readonly TargetTable[],
+): ReadonlyMap<string, Feed> {
+  const register = readRegister(catalog?.cursors ?? new Map());
+  const feedOf = ({ from, stored }: TargetTable): Feed => {
+    const id = from.native?.id ?? from.shape.fullName;
+    const { where } = from.mapping;
+    const terms = typeof where === 'object' ? Object.entries(where).map(String).sort() : where;
+    return {
+      table: stored.id,
+      source: addressOf(catalog?.identity ?? description.database, id),
+      filter: terms === undefined ? '' : hashText(JSON.stringify(terms)),
+      upstream: upstreamOf(register, id),
+    };
+  };
+  return new Map(tables.map((table) => [table.name, feedOf(table)]));
+}
+
+/** Rows that come back to their origin overwrite what was written there in the meantime. */
+export function refuseLoops(
+  database: string,
+  { identity, tables }: Pick<Survey<StoredColumn>, 'identity' | 'tables'>,
+  catalog: SourceCatalog | undefined,
+): void {
+  const register = readRegister(catalog?.cursors ?? new Map());
+  for (const { from, stored } of tables) {
+    const own = addressOf(identity, stored.id);
+    const closing = register.entries.find((entry) =>
+      upstreamOf({ ...register, entries: [entry] }, from.native?.id ?? '').includes(own),
+    );
+    if (closing === undefined) continue;
+    const problem = 'would close a loop, which loses writes; its rows reach the source by';
+    const remedy =
+      'replicate each table in one direction, and call uninstall() on the other stream';
+    throw schemaError(database, from, `${problem} the stream ${closing.stream}; ${remedy}`);
+  }
+}
+
+export function* loadRegister(streams: StreamStore): Work<Register> {
+  const isInstalled = yield* wait(streams.isInstalled());
+  return readRegister(isInstalled ? yield* wait(streams.readCursors()) : new Map());
+}

@@ -1,0 +1,204 @@
+// Writes whatever can be written of a batch that has failed as a whole.
+//
+// Only the latest state of each row travels, so the steps by which the source has kept its
+// constraints are lost. Rows may then wait for each other in a circle, where no order helps:
+//
+// - Rows exchange a unique value, or a row with a new key has the unique value of its old self.
+//   They are moved out of the way first: deleted if nothing is lost with them, otherwise parked.
+// - Rows refer to each other. They are written in one statement if the database can do that, or
+//   first without their references.
+import type { Row } from '../../contracts/index.ts';
+import { keyText } from '../shared/steps.ts';
+import { type Attempts, divide, isWaiting, type Refusal, regroup } from './attempts.ts';
+import type { Link, TableStep } from './dialect.ts';
+import { PARKING_ATTEMPTS, parkRows } from './parked-values.ts';
+import { connectedRows, cyclicColumns, parentsFirst } from './row-graph.ts';
+import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
+import { type Work, wait } from './work.ts';
+
+type Refusals<Column extends StoredColumn> = readonly Refusal<Column>[];
+
+export interface WriteContext<Column extends StoredColumn> {
+  readonly attempts: Attempts<Column>;
+  readonly mode: WriteMode;
+  /** The foreign keys that are checked. */
+  readonly links: readonly Link<Column>[];
+}
+
+const KEYS_AT_ONCE = 10_000;
+
+/** Returns the rows that were not written. */
+export function* writePossible<Column extends StoredColumn>(
+  context: WriteContext<Column>,
+  steps: readonly TableStep<Column>[],
+): Work<Refusals<Column>> {
+  const { attempts, links } = context;
+  const planned: TableStep<Column>[] = [];
+  for (const step of steps) {
+    if (step.type === 'truncate') planned.push(...(yield* truncate(attempts, step, steps)));
+    else if (step.type !== 'put') planned.push(step);
+    else planned.push({ ...step, rows: parentsFirst(step.table, step.rows, links) });
+  }
+  let refusals = yield* attempts.writeOnce(planned);
+  yield* insertWithoutReferences(context, refusals);
+  refusals = yield* attempts.settle(refusals);
+  // One remedy may reveal that a row needs the other one too.
+  for (let pass = 0; pass < 2; pass++) {
+    const before = refusals;
+    refusals = yield* makeRoom(context, yield* writeCycles(context, refusals));
+    if (refusals.length === before.length) break;
+  }
+  return refusals;
+}
+
+/** If some rows cannot be deleted, it returns a step that deletes each row by its key. */
+function* truncate<Column extends StoredColumn>(
+  attempts: Attempts<Column>,
+  step: TableStep<Column>,
+  steps: readonly TableStep<Column>[],
+): Work<readonly TableStep<Column>[]> {
+  const { table } = step;
+  if ((yield* attempts.attempt(() => attempts.writer.write(step))) === undefined) return [];
+  const puts = steps.find((each) => each.table === table && each.type === 'put')?.rows ?? [];
+  const kept = new Set(puts.map((row) => keyText(table, row)));
+  const rows: Row[] = [];
+  for (let after: Row | undefined, isFirst = true; isFirst || after; isFirst = false) {
+    const keys = yield* wait(attempts.writer.readKeys(table, after, KEYS_AT_ONCE));
+    rows.push(...keys.filter((key) => !kept.has(keyText(table, key))));
+    after = keys.at(-1);
+  }
+  return [{ table, type: 'delete', rows }];
+}
+
+/**
+ * Inserts new rows of tables that form a cycle, with null in place of their references. Such a row
+ * stays rejected until its parent arrives, but its own children need not wait. Otherwise a copy
+ * would take one pass for each level of a tree, and never finish a cycle of two tables.
+ */
+function* insertWithoutReferences<Column extends StoredColumn>(
+  { attempts, links }: WriteContext<Column>,
+  refusals: Refusals<Column>,
+): Work<void> {
+  const orphans = refusals.filter(
+    ({ fault, type }) => type === 'put' && fault.kind === 'reference',
+  );
+  const steps = regroup(orphans).flatMap(({ rows, table }): TableStep<Column>[] => {
+    const nulls = Object.fromEntries(
+      cyclicColumns(table, links).map((each) => [each.source, null]),
+    );
+    if (Object.keys(nulls).length === 0) return [];
+    return [{ table, type: 'insert', rows: rows.map((row) => ({ ...row, ...nulls })) }];
+  });
+  yield* attempts.writeOnce(steps);
+}
+
+/** Writes each group of rows that refer to each other in one statement. */
+function* writeCycles<Column extends StoredColumn>(
+  { attempts, links }: WriteContext<Column>,
+  refusals: Refusals<Column>,
+): Work<Refusals<Column>> {
+  const { writer } = attempts;
+  if (writer.writeTogether === undefined) return refusals;
+  const waiting = refusals.filter(({ fault }) => fault.kind === 'reference');
+  const puts = waiting.filter(({ type }) => type === 'put');
+  // A deleted row is known only by its key, so its references are unknown.
+  const deletes = waiting.filter(({ type }) => type === 'delete');
+  const written = new Set<Refusal<Column>>();
+  function* write(groups: readonly Refusals<Column>[]): Work<void> {
+    const all = groups.flat();
+    if (all.length < 2) return;
+    const steps = regroup(all.toSorted((one, other) => compare(one.table.name, other.table.name)));
+    if ((yield* attempts.attempt(() => writer.writeTogether?.(steps))) === undefined) {
+      for (const each of all) written.add(each);
+    } else if (groups.length > 1) {
+      for (const part of divide(groups)) yield* write(part);
+    }
+  }
+  yield* write(connectedRows(puts, links));
+  yield* write([deletes]);
+  if (written.size === 0) return refusals;
+  return yield* attempts.settle(refusals.filter((each) => !written.has(each)));
+}
+
+function compare(one: string, other: string): number {
+  return one < other ? -1 : Number(one > other);
+}
+
+/**
+ * Moves waiting rows out of the way, and writes all of them again. If a moved row still fails,
+ * everything is undone and repeated without moving that row, so no row is left deleted or parked.
+ */
+function* makeRoom<Column extends StoredColumn>(
+  context: WriteContext<Column>,
+  refusals: Refusals<Column>,
+): Work<Refusals<Column>> {
+  const { attempts } = context;
+  const waiting = refusals.filter(isWaiting);
+  let movable = waiting.filter(({ fault, type }) => type === 'delete' || fault.kind === 'unique');
+  let result = refusals;
+  function* once(): Work<boolean> {
+    const moved = yield* moveAside(context, movable);
+    if (moved.size === 0) return true;
+    const left = yield* attempts.settle(yield* attempts.writeOnce(regroup(waiting)));
+    const stuck = new Set(left.map(({ row }) => row).filter((row) => moved.has(row)));
+    movable = movable.filter(({ row }) => !stuck.has(row));
+    if (stuck.size === 0) result = refusals.filter((each) => !isWaiting(each)).concat(left);
+    return stuck.size === 0;
+  }
+  // A single row waits for a row that is not in the batch.
+  for (let round = 1; movable.length > 0 && waiting.length > 1; round++) {
+    if (round > 2 && !attempts.afford(waiting.length)) break;
+    if (yield* attempts.writer.atomically(once())) break;
+  }
+  return result;
+}
+
+/** Returns the rows that it has moved. */
+function* moveAside<Column extends StoredColumn>(
+  context: WriteContext<Column>,
+  refusals: Refusals<Column>,
+): Work<ReadonlySet<Row>> {
+  const moved = new Set<Row>();
+  for (const step of regroup(refusals)) {
+    const { table } = step;
+    let { rows } = step;
+    for (let attempt = 0; attempt < PARKING_ATTEMPTS && rows.length > 0; attempt++) {
+      const move = planMove(context, { ...step, rows }, attempt);
+      if (move === undefined) break;
+      const unfit = yield* wait(context.attempts.writer.findUnfit(move));
+      const failed = new Set(unfit.map(({ row }) => row));
+      const fitting = { ...move, rows: move.rows.filter((row) => !failed.has(row)) };
+      for (const { row } of yield* context.attempts.writeOnce([fitting])) failed.add(row);
+      const hasFailed = move.rows.map((row) => failed.has(row));
+      for (const [at, row] of rows.entries()) if (hasFailed[at] !== true) moved.add(row);
+      rows = rows.filter((_, at) => hasFailed[at]);
+      if (step.type === 'delete' || isReplaceable(table, context.mode)) break;
+    }
+  }
+  return moved;
+}
+
+/** The rows of the result are in the order of those of the step. */
+function planMove<Column extends StoredColumn>(
+  { links, mode }: WriteContext<Column>,
+  { rows, table, type }: TableStep<Column>,
+  attempt: number,
+): TableStep<Column> | undefined {
+  if (type === 'delete') {
+    // The rows have only their keys, so these columns become null.
+    const cyclic = cyclicColumns(table, links);
+    const narrow = { ...table, columns: [...table.key, ...cyclic] };
+    return cyclic.length === 0 ? undefined : { table: narrow, type: 'update', rows };
+  }
+  if (isReplaceable(table, mode)) return { table, type: 'delete', rows };
+  const parked = parkRows(table, rows, attempt);
+  return parked && { table, type: 'put', rows: parked };
+}
+
+/** Whether a row can be deleted and written again without losing anything else. */
+function isReplaceable({ columns, stored }: TargetTable, mode: WriteMode): boolean {
+  const isReferenced = stored.foreignKeys.some(({ parent }) => parent === stored.id);
+  const filled = new Set(columns.map(({ name }) => name));
+  const isFilled = stored.columns.every(({ isGenerated, name }) => isGenerated || filled.has(name));
+  return isFilled && (mode === 'replica' || !isReferenced);
+}
