@@ -17,7 +17,8 @@ export interface MysqlServer {
 
 /** The upper bits of `uuid_short()` are the time at which the server was started. */
 const SERVER = `
-  select version() like '%MariaDB%', database(), current_user(), @@global.read_only in (1, 'ON'),
+  select version() like '%MariaDB%', database(), current_user(),
+    cast(@@global.read_only as char) not in ('0', 'OFF'),
     if(@@innodb_flush_log_at_trx_commit in (1, 3), null, cast(uuid_short() >> 24 as char))`;
 
 export async function readServer(connection: SqlConnection): Promise<MysqlServer> {

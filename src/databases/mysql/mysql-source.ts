@@ -288,15 +288,10 @@ export class MysqlSource implements ChangeSource {
       await connection.query(text, [mysqlReader]);
       return (await connection.query(OTHER_READERS, [mysqlReader])).rows;
     });
-    const readers = others.map(([id, stream, idleMs]) => ({
-      id: String(id),
-      stream: String(stream),
-      idleMs: Number(idleMs),
-    }));
-    this.#idleReaders.report(readers);
-    for (const { id } of readers.filter(({ idleMs }) => idleMs > MAX_IDLE_MS)) {
+    this.#idleReaders.report(others);
+    for (const [id] of others.filter(([, , idleMs]) => Number(idleMs) > MAX_IDLE_MS)) {
       // If a table is in use, the next call tries again.
-      await withConnection(database, signal, (each) => removeReader(each, id)).catch(
+      await withConnection(database, signal, (each) => removeReader(each, String(id))).catch(
         () => undefined,
       );
     }

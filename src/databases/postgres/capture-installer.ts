@@ -1,21 +1,24 @@
-// Creates the triggers and the tables for noted changes, finds out whether they are intact, and
+// Creates the triggers and the tables for change records, finds out whether they are intact, and
 // removes them.
-import type { Clock } from '../../contracts/index.ts';
+import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { sqlStateOf } from '../shared/database-error.ts';
+import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import { Pause } from '../shared/pause.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
-import { hashText, SCHEMA } from '../shared/sql-text.ts';
+import { SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
-import type { SourceTable } from './row-reader.ts';
+import type { SourceTable } from './source-table.ts';
 import {
+  CREATE_SCHEMA,
   CREATE_WAKE_TRIGGER,
   captureBody,
   captureFunction,
+  createFunction,
   createTriggers,
   DROP_WAKE_TRIGGER,
-  dropTriggers,
+  enableAlways,
+  legacyCaptureBody,
   ROW_TRIGGER,
   SOURCE_TABLES,
   TRUNCATE_TRIGGER,
@@ -31,32 +34,59 @@ const LOCK_NOT_AVAILABLE = '55P03';
 
 /**
  * A trigger may have missed changes if it was created again, or was off for a moment. Either gives
- * its row in the catalog another `xmin`. The columns are written as `layoutOf` writes them.
+ * its row in the catalog another `xmin`. Each partition has a trigger of its own.
  */
 const CAPTURES = `
-  select t.oid || '.' || t.xmin || '.' || u.xmin, (
-    select string_agg(a.attname || ' ' || a.xmin, ',' order by a.attnum) from pg_attribute a
-    where a.attrelid = x.c0::oid and a.attnum > 0 and not a.attisdropped)
-  from unnest($1::text[], $2::text[]) with ordinality as x(c0, body, n)
-    left join pg_trigger t on t.tgrelid = x.c0::oid and t.tgname = '${ROW_TRIGGER}'
-      and t.tgenabled in ('O', 'A')
-      and exists (select from pg_proc p where p.oid = t.tgfoid and p.prosrc = x.body)
+  select t.oid || '.' || t.xmin || '.' || u.xmin, p.prosrc = x.legacy, t.tgenabled = 'A',
+    pg_has_role(p.proowner, 'usage')
+  from unnest($1::oid[], $2::text[], $3::text[]) with ordinality as x(oid, body, legacy, n)
+    left join (pg_trigger t join pg_proc p on p.oid = t.tgfoid) on t.tgrelid = x.oid
+      and t.tgname = '${ROW_TRIGGER}' and p.prosrc in (x.body, x.legacy)
+      and not exists (with recursive tree as (select t.tgrelid as oid union all
+          select inhrelid from pg_inherits join tree on inhparent = tree.oid)
+        select from tree join pg_trigger g on g.tgrelid = tree.oid
+        where g.tgfoid = t.tgfoid and g.tgenabled not in ('O', 'A'))
     left join pg_trigger u on u.tgrelid = t.tgrelid and u.tgname = '${TRUNCATE_TRIGGER}'
-      and u.tgenabled in ('O', 'A')
   order by x.n`;
 
+const OUR_SCHEMA = `(select oid from pg_namespace where nspname = '${SCHEMA}')`;
+const INSTALLED = `
+  select n is not null,
+    case when n is null then has_database_privilege(current_database(), 'create')
+      else has_schema_privilege(n, 'create') end, has_schema_privilege(n, 'usage'),
+    (select count(*) from pg_class where relnamespace = n
+      and relname in ('change', 'reader', 'source')), quote_ident(current_user)
+  from (select ${OUR_SCHEMA} as n) s`;
+
+/** The functions that capture changes, and whether this role may drop them. */
+const FUNCTIONS = `
+  select '${SCHEMA}.' || proname, pg_has_role(proowner, 'usage'),
+    exists (select from pg_trigger where tgfoid = p.oid and tgrelid = $1::oid and tgparentid = 0)
+  from pg_proc p where pronamespace = ${OUR_SCHEMA} and proname ~ '^capture_[0-9a-f]{16}$'`;
+
 export interface Capture {
-  /** Undefined if the changes of the table are not noted. */
+  /** Undefined if the changes of the table are not captured. */
   readonly id: string | undefined;
-  /** `layoutOf` all columns that the table has now. */
-  readonly layout: string;
+  /** Whether a build before 0.2 has installed the function. */
+  readonly isLegacy: boolean;
+  /** Whether it also runs for sessions that write as a replica. */
+  readonly isAlways: boolean;
+  /** Whether this role may replace the function. */
+  readonly isOwned: boolean;
 }
 
-/** Whether a transaction that notes changes notifies those who listen. */
+/** Whether a transaction that records changes notifies those who listen. */
 export async function hasWakeTrigger(connection: SqlConnection): Promise<boolean> {
-  const text = `select from pg_trigger where tgrelid = to_regclass('${SCHEMA}.change')
-    and tgname = '${WAKE_TRIGGER}' and tgenabled in ('O', 'A')`;
-  return (await connection.query(text)).rows.length > 0;
+  return (await readWakeTrigger(connection)) !== undefined;
+}
+
+/** The trigger from before 0.2 is not deferred, and makes `prepare transaction` fail. */
+async function readWakeTrigger(connection: SqlConnection): Promise<'safe' | 'harmful' | undefined> {
+  const text = `select tgdeferrable or current_setting('max_prepared_transactions') = '0'
+    from pg_trigger where tgrelid = to_regclass('${SCHEMA}.change')
+      and tgname = '${WAKE_TRIGGER}' and tgenabled in ('O', 'A')`;
+  const [row] = (await connection.query(text)).rows;
+  return row && (row[0] === 't' ? 'safe' : 'harmful');
 }
 
 /** One for each table. */
@@ -64,93 +94,202 @@ export async function readCaptures(
   connection: SqlConnection,
   tables: readonly SourceTable[],
 ): Promise<readonly Capture[]> {
-  const oids = tables.map(({ catalog }) => catalog.oid);
-  const bodies = tables.map(({ catalog }) => captureBody(catalog));
-  const { rows } = await connection.query(CAPTURES, [oids, bodies]);
-  return rows.map(([id, layout]) => ({ id: id ?? undefined, layout: hashText(layout ?? '') }));
+  const all = tables.map(({ catalog }) => catalog);
+  const values = [all.map(({ oid }) => oid), all.map(captureBody), all.map(legacyCaptureBody)];
+  const { rows } = await connection.query(CAPTURES, values);
+  return rows.map(([id, isLegacy, isAlways, isOwned]) => ({
+    id: id ?? undefined,
+    isLegacy: isLegacy === 't',
+    isAlways: isAlways === 't',
+    isOwned: isOwned === 't',
+  }));
+}
+
+export interface CaptureInstallerOptions {
+  readonly database: SqlDatabase;
+  /** Whether missing triggers are created. */
+  readonly install: boolean;
+  /** Whether writers wake the source. */
+  readonly notify: boolean;
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 export class CaptureInstaller {
-  readonly #clock: Clock;
-  readonly #database: SqlDatabase;
+  readonly #options: CaptureInstallerOptions;
+  readonly #warned = new Set<string>();
+  /** An older build that follows the same table puts its function back. They must not alternate. */
+  readonly #upgraded = new Set<string>();
 
-  constructor(database: SqlDatabase, clock: Clock) {
-    this.#database = database;
-    this.#clock = clock;
+  constructor(options: CaptureInstallerOptions) {
+    this.#options = options;
   }
 
-  /** Creates what is missing. */
-  async install(
-    tables: readonly SourceTable[],
-    isNotified: boolean,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const found = await inTransaction(this.#database, 'begin', signal, async (connection) => {
-      await connection.query(LOCK);
-      const [exists] = (await connection.query(`select to_regclass('${SCHEMA}.source')`)).rows;
-      if (exists?.[0] === null) await connection.query(SOURCE_TABLES.join(';'));
-      const isAwake = !isNotified || (await hasWakeTrigger(connection));
-      return { captures: await readCaptures(connection, tables), isAwake };
+  /** Why the changes of a table cannot be captured, if it has no triggers. */
+  refusalFor({ catalog, role, shape }: SourceTable): CoxswainError | undefined {
+    const { database, install } = this.#options;
+    if (install && catalog.canTrigger) return undefined;
+    const statement = `grant trigger on ${catalog.sql} to ${role}`;
+    const reason = install
+      ? `this role may not create triggers on ${shape.name}: ${statement}`
+      : `changes of ${shape.name} are not captured; run the statements of ddl().source`;
+    return new CoxswainError('ERR_SCHEMA', `${database.label}: ${reason}`);
+  }
+
+  /** Creates what is missing and upgrades what is old, if it may. Warns of what remains to do. */
+  async install(tables: readonly SourceTable[], signal: AbortSignal): Promise<void> {
+    const { database, install, notify } = this.#options;
+    const found = await inTransaction(database, 'begin', signal, async (connection) => {
+      if (install) await this.#createTables(connection);
+      const wake = notify ? await readWakeTrigger(connection) : 'safe';
+      return { captures: await readCaptures(connection, tables), wake };
     });
-    const missing = tables.filter((_, at) => found.captures[at]?.id === undefined);
-    for (const table of missing) await this.#createTriggers(table, signal);
-    if (!found.isAwake) await this.#runLocked(CREATE_WAKE_TRIGGER, signal);
+    for (const [at, table] of tables.entries()) {
+      const { catalog, shape } = table;
+      const capture = found.captures[at];
+      if (capture?.id === undefined) await this.#createTriggers(table, signal);
+      else if (capture.isLegacy) await this.#upgrade(table, capture, signal);
+      if (capture?.id === undefined ? catalog.isOwned : capture.isAlways) continue;
+      const writers = 'with session_replication_role = replica, as a subscription does';
+      const fact = `changes of ${shape.name} are missed if they are made ${writers}`;
+      this.#warn(`${fact}; run as the owner of the table: ${enableAlways(catalog)}`);
+    }
+    if (found.wake === 'safe') return;
+    if (install) await this.#runLocked(signal, (each) => each.query(CREATE_WAKE_TRIGGER.join(';')));
+    else if (found.wake === 'harmful') {
+      this.#warn('notify makes `prepare transaction` fail; run the statements of ddl().source');
+    }
   }
 
-  async #createTriggers(table: SourceTable, signal: AbortSignal): Promise<void> {
-    const { catalog, shape } = table;
-    if (!catalog.canTrigger) {
-      const message = `${this.#database.label}: this role may not create triggers on ${shape.name}`;
-      const statement = `grant trigger on ${catalog.sql} to current_user`;
-      throw new CoxswainError('ERR_SCHEMA', `${message}: ${statement}`);
+  async #createTables(connection: SqlConnection): Promise<void> {
+    await connection.query(LOCK);
+    const [hasSchema, canCreate, canUse, count, role] =
+      (await connection.query(INSTALLED)).rows[0] ?? [];
+    if (canUse === 'f' || (count !== '3' && canCreate !== 't')) {
+      const statement =
+        hasSchema === 't'
+          ? `grant all on schema ${SCHEMA} to ${role}`
+          : `create schema ${SCHEMA} authorization ${role}`;
+      const reason = `this role needs a schema ${SCHEMA} for its change records`;
+      throw new CoxswainError(
+        'ERR_SCHEMA',
+        `${this.#options.database.label}: ${reason}: ${statement}`,
+      );
     }
-    await this.#runLocked(createTriggers(catalog), signal);
+    if (count === '3') return;
+    if (hasSchema !== 't') await connection.query(CREATE_SCHEMA);
+    // If one of the tables was dropped, all readers have missed changes.
+    await connection.query([...SOURCE_TABLES, `delete from ${SCHEMA}.reader`].join(';'));
+  }
+
+  /**
+   * Only the owner of a table may drop its triggers, but they also go with their function. So do
+   * those that a renamed table has taken along.
+   */
+  async #createTriggers(table: SourceTable, signal: AbortSignal): Promise<void> {
+    const refusal = this.refusalFor(table);
+    if (refusal !== undefined) throw refusal;
+    const { catalog } = table;
+    await this.#runLocked(signal, async (connection) => {
+      // Another member may have been faster.
+      if ((await readCaptures(connection, [table]))[0]?.id !== undefined) return;
+      const { rows } = await connection.query(FUNCTIONS, [catalog.oid]);
+      const own = captureFunction(catalog.sql);
+      const isInTheWay = ([name, canDrop, isUsed]: (typeof rows)[number]) =>
+        canDrop === 't' && (name === own || isUsed === 't');
+      const drops = rows.filter(isInTheWay).map(([name]) => `drop function ${name}() cascade`);
+      await connection.query([...drops, ...createTriggers(catalog)].join(';'));
+    });
+  }
+
+  /**
+   * Replacing the function misses no change. An older build creates the triggers again when it
+   * takes its turn, which it can only do as the owner of the table: for other roles, the function
+   * stays.
+   */
+  async #upgrade(table: SourceTable, { isOwned }: Capture, signal: AbortSignal): Promise<void> {
+    const { catalog, shape } = table;
+    if (this.#options.install && isOwned && catalog.isOwned && !this.#upgraded.has(catalog.oid)) {
+      await this.#runLocked(signal, (each) => each.query(createFunction(catalog)));
+      this.#upgraded.add(catalog.oid);
+      return;
+    }
+    const fact = `the trigger on ${shape.name} is from an older version`;
+    const risk = 'and makes writes fail if a key column is renamed';
+    this.#warn(`${fact}, ${risk}; once all members are upgraded, run ddl().source as the owner`);
+  }
+
+  #warn(message: string): void {
+    const { database, logger } = this.#options;
+    if (!this.#warned.has(message)) logger.warn({}, `${database.label}: ${message}`);
+    this.#warned.add(message);
   }
 
   /** Tries again while open transactions are in the way. */
-  async #runLocked(triggers: readonly string[], signal: AbortSignal): Promise<void> {
-    const statements = [LOCK_TIMEOUT, LOCK, ...triggers].join(';');
+  async #runLocked(
+    signal: AbortSignal,
+    work: (connection: SqlConnection) => Promise<unknown>,
+    maxTries = LOCK_TRIES,
+  ): Promise<void> {
+    const { clock, database } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        await inTransaction(this.#database, 'begin', signal, (each) => each.query(statements));
+        await inTransaction(database, `begin;${LOCK_TIMEOUT};${LOCK}`, signal, work);
         return;
       } catch (error) {
         const cause = error instanceof CoxswainError ? error.cause : error;
-        if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE || tries === LOCK_TRIES) throw error;
+        if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, mostMs: 2000 }, Math.random());
-        await new Pause(this.#clock).wait(delayMs, signal);
+        await new Pause(clock).wait(delayMs, signal);
       }
     }
   }
 
-  /**
-   * Removes a reader, and the triggers of tables that no other one follows: it would miss changes
-   * without them.
-   */
-  async uninstall(
-    tables: readonly SourceTable[],
+  /** Removes the triggers of tables that have left the list. `tables` are quoted names. */
+  async removeUnused(tables: readonly string[], signal: AbortSignal): Promise<void> {
+    if (tables.length === 0 || !this.#options.install) return;
+    try {
+      await this.#runLocked(signal, (each) => dropUnused(each, tables), 1);
+    } catch (error) {
+      signal.throwIfAborted();
+      const fact = `the triggers on ${tables.join(', ')} remain until uninstall()`;
+      this.#warn(`${fact}: ${messageOf(error)}`);
+    }
+  }
+
+  /** Removes a reader and its triggers, and everything else after the last reader. */
+  uninstall(
+    tables: readonly string[],
     reader: string | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    await inTransaction(this.#database, 'begin', signal, async (connection) => {
-      await connection.query(`${LOCK_TIMEOUT};${LOCK}`);
+    return this.#runLocked(signal, async (connection) => {
       const [exists] = (await connection.query(`select to_regclass('${SCHEMA}.reader')`)).rows;
       if (exists?.[0] === null) return;
-      await connection.query(`delete from ${SCHEMA}.reader where id = $1::uuid`, [reader ?? null]);
-      const followed = await connection.query(
-        `select distinct unnest(tables) from ${SCHEMA}.reader`,
-      );
-      const kept = new Set(followed.rows.map(([table]) => table));
-      const statements = tables
-        .filter(({ catalog }) => !kept.has(catalog.sql))
-        .flatMap(({ catalog }) => [
-          ...dropTriggers(catalog),
-          `drop function if exists ${captureFunction(catalog)}()`,
-        ]);
+      const remove = `with gone as (
+        delete from ${SCHEMA}.reader where id = $1::uuid returning tables)
+        select unnest(tables) from gone`;
+      const { rows } = await connection.query(remove, [reader ?? null]);
+      const isLast = (await connection.query(`select from ${SCHEMA}.reader`)).rows.length === 0;
+      await dropUnused(connection, isLast ? undefined : [...tables, ...rows.map(String)]);
       const all = ['change', 'reader', 'source'].map((name) => `${SCHEMA}.${name}`);
-      const rest = kept.size === 0 ? [`drop table ${all.join(', ')}`] : [];
+      if (isLast) await connection.query(`drop table if exists ${all.join(', ')}`);
       // Another stream that needs the notifications creates them again within seconds.
-      await connection.query([...statements, ...rest, DROP_WAKE_TRIGGER].join(';'));
+      await connection.query(DROP_WAKE_TRIGGER);
     });
+  }
+}
+
+/** Drops the triggers of these tables, or of all, unless a reader follows the table. */
+async function dropUnused(
+  connection: SqlConnection,
+  tables: readonly string[] | undefined,
+): Promise<void> {
+  const followed = await connection.query(`select distinct unnest(tables) from ${SCHEMA}.reader`);
+  const kept = new Set(followed.rows.map(([table]) => captureFunction(String(table))));
+  const wanted = tables && new Set(tables.map(captureFunction));
+  for (const [name] of (await connection.query(FUNCTIONS, [null])).rows) {
+    if (kept.has(String(name)) || wanted?.has(String(name)) === false) continue;
+    await connection.query(`drop function ${name}() cascade`);
   }
 }

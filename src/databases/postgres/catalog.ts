@@ -22,6 +22,8 @@ export interface CatalogColumn {
   readonly isAlwaysIdentity: boolean;
   readonly canRead: boolean;
   readonly canWrite: boolean;
+  /** Whether texts that differ may be equal, as 'a' and 'A' are in `citext`. */
+  readonly isLoose: boolean;
   /**
    * The transaction that has altered the column last. `alter column … using` changes every value
    * without running a trigger, and need not change the type.
@@ -33,6 +35,8 @@ export interface CatalogTable {
   readonly oid: string;
   /** Quoted, with its schema. */
   readonly sql: string;
+  readonly schema: string;
+  readonly name: string;
   readonly isOwned: boolean;
   readonly canTrigger: boolean;
   readonly canDelete: boolean;
@@ -72,7 +76,7 @@ const COLUMNS = `
     has_column_privilege(attrelid, attnum, 'select'),
     has_column_privilege(attrelid, attnum, 'insert')
       and has_column_privilege(attrelid, attnum, 'update'),
-    xmin
+    xmin, (select not collisdeterministic from pg_collation where oid = attcollation)
   from pg_attribute where attrelid = $1::oid and attnum > 0 and not attisdropped order by attnum`;
 
 /** One row for each column of each unique index, the primary key first. */
@@ -104,6 +108,8 @@ export async function readTable(
   return {
     oid: oid ?? '',
     sql: `${quoteName(schema ?? '')}.${quoteName(table ?? '')}`,
+    schema: schema ?? '',
+    name: table ?? '',
     ...{ isOwned: is(0), canTrigger: is(1), canDelete: is(2), isReferenced: is(3) },
     ...(await readColumns(connection, oid ?? '')),
   };
@@ -136,6 +142,7 @@ function columnOf(row: readonly ColumnValue[]): CatalogColumn {
   return {
     ...{ name, type, fullType, isNullable: is(3), hasDefault: is(4), isGenerated: is(5) },
     ...{ isAlwaysIdentity: is(6), canRead: is(7), canWrite: is(8), version: String(row[9]) },
+    isLoose: is(10) || type.endsWith('.citext'),
   };
 }
 

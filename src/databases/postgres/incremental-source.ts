@@ -7,18 +7,24 @@ import type {
   Change,
   ChangedRows,
   ChangeSource,
+  Clock,
+  DescribeOptions,
   Logger,
   OpenedSource,
+  RejectedRow,
   SourceDescription,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { systemClock } from '../../host/index.ts';
 import { PageSize } from '../shared/page-size.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, list, quoteName } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
+import type { TableTraits } from '../shared/table-traits.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
-import { layoutOf } from './catalog.ts';
-import { readByKeys, type SourceTable } from './row-reader.ts';
+import { type Bounds, CommitBounds } from './commit-bounds.ts';
+import { readAround } from './row-reader.ts';
+import type { SourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
 import { READ_STATE, readState } from './wal-position.ts';
 
@@ -27,6 +33,7 @@ export interface IncrementalSourceOptions {
   readonly tables: readonly TableMapping[];
   /** How long transactions may take if this role cannot see when they began, in ms. */
   readonly overlapMs: number;
+  readonly clock?: Clock | undefined;
   readonly logger: Logger;
 }
 
@@ -42,9 +49,11 @@ interface IncrementalCursor {
   /** It changes when a standby becomes the primary, and after a restore from an archive. */
   readonly timeline: number;
   readonly places: Readonly<Record<string, Place>>;
+  readonly traits?: TableTraits | undefined;
+  readonly unreadable?: readonly RejectedRow[] | undefined;
 }
 
-const MOST_KEYS = 5000;
+const MAX_KEYS = 5000;
 
 /** How far one round through the recent rows of a table has come. */
 interface Round {
@@ -55,25 +64,9 @@ interface Round {
   readonly bound: string;
   /** The time and the key of the last row; undefined at the start. */
   readonly last: readonly (string | null)[] | undefined;
-  /** The times of the rows that the next round is going to see again, by key. */
+  /** The versions of the rows that the next round is going to see again, by key. */
   readonly seen: Map<string, string>;
 }
-
-/**
- * Up to which time no open transaction can still write, as a `timestamptz` and as a `timestamp`.
- * A time without a zone is either UTC or in the zone of the server: the earlier one is safe. A
- * session takes a moment to report that its transaction has begun, hence the second.
- */
-const BOUND = `
-  select b, least(b at time zone 'UTC', b at time zone z.reset_val), can
-  from (select pg_has_role('pg_read_all_stats', 'usage') as can) r, pg_settings z, lateral (
-    select coalesce(min(xact_start), clock_timestamp()) as oldest from pg_stat_activity
-    where datname = current_database() and pid <> pg_backend_pid()
-      and backend_type <> 'autovacuum worker') a, lateral (
-    select least(oldest, case when pg_is_in_recovery() then pg_last_xact_replay_timestamp() end)
-      - case when can and not pg_is_in_recovery() then interval '1 second'
-        else $1::text::float8 * interval '1 millisecond' end as b) t
-  where z.name = 'TimeZone'`;
 
 export class IncrementalSource extends TableReader implements ChangeSource {
   readonly #options: IncrementalSourceOptions;
@@ -85,24 +78,60 @@ export class IncrementalSource extends TableReader implements ChangeSource {
   readonly #sizes = new Map<string, PageSize>();
   #known = new Map<string, ReadonlyMap<string, string>>();
 
+  readonly #bounds: CommitBounds;
+  /** The tables as they were described when the stream was opened. */
+  #followed: readonly SourceTable[] = [];
+  protected readonly trigger = null;
+
   constructor(options: IncrementalSourceOptions) {
-    super(options.database, options.tables);
+    super(options.database, options.tables, options.clock ?? systemClock);
     this.#options = options;
+    this.#bounds = new CommitBounds(options.database, options.overlapMs);
   }
 
-  override async describe(signal: AbortSignal): Promise<SourceDescription> {
-    const description = await super.describe(signal);
-    for (const table of this.tables) this.#timeOf(table);
+  override async describe(
+    signal: AbortSignal,
+    options?: DescribeOptions,
+  ): Promise<SourceDescription> {
+    const description = await super.describe(signal, options);
     this.#history = description.database;
-    const { rows } = await withConnection(this.database, signal, (each) => each.query(READ_STATE));
-    this.#timeline = readState(rows[0] ?? []).timeline;
+    this.#timeline = await withConnection(this.database, signal, (each) =>
+      this.#readTimeline(each),
+    );
     return description;
   }
 
+  async #readTimeline(connection: SqlConnection): Promise<number> {
+    if (!this.hasWal) return 0;
+    return readState((await connection.query(READ_STATE)).rows[0] ?? []).timeline;
+  }
+
+  protected async checkTable(_: SqlConnection, table: SourceTable): Promise<void> {
+    this.#timeOf(table);
+  }
+
+  /** The rows of a partition that was attached may have any time. */
+  protected async hasUncapturedRows(
+    connection: SqlConnection,
+    { catalog }: SourceTable,
+    condition: string,
+  ): Promise<boolean> {
+    const text = `select from ${catalog.sql} where ${condition} limit 1`;
+    return (await connection.query(text)).rows.length > 0;
+  }
+
+  /** This source may not write, and so cannot flush the log. It copies again after a crash. */
+  protected isDurable(): string {
+    return 'true';
+  }
+
+  protected makeDurable(): Promise<void> {
+    return Promise.resolve();
+  }
+
   /** The column with the time of the last write, quoted, and its type. */
-  #timeOf({ catalog, shape }: SourceTable): readonly [name: string, type: string] {
-    const { updatedColumn = '' } =
-      this.#options.tables.find(({ name }) => name === shape.name) ?? {};
+  #timeOf({ catalog, mapping, shape }: SourceTable): readonly [name: string, type: string] {
+    const { updatedColumn } = mapping;
     const column = catalog.columns.find(({ name }) => name === updatedColumn);
     if (column?.type.startsWith('timestamp')) return [quoteName(column.name), column.type];
     const reason =
@@ -127,59 +156,83 @@ export class IncrementalSource extends TableReader implements ChangeSource {
       const message = `${this.database.label}: the database was restored, or has failed over`;
       throw new CoxswainError('ERR_COMPACTED', `${message}, and may lack the last changes`);
     }
-    const bounds = await this.#readBounds(signal);
-    if (!bounds.isExact) {
-      const message = `transactions that take longer than ${this.#options.overlapMs} ms are missed`;
-      const advice = 'grant pg_read_all_stats to this role, or raise overlapMs';
-      this.#options.logger.warn({ stream }, `${this.database.label}: ${message}; ${advice}`);
-    }
-    const places = this.tables.map((table): readonly [string, Place] => {
-      const columns = layoutOf(table.columns);
-      const at = known.places?.[table.shape.name]?.at ?? this.#boundOf(table, bounds);
-      return [table.shape.name, { at, columns }];
+    const { tables } = this;
+    const bounds = await this.#bounds.read(signal);
+    this.#warn(stream, bounds);
+    const { altered, changed, traits } = await inTransaction(
+      this.database,
+      BEGIN_READING,
+      signal,
+      (each) => this.compareTables(each, tables, known.traits),
+    );
+    if (altered !== undefined) throw this.stale(`table ${altered} has been altered`);
+    const places = tables.map((table): readonly [string, Place] => {
+      const at = known.places?.[table.shape.name]?.at ?? this.#boundOf(table, bounds, '-infinity');
+      return [table.shape.name, { at, columns: table.layout }];
     });
     this.#cursor = {
       history: this.#history,
       timeline: this.#timeline,
       places: Object.fromEntries(places),
+      traits,
     };
+    this.#followed = tables;
     this.#rounds = new Map();
     this.#known = new Map();
-    const incomplete = places
-      .filter(([name, { columns }]) => known.places?.[name]?.columns !== columns)
-      .map(([name]) => name);
-    return { cursor: JSON.stringify(this.#cursor), incomplete };
+    const names = places.map(([name]) => name);
+    const complete = places
+      .filter(([name, { columns }]) => known.places?.[name]?.columns === columns)
+      .flatMap(([name]) => (changed.includes(name) ? [] : [name]));
+    this.unreadable.restore(known.unreadable, complete);
+    const incomplete = names.filter((name) => !complete.includes(name));
+    return { cursor: this.#write(this.#cursor), incomplete };
   }
 
-  async #readBounds(signal: AbortSignal): Promise<Bounds> {
-    const values = [String(this.#options.overlapMs)];
-    const { rows } = await inTransaction(this.database, BEGIN_READING, signal, (connection) =>
-      connection.query(BOUND, values),
-    );
-    const [withZone, withoutZone, isExact] = rows[0] ?? [];
-    return {
-      ...{ withZone: String(withZone), withoutZone: String(withoutZone) },
-      isExact: isExact === 't' && !this.isStandby,
-    };
+  #write(cursor: Partial<IncrementalCursor>): string {
+    const { traits } = this.#cursor;
+    return JSON.stringify({ ...cursor, traits, unreadable: this.unreadable.stored });
   }
 
-  #boundOf(table: SourceTable, { withoutZone, withZone }: Bounds): string {
-    return this.#timeOf(table)[1].endsWith('with time zone') ? withZone : withoutZone;
+  #warn(stream: string, { canSeeAll }: Bounds): void {
+    const { logger, overlapMs } = this.#options;
+    const warn = (message: string) => logger.warn({ stream }, `${this.database.label}: ${message}`);
+    if (!canSeeAll || this.isStandby) {
+      const advice = 'grant pg_read_all_stats to this role, or raise overlapMs';
+      warn(`transactions that take longer than ${overlapMs} ms are missed; ${advice}`);
+    }
+    for (const table of this.tables.filter((each) => !this.#hasZone(each))) {
+      const [time] = this.#timeOf(table);
+      const fact = `column ${table.mapping.updatedColumn} of table ${table.shape.name} has no zone`;
+      const risk =
+        "changes are missed if a session sets a time zone west of the server's and of UTC";
+      warn(`${fact}, so ${risk}: alter table ${table.catalog.sql} alter ${time} type timestamptz`);
+    }
+  }
+
+  #hasZone(table: SourceTable): boolean {
+    return this.#timeOf(table)[1].endsWith('with time zone');
+  }
+
+  #boundOf(table: SourceTable, { times }: Bounds, unknown: string): string {
+    if (times === undefined) return unknown;
+    return this.#hasZone(table) ? times.withZone : times.withoutZone;
   }
 
   async read(signal: AbortSignal): Promise<ChangedRows> {
     // Before the rows: a transaction that commits in between is open in one, visible in the other.
-    const bounds = await this.#readBounds(signal);
+    const bounds = await this.#bounds.read(signal);
     const changes: Change[] = [];
     let isComplete = true;
-    await inTransaction(this.database, BEGIN_READING, signal, async (connection) => {
-      for (const table of this.tables) {
-        const read = await this.#readTable(connection, table, this.#boundOf(table, bounds));
+    await this.inSnapshot(signal, async (connection, tables) => {
+      for (const table of this.#followed) {
+        const last = this.#cursor.places[table.shape.name]?.at ?? '-infinity';
+        const read = await this.#readTable(connection, table, this.#boundOf(table, bounds, last));
+        tables.add(table);
         isComplete &&= read.isComplete;
         for (const change of read.changes) changes.push(change);
       }
     });
-    return { changes, to: JSON.stringify(this.#cursor), isComplete, ageMs: 0 };
+    return { changes, to: this.#write(this.#cursor), isComplete, ageMs: 0 };
   }
 
   async #readTable(
@@ -202,16 +255,21 @@ export class IncrementalSource extends TableReader implements ChangeSource {
         ? `t.${time} >= $2::text::${type}`
         : `(t.${time}, ${key}) >
       ($2::text::${type}, ${casts})`;
+    // A row may be written twice with the same time, if the column has whole seconds.
+    const version = table.canReadAll
+      ? 't.xmin'
+      : `md5(row(${list(table.columns, (column) => `t.${quoteName(column.name)}`)})::text)`;
     const text = `select t.${time}, t.${time} >= $1::text::${type}, least(t.${time},
-        $1::text::${type}), ${list(table.key, (column) => `t.${quoteName(column.name)}::text`)}
+        $1::text::${type}), ${version},
+        ${list(table.key, (column) => `t.${quoteName(column.name)}::text`)}
       from ${table.catalog.sql} t where ${start} order by t.${time}, ${key} limit ${limit}`;
     const { rows } = await connection.query(text, [bound, ...(last ?? [place.at])]);
     const known = this.#known.get(name);
     const changed: (readonly (string | null)[])[] = [];
-    for (const [at, isRecent, , ...values] of rows) {
+    for (const [, isRecent, , written, ...values] of rows) {
       const id = JSON.stringify(values);
-      if (known?.get(id) !== at) changed.push(values);
-      if (isRecent === 't') seen.set(id, String(at));
+      if (known?.get(id) !== written) changed.push(values);
+      if (isRecent === 't') seen.set(id, String(written));
     }
     const end = rows.at(-1);
     const isComplete = rows.length < limit;
@@ -220,35 +278,41 @@ export class IncrementalSource extends TableReader implements ChangeSource {
       this.#known.set(name, seen);
       this.#rounds.delete(name);
     } else {
-      this.#rounds.set(name, { bound, seen, last: [end?.[0] ?? null, ...(end ?? []).slice(3)] });
+      this.#rounds.set(name, { bound, seen, last: [end?.[0] ?? null, ...(end ?? []).slice(4)] });
     }
     const places = { ...this.#cursor.places, [name]: { ...place, at: reached } };
     this.#cursor = { ...this.#cursor, places };
-    const changes = await readByKeys(connection, table, changed);
+    const { unreadable } = this;
+    const changes = unreadable.settle(await readAround({ connection, table, unreadable }, changed));
     // Keys that are known already cost little.
     if (changes.length > 0) size.learn(changes);
-    else size.reset(MOST_KEYS);
+    else size.reset(MAX_KEYS);
     return { changes, isComplete };
+  }
+
+  checkLayout(signal: AbortSignal): Promise<void> {
+    return inTransaction(this.database, BEGIN_READING, signal, async (connection) => {
+      const { timeline, traits: known } = this.#cursor;
+      if ((await this.#readTimeline(connection)) !== timeline) {
+        throw this.stale('the server has been replaced');
+      }
+      const traits = await this.checkTables(connection, this.#followed, known);
+      this.#cursor = { ...this.#cursor, traits };
+    });
   }
 
   /** The source keeps nothing, so only the tables and the timeline are checked. */
   async release(cursor: string, signal: AbortSignal): Promise<string> {
-    const read = () =>
-      JSON.stringify([
-        this.#timeline,
-        this.tables.map(({ columns, shape }) => [shape, layoutOf(columns)]),
-      ]);
-    const before = read();
-    await this.describe(signal);
-    if (read() === before) return cursor;
-    const message = `${this.database.label}: a table has been altered, or the server replaced`;
-    throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+    await this.checkLayout(signal);
+    return this.#write(JSON.parse(cursor));
   }
 
   /** The index that each poll needs. */
   async ddl(signal: AbortSignal): Promise<string> {
-    await this.describe(signal);
-    const indexes = this.tables.map((table) => {
+    const { tables } = await inTransaction(this.database, BEGIN_READING, signal, (connection) =>
+      this.readTables(connection, {}),
+    );
+    const indexes = tables.map((table) => {
       const key = list(table.key, ({ name }) => quoteName(name));
       return `create index on ${table.catalog.sql} (${this.#timeOf(table)[0]}, ${key});\n`;
     });
@@ -259,10 +323,4 @@ export class IncrementalSource extends TableReader implements ChangeSource {
   forget(_cursor: string | undefined, _signal: AbortSignal): Promise<void> {
     return Promise.resolve();
   }
-}
-
-interface Bounds {
-  readonly withZone: string;
-  readonly withoutZone: string;
-  readonly isExact: boolean;
 }

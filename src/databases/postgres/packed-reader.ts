@@ -1,10 +1,12 @@
 // Reads rows of PostgreSQL in forms that another PostgreSQL server takes as they are.
-import type { PageQuery } from '../../contracts/index.ts';
+import type { Change, PageQuery } from '../../contracts/index.ts';
 import { type CopiedPage, joinTexts, type PackedRows } from '../shared/packed-rows.ts';
+import { bytesOf } from '../shared/page-size.ts';
 import type { SqlConnection, SqlCopy, SqlParameter } from '../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { parseLine } from './copied-rows.ts';
-import type { SourceTable } from './row-reader.ts';
+import { columnValue } from './row-reader.ts';
+import type { SourceTable } from './source-table.ts';
 
 /**
  * How many rows are put into one list by the server. With more, it needs so much memory for a query
@@ -47,10 +49,31 @@ export async function readPacked(
   return { rows: parts.filter(({ count }) => count > 0), bytes };
 }
 
+/** The cost of planning the query of `readPacked` grows with the square of the columns. */
+export const MAX_PACKED_COLUMNS = 64;
+
+/** As `readPacked` returns them, for rows that were read one by one. */
+export function packChanges(
+  { shape }: SourceTable,
+  changes: readonly Change[],
+): { readonly rows: readonly PackedRows[]; readonly bytes: number } {
+  const deletes = changes.flatMap((change) => (change.type === 'delete' ? [change.key] : []));
+  const puts = changes.flatMap((change) => (change.type === 'put' ? [change.row] : []));
+  const parts = [
+    { type: 'delete', names: shape.key, rows: deletes },
+    { type: 'put', names: shape.columns.map(({ name }) => name), rows: puts },
+  ] as const;
+  const packed = parts.map(({ names, rows, type }): PackedRows => {
+    const columns = names.map((name) => rows.map((row) => row[name] ?? null));
+    return { table: shape.name, type, count: rows.length, names, columns };
+  });
+  return { rows: packed.filter(({ count }) => count > 0), bytes: bytesOf(changes) };
+}
+
 /** The place of the first list in a row of the answer. */
 const FIRST_LIST = 4;
 
-function packedText({ catalog, columns, isAlive, key }: SourceTable): string {
+function packedText({ columns, key, rows }: SourceTable): string {
   const names = list(key, (_, at) => `c${at}`);
   // A key may be noted several times, and be written in several ways: 1.0 and 1.00.
   const typed = list(key, ({ type }, at) => `x.c${at}::${type} as c${at}`);
@@ -59,11 +82,11 @@ function packedText({ catalog, columns, isAlive, key }: SourceTable): string {
   const isSame = list(key, ({ name }, at) => `t.${quoteName(name)} = x.c${at}`, ' and ');
   const texts = [
     ...key.map((_, at) => `x.c${at}::text as k${at}`),
-    ...columns.map(({ name }, at) => `t.${quoteName(name)}::text as r${at}`),
+    ...columns.map((column, at) => `${columnValue(column)}::text as r${at}`),
   ];
   const isGone = `t.${quoteName(key[0]?.name ?? '')} is null`;
   const found = `select x.part, ${isGone} as gone, ${texts.join(', ')}
-    from (${keys}) x left join ${catalog.sql} t on ${isSame} and ${isAlive ?? 'true'}`;
+    from (${keys}) x left join ${rows} t on ${isSame}`;
   const lists = [...key.map((_, at) => `k${at}`), ...columns.map((_, at) => `r${at}`)];
   const aggregates = list(lists, (name) => {
     const isOwn = name.startsWith('k') ? 'gone' : 'not gone';
@@ -82,7 +105,7 @@ function packedText({ catalog, columns, isAlive, key }: SourceTable): string {
 export async function readCopiedPage(
   connection: SqlConnection,
   copy: SqlCopy,
-  { catalog, columns, isAlive, key, shape }: SourceTable,
+  { columns, key, rows, shape }: SourceTable,
   { after, limit }: PageQuery,
 ): Promise<CopiedPage> {
   const names = list(key, ({ name }) => `t.${quoteName(name)}`);
@@ -95,10 +118,10 @@ export async function readCopiedPage(
   }
   const bounds = list(key, ({ type }, at) => `current_setting(${setting(at)})::${type}`);
   const start = after === undefined ? 'true' : `(${names}) > (${bounds})`;
-  const values = list(columns, ({ name, type }) => {
-    return `t.${quoteName(name)}${SAME_AS_TEXT.test(type) ? '' : '::text'}`;
+  const values = list(columns, (column) => {
+    return `${columnValue(column)}${SAME_AS_TEXT.test(column.type) ? '' : '::text'}`;
   });
-  const text = `copy (select ${values} from ${catalog.sql} t where ${start} and ${isAlive ?? 'true'}
+  const text = `copy (select ${values} from ${rows} t where ${start}
     order by ${names} limit ${limit}) to stdout`;
   const { count, last, lines } = await copy.read(text, MOST_BYTES);
   const sources = columns.map(({ name }) => name);

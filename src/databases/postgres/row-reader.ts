@@ -1,203 +1,177 @@
 // Reads the present rows of a PostgreSQL table, by key or page by page.
-import type {
-  Change,
-  ColumnValue,
-  PageQuery,
-  Row,
-  SourceDescription,
-  TableShape,
-} from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import { isAboutValue } from '../shared/database-error.ts';
+import type { Change, PageQuery } from '../../contracts/index.ts';
+import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import {
+  deleteOf,
+  type KeyValues,
+  numberIn,
+  putOf,
+  textSpellings,
+} from '../shared/key-spellings.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { list, quoteName, unnest } from '../shared/sql-text.ts';
-import type { TableMapping } from '../shared/table-options.ts';
-import { type CatalogColumn, type CatalogTable, readTable } from './catalog.ts';
+import { MAX_VALUE_CHARACTERS, type UnreadableRows } from '../shared/unreadable-rows.ts';
+import type { CatalogColumn } from './catalog.ts';
+import type { SourceTable } from './source-table.ts';
 
-/** The values of a key, in the order of its columns. */
-export type KeyValues = readonly ColumnValue[];
+const TOO_LONG = /"(a value of \d+ bytes is too long for a string)"/;
 
-export interface SourceTable {
-  readonly shape: TableShape;
-  readonly catalog: CatalogTable;
-  readonly columns: readonly CatalogColumn[];
-  readonly key: readonly CatalogColumn[];
-  /** The condition for a row `t` that is not marked as deleted; undefined if none can be. */
-  readonly isAlive: string | undefined;
+/**
+ * The column of the row `t`. A value that no string can hold makes the query fail, because the
+ * driver would end the process. The length is known without reading the value.
+ */
+export function columnValue({ fullType, name, type }: CatalogColumn): string {
+  const value = `t.${quoteName(name)}`;
+  if (type !== 'text' && type !== 'bytea' && fullType !== 'character varying') return value;
+  const length = `octet_length(${value})`;
+  const fail = `('a value of ' || ${length} || ' bytes is too long for a string')::int`;
+  const limit = MAX_VALUE_CHARACTERS / (type === 'bytea' ? 2 : 1);
+  return `(case when ${length} > ${limit} then substr(${value}, ${fail}) else ${value} end)`;
 }
 
-const IDENTITY = `
-  select system_identifier::text || '/' || current_database() from pg_control_system()`;
-
-/** Must run in a transaction. */
-export async function readDescription(
-  connection: SqlConnection,
-  database: string,
-  mappings: readonly TableMapping[],
-): Promise<{ readonly tables: readonly SourceTable[]; readonly description: SourceDescription }> {
-  const identity = String((await connection.query(IDENTITY)).rows[0]?.[0]);
-  const tables: SourceTable[] = [];
-  for (const mapping of mappings) {
-    const catalog = await readTable(connection, database, mapping.name);
-    tables.push(describe(mapping, catalog, database));
-  }
-  const description = { database: identity, tables: tables.map(({ shape }) => shape) };
-  return { tables, description };
-}
-
-function describe(
-  { columns: chosen, deletedColumn, name }: TableMapping,
-  catalog: CatalogTable | undefined,
-  database: string,
-): SourceTable {
-  const refuse = (reason: string) =>
-    new CoxswainError('ERR_SCHEMA', `${database}: table ${name} ${reason}`);
-  if (catalog === undefined) throw refuse('does not exist, or is not in the search path');
-  const { key, sql } = catalog;
-  if (key.length === 0) {
-    const sample = quoteName(catalog.columns[0]?.name ?? 'id');
-    throw refuse(`has no primary key; add one: alter table ${sql} add primary key (${sample})`);
-  }
-  const wanted = chosen === undefined ? undefined : new Set([...key, ...chosen.keys()]);
-  const columns = catalog.columns.filter((column) => wanted?.has(column.name) ?? true);
-  const missing = [...(wanted ?? [])].find(
-    (each) => !columns.some((column) => column.name === each),
-  );
-  if (missing !== undefined) throw refuse(`has no column ${missing}`);
-  const hidden = columns.find(({ canRead }) => !canRead);
-  if (hidden !== undefined) {
-    throw refuse(`cannot be read by this role: grant select on ${sql} to current_user`);
-  }
-  const shape = {
-    ...{ name, fullName: sql, key },
-    columns: columns.map((each) => ({
-      ...{ name: each.name, type: each.fullType, isNullable: each.isNullable },
-    })),
-  };
-  const keyColumns = key.flatMap((each) => columns.filter((column) => column.name === each));
-  const mark = catalog.columns.find((column) => column.name === deletedColumn);
-  if (deletedColumn !== undefined && mark === undefined) {
-    throw refuse(`has no column ${deletedColumn}, which should mark deleted rows`);
-  }
-  const isAlive = mark === undefined ? undefined : aliveCondition(mark);
-  return { shape, catalog, columns, key: keyColumns, isAlive };
-}
-
-function aliveCondition({ name, type }: CatalogColumn): string {
-  return `t.${quoteName(name)} ${type === 'boolean' ? 'is not true' : 'is null'}`;
+/** Whether the values of one row may be to blame for an error of a query that reads. */
+export function isAboutValues(error: unknown): boolean {
+  const cause = error instanceof Error && sqlStateOf(error) === undefined ? error.cause : error;
+  return /^(21|22|54|P0)/.test(sqlStateOf(cause) ?? '');
 }
 
 function select(columns: readonly CatalogColumn[]): string {
-  return list(columns, ({ name }) => `t.${quoteName(name)}::text`);
+  return list(columns, (column) => `${columnValue(column)}::text`);
 }
 
 /** The rows after a key, in the order of their keys. */
 export async function readPage(
   connection: SqlConnection,
-  { catalog, columns, isAlive, key, shape }: SourceTable,
-  { after, limit }: PageQuery,
+  table: SourceTable,
+  query: PageQuery,
 ): Promise<readonly Change[]> {
+  const rows = await selectPage(connection, table, table.columns, table.rows, query);
+  return rows.map((row) => putOf(table.shape, row));
+}
+
+async function selectPage(
+  connection: SqlConnection,
+  { key }: SourceTable,
+  columns: readonly CatalogColumn[],
+  from: string,
+  { after, limit }: PageQuery,
+): Promise<readonly KeyValues[]> {
   const names = list(key, ({ name }) => `t.${quoteName(name)}`);
   const values = key.map(({ name }) => after?.[name] ?? null);
   const bounds = list(key, ({ type }, at) => `$${at + 1}::text::${type}`);
   const start = after === undefined ? 'true' : `(${names}) > (${bounds})`;
-  const text = `select ${select(columns)} from ${catalog.sql} t
-    where ${start} and ${isAlive ?? 'true'}
+  const text = `select ${select(columns)} from ${from} t where ${start}
     order by ${names} limit ${limit}`;
-  const { rows } = await connection.query(text, after === undefined ? [] : values);
-  return rows.map((row) => putOf(shape, row));
+  return (await connection.query(text, after === undefined ? [] : values)).rows;
+}
+
+/** As `readPage`, but it leaves out the rows that cannot be read, and lists them. */
+export async function readPageAround(
+  reading: KeyReading,
+  query: PageQuery,
+): Promise<readonly Change[]> {
+  const { connection, table } = reading;
+  for (let { after } = query; ; ) {
+    const page = { ...query, after };
+    const keys = await selectPage(connection, table, table.key, table.catalog.sql, page);
+    const last = keys.at(-1);
+    const puts = (await readAround(reading, keys)).filter(({ type }) => type === 'put');
+    if (last === undefined || puts.length > 0) return puts;
+    after = deleteOf(table.shape, last).key;
+  }
+}
+
+export interface KeyReading {
+  readonly connection: SqlConnection;
+  readonly table: SourceTable;
+  readonly unreadable: UnreadableRows;
+  /** Whether only deletes are wanted. */
+  readonly isMissing?: boolean;
+  /**
+   * Whether the keys are from change records. One that the type of the key refuses was recorded
+   * before that type was altered, and is skipped. One from a target cannot exist here.
+   */
+  readonly isRecorded?: boolean;
+}
+
+/** The rows with these keys. If the query fails, it finds the keys or rows that are to blame. */
+export async function readAround(
+  reading: KeyReading,
+  keys: readonly KeyValues[],
+): Promise<readonly Change[]> {
+  const { connection, isRecorded = false, table, unreadable } = reading;
+  const [first] = keys;
+  if (first === undefined) return [];
+  const read = await attempt(connection, () => readByKeys(reading, keys));
+  if ('result' in read) return read.result;
+  if (keys.length > 1) {
+    const half = keys.length >> 1;
+    const before = await readAround(reading, keys.slice(0, half));
+    return before.concat(await readAround(reading, keys.slice(half)));
+  }
+  const casts = list(table.key, ({ type }, at) => `$${at + 1}::text::${type}`);
+  const cast = await attempt(connection, () => connection.query(`select ${casts}`, first));
+  const gone = deleteOf(table.shape, first);
+  if ('error' in cast) return isRecorded ? [] : [gone];
+  const message = messageOf(read.error);
+  const tooLong = TOO_LONG.exec(message)?.[1];
+  // The target keeps such a row, and a sweep has nothing to list.
+  if (reading.isMissing) return [];
+  unreadable.add(gone, tooLong ? '54000' : String(sqlStateOf(read.error)), tooLong ?? message);
+  return [];
+}
+
+async function attempt<T>(
+  connection: SqlConnection,
+  work: () => Promise<T>,
+): Promise<{ readonly result: T } | { readonly error: unknown }> {
+  await connection.query('savepoint keys');
+  try {
+    return { result: await work() };
+  } catch (error) {
+    if (!isAboutValues(error)) throw error;
+    await connection.query('rollback to savepoint keys');
+    return { error };
+  }
 }
 
 /** Each row is returned once, although a key may be written in several ways: 1.0 and 1.00. */
-export async function readByKeys(
-  connection: SqlConnection,
-  table: SourceTable,
+async function readByKeys(
+  { connection, isMissing = false, table }: KeyReading,
   keys: readonly KeyValues[],
 ): Promise<readonly Change[]> {
-  if (keys.length === 0) return [];
-  const { columns, shape } = table;
-  const text = `select x.n, ${isMissing(table)}, ${select(columns)} from ${joinKeys(table)}`;
-  const { rows } = await connection.query(text, columnsOf(table, keys));
+  const { columns, key, shape } = table;
+  const names = key.map(({ name }) => `t.${quoteName(name)}`);
+  const same = list(key, ({ type }, at) => `${names[at]} = x.c${at}::${type}`, ' and ');
+  // The server also finds the row 'A' if it is asked for 'a', which does not exist any more.
+  const other = key.flatMap(({ isLoose }, at) =>
+    isLoose ? [` or ${names[at]}::text collate "C" <> x.c${at}`] : [],
+  );
+  const isGone = `${names[0]} is null${other.join('')}`;
+  const from = `from ${unnest(key.length)} left join ${table.rows} t on ${same}`;
+  const text = isMissing
+    ? `select x.n, true, false ${from} where ${isGone}`
+    : `select x.n, ${isGone}, ${names[0]}::text is not null, ${select(columns)} ${from}`;
+  const values = key.map((_, at) => keys.map((each) => each[at] ?? null));
+  const { rows } = await connection.query(text, values);
   const changes = new Map<string, Change>();
-  for (const [number, isGone, ...row] of rows) {
-    const change: Change =
-      isGone === 't' ? deleteOf(shape, keys[Number(number) - 1] ?? []) : putOf(shape, row);
+  const add = (change: Change & { readonly key: object }) =>
     changes.set(JSON.stringify(Object.values(change.key)), change);
+  for (const [n, isDeleted, isFound, ...row] of rows.toSorted(
+    ([a], [b]) => Number(a) - Number(b),
+  )) {
+    if (isDeleted === 't') add(deleteOf(shape, keys[Number(n) - 1] ?? []));
+    if (isFound === 't') add(putOf(shape, row));
   }
   return [...changes.values()];
 }
 
-/** A `delete` for each key without a row. */
-export async function findMissing(
-  connection: SqlConnection,
-  table: SourceTable,
-  keys: readonly KeyValues[],
-): Promise<readonly Change[]> {
-  const text = `select x.n from ${joinKeys(table)} where ${isMissing(table)}`;
-  const { rows } = await connection.query(text, columnsOf(table, keys));
-  const { shape } = table;
-  return rows.map(([number]) => deleteOf(shape, keys[Number(number) - 1] ?? []));
-}
-
-/** The keys, as the table x, and the rows that they belong to, as t. */
-function joinKeys({ catalog, isAlive, key }: SourceTable): string {
-  const same = list(
-    key,
-    ({ name, type }, at) => `t.${quoteName(name)} = x.c${at}::${type}`,
-    ' and ',
-  );
-  return `${unnest(key.length)} left join ${catalog.sql} t
-    on ${same} and ${isAlive ?? 'true'}`;
-}
-
-function isMissing({ key: [first] }: SourceTable): string {
-  return `t.${quoteName(first?.name ?? '')} is null`;
-}
-
-function columnsOf({ key }: SourceTable, keys: readonly KeyValues[]): readonly KeyValues[] {
-  return key.map((_, at) => keys.map((each) => each[at] ?? null));
-}
-
-type ReadKeys = typeof readByKeys;
-
-/**
- * Calls `read` with keys that another database has. One that the type of this table refuses cannot
- * exist here.
- */
-export async function withForeignKeys(
-  read: ReadKeys,
-  connection: SqlConnection,
-  table: SourceTable,
-  keys: readonly KeyValues[],
-): Promise<readonly Change[]> {
-  if (keys.length === 0) return [];
-  await connection.query('savepoint keys');
-  try {
-    return await read(connection, table, keys);
-  } catch (error) {
-    if (!isAboutValue(error)) throw error;
-    await connection.query('rollback to savepoint keys');
-    const [only = []] = keys;
-    if (keys.length === 1) return [deleteOf(table.shape, only)];
-    const half = keys.length >> 1;
-    const first = await withForeignKeys(read, connection, table, keys.slice(0, half));
-    return [...first, ...(await withForeignKeys(read, connection, table, keys.slice(half)))];
+/** What the text of any database may stand for in a column of a key. */
+export function spellPostgresKey({ type }: CatalogColumn, text: string): readonly string[] {
+  if (/^(text|character varying|bpchar)$|\.citext$/.test(type)) return textSpellings(text);
+  if (/^(smallint|integer|bigint)$/.test(type)) {
+    const number = /^-?\d+$/.test(text) ? text : numberIn(text);
+    return number === undefined || number.includes('.') ? [] : [number];
   }
-}
-
-function deleteOf(shape: TableShape, values: KeyValues): Change & { type: 'delete' } {
-  return { type: 'delete', table: shape.name, key: keyRow(shape, values) };
-}
-
-function keyRow({ key }: TableShape, values: KeyValues): Row {
-  return Object.fromEntries(key.map((name, at) => [name, values[at] ?? null]));
-}
-
-function putOf(shape: TableShape, values: readonly ColumnValue[]): Change & { type: 'put' } {
-  // Not a literal with computed names: a column may be called __proto__.
-  const row: Row = Object.fromEntries(
-    shape.columns.map(({ name }, at) => [name, values[at] ?? null]),
-  );
-  const key: Row = Object.fromEntries(shape.key.map((name) => [name, row[name] ?? null]));
-  return { type: 'put', table: shape.name, key, row };
+  return [type === 'numeric' || type === 'boolean' ? (numberIn(text) ?? text) : text];
 }

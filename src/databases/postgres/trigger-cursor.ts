@@ -3,6 +3,8 @@
 // Transactions become visible in another order than they wrote in. A cursor that is a number or a
 // time therefore skips a transaction that was open for long. A snapshot says exactly which ones had
 // been committed, so the next changes are those of all others.
+import type { RejectedRow } from '../../contracts/index.ts';
+import type { TableTraits } from '../shared/table-traits.ts';
 
 export interface TriggerCursor {
   /** The database and its history. It differs in another database at the same address. */
@@ -13,8 +15,10 @@ export interface TriggerCursor {
   readonly reader: string;
   /** How many cursors the source had stored when this one was made. */
   readonly released: number;
-  /** For each table, since when its changes have been noted, and with which columns. */
+  /** For each table, since when its changes have been captured, and with which columns. */
   readonly captures: Readonly<Record<string, string>>;
+  readonly traits?: TableTraits | undefined;
+  readonly unreadable?: readonly RejectedRow[] | undefined;
   readonly snapshot: string;
   /** If more had changed than fits into one batch: where to go on before `until` is reached. */
   readonly page?: CursorPage;

@@ -1,5 +1,5 @@
-// The statements that make a PostgreSQL database note which rows change. Only the keys are noted:
-// that costs writers little, and the rows are read when they are sent.
+// The statements that make a PostgreSQL database record which rows change. Only the keys are
+// recorded: that costs writers little, and the rows are read when they are sent.
 
 import { hashText, list, quoteName, quoteText, SCHEMA } from '../shared/sql-text.ts';
 import type { CatalogTable } from './catalog.ts';
@@ -7,15 +7,17 @@ import type { CatalogTable } from './catalog.ts';
 export const ROW_TRIGGER = 'coxswain_capture';
 export const TRUNCATE_TRIGGER = 'coxswain_truncate';
 
-/** Tells whoever listens to `CHANNEL` that a transaction has noted changes. */
+/** Tells whoever listens to `CHANNEL` that a transaction has recorded changes. */
 export const WAKE_TRIGGER = 'coxswain_wake';
 export const CHANNEL = 'coxswain_change';
 
 /** Types whose text does not depend on the settings of a session. */
 const PLAIN = /^(smallint|integer|bigint|numeric|boolean|text|character varying|bpchar|uuid)$/;
 
+/** It needs the right `create` in the database, even if the schema exists. */
+export const CREATE_SCHEMA: string = `create schema if not exists ${SCHEMA}`;
+
 export const SOURCE_TABLES: readonly string[] = [
-  `create schema if not exists ${SCHEMA}`,
   `create table if not exists ${SCHEMA}.change (
   xid xid8 not null default pg_current_xact_id(),
   id bigint not null generated always as identity,
@@ -39,18 +41,23 @@ export const SOURCE_TABLES: readonly string[] = [
 
 /**
  * A notification takes a lock of the whole server when its transaction commits. So there is one for
- * each transaction, however many rows it has changed: the setting is forgotten at its end.
+ * each transaction, however many rows it has changed: the setting is forgotten at its end. The
+ * trigger is deferred to see how the transaction ends: one that notifies cannot be prepared.
  */
 export const CREATE_WAKE_TRIGGER: readonly string[] = [
   `create or replace function ${SCHEMA}.wake() returns trigger language plpgsql as $body$
 begin
-  perform pg_catalog.set_config('${SCHEMA}.has_notified', 'yes', true);
-  perform pg_catalog.pg_notify('${CHANNEL}', '');
+  if pg_catalog.current_setting('max_prepared_transactions') = '0'
+    or pg_catalog.current_query() !~* 'prepare[[:space:]]+transaction' then
+    perform pg_catalog.pg_notify('${CHANNEL}', '');
+  end if;
   return null;
 end $body$`,
   `drop trigger if exists ${WAKE_TRIGGER} on ${SCHEMA}.change`,
-  `create trigger ${WAKE_TRIGGER} after insert on ${SCHEMA}.change for each statement
-  when (pg_catalog.current_setting('${SCHEMA}.has_notified', true) is distinct from 'yes')
+  `create constraint trigger ${WAKE_TRIGGER} after insert on ${SCHEMA}.change
+  deferrable initially deferred for each row
+  when (case when pg_catalog.current_setting('${SCHEMA}.has_notified', true) = 'yes' then false
+    else pg_catalog.set_config('${SCHEMA}.has_notified', 'yes', true) = 'yes' end)
   execute function ${SCHEMA}.wake()`,
   `alter table ${SCHEMA}.change enable always trigger ${WAKE_TRIGGER}`,
 ];
@@ -58,13 +65,74 @@ end $body$`,
 /** The trigger goes with its function. */
 export const DROP_WAKE_TRIGGER: string = `drop function if exists ${SCHEMA}.wake() cascade`;
 
-/** The function that notes the changes of a table. Names may be longer than a function's can be. */
-export function captureFunction({ sql }: CatalogTable): string {
+/**
+ * The function that captures the changes of a table, by the table's quoted name. Names may be
+ * longer than a function's can be.
+ */
+export function captureFunction(sql: string): string {
   return `${SCHEMA}.capture_${hashText(sql)}`;
 }
 
-/** The body of that function. It is compared with the one that is installed. */
-export function captureBody({ key, sql }: CatalogTable): string {
+function isPlainKey({ columns, key }: CatalogTable): boolean {
+  return columns.every(({ name, type }) => !key.includes(name) || PLAIN.test(type));
+}
+
+/**
+ * The body of that function, which is compared with the one that is installed. No migration may
+ * make it fail:
+ *
+ * - A session keeps its plan when the key gets another type, so the key is then read without one.
+ * - Without the key column, it records nothing. The reader sees that the table was altered, and
+ *   copies it again.
+ * - A renamed table takes its triggers along. Its `truncate` must not empty its successor's target.
+ *
+ * Nothing is written inside the exception block, so that it uses up no transaction ids.
+ */
+export function captureBody(table: CatalogTable): string {
+  const { key, name, schema, sql } = table;
+  const keyOf = (row: string) => `array[${list(key, (each) => `${row}.${quoteName(each)}::text`)}]`;
+  const record = (values: string) =>
+    `insert into ${SCHEMA}.change (tab, key) values (${quoteText(sql)}, ${values});`;
+  return `
+-- The text of the key ${isPlainKey(table) ? 'does not depend' : 'depends'} on settings.
+declare
+  old_key text[];
+  new_key text[];
+begin
+  if to_regclass('${SCHEMA}.change') is null then
+    return null;
+  end if;
+  if tg_op = 'TRUNCATE' then
+    if tg_table_schema = ${quoteText(schema)} and tg_table_name = ${quoteText(name)} then
+      ${record('null')}
+    end if;
+    return null;
+  end if;
+  begin
+    if tg_op <> 'DELETE' then new_key := ${keyOf('new')}; end if;
+    if tg_op <> 'INSERT' then old_key := ${keyOf('old')}; end if;
+  exception when syntax_error_or_access_rule_violation then
+    declare
+      query text := ${quoteText(`select ${keyOf('($1)')}`)};
+    begin
+      if tg_op <> 'DELETE' then execute query into new_key using new; end if;
+      if tg_op <> 'INSERT' then execute query into old_key using old; end if;
+    exception when syntax_error_or_access_rule_violation then
+      return null;
+    end;
+  end;
+  if new_key is not null then
+    ${record('new_key')}
+  end if;
+  if old_key is not null and old_key is distinct from new_key then
+    ${record('old_key')}
+  end if;
+  return null;
+end `;
+}
+
+/** The body before 0.2. It captures the same changes, but fails once a key column is renamed. */
+export function legacyCaptureBody({ key, sql }: CatalogTable): string {
   const keyOf = (row: string) => `array[${list(key, (name) => `${row}.${quoteName(name)}::text`)}]`;
   const note = (columns: string, values: string) =>
     `insert into ${SCHEMA}.change (${columns}) values (${quoteText(sql)}${values});`;
@@ -92,39 +160,41 @@ end `;
 }
 
 /** The function runs with the rights of its owner: the application needs none of its own. */
-export function createTriggers(table: CatalogTable): readonly string[] {
-  const name = captureFunction(table);
-  const types = table.columns.filter((column) => table.key.includes(column.name));
-  const settings = types.every(({ type }) => PLAIN.test(type))
+export function createFunction(table: CatalogTable): string {
+  const settings = isPlainKey(table)
     ? ''
     : `
   set datestyle = 'ISO, YMD' set intervalstyle = 'postgres' set timezone = 'UTC'
   set extra_float_digits = 1 set bytea_output = 'hex' set lc_monetary = 'C'`;
+  const name = captureFunction(table.sql);
+  return `create or replace function ${name}() returns trigger language plpgsql security definer
+  set search_path = pg_catalog, pg_temp${settings} as ${quoteBody(captureBody(table))}`;
+}
+
+export function createTriggers(table: CatalogTable): readonly string[] {
+  const { isOwned, sql } = table;
+  const name = captureFunction(sql);
   return [
-    `create or replace function ${name}() returns trigger language plpgsql security definer
-  set search_path = pg_catalog, pg_temp${settings} as ${quoteBody(captureBody(table))}`,
-    ...dropTriggers(table),
-    `create trigger ${ROW_TRIGGER} after insert or update or delete on ${table.sql}
+    createFunction(table),
+    `drop trigger if exists ${ROW_TRIGGER} on ${sql}`,
+    `drop trigger if exists ${TRUNCATE_TRIGGER} on ${sql}`,
+    `create trigger ${ROW_TRIGGER} after insert or update or delete on ${sql}
   for each row execute function ${name}()`,
-    `create trigger ${TRUNCATE_TRIGGER} after truncate on ${table.sql}
+    `create trigger ${TRUNCATE_TRIGGER} after truncate on ${sql}
   for each statement execute function ${name}()`,
-    // Otherwise rows that a subscription writes would not be noted.
-    ...[ROW_TRIGGER, TRUNCATE_TRIGGER]
-      .filter(() => table.isOwned)
-      .map((trigger) => `alter table ${table.sql} enable always trigger ${trigger}`),
+    ...(isOwned ? [enableAlways(table)] : []),
   ];
 }
 
-export function dropTriggers({ sql }: CatalogTable): readonly string[] {
-  return [
-    `drop trigger if exists ${ROW_TRIGGER} on ${sql}`,
-    `drop trigger if exists ${TRUNCATE_TRIGGER} on ${sql}`,
-  ];
+/** Without it, rows that a subscription writes are not captured. Only the owner may run it. */
+export function enableAlways({ sql }: CatalogTable): string {
+  const enable = (trigger: string) => `enable always trigger ${trigger}`;
+  return `alter table ${sql} ${list([ROW_TRIGGER, TRUNCATE_TRIGGER], enable)}`;
 }
 
 /** Between dollars, in which nothing is escaped. The tag must not appear in the body. */
 function quoteBody(body: string): string {
   let tag = '$capture$';
-  while (body.includes(tag)) tag = `$${hashText(body + tag)}$`;
+  while (body.includes(tag)) tag = `$capture_${hashText(body + tag)}$`;
   return tag + body + tag;
 }

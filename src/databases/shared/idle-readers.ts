@@ -4,13 +4,6 @@
 // tables starts a new stream, and abandons the old one without anybody meaning to.
 import type { Clock, Logger } from '../../contracts/index.ts';
 
-export interface OtherReader {
-  readonly id: string;
-  readonly stream: string;
-  /** For how long it has not reported its progress, by the clock of the source. */
-  readonly idleMs: number;
-}
-
 /** A running stream reports every ten seconds. */
 const MIN_IDLE_MS = 15_000;
 /** A stream that has run beside this one may be paused, or wait for its target. */
@@ -30,8 +23,16 @@ export class IdleReaders {
     this.#startedAt = clock.now();
   }
 
-  /** Warns once of each reader, until it has run again. */
-  report(readers: readonly OtherReader[]): void {
+  /**
+   * Warns once of each reader, until it has run again. A row has the id of another reader, the name
+   * of its stream, and for how many ms it has not reported its progress.
+   */
+  report(rows: readonly (readonly unknown[])[]): void {
+    const readers = rows.map(([id, stream, idleMs]) => ({
+      id: String(id),
+      stream: String(stream),
+      idleMs: Math.round(Number(idleMs)),
+    }));
     const runningMs = this.#clock.now() - this.#startedAt;
     const limitMs = Math.max(MIN_IDLE_MS, Math.min(runningMs, MAX_IDLE_MS));
     const idle = readers.filter(

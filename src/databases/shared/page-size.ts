@@ -53,7 +53,7 @@ export class PageSize {
   }
 }
 
-function bytesOf(changes: readonly Change[]): number {
+export function bytesOf(changes: readonly Change[]): number {
   let bytes = 0;
   for (const change of changes) {
     if (change.type !== 'put') continue;

@@ -28,6 +28,8 @@ export interface SqliteTable {
   readonly columns: readonly SqliteColumn[];
   /** The columns of the primary key, in its order. */
   readonly key: readonly SqliteColumn[];
+  /** False if it has none. A source then puts a unique index into `key`. */
+  readonly hasPrimaryKey: boolean;
   /** The unique indexes. A key that is the row's own number has none. */
   readonly uniques: readonly SqliteIndex[];
   /** Whether text is stored as UTF-8. */
@@ -74,6 +76,7 @@ export function readSqliteTable(
   const encoding = connection.select('pragma encoding')[0]?.[0];
   return {
     ...{ name: actual, sql: quoteName(actual), columns, key },
+    hasPrimaryKey: key.length > 0,
     uniques: readIndexes(connection, actual),
     isUtf8: encoding === 'UTF-8',
   };

@@ -1,15 +1,21 @@
 // Reads present rows of a table of SQLite, as changes for the sink.
 import type { Change, ColumnValue, Row, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { messageOf } from '../shared/database-error.ts';
+import { numberIn, textSpellings } from '../shared/key-spellings.ts';
+import { filterColumns, filterCondition } from '../shared/row-filter.ts';
 import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
+import { conditionSuffix } from '../shared/table-traits.ts';
 import type { SqliteConnection, SqliteValue } from './from-sqlite.ts';
 import {
   collationOf,
   readSqliteTable,
   type SqliteColumn,
+  type SqliteIndex,
   type SqliteTable,
 } from './sqlite-catalog.ts';
+import { sqliteCodeOf } from './sqlite-error.ts';
 import {
   hasKey,
   type KeyedRows,
@@ -18,13 +24,16 @@ import {
   selectFields,
   textOf,
 } from './sqlite-keys.ts';
-import { CHANGE } from './sqlite-triggers.ts';
-import { type ExactValue, readExact } from './sqlite-values.ts';
+import { CHANGE, quoteSqliteText } from './sqlite-triggers.ts';
+import { type ExactValue, numberOf, possibleValues, readExact } from './sqlite-values.ts';
 
 export interface SourceTable extends KeyedRows {
   readonly name: string;
   readonly shape: TableShape;
+  readonly mapping: TableMapping;
   readonly catalog: SqliteTable;
+  /** The table, or a subquery with those of its rows that are replicated. */
+  readonly rows: string;
   /** Those that are replicated. */
   readonly fields: readonly SqliteField[];
   /** It differs once the table has other columns. */
@@ -34,17 +43,19 @@ export interface SourceTable extends KeyedRows {
 export function readSourceTable(
   connection: SqliteConnection,
   database: string,
-  { columns: chosen, name }: TableMapping,
+  mapping: TableMapping,
   isExact: boolean,
 ): SourceTable {
+  const { columns: chosen, name } = mapping;
   const refuse = (reason: string) =>
     new CoxswainError('ERR_SCHEMA', `${database}: table ${name} ${reason}`);
-  const catalog = readSqliteTable(connection, database, name);
-  if (catalog === undefined) throw refuse('does not exist');
+  const found = readSqliteTable(connection, database, name);
+  if (found === undefined) throw refuse('does not exist');
+  const catalog = withKey(found);
   const { isUtf8, key, sql } = catalog;
   if (key.length === 0) {
-    const way = 'create a table with one, copy the rows and rename it';
-    throw refuse(`has no primary key, which SQLite cannot add later; ${way}`);
+    const way = 'create such an index, or create a table with a key, copy the rows and rename it';
+    throw refuse(`has no primary key, and no unique index on not-null columns; ${way}`);
   }
   const missing = [...(chosen?.keys() ?? [])].find(
     (each) => !catalog.columns.some((column) => column.name === each),
@@ -66,11 +77,64 @@ export function readSourceTable(
     const { affinity } = column;
     return { source: column.name, sql: quoteName(column.name), affinity, isBytes, isExact };
   });
+  const condition = readCondition(connection, catalog, mapping, refuse);
+  // A condition may depend on any column.
+  const layout = hashText(JSON.stringify([shape.key, condition ? catalog.columns : used]));
   return {
-    ...{ name: catalog.name, sql, isUtf8, shape, catalog, fields },
+    name: catalog.name,
+    sql,
+    rows: condition === undefined ? sql : `(select * from ${sql} where ${condition})`,
+    isUtf8,
+    shape,
+    mapping,
+    catalog,
+    fields,
     key: key.flatMap((column) => fields.filter(({ source }) => source === column.name)),
-    layout: hashText(JSON.stringify([shape.key, used])),
+    layout: layout + conditionSuffix(condition),
   };
+}
+
+/** Without a primary key, the oldest unique index on not-null columns takes its place. */
+function withKey(table: SqliteTable): SqliteTable {
+  const columnsOf = ({ columns }: SqliteIndex) =>
+    columns.flatMap(({ name }) => table.columns.filter((column) => column.name === name));
+  const chosen = table.uniques.findLast(
+    (index) => !index.definition && columnsOf(index).every(({ isNullable }) => !isNullable),
+  );
+  if (table.hasPrimaryKey || chosen === undefined) return table;
+  const uniques = table.uniques.map((index) => ({ ...index, isPrimary: index === chosen }));
+  return { ...table, key: columnsOf(chosen), uniques };
+}
+
+/** The option `where` as SQL, checked. */
+function readCondition(
+  connection: SqliteConnection,
+  { columns, sql }: SqliteTable,
+  { where }: TableMapping,
+  refuse: (reason: string) => CoxswainError,
+): string | undefined {
+  const wrong = (reason: string) => refuse(`cannot be read; correct its option where: ${reason}`);
+  // SQLite may take an unknown name in quotes for a text.
+  const unknown = filterColumns(where).find((each) => !columns.some(({ name }) => name === each));
+  if (unknown !== undefined) throw wrong(`there is no column ${unknown}`);
+  const condition = filterCondition(where, { quoteName, constant });
+  if (condition === undefined) return undefined;
+  if (condition.includes('\0')) throw wrong('SQLite takes no NUL character in a statement');
+  try {
+    // The parameter is the second one if the condition has any.
+    const text = `select 1 as c0 from (select * from ${sql} where ${condition}) limit ?`;
+    connection.select(text, [0n]);
+  } catch (error) {
+    if (/^SQLITE_(BUSY|LOCKED|IOERR|CORRUPT)/.test(sqliteCodeOf(error) ?? '')) throw error;
+    throw wrong(messageOf(error));
+  }
+  return condition;
+}
+
+function constant(value: string | number | bigint | boolean): string {
+  if (typeof value === 'boolean') return value ? '1' : '0';
+  const isNumber = typeof value === 'bigint' || Number.isFinite(value);
+  return isNumber ? String(value) : quoteSqliteText(String(value));
 }
 
 /** With the collation of a key, which says whether 'a' and 'A' are the same row. */
@@ -89,16 +153,16 @@ function postgresType({ affinity, type }: SqliteColumn): string {
   return affinity === 'number' && !/date|time/i.test(type) ? 'numeric' : 'text';
 }
 
-/** The present rows whose keys were noted after `from`, up to `until`. */
-export function readNoted(
+/** The present rows whose keys were recorded after `from`, up to `until`. */
+export function readRecorded(
   connection: SqliteConnection,
   table: SourceTable,
   from: number,
   until: number,
 ): readonly Change[] {
-  const noted = table.key.map((field, at) => ({ ...field, sql: `k${at}` }));
-  const text = `select ${selectFields(table, noted)} from (
-    select distinct ${list(noted, ({ sql }) => sql)} from ${CHANGE}
+  const recorded = table.key.map((field, at) => ({ ...field, sql: `k${at}` }));
+  const text = `select ${selectFields(table, recorded)} from (
+    select distinct ${list(recorded, ({ sql }) => sql)} from ${CHANGE}
     where id > ? and id <= ? and tab = ?) t`;
   const keys = connection.select(text, [BigInt(from), BigInt(until), table.name]);
   return keys.flatMap((row) => {
@@ -120,7 +184,24 @@ export function readByKey(
   key: Row,
 ): readonly Change[] {
   const texts = table.key.map(({ source }) => key[source] ?? null);
-  return readByValues(connection, table, texts, readKey(table, texts));
+  const wanted = readKey(table, texts);
+  const changes = readByValues(connection, table, texts, wanted);
+  if (changes[0]?.type !== 'delete' || table.key[0]?.isExact) return changes;
+  const spelled = table.key.map((field, at) => [
+    ...new Set([...(wanted[at] ?? []), ...spellingsOf(field, texts[at] ?? '')]),
+  ]);
+  return readByValues(connection, table, texts, spelled);
+}
+
+/** The values that a target with strict types returns as this text. */
+function spellingsOf({ affinity, isBytes }: SqliteField, text: string): readonly ExactValue[] {
+  if (isBytes) {
+    // Text and numbers in such a column have travelled as their bytes.
+    const plain = Buffer.from(text.slice(2), 'hex').toString();
+    return text.startsWith('\\x') ? possibleValues(affinity, plain) : [];
+  }
+  const number = affinity === 'text' ? undefined : numberIn(text);
+  return number === undefined ? textSpellings(text) : [numberOf(number)];
 }
 
 function readByValues(
@@ -129,9 +210,9 @@ function readByValues(
   texts: readonly ColumnValue[],
   wanted: readonly (readonly ExactValue[])[],
 ): readonly Change[] {
-  const { fields, key, shape, sql } = table;
+  const { fields, key, shape } = table;
   const { text, values } = hasKey(table, wanted);
-  const query = `select ${selectFields(table, fields)} from ${sql} t where ${text}`;
+  const query = `select ${selectFields(table, fields)} from ${table.rows} t where ${text}`;
   const rows = connection.select(query, values);
   // By its collation, a column may find the row 'A' for 'a', which does not exist any more.
   const isSame = (row: readonly SqliteValue[]) =>

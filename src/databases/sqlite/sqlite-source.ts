@@ -1,33 +1,46 @@
-// Follows tables of SQLite. Triggers note the key of each changed row, and this source reads the
-// rows with these keys as they are now.
+// Follows tables of SQLite. Triggers record the key of each changed row, and this source reads
+// the rows with these keys as they are now.
 //
-// SQLite has one writer at a time, so notes are committed in the order of their numbers, and the
-// cursor is the last number that was read.
+// SQLite has one writer at a time, so change records are committed in the order of their numbers,
+// and the cursor is the last number that was read.
 import { randomBytes } from 'node:crypto';
 import type {
   Change,
   ChangedRows,
   ChangeSource,
   Clock,
+  DescribeOptions,
+  Logger,
   OpenedSource,
   PageQuery,
   RowKey,
   SourceDescription,
+  SuspendedTable,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { silentLogger } from '../../host/index.ts';
+import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { list } from '../shared/sql-text.ts';
+import { type DescribedTables, suspend } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
+import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
 import { isAfter, selectFields } from './sqlite-keys.ts';
-import { readByKey, readNoted, readSourceTable, rowOf, type SourceTable } from './sqlite-rows.ts';
+import {
+  readByKey,
+  readRecorded,
+  readSourceTable,
+  rowOf,
+  type SourceTable,
+} from './sqlite-rows.ts';
 import {
   CHANGE,
   checkTriggers,
   READER,
   readCapture,
-  readNotedTables,
+  readCapturedTables,
   readTriggers,
   SOURCE_TABLES,
   sqliteTriggers,
@@ -35,16 +48,18 @@ import {
 
 interface SqliteCursor {
   readonly sqliteReader: string;
-  /** The last note that was read. */
+  /** The last record that was read. */
   readonly note: number;
   /**
-   * The last note that existed then, and its time. The rows may be as new as this note. A database
-   * that was restored to an older state does not have it, or has another one with this number.
+   * The last record that existed then, and its time. The rows may be as new as this record. A
+   * database that was restored to an older state does not have it, or has another one with this
+   * number.
    */
   readonly newest: number;
   readonly at: number;
-  /** For each table, since when its changes have been noted, and with which columns. */
+  /** For each table, since when its changes have been captured, and with which columns. */
   readonly captures: Readonly<Record<string, string>>;
+  readonly traits?: TableTraits | undefined;
 }
 
 export interface SqliteSourceOptions {
@@ -53,17 +68,20 @@ export interface SqliteSourceOptions {
   /** Whether missing triggers are created. */
   readonly install: boolean;
   readonly clock: Clock;
+  readonly logger?: Logger | undefined;
   /** Whether the sink is SQLite as well, and understands the exact form of values. */
   readonly isExact: boolean;
 }
 
-/** How many notes are read at once. */
-const MOST_NOTES = 5000;
+/** How many change records are read at once. */
+const MAX_RECORDS = 5000;
 const PRUNED_AT_ONCE = 10_000;
 /** A reader that is silent for so long, in days, must copy again. */
 const SILENT_DAYS = 7;
 
 const NEWEST = `select id as c0, at as c1 from ${CHANGE} order by id desc limit 1`;
+const OTHER_READERS = `select id as c0, stream as c1, (julianday('now') - seen_at) * 86400000 as c2
+  from ${READER} where id <> ?`;
 
 export class SqliteSource implements ChangeSource {
   readonly #options: SqliteSourceOptions;
@@ -72,14 +90,23 @@ export class SqliteSource implements ChangeSource {
   /** SQLite's own number for the state of all tables and triggers. */
   #schemaVersion: unknown;
 
+  readonly #idleReaders: IdleReaders;
+  /** An older build that follows the same table puts its triggers back. They must not alternate. */
+  #hasOpened = false;
+
   constructor(options: SqliteSourceOptions) {
+    const { clock, database, logger = silentLogger } = options;
     this.#options = options;
+    this.#idleReaders = new IdleReaders(database.label, clock, logger);
   }
 
-  async describe(signal: AbortSignal): Promise<SourceDescription> {
-    this.#tables = await this.#run('read', signal, (each) => this.#readTables(each));
+  async describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
+    const { suspended, tables } = await this.#run('read', signal, (connection) =>
+      this.#readTables(connection, options),
+    );
+    this.#tables = tables;
     const { label } = this.#options.database;
-    return { database: label, tables: this.#tables.map(({ shape }) => shape) };
+    return { database: label, tables: tables.map(({ shape }) => shape), suspended };
   }
 
   #run<T>(
@@ -91,9 +118,24 @@ export class SqliteSource implements ChangeSource {
     return inSqlite(database, mode, { clock, signal }, work);
   }
 
-  #readTables(connection: SqliteConnection): readonly SourceTable[] {
-    const { database, isExact, tables } = this.#options;
-    return tables.map((each) => readSourceTable(connection, database.label, each, isExact));
+  #readTables(
+    connection: SqliteConnection,
+    options: DescribeOptions,
+  ): DescribedTables<SourceTable> {
+    const { database, install, isExact } = this.#options;
+    const tables: SourceTable[] = [];
+    const suspended: SuspendedTable[] = [];
+    for (const mapping of this.#options.tables) {
+      try {
+        const table = readSourceTable(connection, database.label, mapping, isExact);
+        // Without `isPartial`, `open` refuses it, so that `ddl` works before.
+        if (options.isPartial && !install) this.#captureOf(connection, table);
+        tables.push(table);
+      } catch (error) {
+        suspended.push(suspend(mapping.name, error, options));
+      }
+    }
+    return { tables, suspended };
   }
 
   async open(
@@ -105,57 +147,64 @@ export class SqliteSource implements ChangeSource {
     if (cursor !== undefined && known === undefined) throw this.#lost('another source wrote it');
     const opened = await this.#run('write', signal, (connection) => {
       const captures = this.#install(connection);
-      const names = JSON.stringify(this.#tables.map(({ name }) => name));
+      const names = this.#tables.map(({ name }) => name);
       const next = known
         ? this.#resume(connection, known, names)
-        : this.#begin(connection, stream, names);
-      const version = connection.select('pragma schema_version')[0]?.[0];
-      return typeof next === 'string' ? next : { cursor: { ...next, captures }, version };
+        : this.#begin(connection, stream, JSON.stringify(names));
+      return typeof next === 'string' ? next : { ...next, captures };
     });
     if (typeof opened === 'string') throw this.#lost(opened);
-    this.#cursor = opened.cursor;
-    this.#schemaVersion = opened.version;
-    const { captures } = opened.cursor;
-    const incomplete = Object.keys(captures).filter(
-      (name) => known?.captures[name] !== captures[name],
+    const traits = Object.fromEntries(
+      this.#tables.map(({ mapping }) => [mapping.name, [mappingTrait(mapping)]]),
     );
-    return { cursor: JSON.stringify(opened.cursor), incomplete };
+    this.#cursor = { ...opened, traits };
+    // The tables may have been altered since they were described: the first read looks.
+    this.#schemaVersion = undefined;
+    this.#hasOpened = true;
+    const incomplete = Object.keys(opened.captures).filter(
+      (name) =>
+        known?.captures[name] !== opened.captures[name] ||
+        hasLostTrait(traitsOf(known?.traits, name), traitsOf(traits, name)),
+    );
+    return { cursor: JSON.stringify(this.#cursor), incomplete };
   }
 
-  /** Creates what is missing. Returns since when the changes of each table have been noted. */
+  /** Creates what is missing. Returns since when the changes of each table have been captured. */
   #install(connection: SqliteConnection): Readonly<Record<string, string>> {
     if (this.#options.install) {
-      for (const statement of this.#preparation(connection)) connection.execute(statement);
+      for (const statement of this.#preparation(connection, !this.#hasOpened)) {
+        connection.execute(statement);
+      }
       for (const { catalog } of this.#tables) checkTriggers(connection, catalog);
     }
-    return this.#readCaptures(connection);
+    return Object.fromEntries(
+      this.#tables.map((table) => [table.shape.name, this.#captureOf(connection, table)]),
+    );
   }
 
-  #readCaptures(connection: SqliteConnection): Readonly<Record<string, string>> {
-    const captures = this.#tables.map((table) => {
-      const capture = readCapture(connection, table.catalog);
-      if (capture !== undefined) return [table.shape.name, `${capture}/${table.layout}`];
-      const message = `${this.#options.database.label}: changes of ${table.name} are not noted`;
-      throw new CoxswainError('ERR_SCHEMA', `${message}; run the statements of ddl().source`);
-    });
-    return Object.fromEntries(captures);
+  #captureOf(connection: SqliteConnection, table: SourceTable): string {
+    const capture = readCapture(connection, table.catalog);
+    if (capture !== undefined) return `${capture.id}/${table.layout}`;
+    const message = `${this.#options.database.label}: changes of ${table.name} are not captured`;
+    throw new CoxswainError('ERR_SCHEMA', `${message}; run the statements of ddl().source`);
   }
 
-  /** The statements that create what is missing. */
-  #preparation(connection: SqliteConnection): readonly string[] {
+  /** The statements that create what is missing. An upgrade keeps the id, and so costs no copy. */
+  #preparation(connection: SqliteConnection, isUpgraded: boolean): readonly string[] {
     const statements = [...SOURCE_TABLES];
-    const noted = connection.select('select name as c0 from pragma_table_info(?)', [CHANGE]);
-    const present = Math.max(1, noted.length - 3);
+    const columns = connection.select('select name as c0 from pragma_table_info(?)', [CHANGE]);
+    const present = Math.max(1, columns.length - 3);
     const most = Math.max(...this.#tables.map(({ key }) => key.length));
     for (let at = present; at < most; at++) {
       statements.push(`alter table ${CHANGE} add column k${at}`);
     }
     for (const table of this.#tables) {
-      if (readCapture(connection, table.catalog) !== undefined) continue;
+      const capture = readCapture(connection, table.catalog);
+      if (capture !== undefined && !(capture.isLegacy && isUpgraded)) continue;
       for (const name of readTriggers(connection, table.name)) {
         statements.push(`drop trigger ${name}`);
       }
-      const triggers = sqliteTriggers(table.catalog, randomBytes(4).toString('hex'));
+      const triggers = sqliteTriggers(table.catalog, capture?.id ?? randomBytes(4).toString('hex'));
       statements.push(...triggers.map(({ statement }) => statement));
     }
     return statements;
@@ -167,7 +216,7 @@ export class SqliteSource implements ChangeSource {
     names: string,
   ): Omit<SqliteCursor, 'captures'> {
     const sqliteReader = randomBytes(8).toString('hex');
-    // A cursor is always at a note, which is kept for as long as the cursor may be used.
+    // A cursor is always at a record, which is kept for as long as the cursor may be used.
     connection.run(`insert into ${CHANGE} (tab) values ('')`, []);
     const newest = this.#readNewest(connection);
     const text = `insert into ${READER} (id, stream, tables, released) values (?, ?, ?, ?)`;
@@ -181,17 +230,21 @@ export class SqliteSource implements ChangeSource {
   }
 
   /** Returns the reason if changes have been lost. */
-  #resume(connection: SqliteConnection, known: SqliteCursor, names: string): SqliteCursor | string {
+  #resume(
+    connection: SqliteConnection,
+    known: SqliteCursor,
+    names: readonly string[],
+  ): SqliteCursor | string {
     const { at, newest, note, sqliteReader } = known;
-    const reader = `select 1 as c0 from ${READER} where id = ?`;
-    if (connection.select(reader, [sqliteReader]).length === 0) {
-      return 'this reader was removed, or this is another database';
-    }
+    const reader = `select tables as c0 from ${READER} where id = ?`;
+    const [listed] = connection.select(reader, [sqliteReader]);
+    if (listed === undefined) return 'this reader was removed, or this is another database';
     const find = `select at as c0 from ${CHANGE} where id = ?`;
     const isPresent = connection.select(find, [BigInt(note)]).length > 0;
     if (isPresent && connection.select(find, [BigInt(newest)])[0]?.[0] === at) {
       const update = `update ${READER} set tables = ?, seen_at = julianday('now') where id = ?`;
-      connection.run(update, [names, sqliteReader]);
+      connection.run(update, [JSON.stringify(names), sqliteReader]);
+      if (this.#options.install) dropUnused(connection, JSON.parse(String(listed[0])));
       return known;
     }
     connection.run(`delete from ${READER} where id = ?`, [sqliteReader]);
@@ -220,7 +273,7 @@ export class SqliteSource implements ChangeSource {
     const version = this.#checkSchema(connection);
     const newest = this.#readNewest(connection);
     const text = `select id as c0, tab as c1, (julianday('now') - at) * 86400000 as c2
-      from ${CHANGE} where id > ? order by id limit ${MOST_NOTES}`;
+      from ${CHANGE} where id > ? order by id limit ${MAX_RECORDS}`;
     const notes = connection.select(text, [BigInt(cursor.note)]);
     const first = notes.find(([, tab]) => this.#tables.some(({ name }) => name === tab));
     const changes: Change[] = [];
@@ -232,7 +285,7 @@ export class SqliteSource implements ChangeSource {
       const before = changes.length;
       for (const table of this.#tables) {
         if (!part.some(([, tab]) => tab === table.name)) continue;
-        for (const change of readNoted(connection, table, note, until)) changes.push(change);
+        for (const change of readRecorded(connection, table, note, until)) changes.push(change);
       }
       note = until;
       done += part.length;
@@ -250,13 +303,18 @@ export class SqliteSource implements ChangeSource {
     const version = connection.select('pragma schema_version')[0]?.[0];
     if (version === this.#schemaVersion) return version;
     const { captures } = this.#opened();
-    const isSame = this.#readTables(connection).every((table) => {
+    const { tables } = this.#readTables(connection, { isPartial: true });
+    const isSame = tables.every((table) => {
       const capture = readCapture(connection, table.catalog);
-      return captures[table.shape.name] === `${capture}/${table.layout}`;
+      return captures[table.shape.name] === `${capture?.id}/${table.layout}`;
     });
-    if (isSame) return version;
+    if (isSame && tables.length === Object.keys(captures).length) return version;
     const message = `${this.#options.database.label}: a table or its triggers have been altered`;
     throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+  }
+
+  async checkLayout(signal: AbortSignal): Promise<void> {
+    this.#schemaVersion = await this.#run('read', signal, (each) => this.#checkSchema(each));
   }
 
   readPage(
@@ -265,11 +323,11 @@ export class SqliteSource implements ChangeSource {
   ): Promise<readonly Change[]> {
     const table = this.#tables.find(({ shape }) => shape.name === name);
     if (table === undefined) return Promise.resolve([]);
-    const { fields, key, sql } = table;
+    const { fields, key, rows } = table;
     return this.#run('read', signal, (connection) => {
       const texts = after && key.map(({ source }) => after[source] ?? null);
       const start = texts && isAfter(connection, table, texts);
-      const text = `select ${selectFields(table, fields)} from ${sql} t
+      const text = `select ${selectFields(table, fields)} from ${rows} t
         where ${start?.text ?? 'true'} order by ${list(key, (each) => `t.${each.sql}`)}
         limit ${limit}`;
       return connection.select(text, start?.values).map((row) => rowOf(table, row));
@@ -298,6 +356,7 @@ export class SqliteSource implements ChangeSource {
       const text = `update ${READER} set released = ?, seen_at = julianday('now') where id = ?`;
       connection.run(text, [BigInt(note), sqliteReader]);
       connection.execute(`delete from ${READER} where seen_at < julianday('now') - ${SILENT_DAYS}`);
+      this.#idleReaders.report(connection.select(OTHER_READERS, [sqliteReader]));
     });
     const prune = `delete from ${CHANGE} where id in (select id from ${CHANGE}
       where id < (select min(released) from ${READER}) order by id limit ${PRUNED_AT_ONCE})`;
@@ -316,25 +375,28 @@ export class SqliteSource implements ChangeSource {
     return this.#run('write', signal, (connection) => {
       for (const statement of SOURCE_TABLES) connection.execute(statement);
       if (reader !== undefined) connection.run(`delete from ${READER} where id = ?`, [reader]);
-      const others = connection.select(`select tables as c0 from ${READER}`);
-      const used = others.flatMap(([names]): readonly string[] => JSON.parse(String(names)));
-      for (const table of readNotedTables(connection)) {
-        if (used.includes(table)) continue;
-        for (const name of readTriggers(connection, table)) {
-          connection.execute(`drop trigger ${name}`);
-        }
-      }
+      dropUnused(connection, readCapturedTables(connection));
+      const others = connection.select(`select id as c0 from ${READER}`);
       if (others.length === 0) connection.execute(`drop table ${CHANGE}; drop table ${READER}`);
     });
   }
 
   ddl(signal: AbortSignal): Promise<string> {
-    return this.#run('read', signal, (each) => `${this.#preparation(each).join(';\n')};\n`);
+    return this.#run('read', signal, (each) => `${this.#preparation(each, true).join(';\n')};\n`);
   }
 
   #opened(): SqliteCursor {
     if (this.#cursor !== undefined) return this.#cursor;
     throw new CoxswainError('ERR_REJECTED', 'the stream has not been started');
+  }
+}
+
+/** Drops the triggers of those of these tables that no reader follows. */
+function dropUnused(connection: SqliteConnection, tables: readonly string[]): void {
+  const readers = connection.select(`select tables as c0 from ${READER}`);
+  const used = new Set(readers.flatMap(([names]): readonly string[] => JSON.parse(String(names))));
+  for (const table of tables.filter((name) => !used.has(name))) {
+    for (const name of readTriggers(connection, table)) connection.execute(`drop trigger ${name}`);
   }
 }
 

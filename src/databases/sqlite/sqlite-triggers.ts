@@ -1,8 +1,8 @@
-// The triggers that note changed keys in SQLite. They run in every program that writes to the file.
+// The triggers that record changed keys in SQLite. They run in every program that writes to it.
 //
 // `insert or replace` deletes each row that has a unique value of the new one, and fires no delete
 // trigger for it, unless the program has set `recursive_triggers`. So the keys of such rows are
-// noted before the insert. A note too many does no harm: it only says which rows to read again.
+// recorded before the insert. One too many does no harm: it only says which rows to read again.
 import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import {
@@ -30,7 +30,7 @@ export const SOURCE_TABLES: readonly string[] = [
   seen_at real not null default (julianday('now')))`,
 ];
 
-function quoteSqliteText(text: string): string {
+export function quoteSqliteText(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
 
@@ -39,25 +39,45 @@ export interface SqliteTrigger {
   readonly statement: string;
 }
 
-/** `capture` is part of the names. It tells new triggers from those that were there before. */
-export function sqliteTriggers(table: SqliteTable, capture: string): readonly SqliteTrigger[] {
+/**
+ * `capture` is part of the names. It tells new triggers from those that were there before.
+ * `isLegacy` returns those from before 0.2, which keep unique columns from being dropped.
+ */
+export function sqliteTriggers(
+  table: SqliteTable,
+  capture: string,
+  isLegacy = false,
+): readonly SqliteTrigger[] {
   const { key, name: tab, sql } = table;
   const into = `insert into ${CHANGE} (tab, ${list(key, (_, at) => `k${at}`)})
     select ${quoteSqliteText(tab)}`;
-  const note = (row: string) => `${into}, ${list(key, (each) => `${row}.${quoteName(each.name)}`)}`;
+  const names = key.map(({ name }) => quoteName(name));
+  const keyOf = (row: string) => list(names, (name) => `${row}.${name}`);
   const compare = (form: string, separator: string) =>
-    list(key, ({ name }) => form.replaceAll('?', () => quoteName(name)), separator);
+    list(names, (name) => form.replaceAll('?', () => name), separator);
   const isMoved = compare('old.? is not new.? collate binary', ' or ');
-  const replaced = table.uniques
-    .filter(({ isPrimary }) => !isPrimary || isLoose(table))
-    .map((index) => `${note('t')} from ${sql} t where ${isTaken(table, index)}`);
-  const others = `and not (${compare('t.? is old.?', ' and ')})`;
+  const isOther = ` and not (${compare('t.? is old.?', ' and ')})`;
+  const uniques = table.uniques.filter(({ isPrimary }) => !isPrimary || isLoose(table));
+  const replaced = (rest: string) =>
+    uniques.map((index) => {
+      const from = `from ${sql} t where ${isTaken(table, index)}${rest}`;
+      if (isLegacy) return `${into}, ${keyOf('t')} ${from}`;
+      const values = list(names, (name, at) => `(select t.${name} ${from}) as k${at}`);
+      const outer = standIns([...key, ...namedBy(table, index)]);
+      return `${into}, * from (select ${values} ${outer} where exists (select 1 ${from}))`;
+    });
+  // SQLite never drops a column of a primary key.
+  const record = (row: string, where = '') =>
+    isLegacy || table.hasPrimaryKey
+      ? `${into}, ${keyOf(row)}${where && ` where ${where}`}`
+      : `${into}, ${list(names, (name) => `(select ${row}.${name})`)} ${standIns(key)}
+        where (select ${where || 'true'})`;
   const bodies: readonly (readonly [event: string, statements: readonly string[]])[] = [
-    ['before insert', replaced],
-    ['before update', replaced.map((statement) => `${statement} ${others}`)],
-    ['after insert', [note('new')]],
-    ['after update', [note('new'), `${note('old')} where ${isMoved}`]],
-    ['after delete', [note('old')]],
+    ['before insert', replaced('')],
+    ['before update', replaced(isOther)],
+    ['after insert', [record('new')]],
+    ['after update', [record('new'), record('old', isMoved)]],
+    ['after delete', [record('old')]],
   ];
   return bodies
     .filter(([, statements]) => statements.length > 0)
@@ -66,6 +86,31 @@ export function sqliteTriggers(table: SqliteTable, capture: string): readonly Sq
       const name = `coxswain_${capture}_${hashText(body)}`;
       return { name, statement: `create trigger ${name} ${body}` };
     });
+}
+
+/**
+ * SQLite refuses to drop a column if a trigger could not run without it. A name that a subquery
+ * does not find is looked up in the query around it, so that query has rows with NULL in these
+ * columns.
+ */
+function standIns(columns: readonly SqliteColumn[]): string {
+  const row = `(select ${list([...new Set(columns)], ({ name }) => `null as ${quoteName(name)}`)})`;
+  // With a natural join, a name without a table is not ambiguous.
+  return `from ${row} t natural left join ${row} new natural left join ${row} old`;
+}
+
+/** The columns that an index may refer to. */
+function namedBy({ columns }: SqliteTable, index: SqliteIndex): readonly SqliteColumn[] {
+  const { condition = '', terms = '' } = index.definition ? readDefinition(index.definition) : {};
+  return columns.filter(
+    (column) =>
+      index.columns.some(({ name }) => name === column.name) ||
+      (terms !== '' && isNamedIn(`${terms} ${condition}`, column)),
+  );
+}
+
+function isNamedIn(text: string, { name }: SqliteColumn): boolean {
+  return /["`\]]/.test(name) || text.toLowerCase().includes(name.toLowerCase());
 }
 
 /** Whether the key 'a' replaces the key 'A'. */
@@ -81,11 +126,8 @@ function isTaken({ columns: all }: SqliteTable, { columns, definition }: SqliteI
     return list(columns, compare, ' and ');
   }
   const { condition, terms } = readDefinition(definition);
-  // A column that a trigger names cannot be dropped, so the others are left out.
-  const isNamed = ({ name }: SqliteColumn) =>
-    /["`\]]/.test(name) || terms.toLowerCase().includes(name.toLowerCase());
   const row = all
-    .filter(isNamed)
+    .filter((column) => isNamedIn(terms, column))
     .map(({ name }) => `, new.${quoteName(name)} as ${quoteName(name)}`);
   return `(${terms}) = (select ${terms} from (select 0${row.join('')})) and (${condition})`;
 }
@@ -135,16 +177,27 @@ export function readTriggers(connection: SqliteConnection, table: string): reado
 }
 
 /** The tables that have triggers. */
-export function readNotedTables(connection: SqliteConnection): readonly string[] {
+export function readCapturedTables(connection: SqliteConnection): readonly string[] {
   const text = `select distinct tbl_name as c0 from sqlite_schema where ${IS_OURS}`;
   return connection.select(text).map(([name]) => String(name));
 }
 
-/** Returns undefined if not every change is noted. */
-export function readCapture(connection: SqliteConnection, table: SqliteTable): string | undefined {
+export interface SqliteCapture {
+  /** It is the same for as long as every change has been captured. */
+  readonly id: string;
+  readonly isLegacy: boolean;
+}
+
+/** Returns undefined if not every change is captured. */
+export function readCapture(
+  connection: SqliteConnection,
+  table: SqliteTable,
+): SqliteCapture | undefined {
   const present = readTriggers(connection, table.name);
-  const [, capture = ''] = /^coxswain_([^_]+)/.exec(present[0] ?? '') ?? [];
-  const needed = sqliteTriggers(table, capture);
-  const isWhole = needed.every(({ name }) => present.includes(name));
-  return isWhole && present.length === needed.length ? capture : undefined;
+  const [, id = ''] = /^coxswain_([^_]+)/.exec(present[0] ?? '') ?? [];
+  const isLegacy = [false, true].find((each) => {
+    const needed = sqliteTriggers(table, id, each);
+    return present.length === needed.length && needed.every(({ name }) => present.includes(name));
+  });
+  return isLegacy === undefined ? undefined : { id, isLegacy };
 }
