@@ -73,7 +73,7 @@ describe.skipIf(server === undefined)('syncTables refuses', () => {
     const options = { from: fromPg(pool), to: fromPg(pair.to), tables: ['secret'] };
     await expect(syncTables(options)).rejects.toThrow('grant select on "public"."secret"');
     await pair.from.query(`grant select on secret to ${role}`);
-    await expect(syncTables(options)).rejects.toMatchObject({ code: 'ERR_DATABASE' });
+    await expect(syncTables(options)).rejects.toThrow('grant all on schema coxswain');
     await pair.from.query(`grant all on schema coxswain to ${role};
       grant all on all tables in schema coxswain to ${role}`);
     await expect(syncTables(options)).rejects.toThrow('grant trigger on "public"."secret"');

@@ -155,7 +155,8 @@ for (const { isPresent, name, open } of DIALECTS) {
       const uuid = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
       await run(`create table spelled (flag smallint, n bigint, u varchar(36), at varchar(30),
           primary key (flag, n, u, at));
-        insert into spelled values (1, 9007199254740993, upper('${uuid}'), '2024-03-01T10:00:00.000Z')`);
+        insert into spelled
+          values (1, 9007199254740993, upper('${uuid}'), '2024-03-01T10:00:00.000Z')`);
       const source = sourceOf(['spelled']);
       await source.describe(signal);
       const key = { flag: 'true', n: '9007199254740993.00', u: uuid, at: '2024-03-01 10:00:00+00' };

@@ -12,7 +12,8 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a source in SQLite, with $name'
   ])('a column in a unique index on %s can be dropped', async (_, index) => {
     const file = open(':memory:');
     file.exec(`create table users (id integer primary key, email text, n int);
-      create unique index taken on users ${index}; insert into users values (1, 'a', 1), (2, 'b', 2)`);
+      create unique index taken on users ${index};
+      insert into users values (1, 'a', 1), (2, 'b', 2)`);
     const { rows, sync } = await follow({ from: fromSqlite(file), tables: ['users'] });
     file.exec("replace into users values (3, 'a', 1)");
     await sync.caughtUp();

@@ -6,7 +6,7 @@ import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import { Pause } from '../shared/pause.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
-import { SCHEMA } from '../shared/sql-text.ts';
+import { list, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
 import type { SourceTable } from './source-table.ts';
 import {
@@ -53,10 +53,11 @@ const OUR_SCHEMA = `(select oid from pg_namespace where nspname = '${SCHEMA}')`;
 const INSTALLED = `
   select n is not null,
     case when n is null then has_database_privilege(current_database(), 'create')
-      else has_schema_privilege(n, 'create') end, has_schema_privilege(n, 'usage'),
-    (select count(*) from pg_class where relnamespace = n
-      and relname in ('change', 'reader', 'source')), quote_ident(current_user)
-  from (select ${OUR_SCHEMA} as n) s`;
+      else has_schema_privilege(n, 'create') end,
+    has_schema_privilege(n, 'usage') and can_write is not false, tables, quote_ident(current_user)
+  from (select ${OUR_SCHEMA} as n) s, lateral (
+    select count(*) as tables, bool_and(has_table_privilege(oid, 'delete')) as can_write
+    from pg_class where relnamespace = n and relname in ('change', 'reader', 'source')) t`;
 
 /** The functions that capture changes, and whether this role may drop them. */
 const FUNCTIONS = `
@@ -166,9 +167,10 @@ export class CaptureInstaller {
     const [hasSchema, canCreate, canUse, count, role] =
       (await connection.query(INSTALLED)).rows[0] ?? [];
     if (canUse === 'f' || (count !== '3' && canCreate !== 't')) {
+      const grant = (on: string) => `grant all on ${on} ${SCHEMA} to ${role}`;
       const statement =
         hasSchema === 't'
-          ? `grant all on schema ${SCHEMA} to ${role}`
+          ? list(['schema', 'all tables in schema'], grant, '; ')
           : `create schema ${SCHEMA} authorization ${role}`;
       const reason = `this role needs a schema ${SCHEMA} for its change records`;
       throw new CoxswainError(
