@@ -127,6 +127,17 @@ describe.skipIf(mariadb === undefined)('a source in MariaDB or MySQL', () => {
     await pool.end();
   });
 
+  test('a row for which the condition fails is listed, and the others arrive', async () => {
+    await run(`create table sums (id int primary key, n bigint unsigned);
+      insert into sums values (1, 0), (2, 1), (3, 1)`);
+    const { rows, sync } = await start([{ from: 'sums', where: 'n - 1 >= 0' }]);
+    const listed = async () => (await sync.rejected()).map(({ key }) => key['id']);
+    expect([rows('sums'), await listed()]).toEqual([['2,1', '3,1'], ['1']]);
+    await run('update sums set n = 1 - n where id < 3');
+    await sync.caughtUp();
+    expect([rows('sums')[0], await listed()]).toEqual(['1,1', ['2']]);
+  });
+
   test('cascades arrive, also through tables that are not replicated', async () => {
     const other = await openMariadb('mysql_source_parent');
     const cascade = 'on delete cascade on update cascade';

@@ -193,6 +193,29 @@ for (const { isPresent, name, open } of DIALECTS) {
       expect(await database.countTriggers('away')).toBe(0);
     });
 
+    test('lets another table overtake a long backlog', async () => {
+      const long = name.startsWith('MariaDB') ? 'longtext' : 'text';
+      await run(`create table bulk (id int primary key, body ${long});
+        create table urgent (id int primary key)`);
+      const source = sourceOf(['bulk', 'urgent']);
+      await source.describe(signal);
+      const { cursor } = await source.open(undefined, 'backlog', signal);
+      const digits = Array.from({ length: 10 }, (_, at) => `select ${at} as n`).join(' union ');
+      // Long rows make for short batches, except in SQLite.
+      const [names, body] = name.startsWith('SQLite')
+        ? ['abcde', 0]
+        : ['ab', "repeat('x', 1000000)"];
+      const from = [...names].map((each) => `(${digits}) ${each}`);
+      const id = [...names].map((each, at) => `${each}.n * ${10 ** at}`).join(' + ');
+      await run(`insert into bulk select ${id}, ${body} from ${from};
+        insert into urgent values (1)`);
+      let read = await source.read(signal);
+      while (!read.changes.some(({ table }) => table === 'urgent'))
+        read = await source.read(signal);
+      expect(read.isComplete).toBe(false);
+      await source.forget(cursor, signal);
+    });
+
     test('lets the application write after its key column was renamed', async () => {
       await run('create table users (user_id int primary key); insert into users values (1)');
       const { copied, later, sync } = await start(['users']);

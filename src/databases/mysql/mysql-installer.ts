@@ -8,6 +8,7 @@ import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
+import { readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 import { type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
 
@@ -140,17 +141,16 @@ export class MysqlInstaller {
         await connection.query(trigger.statement);
       });
     } catch (error) {
+      const number = errorNumberOf(error);
+      if (number !== DENIED && number !== NEEDS_SUPER) throw error;
+      const { database } = this.#options;
       const table = qualifiedName(trigger.table);
-      const remedy = new Map([
-        [DENIED, `: grant trigger on ${table} to current_user`],
-        [
-          NEEDS_SUPER,
-          ' while the binary log is on: set global log_bin_trust_function_creators = 1',
-        ],
-      ]).get(errorNumberOf(error) ?? 0);
-      if (remedy === undefined) throw error;
-      const message = `${this.#options.database.label}: this role may not create triggers`;
-      throw new CoxswainError('ERR_SCHEMA', `${message} on ${table}${remedy}`, { cause: error });
+      const remedy =
+        number === DENIED
+          ? `: grant trigger on ${table} to ${await withConnection(database, signal, readAccount)}`
+          : ' while the binary log is on: set global log_bin_trust_function_creators = 1';
+      const message = `${database.label}: this role may not create triggers on ${table}${remedy}`;
+      throw new CoxswainError('ERR_SCHEMA', message, { cause: error });
     }
   }
 

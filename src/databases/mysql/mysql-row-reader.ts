@@ -1,11 +1,31 @@
 // Reads the present rows of a table of MariaDB or MySQL, by key or page by page.
-import type { Change, PageQuery, Row } from '../../contracts/index.ts';
+import type { Change, ColumnValue, PageQuery, Row } from '../../contracts/index.ts';
+import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import { deleteOf, findInAnySpelling, type KeyValues, putOf } from '../shared/key-spellings.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
-import { fromText, type MysqlColumn, quoteMysqlName, selectValue } from './mysql-catalog.ts';
+import {
+  isAboutValues,
+  MAX_VALUE_CHARACTERS,
+  type UnreadableRows,
+} from '../shared/unreadable-rows.ts';
+import {
+  fromText,
+  isBinary,
+  type MysqlColumn,
+  quoteMysqlName,
+  selectValue,
+} from './mysql-catalog.ts';
 import { pageClauses, spellMysqlKey } from './mysql-keys.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
+
+export interface MysqlReading {
+  readonly connection: SqlConnection;
+  readonly table: MysqlTable;
+  readonly unreadable: UnreadableRows;
+  /** Whether only deletes are wanted. */
+  readonly isMissing?: boolean;
+}
 
 /** The keys of one query must fit into a packet, which may be as small as 1 MiB. */
 const MAX_KEY_CHARACTERS = 256 * 1024;
@@ -14,29 +34,62 @@ function nameOf({ name }: MysqlColumn): string {
   return `t.${quoteMysqlName(name)}`;
 }
 
-function select(columns: readonly MysqlColumn[]): string {
-  return list(columns, (column) => selectValue(column, nameOf(column)));
+/**
+ * Selects columns of the rows `t`, and then `last`. It fails for a value that no string can hold.
+ */
+async function select(
+  connection: SqlConnection,
+  columns: readonly MysqlColumn[],
+  last: string,
+  from: string,
+  values: readonly ColumnValue[],
+): Promise<SqlResult['rows']> {
+  const tests = columns.map((column) => {
+    const limit = MAX_VALUE_CHARACTERS / (isBinary(column.type) ? 2 : 1);
+    return /^(long|json)/.test(column.type) ? [`octet_length(${nameOf(column)}) > ${limit}`] : [];
+  });
+  const items = list(columns, (column, at) => {
+    const [test] = tests[at] ?? [];
+    return selectValue(column, test ? `if(${test}, null, ${nameOf(column)})` : nameOf(column));
+  });
+  const isTooLong = [...tests.flat(), 'false'].join(' or ');
+  const text = `select ${items}, ${last}, if(${isTooLong}, 'yes', null) from ${from}`;
+  const { rows } = await connection.query(text, values);
+  if (rows.every((row) => row.at(-1) === null)) return rows;
+  throw Object.assign(new Error('a value is too long for a string'), { code: '54000' });
 }
 
+/** It leaves out the rows that cannot be read, and lists them. */
 export async function readMysqlPage(
-  connection: SqlConnection,
-  table: MysqlTable,
+  reading: MysqlReading,
   { after, limit }: PageQuery,
 ): Promise<readonly Change[]> {
+  const { connection, table } = reading;
   const { columns, key, shape } = table;
-  const page = pageClauses(key, after && key.map(({ name }) => after[name] ?? null));
-  const text = `select ${select(columns)} from ${table.rows} t ${page.text} limit ${limit}`;
-  const { rows } = await connection.query(text, page.values);
-  return rows.map((row) => putOf(shape, row));
+  const selectPage = (read: readonly MysqlColumn[], from: string, start?: KeyValues) => {
+    const { text, values } = pageClauses(key, start);
+    return select(connection, read, 'null', `${from} t ${text} limit ${limit}`, values);
+  };
+  let start: KeyValues | undefined = after && key.map(({ name }) => after[name] ?? null);
+  try {
+    return (await selectPage(columns, table.rows, start)).map((row) => putOf(shape, row));
+  } catch (error) {
+    if (!isAboutValues(error)) throw error;
+  }
+  for (;;) {
+    const keys = (await selectPage(key, table.sql, start)).map((row) => row.slice(0, key.length));
+    const puts = (await readAround(reading, keys)).filter(({ type }) => type === 'put');
+    if (keys.length === 0 || puts.length > 0) return puts;
+    start = keys.at(-1);
+  }
 }
 
 /** `records` are lists of values, as JSON. */
 export function readRecorded(
-  connection: SqlConnection,
-  table: MysqlTable,
+  reading: MysqlReading,
   records: readonly string[],
 ): Promise<readonly Change[]> {
-  const { key } = table;
+  const { key } = reading.table;
   const fits = (column: MysqlColumn, text: unknown) =>
     typeof text === 'string' &&
     (column.text !== undefined || spellMysqlKey(column, text).length > 0);
@@ -44,48 +97,62 @@ export function readRecorded(
   const keys = [...new Set(records)]
     .map((record): KeyValues => JSON.parse(record))
     .filter((values) => values.length === key.length && key.every((c, at) => fits(c, values[at])));
-  return readByKeys(connection, table, keys, false);
+  return readAround(reading, keys);
 }
 
-/** For keys as any target writes them. With `isMissing`, only deletes are returned. */
+/** For keys as any target writes them. */
 export function lookUpMysql(
-  connection: SqlConnection,
-  table: MysqlTable,
+  reading: MysqlReading,
   keys: readonly Row[],
-  isMissing: boolean,
 ): Promise<readonly Change[]> {
+  const { key, shape } = reading.table;
   const spell = (text: string, at: number) => {
-    const column = table.key[at];
+    const column = key[at];
     return column === undefined ? [] : spellMysqlKey(column, text);
   };
-  const find = (values: readonly KeyValues[]) => readByKeys(connection, table, values, isMissing);
-  return findInAnySpelling({ shape: table.shape, spell, find }, keys);
+  return findInAnySpelling({ shape, spell, find: (values) => readAround(reading, values) }, keys);
+}
+
+/** The rows with these keys. If the query fails, it finds the rows that are to blame. */
+async function readAround(
+  reading: MysqlReading,
+  keys: readonly KeyValues[],
+): Promise<readonly Change[]> {
+  const [first] = keys;
+  if (first === undefined) return [];
+  try {
+    const isShort = keys.length === 1 || JSON.stringify(keys).length <= MAX_KEY_CHARACTERS;
+    if (isShort) return await readByKeys(reading, keys);
+  } catch (error) {
+    if (!isAboutValues(error)) throw error;
+    if (keys.length === 1) {
+      const row = deleteOf(reading.table.shape, first);
+      // The target keeps such a row, and a sweep has nothing to list.
+      if (!reading.isMissing) reading.unreadable.add(row, `${sqlStateOf(error)}`, messageOf(error));
+      return [];
+    }
+  }
+  const half = keys.length >> 1;
+  const before = await readAround(reading, keys.slice(0, half));
+  return before.concat(await readAround(reading, keys.slice(half)));
 }
 
 async function readByKeys(
-  connection: SqlConnection,
-  table: MysqlTable,
+  { connection, isMissing = false, table }: MysqlReading,
   keys: readonly KeyValues[],
-  isMissing: boolean,
 ): Promise<readonly Change[]> {
-  if (keys.length === 0) return [];
-  const parameter = JSON.stringify(keys);
-  if (parameter.length > MAX_KEY_CHARACTERS && keys.length > 1) {
-    const half = keys.length >> 1;
-    const first = await readByKeys(connection, table, keys.slice(0, half), isMissing);
-    return first.concat(await readByKeys(connection, table, keys.slice(half), isMissing));
-  }
   const { columns, key, shape } = table;
   const read = isMissing ? key : columns;
   const paths = list(key, (_, at) => `c${at} longtext character set utf8mb4 path '$[${at}]'`);
   const same = list(key, (each, at) => `${nameOf(each)} = ${fromText(each, `x.c${at}`)}`, ' and ');
-  const text = `select cast(x.n as char), ${select(read)}
-    from json_table(?, '$[*]' columns (n for ordinality, ${paths})) x
-      left join ${table.rows} t on ${same}`;
-  const { rows } = await connection.query(text, [parameter]);
+  const from = `json_table(?, '$[*]' columns (n for ordinality, ${paths})) x
+    left join ${table.rows} t on ${same}`;
+  const rows = await select(connection, read, 'cast(x.n as char)', from, [JSON.stringify(keys)]);
+  const numberOf = (row: KeyValues) => Number(row[read.length]);
   const places = key.map((column) => read.indexOf(column));
-  return rows.flatMap(([n, ...row]): readonly Change[] => {
-    const asked = keys[Number(n) - 1] ?? [];
+  const sorted = rows.toSorted((one, other) => numberOf(one) - numberOf(other));
+  return sorted.flatMap((row): readonly Change[] => {
+    const asked = keys[numberOf(row) - 1] ?? [];
     const found = places.map((at) => row[at] ?? null);
     if (found.includes(null)) return [deleteOf(shape, asked)];
     // The server also finds the row 'A' if it is asked for 'a', which does not exist any more.

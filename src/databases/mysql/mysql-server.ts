@@ -1,6 +1,7 @@
 // What a server of MariaDB or MySQL does to rows without running a trigger, and how that shows.
 import { sqlStateOf } from '../shared/database-error.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
+import { quoteMysqlName } from './mysql-catalog.ts';
 import type { MysqlTableName } from './mysql-foreign-keys.ts';
 
 export interface MysqlServer {
@@ -31,6 +32,13 @@ export async function readServer(connection: SqlConnection): Promise<MysqlServer
     isReadOnly: isReadOnly === '1',
     start: start ?? undefined,
   };
+}
+
+/** The current account, quoted, for remedies that another one runs. */
+export async function readAccount(connection: SqlConnection): Promise<string> {
+  const { account } = await readServer(connection);
+  const at = account.lastIndexOf('@');
+  return `${quoteMysqlName(account.slice(0, at))}@${quoteMysqlName(account.slice(at + 1))}`;
 }
 
 /** Undefined if this role may not ask, or the server does not know the statement. */

@@ -19,6 +19,7 @@ import {
 } from './mysql-catalog.ts';
 import { type ForeignKey, type MysqlTableName, readCascadesInto } from './mysql-foreign-keys.ts';
 import { spellMysqlKey } from './mysql-keys.ts';
+import { readAccount } from './mysql-server.ts';
 
 export interface MysqlTable extends MysqlTableName {
   readonly shape: TableShape;
@@ -168,7 +169,8 @@ async function checkReading(
   } catch (error) {
     const number = errorNumberOf(error) ?? 0;
     if (DENIED.includes(number)) {
-      throw refuse(`cannot be read by this role: grant select on ${sql} to current_user`);
+      const grant = `grant select on ${sql} to ${await readAccount(connection)}`;
+      throw refuse(`cannot be read by this role: ${grant}`);
     }
     // An aggregate, collations that do not match, and a parameter have no class of their own.
     const isWrong = /^(21|22|42)/.test(sqlStateOf(error) ?? '');

@@ -14,16 +14,19 @@ import type {
   Logger,
   OpenedSource,
   PageQuery,
+  RejectedRow,
   RowKey,
   SourceDescription,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { withConnection } from '../shared/transaction.ts';
+import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { MysqlInstaller, removeReader } from './mysql-installer.ts';
 import { isIntact, type MysqlLayouts, readDefinitions, readState } from './mysql-layouts.ts';
 import { lookUpMysql, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
@@ -35,6 +38,7 @@ interface MysqlCursor extends MysqlLayouts {
   readonly mysqlReader: string;
   /** How many batches this reader has deleted when the sink has everything up to here. */
   readonly done: number;
+  readonly unreadable?: readonly RejectedRow[] | undefined;
 }
 
 export interface MysqlSourceOptions {
@@ -54,6 +58,8 @@ export class MysqlSource implements ChangeSource {
   readonly #options: MysqlSourceOptions;
   readonly #installer: MysqlInstaller;
   readonly #idleReaders: IdleReaders;
+  readonly #unreadable: UnreadableRows;
+  readonly #backlog = new Backlog();
   readonly #size = new PageSize();
   #tables: readonly MysqlTable[] = [];
   #triggers: readonly MysqlTrigger[] = [];
@@ -68,6 +74,11 @@ export class MysqlSource implements ChangeSource {
     this.#options = options;
     this.#installer = new MysqlInstaller(options);
     this.#idleReaders = new IdleReaders(options.database.label, options.clock, options.logger);
+    this.#unreadable = new UnreadableRows(options.database.label, options.clock);
+  }
+
+  get refused(): readonly RejectedRow[] {
+    return this.#unreadable.all;
   }
 
   describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
@@ -132,11 +143,18 @@ export class MysqlSource implements ChangeSource {
       this.#cursor = { mysqlReader: reader, done, layouts, traits };
       this.#taken = undefined;
       this.#size.reset();
-      return { cursor: JSON.stringify(this.#cursor), incomplete };
+      const complete = Object.keys(layouts).filter((name) => !incomplete.includes(name));
+      this.#unreadable.restore(known?.unreadable, complete);
+      return { cursor: this.#write(this.#cursor), incomplete };
     } catch (error) {
       if (known === undefined) await abandon();
       throw error;
     }
+  }
+
+  #write(cursor: MysqlCursor): string {
+    const { traits } = this.#opened();
+    return JSON.stringify({ ...cursor, traits, unreadable: this.#unreadable.stored });
   }
 
   async #install(
@@ -169,19 +187,25 @@ export class MysqlSource implements ChangeSource {
       // All queries see the same state, so a transaction arrives whole if it fits into a batch.
       await connection.query('set transaction isolation level repeatable read');
       await connection.query('start transaction read only');
-      const text = `select cast(id as char), tab, row_key,
+      const select = `select cast(id as char), tab, row_key,
           cast(timestampdiff(microsecond, at, now(6)) / 1000 as char)
-        from coxswain_change where reader = '${cursor.mysqlReader}' order by id limit ${limit + 1}`;
-      const recorded = (await connection.query(text)).rows;
+        from coxswain_change where reader = '${cursor.mysqlReader}' order by id`;
+      const recorded = (await connection.query(`${select} limit ${limit + 1}`)).rows;
       const rows = recorded.slice(0, limit);
+      const newest = this.#backlog.isLongAfter(recorded.length <= limit)
+        ? (await connection.query(`${select} desc limit ${NEWEST_RECORDS}`)).rows
+        : [];
+      const busy = new Set([GAP, ...rows.map(([, tab]) => tab)]);
+      const all = [...rows, ...this.#backlog.overtaking(newest, busy)];
       const keysOf = (table: string) =>
-        rows.filter(([, tab]) => tab === table).map(([, , key]) => String(key));
+        all.filter(([, tab]) => tab === table).map(([, , key]) => String(key));
       const parts: (readonly Change[])[] = [];
       for (const table of this.#tables) {
-        parts.push(await readRecorded(connection, table, keysOf(table.shape.name)));
+        const reading = { connection, table, unreadable: this.#unreadable };
+        parts.push(await readRecorded(reading, keysOf(table.shape.name)));
       }
       await connection.query('commit');
-      const changes = parts.flat();
+      const changes = this.#unreadable.settle(parts.flat());
       if (changes.length > 0) this.#size.learn(changes);
       else this.#size.learnBytes(rows.length, 0);
       // A table with a gap loses its layout, in the cursor as well: the next check finds that.
@@ -193,7 +217,7 @@ export class MysqlSource implements ChangeSource {
       if (rows.length > 0) this.#taken = { ids: rows.map(([id]) => String(id)), done };
       return {
         changes,
-        to: JSON.stringify({ ...this.#cursor, done }),
+        to: this.#write({ ...this.#cursor, done }),
         isComplete: recorded.length <= limit && gaps.length === 0,
         ageMs: Number(rows[0]?.[3] ?? 0),
       };
@@ -224,7 +248,10 @@ export class MysqlSource implements ChangeSource {
     const table = this.#tables.find(({ shape }) => shape.name === query.table);
     if (table === undefined) return Promise.resolve([]);
     const { database } = this.#options;
-    return withConnection(database, signal, (each) => readMysqlPage(each, table, query));
+    const unreadable = this.#unreadable;
+    return withConnection(database, signal, (connection) =>
+      unreadable.readPage(() => readMysqlPage({ connection, table, unreadable }, query)),
+    );
   }
 
   readRows(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {
@@ -244,7 +271,8 @@ export class MysqlSource implements ChangeSource {
       const changes: (readonly Change[])[] = [];
       for (const table of this.#tables) {
         const own = keys.filter((each) => each.table === table.shape.name).map(({ key }) => key);
-        changes.push(await lookUpMysql(connection, table, own, isMissing));
+        const reading = { connection, table, unreadable: this.#unreadable, isMissing };
+        changes.push(await lookUpMysql(reading, own));
       }
       return changes.flat();
     });
@@ -295,7 +323,7 @@ export class MysqlSource implements ChangeSource {
         () => undefined,
       );
     }
-    return JSON.stringify({ ...readCursor(cursor), traits: this.#opened().traits });
+    return this.#write(readCursor(cursor) ?? this.#opened());
   }
 
   /** `open` finds out what that means. */

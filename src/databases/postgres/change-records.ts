@@ -1,4 +1,6 @@
 // Reads the keys that triggers have recorded in PostgreSQL, and the rows with these keys.
+import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
+import type { KeyValues } from '../shared/key-spellings.ts';
 import { type PackedRows, parseTexts } from '../shared/packed-rows.ts';
 import { PageSize } from '../shared/page-size.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
@@ -67,6 +69,9 @@ const TRUNCATED = `
   select distinct tab from ${SCHEMA}.change where key is null and tab = any ($2::text[])
     and (${UNSEEN.join(' or ')})`.replaceAll('$1', '$1::pg_snapshot');
 
+const NEWEST = `
+  select id, tab, key from ${SCHEMA}.change order by xid desc, id desc limit ${NEWEST_RECORDS}`;
+
 export interface RecordsQuery {
   readonly connection: SqlConnection;
   readonly tables: readonly SourceTable[];
@@ -92,6 +97,7 @@ type ReadRows = { readonly rows: readonly PackedRows[]; readonly bytes: number }
 
 export class ChangeRecords {
   readonly #unreadable: UnreadableRows;
+  readonly #backlog = new Backlog();
   /**
    * How many rows one query returns. Longer lists cost both servers twice as much for each row,
    * because they need memory that a process gives back after each query.
@@ -109,6 +115,24 @@ export class ChangeRecords {
 
   /** The rows that were recorded after `start`, as many as fit into a few megabytes. */
   async read(query: RecordsQuery, start: CursorPage): Promise<RecordedRows> {
+    const next = await this.#readNext(query, start);
+    if (!this.#backlog.isLongAfter(next.isLast)) return next;
+    const { connection, read, tables } = query;
+    const busy = new Set([...read].map(({ catalog }) => catalog.sql));
+    const records = this.#backlog.overtaking((await connection.query(NEWEST)).rows, busy);
+    const packed = [...next.packed];
+    for (const table of tables) {
+      const keys = records
+        .flatMap(([, name, key]) => (name === table.catalog.sql && key ? [parseTexts(key)] : []))
+        .filter(({ length }) => length === table.key.length);
+      if (keys.length === 0) continue;
+      read.add(table);
+      packed.push(...(await this.#readEach(connection, table, keys)).rows);
+    }
+    return { ...next, packed };
+  }
+
+  async #readNext(query: RecordsQuery, start: CursorPage): Promise<RecordedRows> {
     const { connection, snapshot, tables } = query;
     const text = recordsQuery(Math.max(1, ...tables.map(({ key }) => key.length)));
     const names = tables.map(({ catalog }) => catalog.sql);
@@ -163,18 +187,26 @@ export class ChangeRecords {
     table: SourceTable,
     lists: readonly string[],
   ): Promise<ReadRows> {
-    const unreadable = this.#unreadable;
     const isPlain =
       !isCareful &&
       table.columns.length <= MAX_PACKED_COLUMNS &&
       !table.key.some(({ isLoose }) => isLoose) &&
-      !unreadable.hasRowsOf(table.shape.name) &&
+      !this.#unreadable.hasRowsOf(table.shape.name) &&
       !lists.some((values) => values.includes('NULL'));
     if (isPlain) return readPacked(connection, table, lists);
     const columns = lists.map(parseTexts);
     const all = (columns[0] ?? []).map((_, at) => columns.map((values) => values[at] ?? null));
     // A key with NULL was recorded when the key had fewer columns.
     const keys = all.filter((values) => !values.includes(null));
+    return this.#readEach(connection, table, keys);
+  }
+
+  async #readEach(
+    connection: SqlConnection,
+    table: SourceTable,
+    keys: readonly KeyValues[],
+  ): Promise<NonNullable<ReadRows>> {
+    const unreadable = this.#unreadable;
     const changes = await readAround({ connection, table, unreadable, isRecorded: true }, keys);
     return packChanges(table, unreadable.settle(changes));
   }

@@ -10,7 +10,11 @@ import {
 } from '../shared/key-spellings.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { list, quoteName, unnest } from '../shared/sql-text.ts';
-import { MAX_VALUE_CHARACTERS, type UnreadableRows } from '../shared/unreadable-rows.ts';
+import {
+  isAboutValues,
+  MAX_VALUE_CHARACTERS,
+  type UnreadableRows,
+} from '../shared/unreadable-rows.ts';
 import type { CatalogColumn } from './catalog.ts';
 import type { SourceTable } from './source-table.ts';
 
@@ -27,12 +31,6 @@ export function columnValue({ fullType, name, type }: CatalogColumn): string {
   const fail = `('a value of ' || ${length} || ' bytes is too long for a string')::int`;
   const limit = MAX_VALUE_CHARACTERS / (type === 'bytea' ? 2 : 1);
   return `(case when ${length} > ${limit} then substr(${value}, ${fail}) else ${value} end)`;
-}
-
-/** Whether the values of one row may be to blame for an error of a query that reads. */
-export function isAboutValues(error: unknown): boolean {
-  const cause = error instanceof Error && sqlStateOf(error) === undefined ? error.cause : error;
-  return /^(21|22|54|P0)/.test(sqlStateOf(cause) ?? '');
 }
 
 function select(columns: readonly CatalogColumn[]): string {

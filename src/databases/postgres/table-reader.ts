@@ -18,15 +18,9 @@ import { type DescribedTables, describeEach } from '../shared/suspended-tables.t
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
 import { inTransaction } from '../shared/transaction.ts';
-import { UnreadableRows } from '../shared/unreadable-rows.ts';
+import { isAboutValues, UnreadableRows } from '../shared/unreadable-rows.ts';
 import { readCopiedPage } from './packed-reader.ts';
-import {
-  isAboutValues,
-  readAround,
-  readPage,
-  readPageAround,
-  spellPostgresKey,
-} from './row-reader.ts';
+import { readAround, readPage, readPageAround, spellPostgresKey } from './row-reader.ts';
 import { readSourceTable, type SourceTable } from './source-table.ts';
 import { IS_REWRITTEN, newPartitions, readStates } from './table-state.ts';
 

@@ -20,6 +20,7 @@ import { BEGIN_READING, BEGIN_WRITING, quoteText, SCHEMA } from '../shared/sql-t
 import type { TableMapping } from '../shared/table-options.ts';
 import type { TableTraits } from '../shared/table-traits.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
+import { isAboutValues } from '../shared/unreadable-rows.ts';
 import {
   CaptureInstaller,
   type CaptureInstallerOptions,
@@ -34,7 +35,6 @@ import {
   type RecordsQuery,
   readTruncated,
 } from './change-records.ts';
-import { isAboutValues } from './row-reader.ts';
 import type { SourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
 import { readCursor, type TriggerCursor, writeCursor } from './trigger-cursor.ts';

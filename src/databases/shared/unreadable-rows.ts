@@ -4,11 +4,18 @@
 // The list is part of the cursor, so it outlasts the process.
 import type { Change, Clock, RejectedRow, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { sqlStateOf } from './database-error.ts';
 
 /** A string of JavaScript has up to 2^29 characters. */
 export const MAX_VALUE_CHARACTERS = 500_000_000;
 /** With more, the condition or the table is probably wrong. */
 const MAX_ROWS = 100;
+
+/** Whether the values of one row may be to blame for an error of a query that reads. */
+export function isAboutValues(error: unknown): boolean {
+  const cause = error instanceof Error && sqlStateOf(error) === undefined ? error.cause : error;
+  return /^(21|22|54|P0)/.test(sqlStateOf(cause) ?? '');
+}
 
 function idOf({ key, table }: RowKey): string {
   return JSON.stringify([table, key]);

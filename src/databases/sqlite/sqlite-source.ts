@@ -19,6 +19,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { silentLogger } from '../../host/index.ts';
+import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { list } from '../shared/sql-text.ts';
@@ -91,6 +92,7 @@ export class SqliteSource implements ChangeSource {
   #schemaVersion: unknown;
 
   readonly #idleReaders: IdleReaders;
+  readonly #backlog = new Backlog();
   /** An older build that follows the same table puts its triggers back. They must not alternate. */
   #hasOpened = false;
 
@@ -292,10 +294,24 @@ export class SqliteSource implements ChangeSource {
       size.learn(changes.slice(before));
       if (size.rows < part.length) break;
     }
+    if (this.#backlog.isLongAfter(note === newest.newest)) {
+      changes.push(...this.#readOvertaking(connection, new Set(notes.map(([, tab]) => tab))));
+    }
     return {
       ...{ changes, version, cursor: { ...cursor, ...newest, note } },
       ...{ isComplete: note === newest.newest, ageMs: Math.max(0, Number(first?.[2] ?? 0)) },
     };
+  }
+
+  #readOvertaking(connection: SqliteConnection, busy: ReadonlySet<unknown>): readonly Change[] {
+    const text = `select id as c0, tab as c1 from ${CHANGE} order by id desc limit ?`;
+    const newest = connection.select(text, [BigInt(NEWEST_RECORDS)]);
+    const records = this.#backlog.overtaking(newest, busy);
+    return this.#tables.flatMap((table) => {
+      const ids = records.filter(([, tab]) => tab === table.name).map(([id]) => Number(id));
+      if (ids.length === 0) return [];
+      return readRecorded(connection, table, Math.min(...ids) - 1, Math.max(...ids));
+    });
   }
 
   /** Rejects if a table has been altered, or created anew without its triggers. */
