@@ -110,8 +110,10 @@ describe.skipIf(server === undefined)('a source in PostgreSQL', () => {
     await sync.caughtUp();
     expect(rows('typed')).toEqual(['7,0', '8,0']);
     await sync.close();
-    await session.query('alter table typed drop id; insert into typed values (1)');
-    await session.query('drop table coxswain.change; delete from typed; truncate typed');
+    await session.query('begin; alter table typed drop id; insert into typed values (1); rollback');
+    await session.query('insert into typed values (9, 0)');
+    await run('drop table coxswain.change');
+    await session.query('delete from typed; truncate typed');
     session.release();
   });
 

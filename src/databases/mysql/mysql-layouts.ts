@@ -3,6 +3,7 @@
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText } from '../shared/sql-text.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
+import { isBinary } from './mysql-catalog.ts';
 import { isSameTable, qualifiedName } from './mysql-foreign-keys.ts';
 import { type InstalledTrigger, readTriggers } from './mysql-installer.ts';
 import { askIfAllowed, type MysqlServer, readServer, readStorageIds } from './mysql-server.ts';
@@ -54,6 +55,16 @@ export function isIntact(table: string, known: MysqlLayouts, now: MysqlLayouts):
   return (
     known.layouts[table] === now.layouts[table] &&
     !hasLostTrait(traitsOf(known.traits, table), traitsOf(now.traits, table))
+  );
+}
+
+/** Builds before 0.2 lost rows with such keys, and geometries. Their cursors have no traits. */
+export function mayLackRows({ columns, key }: MysqlTable, { traits }: MysqlLayouts): boolean {
+  const risky = /^(enum|set|timestamp|datetime|time|float|double|decimal|bit)$/;
+  const isGeometry = (type: string) => isBinary(type) && !/blob|binary/.test(type);
+  return (
+    traits === undefined &&
+    (key.some(({ type }) => risky.test(type)) || columns.some(({ type }) => isGeometry(type)))
   );
 }
 

@@ -28,7 +28,13 @@ import type { TableMapping } from '../shared/table-options.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { MysqlInstaller, removeReader } from './mysql-installer.ts';
-import { isIntact, type MysqlLayouts, readDefinitions, readState } from './mysql-layouts.ts';
+import {
+  isIntact,
+  type MysqlLayouts,
+  mayLackRows,
+  readDefinitions,
+  readState,
+} from './mysql-layouts.ts';
 import { lookUpMysql, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
 import { isReplica, readServer } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
@@ -175,7 +181,9 @@ export class MysqlSource implements ChangeSource {
       const fact = `table ${name} uses ${engine}, so writes before a rollback are missed`;
       logger.warn({}, `${database.label}: ${fact}: alter table ${sql} engine = InnoDB`);
     }
-    const incomplete = tables.filter((table) => !intact.includes(table));
+    const incomplete = tables.filter(
+      (table) => !known || !intact.includes(table) || mayLackRows(table, known),
+    );
     return { layouts, traits, incomplete: incomplete.map(({ shape }) => shape.name) };
   }
 

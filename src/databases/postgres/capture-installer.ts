@@ -31,6 +31,7 @@ const LOCK = `select pg_advisory_xact_lock(hashtext('${SCHEMA}'))`;
 const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
 const LOCK_TRIES = 8;
 const LOCK_NOT_AVAILABLE = '55P03';
+const INSUFFICIENT_PRIVILEGE = '42501';
 
 /**
  * A trigger may have missed changes if it was created again, or was off for a moment. Either gives
@@ -50,6 +51,9 @@ const CAPTURES = `
   order by x.n`;
 
 const OUR_SCHEMA = `(select oid from pg_namespace where nspname = '${SCHEMA}')`;
+/** The owner of a schema may drop everything in it. */
+const OWNS_SCHEMA = `
+  (select pg_has_role(nspowner, 'usage') from pg_namespace where nspname = '${SCHEMA}')`;
 const INSTALLED = `
   select n is not null,
     case when n is null then has_database_privilege(current_database(), 'create')
@@ -61,7 +65,7 @@ const INSTALLED = `
 
 /** The functions that capture changes, and whether this role may drop them. */
 const FUNCTIONS = `
-  select '${SCHEMA}.' || proname, pg_has_role(proowner, 'usage'),
+  select '${SCHEMA}.' || proname, pg_has_role(proowner, 'usage') or ${OWNS_SCHEMA},
     exists (select from pg_trigger where tgfoid = p.oid and tgrelid = $1::oid and tgparentid = 0)
   from pg_proc p where pronamespace = ${OUR_SCHEMA} and proname ~ '^capture_[0-9a-f]{16}$'`;
 
@@ -250,8 +254,10 @@ export class CaptureInstaller {
   /** Removes the triggers of tables that have left the list. `tables` are quoted names. */
   async removeUnused(tables: readonly string[], signal: AbortSignal): Promise<void> {
     if (tables.length === 0 || !this.#options.install) return;
+    const remove = async (connection: SqlConnection) =>
+      connection.query((await dropUnused(connection, tables)).join(';'));
     try {
-      await this.#runLocked(signal, (each) => dropUnused(each, tables), 1);
+      await this.#runLocked(signal, remove, 1);
     } catch (error) {
       signal.throwIfAborted();
       const fact = `the triggers on ${tables.join(', ')} remain until uninstall()`;
@@ -260,38 +266,48 @@ export class CaptureInstaller {
   }
 
   /** Removes a reader and its triggers, and everything else after the last reader. */
-  uninstall(
+  async uninstall(
     tables: readonly string[],
     reader: string | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    return this.#runLocked(signal, async (connection) => {
+    let denied: string | undefined;
+    await this.#runLocked(signal, async (connection) => {
       const [exists] = (await connection.query(`select to_regclass('${SCHEMA}.reader')`)).rows;
       if (exists?.[0] === null) return;
       const remove = `with gone as (
         delete from ${SCHEMA}.reader where id = $1::uuid returning tables)
         select unnest(tables) from gone`;
-      const { rows } = await connection.query(remove, [reader ?? null]);
+      const own = (await connection.query(remove, [reader ?? null])).rows.map(String);
       const isLast = (await connection.query(`select from ${SCHEMA}.reader`)).rows.length === 0;
-      await dropUnused(connection, isLast ? undefined : [...tables, ...rows.map(String)]);
-      const all = ['change', 'reader', 'source'].map((name) => `${SCHEMA}.${name}`);
-      if (isLast) await connection.query(`drop table if exists ${all.join(', ')}`);
+      const statements = await dropUnused(connection, isLast ? undefined : [...tables, ...own]);
+      const all = list(['change', 'reader', 'source'], (name) => `${SCHEMA}.${name}`);
+      const rest = isLast ? [`drop table if exists ${all}`] : [];
       // Another stream that needs the notifications creates them again within seconds.
-      await connection.query(DROP_WAKE_TRIGGER);
+      const text = [...statements, ...rest, DROP_WAKE_TRIGGER].join('; ');
+      await connection.query('savepoint dropping');
+      await connection.query(text).catch((error: unknown) => {
+        if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
+        denied = text;
+        return connection.query('rollback to savepoint dropping');
+      });
     });
+    if (denied === undefined) return;
+    const fact = 'the stream has ended, but its triggers belong to another role, which must run';
+    throw new CoxswainError('ERR_SCHEMA', `${this.#options.database.label}: ${fact}: ${denied}`);
   }
 }
 
-/** Drops the triggers of these tables, or of all, unless a reader follows the table. */
+/** The statements that drop the triggers of these tables, or of all, unless a reader needs them. */
 async function dropUnused(
   connection: SqlConnection,
   tables: readonly string[] | undefined,
-): Promise<void> {
+): Promise<readonly string[]> {
   const followed = await connection.query(`select distinct unnest(tables) from ${SCHEMA}.reader`);
   const kept = new Set(followed.rows.map(([table]) => captureFunction(String(table))));
   const wanted = tables && new Set(tables.map(captureFunction));
-  for (const [name] of (await connection.query(FUNCTIONS, [null])).rows) {
-    if (kept.has(String(name)) || wanted?.has(String(name)) === false) continue;
-    await connection.query(`drop function ${name}() cascade`);
-  }
+  return (await connection.query(FUNCTIONS, [null])).rows
+    .map(([name]) => String(name))
+    .filter((name) => !kept.has(name) && wanted?.has(name) !== false)
+    .map((name) => `drop function ${name}() cascade`);
 }

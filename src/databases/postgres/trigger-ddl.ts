@@ -84,6 +84,7 @@ function isPlainKey({ columns, key }: CatalogTable): boolean {
  * - A session keeps its plan when the key gets another type, so the key is then read without one.
  * - Without the key column, it records nothing. The reader sees that the table was altered, and
  *   copies it again.
+ * - Without the table of change records, the cast to `regclass` fails, and it records nothing.
  * - A renamed table takes its triggers along. Its `truncate` must not empty its successor's target.
  *
  * Nothing is written inside the exception block, so that it uses up no transaction ids.
@@ -98,23 +99,24 @@ export function captureBody(table: CatalogTable): string {
 declare
   old_key text[];
   new_key text[];
+  records regclass;
 begin
-  if to_regclass('${SCHEMA}.change') is null then
-    return null;
-  end if;
   if tg_op = 'TRUNCATE' then
-    if tg_table_schema = ${quoteText(schema)} and tg_table_name = ${quoteText(name)} then
+    if tg_table_schema = ${quoteText(schema)} and tg_table_name = ${quoteText(name)}
+      and to_regclass('${SCHEMA}.change') is not null then
       ${record('null')}
     end if;
     return null;
   end if;
   begin
+    records := '${SCHEMA}.change'::regclass;
     if tg_op <> 'DELETE' then new_key := ${keyOf('new')}; end if;
     if tg_op <> 'INSERT' then old_key := ${keyOf('old')}; end if;
   exception when syntax_error_or_access_rule_violation then
     declare
       query text := ${quoteText(`select ${keyOf('($1)')}`)};
     begin
+      records := '${SCHEMA}.change'::regclass;
       if tg_op <> 'DELETE' then execute query into new_key using new; end if;
       if tg_op <> 'INSERT' then execute query into old_key using old; end if;
     exception when syntax_error_or_access_rule_violation then

@@ -90,13 +90,12 @@ export function sqliteTriggers(
 
 /**
  * SQLite refuses to drop a column if a trigger could not run without it. A name that a subquery
- * does not find is looked up in the query around it, so that query has rows with NULL in these
- * columns.
+ * does not find is looked up in the query around it, so that query has rows with these columns.
  */
 function standIns(columns: readonly SqliteColumn[]): string {
-  const row = `(select ${list([...new Set(columns)], ({ name }) => `null as ${quoteName(name)}`)})`;
+  const row = `(select ${list([...new Set(columns)], ({ name }) => `0 as ${quoteName(name)}`)})`;
   // With a natural join, a name without a table is not ambiguous.
-  return `from ${row} t natural left join ${row} new natural left join ${row} old`;
+  return `from ${row} t natural join ${row} new natural join ${row} old`;
 }
 
 /** The columns that an index may refer to. */
