@@ -64,7 +64,8 @@ const TRIGGERS: Readonly<Record<Kind, string>> = {
     create trigger guard before insert on guarded for each row execute function guard()`,
   mysql: `create trigger guard before insert on guarded for each row begin
       if new.id = 2 then set new.n = 0; end if;
-      if new.id = 3 then signal sqlstate '45000'; end if; end`,
+      if new.id = 3 then signal sqlstate '45000'; end if; end;
+    create trigger keep before update on guarded for each row set new.n = old.n`,
   sqlite: `create trigger guard before insert on guarded begin
       select raise(ignore) where new.id = 2; select raise(rollback, 'no') where new.id = 3; end`,
 };

@@ -18,7 +18,7 @@ type Fit = (text: string) => string | undefined;
 
 /** Returns the function that converts the values for this column. */
 export function fitterFor(column: Column): (value: ColumnValue) => ColumnValue | Fault {
-  const { fullType, isNullable, name, text } = column;
+  const { fullType, isNullable, maxBytes, name } = column;
   const convert = chooseFit(column);
   return (value) => {
     if (value === null) {
@@ -28,7 +28,7 @@ export function fitterFor(column: Column): (value: ColumnValue) => ColumnValue |
     const fitted = convert(value);
     if (fitted !== undefined) return fitted;
     const problem = `column ${name} of the type ${fullType} cannot keep the value`;
-    const code = text === undefined ? '22000' : '22001';
+    const code = Number.isFinite(maxBytes) ? '22001' : '22000';
     return { kind: 'value', code, message: `${problem} ${value.slice(0, 80)}; widen the type` };
   };
 }
@@ -52,7 +52,9 @@ function fitBytes({ maxBytes, type }: Column): Fit {
     const isHex =
       text.startsWith('\\x') && text.length % 2 === 0 && !/[^\da-f]/i.test(text.slice(2));
     const bytes = isHex ? text : `\\x${Buffer.from(text).toString('hex')}`;
-    return type === 'binary' && bytes.length !== 2 + 2 * maxBytes ? undefined : bytes;
+    const size = bytes.length / 2 - 1;
+    // MariaDB cuts bytes that are too long for a blob, even in strict mode.
+    return size > maxBytes || (type === 'binary' && size < maxBytes) ? undefined : bytes;
   };
 }
 
@@ -125,7 +127,7 @@ function fitMembers(column: Column): Fit {
   };
 }
 
-/** The server refuses a string that is too long, unless only white space is too much. */
+/** The server does not refuse every string that is too long: it cuts off white space. */
 function fitText(column: Column): Fit {
   const { maxBytes, text: form, type } = column;
   const [maxLength] = sizesOf(column);
@@ -133,8 +135,8 @@ function fitText(column: Column): Fit {
     ? Buffer.byteLength
     : (text: string) => [...text].length;
   return (text) => {
-    if (!/\s/.test(text.slice(-1))) return text;
     if (type === 'char' && text.endsWith(' ')) return undefined;
+    if (text.length <= (maxLength ?? maxBytes / 4)) return text;
     const fits = maxLength === undefined ? sizeOf(text) <= maxBytes : [...text].length <= maxLength;
     return fits ? text : undefined;
   };
