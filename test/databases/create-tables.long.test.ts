@@ -54,7 +54,9 @@ describe.each(kinds.flatMap((one) => kinds.map((other) => [one, other] as const)
     for (const createTables of [false, true]) {
       const sync = await streams.start(from, to, names, { createTables });
       expect(await sync.rejected()).toEqual([]);
-      expect(await sync.verify()).toMatchObject({ differences: [] });
+      await sync.copy();
+ await sync.caughtUp();
+ expect(await sync.verify()).toMatchObject({ differences: [] });
       await sync.close();
       for (const [at, name] of names.map((each) => quote(target, each)).entries()) {
         expect(await to.rows(`select count(*) from ${name}`)).toEqual([String(at + 1)]);

@@ -40,15 +40,19 @@ interface Input {
 const PACKET_OVERHEAD = 512;
 const MAX_STATEMENT_BYTES = 16 * 1024 * 1024;
 const MIN_STAGED_LENGTH = 1024;
+/** Steps with no more rows are tried row by row. */
+const MAX_TRIED_ROWS = 64;
 
 export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   readonly #connection: SqlConnection;
-  readonly #savepoints: Savepoints;
+  readonly #blame: (error: unknown) => Fault | undefined;
+ readonly #savepoints: Savepoints;
   /** A row is checked, written and compared, but encoded only once. */
   readonly #encoded = new WeakMap<readonly Column[], WeakMap<Row, EncodedRow | RefusedRow>>();
 
   constructor(connection: SqlConnection, blame: (error: unknown) => Fault | undefined) {
     this.#connection = connection;
+ this.#blame = blame;
     this.#savepoints = new Savepoints(
       (statement) => connection.query(statement),
       (error) => blame(error) !== undefined,
@@ -112,6 +116,25 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   async write(step: Step): Promise<void> {
     if (step.type === 'truncate') await this.#connection.query(`delete from ${step.table.sql}`);
     else await this.#run(columnsOf(step), step.rows, (input) => statementsOf(step, input));
+  }
+
+  /** A statement that fails leaves nothing behind, and each row takes only one. */
+  async writeEach(step: Step): Promise<readonly RefusedRow[] | undefined> {
+    if (step.rows.length > MAX_TRIED_ROWS) return undefined;
+    const asked = step.type === 'put' ? step.rows : [];
+    const existing = new Set(await this.findDifferent({ ...step, type: 'delete', rows: asked }));
+    const refused: RefusedRow[] = [];
+    for (const row of step.rows) {
+      const put = existing.has(row) ? 'update' : 'insert';
+      try {
+        await this.write({ ...step, type: step.type === 'put' ? put : step.type, rows: [row] });
+      } catch (error) {
+        const fault = this.#blame(error);
+        if (fault === undefined) throw error;
+        refused.push({ row, fault });
+      }
+    }
+    return refused;
   }
 
   async findDifferent(step: Step): Promise<readonly Row[]> {

@@ -4,9 +4,8 @@ import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
 import type { Access, SinkDialect } from '../sink/dialect.ts';
-import { baseTypeOf } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
-import { isRespelled, packCopied } from './copied-rows.ts';
+import { toPackedRows } from './copied-rows.ts';
 import { blamePostgres } from './postgres-faults.ts';
 import { isLooseKey, mayChange } from './postgres-fit.ts';
 import { truncateName } from './postgres-proposals.ts';
@@ -48,11 +47,7 @@ export function postgresDialect(database: SqlDatabase): SinkDialect<PostgresColu
       `alter table ${sql} alter column ${quoteName(name)} drop not null`,
     // An identity column that only takes its own numbers can be inserted, but not updated.
     needsReadBack: (column) => (column.from.isKey ? isLooseKey(column) : column.isAlwaysIdentity),
-    takesPacked: ({ columns }) =>
-      columns.every((column) => {
-        const type = baseTypeOf(column.from);
-        return !mayChange(column) && (type === column.native.type || !isRespelled(type));
-      }),
-    packCopied,
+    takesPacked: ({ columns }) => !columns.some(mayChange),
+    packCopied: toPackedRows,
   };
 }

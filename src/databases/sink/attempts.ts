@@ -39,18 +39,24 @@ export function regroup<Column extends StoredColumn>(
 /** The attempts of one transaction. Their number is limited by a multiple of its rows. */
 export class Attempts<Column extends StoredColumn> {
   readonly writer: RowWriter<Column>;
-  readonly #blame: (error: unknown) => Fault | undefined;
+  /** Whether all rows of a step that fails count as refused, without a search. */
+ readonly isCoarse: boolean;
+ readonly #blame: (error: unknown) => Fault | undefined;
   /** How many more rows may be tried again. */
   #budget: number;
 
   constructor(
     writer: RowWriter<Column>,
     blame: (error: unknown) => Fault | undefined,
-    budget: number,
-  ) {
-    this.writer = writer;
+    budget: number, isCoarse = false) { this.writer = writer;
+ this.isCoarse = isCoarse;
     this.#blame = blame;
     this.#budget = budget;
+  }
+
+  /** Attempts with a budget of their own that treat each step as a whole. */
+  coarse(): Attempts<Column> {
+    return new Attempts(this.writer, this.#blame, this.#budget, true);
   }
 
   /** Whether so many rows may be tried again. If so, they are counted. */
@@ -89,8 +95,7 @@ export class Attempts<Column extends StoredColumn> {
     const fault = yield* this.attempt(() => this.writer.write(step));
     if (fault === undefined) return;
     const refused =
-      rows.length === 1
-        ? rows.map((row) => ({ row, fault }))
+      rows.length === 1 || this.isCoarse ? rows.map((row) => ({ row, fault }))
         : yield* wait(this.writer.writeEach?.(step));
     if (refused !== undefined) {
       for (const each of refused) refusals.push({ ...each, table, type });

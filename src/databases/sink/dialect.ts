@@ -181,5 +181,5 @@ export interface SinkDialect<Column extends StoredColumn> {
   /** Whether rows of this table may be written without `findUnfit`. */
   takesPacked?(table: TargetTable<Column>): boolean;
   /** Converts a page that `writeCopied` cannot write. */
-  packCopied?(table: TargetTable<Column>, rows: CopiedRows): PackedRows;
+  packCopied?(rows: CopiedRows): PackedRows;
 }

@@ -7,16 +7,36 @@ import { baseTypeOf, type TargetColumn, type TargetTable } from './schema.ts';
 /** A check constraint or a narrow type may refuse a value, so there are several kinds. */
 export const PARKING_ATTEMPTS = 7;
 
+export interface Parking {
+  readonly attempt: number;
+  /** Whether columns may change that a foreign key refers to. */
+  readonly mayParkAll: boolean;
+}
+
+/** The columns outside the key that a foreign key refers to. */
+function referencedValues({ key, stored }: TargetTable): readonly string[] {
+  return stored.foreignKeys
+    .flatMap(({ parent, parentColumns }) => (parent === stored.id ? parentColumns : []))
+    .filter((name) => !key.some((column) => column.name === name));
+}
+
+export function hasReferencedValues(table: TargetTable): boolean {
+  return referencedValues(table).length > 0;
+}
+
 /**
- * Returns the rows with other values in their unique columns; undefined if the table has no such
- * columns. Even attempts change one column of each index, and prefer null.
+ * Returns the rows with another value in one column of each unique index; undefined if the table
+ * has no such column. The first attempt prefers null.
  */
 export function parkRows(
   table: TargetTable,
   rows: readonly Row[],
-  attempt: number,
+  { attempt, mayParkAll }: Parking,
 ): readonly Row[] | undefined {
-  const columns = new Set(table.stored.uniques.flatMap((each) => choose(table, each, attempt)));
+  const fixed = mayParkAll ? [] : referencedValues(table);
+  const columns = new Set(
+    table.stored.uniques.flatMap((unique) => choose(table, unique, fixed, attempt)),
+  );
   if (columns.size === 0) return undefined;
   const makers = [...columns].map((each) => [each.source, maker(each, rows, attempt)] as const);
   return rows.map((row, at) => {
@@ -28,10 +48,11 @@ export function parkRows(
 function choose(
   { columns, key, stored }: TargetTable,
   unique: readonly string[],
-  attempt: number,
+ fixed: readonly string[],
+ attempt: number,
 ): readonly TargetColumn[] {
   if (key.every(({ name }) => unique.includes(name))) return [];
-  const own = columns.filter(({ from, name }) => !from.isKey && unique.includes(name));
+  const own = columns.filter(({ from, name }) => !from.isKey && unique.includes(name) && !fixed.includes(name));
   const nullable = own.find(({ isNullable }) => isNullable);
   if (attempt === 0 && nullable !== undefined) return [nullable];
   const references = stored.foreignKeys.filter(({ child }) => child === stored.id);

@@ -74,7 +74,7 @@ export class StreamWriter<Column extends StoredColumn> {
     const table = copied && this.#survey.byName.get(copied.table);
     if (copied !== undefined && table !== undefined && copied.count > 0) {
       if (await this.#applyCopied(batch, table, copied, signal)) return this.#total();
-      const page = this.#dialect.packCopied?.(table, copied);
+      const page = this.#dialect.packCopied?.(copied);
       await this.#applyRows({ ...batch, packed: page && [page] }, signal);
     } else {
       await this.#applyRows(batch, signal);

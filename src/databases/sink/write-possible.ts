@@ -11,7 +11,8 @@ import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
 import { type Attempts, divide, isWaiting, type Refusal, regroup } from './attempts.ts';
 import type { Link, TableStep } from './dialect.ts';
-import { PARKING_ATTEMPTS, parkRows } from './parked-values.ts';
+import { runningTriggers } from './write-mode.ts';
+import { hasReferencedValues, PARKING_ATTEMPTS, type Parking, parkRows } from './parked-values.ts';
 import { connectedRows, cyclicColumns, parentsFirst } from './row-graph.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { type Work, wait } from './work.ts';
@@ -39,16 +40,35 @@ export function* writePossible<Column extends StoredColumn>(
     else if (step.type !== 'put') planned.push(step);
     else planned.push({ ...step, rows: parentsFirst(step.table, step.rows, links) });
   }
-  let refusals = yield* attempts.writeOnce(planned);
-  yield* insertWithoutReferences(context, refusals);
-  refusals = yield* attempts.settle(refusals);
-  // One remedy may reveal that a row needs the other one too.
-  for (let pass = 0; pass < 2; pass++) {
-    const before = refusals;
-    refusals = yield* makeRoom(context, yield* writeCycles(context, refusals));
-    if (refusals.length === before.length) break;
+  // Looking for single rows takes a statement for each, so the remedies are first tried on whole
+  // steps. That also moves rows that are in nobody's way, which a trigger would notice.
+  function* wholeSteps(): Work<boolean> {
+    return (yield* untangle({ ...context, attempts: attempts.coarse() }, planned)).length === 0;
   }
-  return refusals;
+  const hasTriggers = planned.some(({ table }) => runningTriggers(table, context.mode).length > 0);
+  if (!hasTriggers && (yield* attempts.writer.atomically(wholeSteps()))) return [];
+  return yield* untangle(context, planned);
+}
+
+function* untangle<Column extends StoredColumn>(
+  context: WriteContext<Column>,
+  steps: readonly TableStep<Column>[],
+): Work<Refusals<Column>> {
+  const { attempts, mode } = context;
+  let refusals = yield* attempts.writeOnce(steps);
+  if (attempts.isCoarse && !refusals.every(isWaiting)) return refusals;
+  const isAnyWritten = refusals.length < steps.reduce((sum, { rows }) => sum + rows.length, 0);
+  const isAnyInserted = yield* insertWithoutReferences(context, refusals);
+  if (isAnyWritten || isAnyInserted) refusals = yield* attempts.settle(refusals);
+  const before = refusals.length;
+  refusals = yield* makeRoom(context, yield* writeCycles(context, refusals), mode === 'replica');
+  // One remedy may reveal that a row needs the other one too. As a last resort, values are parked
+  // that other rows refer to, which works if those rows follow by a cascade.
+  const hasLastResort =
+    mode === 'origin' && !attempts.isCoarse && refusals.some(({ table }) => hasReferencedValues(table));
+  if (refusals.length === before && !hasLastResort) return refusals;
+  const mayParkAll = mode === 'replica' || hasLastResort;
+  return yield* makeRoom(context, yield* writeCycles(context, refusals), mayParkAll);
 }
 
 /** If some rows cannot be deleted, it returns a step that deletes each row by its key. */
@@ -77,9 +97,7 @@ function* truncate<Column extends StoredColumn>(
  */
 function* insertWithoutReferences<Column extends StoredColumn>(
   { attempts, links }: WriteContext<Column>,
-  refusals: Refusals<Column>,
-): Work<void> {
-  const orphans = refusals.filter(
+  refusals: Refusals<Column>,): Work<boolean> { const orphans = refusals.filter(
     ({ fault, type }) => type === 'put' && fault.kind === 'reference',
   );
   const steps = regroup(orphans).flatMap(({ rows, table }): TableStep<Column>[] => {
@@ -90,7 +108,7 @@ function* insertWithoutReferences<Column extends StoredColumn>(
     return [{ table, type: 'insert', rows: rows.map((row) => ({ ...row, ...nulls })) }];
   });
   yield* attempts.writeOnce(steps);
-}
+ return steps.length > 0; }
 
 /** Writes each group of rows that refer to each other in one statement. */
 function* writeCycles<Column extends StoredColumn>(
@@ -128,16 +146,14 @@ function compare(one: string, other: string): number {
  * Moves waiting rows out of the way, and writes all of them again. If a moved row still fails,
  * everything is undone and repeated without moving that row, so no row is left deleted or parked.
  */
-function* makeRoom<Column extends StoredColumn>(
-  context: WriteContext<Column>,
-  refusals: Refusals<Column>,
+function* makeRoom<Column extends StoredColumn>( context: WriteContext<Column>, refusals: Refusals<Column>, mayParkAll: boolean,
 ): Work<Refusals<Column>> {
   const { attempts } = context;
   const waiting = refusals.filter(isWaiting);
   let movable = waiting.filter(({ fault, type }) => type === 'delete' || fault.kind === 'unique');
   let result = refusals;
   function* once(): Work<boolean> {
-    const moved = yield* moveAside(context, movable);
+    const moved = yield* moveAside(context, movable, mayParkAll);
     if (moved.size === 0) return true;
     const left = yield* attempts.settle(yield* attempts.writeOnce(regroup(waiting)));
     const stuck = new Set(left.map(({ row }) => row).filter((row) => moved.has(row)));
@@ -154,16 +170,14 @@ function* makeRoom<Column extends StoredColumn>(
 }
 
 /** Returns the rows that it has moved. */
-function* moveAside<Column extends StoredColumn>(
-  context: WriteContext<Column>,
-  refusals: Refusals<Column>,
+function* moveAside<Column extends StoredColumn>( context: WriteContext<Column>, refusals: Refusals<Column>, mayParkAll: boolean,
 ): Work<ReadonlySet<Row>> {
   const moved = new Set<Row>();
   for (const step of regroup(refusals)) {
     const { table } = step;
     let { rows } = step;
     for (let attempt = 0; attempt < PARKING_ATTEMPTS && rows.length > 0; attempt++) {
-      const move = planMove(context, { ...step, rows }, attempt);
+      const move = planMove(context, { ...step, rows }, { attempt, mayParkAll });
       if (move === undefined) break;
       const unfit = yield* wait(context.attempts.writer.findUnfit(move));
       const failed = new Set(unfit.map(({ row }) => row));
@@ -182,8 +196,7 @@ function* moveAside<Column extends StoredColumn>(
 function planMove<Column extends StoredColumn>(
   { links, mode }: WriteContext<Column>,
   { rows, table, type }: TableStep<Column>,
-  attempt: number,
-): TableStep<Column> | undefined {
+    parking: Parking, ): TableStep<Column> | undefined {
   if (type === 'delete') {
     // The rows have only their keys, so these columns become null.
     const cyclic = cyclicColumns(table, links);
@@ -191,7 +204,7 @@ function planMove<Column extends StoredColumn>(
     return cyclic.length === 0 ? undefined : { table: narrow, type: 'update', rows };
   }
   if (isReplaceable(table, mode)) return { table, type: 'delete', rows };
-  const parked = parkRows(table, rows, attempt);
+  const parked = parkRows(table, rows, parking);
   return parked && { table, type: 'put', rows: parked };
 }
 
