@@ -1,6 +1,13 @@
 // Tables that the target lacks, for every pair of dialects; and streams that share a table.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { createStreams, has, KINDS, type Kind, openPlace, type Place } from '../support/databases/places.ts';
+import {
+  createStreams,
+  has,
+  KINDS,
+  type Kind,
+  openPlace,
+  type Place,
+} from '../support/databases/places.ts';
 
 const SCHEMAS: Readonly<Record<Kind, string>> = {
   postgres: `create extension citext; create schema "Types";
@@ -10,18 +17,25 @@ const SCHEMAS: Readonly<Record<Kind, string>> = {
     create table "order" (id serial primary key, m "Types".mood, f flag, l moods, p pair, s span,
       c citext, i interval, t time, n numeric(70, 35), v varchar(20000), ch char(4), b bytea,
       a int[], z timestamptz, r real, twice int generated always as (id * 2) stored);
-    insert into "order" values (1, 'sad', true, '{sad}', '(sad,1.5)', '[1,2)', 'Aa', '1 day', '24:00',
+    insert into "order" values (1, 'sad', true, '{sad}', '(sad,1.5)', '[1,2)', 'Aa', '1 day',
+      '24:00',
       1e-35, 'x ', 'ab', '\\x00ff', '{1}', '2024-02-29 23:59:59.999999+00', 0.1);
     create table lines (a text, b text, c bytea, d boolean, primary key (a, b, c, d));
-    insert into lines values (repeat('k', 200), 'a', 'b', true), (repeat('k', 200), 'A', 'b', true)`,
-  mysql: `create table \`order\` (id int auto_increment primary key, m enum('it''s ok', 'sad'), s set('a', 'b'),
-      t time(3), y year, u bigint unsigned, bits bit(64), f float, d decimal(65, 30), j json, p point,
-      z timestamp(6) null default current_timestamp(6), l varchar(9) character set latin1, b binary(2));
+    insert into lines values (repeat('k', 200), 'a', 'b', true), (repeat('k', 200), 'A', 'b',
+      true)`,
+  mysql: `create table \`order\` (id int auto_increment primary key, m enum('it''s ok', 'sad'),
+    s set('a', 'b'),
+      t time(3), y year, u bigint unsigned, bits bit(64), f float, d decimal(65, 30), j json,
+        p point,
+      z timestamp(6) null default current_timestamp(6), l varchar(9) character set latin1,
+        b binary(2));
     insert into \`order\` values (1, 'sad', 'a,b', '-838:59:59', 2024, 18446744073709551615,
-      18446744073709551615, 0.1, 1e-30, '{"a": 1}', point(1, 2), '2024-02-29 23:59:59.999999', 'été', 'ab');
+      18446744073709551615, 0.1, 1e-30, '{"a": 1}', point(1, 2), '2024-02-29 23:59:59.999999',
+        'été', 'ab');
     create table \`lines\` (a enum('z', 'a'), b time, c varbinary(9), primary key (a, b, c));
     insert into \`lines\` values ('z', '38:30:00', 'x'), ('a', '-01:00:00', 'y')`,
-  sqlite: `create table "order" (id integer primary key, t text, b blob, r real, d decimal, at datetime, x, o boolean);
+  sqlite: `create table "order" (id integer primary key, t text, b blob, r real, d decimal,
+    at datetime, x, o boolean);
     insert into "order" values (1, '007', x'00ff', 0.30000000000000004, 12.5, '1999', 'five', 1);
     create table lines (a text, b int, c any, primary key (a, b)) strict;
     insert into lines values ('a', 1, '007'), ('A', 1, 7)`,
@@ -44,33 +58,38 @@ beforeAll(async () => {
 afterEach(() => streams.end());
 afterAll(() => Promise.all([...sources.values(), ...targets.values()].map((each) => each.close())));
 
-describe.each(kinds.flatMap((one) => kinds.map((other) => [one, other] as const)))('from %s to %s', (source, target) => {
-  test('the statements of the error, and createTables, make tables that take every row', async () => {
-    const [from, to] = [place(sources, source), place(targets, target)];
-    const names = ['order', 'lines'];
-    const error = await streams.start(from, to, names).catch((reason: Error) => reason);
-    expect(error).toMatchObject({ code: 'ERR_SCHEMA' });
-    await to.run(String(error).split('does not exist: ')[1] ?? '');
-    for (const createTables of [false, true]) {
-      const sync = await streams.start(from, to, names, { createTables });
-      expect(await sync.rejected()).toEqual([]);
-      await sync.copy();
- await sync.caughtUp();
- expect(await sync.verify()).toMatchObject({ differences: [] });
-      await sync.close();
-      for (const [at, name] of names.map((each) => quote(target, each)).entries()) {
-        expect(await to.rows(`select count(*) from ${name}`)).toEqual([String(at + 1)]);
-        await to.run(`drop table ${name}`);
+describe.each(kinds.flatMap((one) => kinds.map((other) => [one, other] as const)))(
+  'from %s to %s',
+  (source, target) => {
+    test('proposed tables and created ones take every row', async () => {
+      const [from, to] = [place(sources, source), place(targets, target)];
+      const names = ['order', 'lines'];
+      const error = await streams.start(from, to, names).catch((reason: Error) => reason);
+      expect(error).toMatchObject({ code: 'ERR_SCHEMA' });
+      await to.run(String(error).split('does not exist: ')[1] ?? '');
+      for (const createTables of [false, true]) {
+        const sync = await streams.start(from, to, names, { createTables });
+        expect(await sync.rejected()).toEqual([]);
+        await sync.copy();
+        await sync.caughtUp();
+        expect(await sync.verify()).toMatchObject({ differences: [] });
+        await sync.close();
+        for (const [at, name] of names.map((each) => quote(target, each)).entries()) {
+          expect(await to.rows(`select count(*) from ${name}`)).toEqual([String(at + 1)]);
+          await to.run(`drop table ${name}`);
+        }
       }
-    }
-  });
-});
+    });
+  },
+);
 
 describe.skipIf(!has('postgres'))('createTables in PostgreSQL', () => {
   test('creates schemas, and numbers new rows as the source does', async () => {
     const [from, to] = [place(sources, 'postgres'), place(targets, 'postgres')];
-    await from.run(`create schema "Sales"; create table "Sales"."user" (id int generated always as identity primary key);
-      insert into "Sales"."user" overriding system value values (7); create table "a.b" (id int primary key)`);
+    await from.run(`create schema "Sales"; create table "Sales"."user" (id int
+      generated always as identity primary key);
+      insert into "Sales"."user" overriding system value values (7);
+        create table "a.b" (id int primary key)`);
     await streams.start(from, to, ['Sales.user', 'a.b'], { createTables: true });
     await to.run('insert into "Sales"."user" default values; select from "a.b"');
     expect(await to.rows('select * from "Sales"."user"')).toEqual(['1', '7']);

@@ -83,14 +83,22 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
   test('rejects each value that it would change, in a copy and in a change', async () => {
     const cases = NARROW[kind];
     const columns = (side: number) => cases.map((each, at) => `c${at} ${each[side]}`).join();
-    await from.run(`set timezone = 'UTC'; create table narrow (id text primary key, ${columns(0)})`);
+    await from.run(
+      `set timezone = 'UTC'; create table narrow (id text primary key, ${columns(0)})`,
+    );
     const key = kind === 'mysql' ? 'varchar(9) collate utf8mb4_bin' : 'text';
     await to.run(`create table narrow (id ${key} primary key, ${columns(1)})`);
     const rows = cases.flatMap(([, , ...values], at) =>
       values.map((value, n) => ({ id: `${at}.${n}`, at, value, fits: n === 0 })),
     );
-    const fill = rows.map(({ at, id, value }) => `insert into narrow (id, c${at}) values ('${id}', '${value}')`);
-    const ids = (fits: boolean) => rows.filter((row) => row.fits === fits).map(({ id }) => id).sort();
+    const fill = rows.map(
+      ({ at, id, value }) => `insert into narrow (id, c${at}) values ('${id}', '${value}')`,
+    );
+    const ids = (fits: boolean) =>
+      rows
+        .filter((row) => row.fits === fits)
+        .map(({ id }) => id)
+        .sort();
     await from.run(fill.join(';'));
     const sync = await streams.start(from, to, ['narrow']);
     for (const next of [`delete from narrow; ${fill.join(';')}`, 'delete from narrow']) {
@@ -141,7 +149,9 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
   });
 
   test.skipIf(kind === 'sqlite')('never merges two keys of the source', async () => {
-    await from.run(`create table loose (k text primary key, n int); insert into loose values ('tea', 1)`);
+    await from.run(
+      `create table loose (k text primary key, n int); insert into loose values ('tea', 1)`,
+    );
     const type = kind === 'mysql' ? 'varchar(9) collate utf8mb4_bin' : 'citext';
     if (kind === 'postgres') await to.run('create extension citext');
     await to.run(`create table loose (k ${type} primary key, n int)`);
@@ -158,9 +168,12 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
 
   test('takes a table of 1,000 columns, whatever their names', async () => {
     const names = Array.from({ length: 997 }, (_, at) => `c${at} smallint default ${at}`);
-    await from.run(`create table "wi""de? $1" ("a\`?""" int primary key, "__proto__" int, n int, ${names});
+    await from.run(`create table "wi""de? $1" ("a\`?""" int primary key, "__proto__" int, n int,
+      ${names});
       insert into "wi""de? $1" ("a\`?""") select generate_series(1, 20)`);
-    const sync = await streams.start(from, to, [{ from: 'wi"de? $1', to: 'wide' }], { createTables: true });
+    const sync = await streams.start(from, to, [{ from: 'wi"de? $1', to: 'wide' }], {
+      createTables: true,
+    });
     await from.run('update "wi""de? $1" set c996 = 1');
     await sync.caughtUp();
     expect(await to.rows('select sum(c995) as a, sum(c996) as b from wide')).toEqual(['19900|20']);
@@ -169,7 +182,8 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
   test.runIf(kind === 'mysql')('takes values that need more than one packet', async () => {
     const [limit] = await to.rows('select @@max_allowed_packet');
     await from.run(`create table files (id int primary key, body bytea, note text);
-      insert into files values (1, decode(repeat('ab', ${limit} / 2 + 9), 'hex'), repeat('é', 2000)),
+      insert into files values (1, decode(repeat('ab', ${limit} / 2 + 9), 'hex'), repeat('é',
+        2000)),
         (2, null, repeat('x', ${limit} + 1)), (3, 'short', null)`);
     const sync = await streams.start(from, to, ['files'], { createTables: true });
     const query = 'select id, md5(body), md5(note) from files where id <> 2';
@@ -180,9 +194,10 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
     expect(await to.rows('select @coxswain_value_1')).toEqual(['null']);
   });
 
-  test('finds the rows that differ, lists long keys, and ignores tables that are not prepared', async () => {
+  test('compares rows, lists long keys, and ignores unprepared tables', async () => {
     const text = kind === 'mysql' ? 'varchar(20) collate utf8mb4_general_ci' : 'text';
-    await to.run(`create table compared (id int primary key, ok boolean, t ${text}, d decimal(5, 2));
+    await to.run(`create table compared (id int primary key, ok boolean, t ${text}, d decimal(5,
+      2));
       insert into compared values (1, true, 'a', 1.5), (2, true, 'a', 1.5), (3, true, 'a', 1.5),
         (4, true, 'a', 1.5), (5, true, null, 1.5), (6, true, 'a', 1.5), (7, true, 'a', 1.5)`);
     const source = { from: {} as never, to: to.database, tables: [] };
@@ -223,7 +238,9 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
     expect(await sink.apply(batch, signal)).toBe(1);
     expect(await sink.readRejected(stream, signal)).toMatchObject(refused);
     const gone: Change = { type: 'delete', table, key: { id: stream } };
-    expect(await sink.apply({ from: 'a', to: 'b', progress: '[]', changes: [gone] }, signal)).toBe(0);
+    expect(await sink.apply({ from: 'a', to: 'b', progress: '[]', changes: [gone] }, signal)).toBe(
+      0,
+    );
     expect(await sink.hasCursor?.(stream, signal)).toBe(true);
     expect(await sink.forget(stream, signal)).toBe('b');
   });

@@ -1,6 +1,14 @@
 // Targets that have the triggers and foreign keys of their source.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { createStreams, has, KINDS, type Kind, openPlace, type Place, rejectedKeys } from '../support/databases/places.ts';
+import {
+  createStreams,
+  has,
+  KINDS,
+  type Kind,
+  openPlace,
+  type Place,
+  rejectedKeys,
+} from '../support/databases/places.ts';
 
 const streams = createStreams();
 let from: Place;
@@ -40,7 +48,8 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
 
     test('rows arrive that exchange unique values, and keep what only the target has', async () => {
       const [songs, plays] = [name('songs'), name('plays')];
-      await both(`create table ${songs} (id int primary key, place int not null unique check (place > 0),
+      await both(`create table ${songs} (id int primary key, place int not null unique
+        check (place > 0),
           code varchar(4) not null unique);
         create table ${plays} (id int primary key, song int,
           foreign key (song) references ${songs} (id) on delete cascade)`);
@@ -49,7 +58,8 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
         insert into ${plays} values (1, 1)`);
       const sync = await streams.start(from, to, [songs, plays], { writeAs });
       await to.run(`update ${songs} set note = id`);
-      await from.run(`update ${songs} set place = place + 1000; update ${songs} set place = place % 100 + 1 where id <= 100;
+      await from.run(`update ${songs} set place = place + 1000;
+        update ${songs} set place = place % 100 + 1 where id <= 100;
         update ${songs} set place = 401 - id where id > 100;
         update ${songs} set code = 'x' where id = 1; update ${songs} set code = 'c1' where id = 2;
         update ${songs} set code = 'c2' where id = 1`);
@@ -62,7 +72,8 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
 
     test('a changed key arrives, with its unique value and its children', async () => {
       const [users, posts] = [name('users'), name('posts')];
-      await both(`create table ${users} (id int primary key, mail varchar(30) not null unique check (mail like '%@%'));
+      await both(`create table ${users} (id int primary key, mail varchar(30) not null unique
+        check (mail like '%@%'));
         create table ${posts} (id int primary key, author int not null,
           foreign key (author) references ${users} (id) on delete restrict on update cascade)`);
       await from.run(`insert into ${users} values (1, 'a@example.com');
@@ -79,7 +90,8 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
       const cover = `foreign key (cover) references ${images} (id)`;
       await both(`create table ${cards} (id int primary key, cover int, next int,
           foreign key (next) references ${cards} (id)${kind === 'sqlite' ? `, ${cover}` : ''});
-        create table ${images} (id int primary key, card int not null, foreign key (card) references ${cards} (id))`);
+        create table ${images} (id int primary key, card int not null,
+          foreign key (card) references ${cards} (id))`);
       if (kind !== 'sqlite') await both(`alter table ${cards} add ${cover}`);
       await from.run(`insert into ${cards} (id) values ${values(300, String)};
         insert into ${images} select id, id from ${cards};
@@ -87,7 +99,10 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
       const sync = await streams.start(from, to, [cards, images], { writeAs });
       expect(await sync.rejected()).toEqual([]);
       await expectEqual(cards, images);
-      await from.run(`update ${cards} set cover = null, next = null; delete from ${images}; delete from ${cards}`);
+      await from.run(
+        `update ${cards} set cover = null, next = null; delete from ${images};
+          delete from ${cards}`,
+      );
       await sync.caughtUp();
       expect(await sync.rejected()).toEqual([]);
       await expectEqual(cards, images);
@@ -99,20 +114,27 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
     await to.run('create table seats (id int primary key, seat int unique)');
     await from.run('insert into seats values (1, 1), (2, 2), (3, 3), (4, 4), (5, 5)');
     const sync = await streams.start(from, to, ['seats']);
-    await from.run('update seats set seat = case when id < 3 then 3 - id when id < 5 then id + 1 else 5 end');
+    await from.run(
+      'update seats set seat = case when id < 3 then 3 - id when id < 5 then id + 1 else 5 end',
+    );
     await sync.caughtUp();
     expect(await to.rows('select * from seats')).toEqual(['1|2', '2|1', '3|3', '4|4', '5|5']);
     expect(await rejectedKeys(sync)).toEqual(['3', '4']);
   });
 
   test('a trigger that would count a row twice does not run, or is refused by name', async () => {
-    await both('create table sales (id int primary key); create table totals (id int primary key, n int)');
+    await both(
+      'create table sales (id int primary key); create table totals (id int primary key, n int)',
+    );
     await both(trigger(kind, 'count_sale', 'sales', 'update totals set n = n + 1'));
     await from.run('insert into totals values (1, 0); insert into sales values (1)');
     const tables = ['totals', 'sales'];
     const options = kind === 'postgres' ? ({ writeAs: 'origin' } as const) : {};
     const error = await streams.start(from, to, tables, options).catch((reason: Error) => reason);
-    expect(error).toMatchObject({ code: 'ERR_SCHEMA', message: expect.stringContaining('count_sale') });
+    expect(error).toMatchObject({
+      code: 'ERR_SCHEMA',
+      message: expect.stringContaining('count_sale'),
+    });
     if (kind !== 'postgres') await to.run(String(error).split('in the target: ')[1] ?? '');
     await streams.start(from, to, tables);
     await expectEqual('sales', 'totals');
@@ -130,10 +152,12 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
   });
 
   test.skipIf(kind === 'sqlite')('a stream keeps its mode, and the pool its settings', async () => {
-    await both(`create table owners (id int primary key); create table pets (id int primary key, owner int,
+    await both(`create table owners (id int primary key); create table pets (id int primary key,
+      owner int,
       foreign key (owner) references owners (id))`);
     await from.run('insert into owners values (1); insert into pets values (1, 1)');
-    const start = (writeAs?: 'origin' | 'replica') => streams.start(from, to, ['pets'], { writeAs });
+    const start = (writeAs?: 'origin' | 'replica') =>
+      streams.start(from, to, ['pets'], { writeAs });
     await (await start('origin')).close();
     const again = await start();
     expect(await again.retry()).toBe(1);
@@ -149,9 +173,11 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
     await both('create table plain (id int primary key)');
     await from.run('insert into plain values (1)');
     const role = await to.addRole();
-    await to.run(kind === 'postgres'
-      ? `drop schema coxswain; create schema coxswain authorization ${role.name}`
-      : `grant select, create on * to ${role.name}`);
+    await to.run(
+      kind === 'postgres'
+        ? `drop schema coxswain; create schema coxswain authorization ${role.name}`
+        : `grant select, create on * to ${role.name}`,
+    );
     const error = await streams.start(from, role, ['plain']).catch((reason: Error) => reason);
     expect(error).toMatchObject({ code: 'ERR_SCHEMA' });
     await to.run(String(error).split('this role: ')[1] ?? '');
@@ -192,11 +218,17 @@ describe.skipIf(!has('postgres'))('with the same schema in PostgreSQL', () => {
   });
 
   test('a constraint that old rows break is refused by name, unless a replica skips it', async () => {
-    await both('create table people (id int primary key); create table logins (id int primary key, who int)');
+    await both(
+      'create table people (id int primary key); create table logins (id int primary key, who int)',
+    );
     await from.run('insert into logins values (1, 99)');
-    await both(`alter table logins add constraint known foreign key (who) references people not valid,
-      add constraint kept check (who > 0) not valid, add constraint small check (who < 9) not valid`);
-    await expect(streams.start(from, to, ['logins'], { writeAs: 'origin' })).rejects.toThrow('constraint known');
+    await both(`alter table logins add constraint known
+      foreign key (who) references people not valid,
+      add constraint kept check (who > 0) not valid, add constraint small
+        check (who < 9) not valid`);
+    await expect(streams.start(from, to, ['logins'], { writeAs: 'origin' })).rejects.toThrow(
+      'constraint known',
+    );
     const error = await streams.start(from, to, ['logins']).catch(String);
     await to.run(String(error).split('copied: ')[1] ?? '');
     await streams.start(from, to, ['logins']);

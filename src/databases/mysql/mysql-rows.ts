@@ -46,13 +46,13 @@ const MAX_TRIED_ROWS = 64;
 export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   readonly #connection: SqlConnection;
   readonly #blame: (error: unknown) => Fault | undefined;
- readonly #savepoints: Savepoints;
+  readonly #savepoints: Savepoints;
   /** A row is checked, written and compared, but encoded only once. */
   readonly #encoded = new WeakMap<readonly Column[], WeakMap<Row, EncodedRow | RefusedRow>>();
 
   constructor(connection: SqlConnection, blame: (error: unknown) => Fault | undefined) {
     this.#connection = connection;
- this.#blame = blame;
+    this.#blame = blame;
     this.#savepoints = new Savepoints(
       (statement) => connection.query(statement),
       (error) => blame(error) !== undefined,

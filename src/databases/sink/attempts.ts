@@ -40,16 +40,19 @@ export function regroup<Column extends StoredColumn>(
 export class Attempts<Column extends StoredColumn> {
   readonly writer: RowWriter<Column>;
   /** Whether all rows of a step that fails count as refused, without a search. */
- readonly isCoarse: boolean;
- readonly #blame: (error: unknown) => Fault | undefined;
+  readonly isCoarse: boolean;
+  readonly #blame: (error: unknown) => Fault | undefined;
   /** How many more rows may be tried again. */
   #budget: number;
 
   constructor(
     writer: RowWriter<Column>,
     blame: (error: unknown) => Fault | undefined,
-    budget: number, isCoarse = false) { this.writer = writer;
- this.isCoarse = isCoarse;
+    budget: number,
+    isCoarse = false,
+  ) {
+    this.writer = writer;
+    this.isCoarse = isCoarse;
     this.#blame = blame;
     this.#budget = budget;
   }
@@ -95,7 +98,8 @@ export class Attempts<Column extends StoredColumn> {
     const fault = yield* this.attempt(() => this.writer.write(step));
     if (fault === undefined) return;
     const refused =
-      rows.length === 1 || this.isCoarse ? rows.map((row) => ({ row, fault }))
+      rows.length === 1 || this.isCoarse
+        ? rows.map((row) => ({ row, fault }))
         : yield* wait(this.writer.writeEach?.(step));
     if (refused !== undefined) {
       for (const each of refused) refusals.push({ ...each, table, type });

@@ -48,11 +48,13 @@ export function parkRows(
 function choose(
   { columns, key, stored }: TargetTable,
   unique: readonly string[],
- fixed: readonly string[],
- attempt: number,
+  fixed: readonly string[],
+  attempt: number,
 ): readonly TargetColumn[] {
   if (key.every(({ name }) => unique.includes(name))) return [];
-  const own = columns.filter(({ from, name }) => !from.isKey && unique.includes(name) && !fixed.includes(name));
+  const own = columns.filter(
+    ({ from, name }) => !from.isKey && unique.includes(name) && !fixed.includes(name),
+  );
   const nullable = own.find(({ isNullable }) => isNullable);
   if (attempt === 0 && nullable !== undefined) return [nullable];
   const references = stored.foreignKeys.filter(({ child }) => child === stored.id);

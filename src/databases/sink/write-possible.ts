@@ -11,11 +11,11 @@ import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
 import { type Attempts, divide, isWaiting, type Refusal, regroup } from './attempts.ts';
 import type { Link, TableStep } from './dialect.ts';
-import { runningTriggers } from './write-mode.ts';
 import { hasReferencedValues, PARKING_ATTEMPTS, type Parking, parkRows } from './parked-values.ts';
 import { connectedRows, cyclicColumns, parentsFirst } from './row-graph.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { type Work, wait } from './work.ts';
+import { runningTriggers } from './write-mode.ts';
 
 type Refusals<Column extends StoredColumn> = readonly Refusal<Column>[];
 
@@ -65,7 +65,9 @@ function* untangle<Column extends StoredColumn>(
   // One remedy may reveal that a row needs the other one too. As a last resort, values are parked
   // that other rows refer to, which works if those rows follow by a cascade.
   const hasLastResort =
-    mode === 'origin' && !attempts.isCoarse && refusals.some(({ table }) => hasReferencedValues(table));
+    mode === 'origin' &&
+    !attempts.isCoarse &&
+    refusals.some(({ table }) => hasReferencedValues(table));
   if (refusals.length === before && !hasLastResort) return refusals;
   const mayParkAll = mode === 'replica' || hasLastResort;
   return yield* makeRoom(context, yield* writeCycles(context, refusals), mayParkAll);
@@ -97,7 +99,9 @@ function* truncate<Column extends StoredColumn>(
  */
 function* insertWithoutReferences<Column extends StoredColumn>(
   { attempts, links }: WriteContext<Column>,
-  refusals: Refusals<Column>,): Work<boolean> { const orphans = refusals.filter(
+  refusals: Refusals<Column>,
+): Work<boolean> {
+  const orphans = refusals.filter(
     ({ fault, type }) => type === 'put' && fault.kind === 'reference',
   );
   const steps = regroup(orphans).flatMap(({ rows, table }): TableStep<Column>[] => {
@@ -108,7 +112,8 @@ function* insertWithoutReferences<Column extends StoredColumn>(
     return [{ table, type: 'insert', rows: rows.map((row) => ({ ...row, ...nulls })) }];
   });
   yield* attempts.writeOnce(steps);
- return steps.length > 0; }
+  return steps.length > 0;
+}
 
 /** Writes each group of rows that refer to each other in one statement. */
 function* writeCycles<Column extends StoredColumn>(
@@ -146,7 +151,10 @@ function compare(one: string, other: string): number {
  * Moves waiting rows out of the way, and writes all of them again. If a moved row still fails,
  * everything is undone and repeated without moving that row, so no row is left deleted or parked.
  */
-function* makeRoom<Column extends StoredColumn>( context: WriteContext<Column>, refusals: Refusals<Column>, mayParkAll: boolean,
+function* makeRoom<Column extends StoredColumn>(
+  context: WriteContext<Column>,
+  refusals: Refusals<Column>,
+  mayParkAll: boolean,
 ): Work<Refusals<Column>> {
   const { attempts } = context;
   const waiting = refusals.filter(isWaiting);
@@ -170,7 +178,10 @@ function* makeRoom<Column extends StoredColumn>( context: WriteContext<Column>, 
 }
 
 /** Returns the rows that it has moved. */
-function* moveAside<Column extends StoredColumn>( context: WriteContext<Column>, refusals: Refusals<Column>, mayParkAll: boolean,
+function* moveAside<Column extends StoredColumn>(
+  context: WriteContext<Column>,
+  refusals: Refusals<Column>,
+  mayParkAll: boolean,
 ): Work<ReadonlySet<Row>> {
   const moved = new Set<Row>();
   for (const step of regroup(refusals)) {
@@ -196,7 +207,8 @@ function* moveAside<Column extends StoredColumn>( context: WriteContext<Column>,
 function planMove<Column extends StoredColumn>(
   { links, mode }: WriteContext<Column>,
   { rows, table, type }: TableStep<Column>,
-    parking: Parking, ): TableStep<Column> | undefined {
+  parking: Parking,
+): TableStep<Column> | undefined {
   if (type === 'delete') {
     // The rows have only their keys, so these columns become null.
     const cyclic = cyclicColumns(table, links);

@@ -113,7 +113,13 @@ async function openSqlite(): Promise<Place> {
   return {
     database: fromSqlite(file),
     run: async (text) => void file.exec(text),
-    rows: async (text) => lines(file.prepare(text).all().map((row) => Object.values(row as object))),
+    rows: async (text) =>
+      lines(
+        file
+          .prepare(text)
+          .all()
+          .map((row) => Object.values(row as object)),
+      ),
     addRole: () => Promise.reject(new Error('SQLite has no roles')),
     close: async () => {
       file.close();
@@ -144,7 +150,13 @@ export function createStreams(): Streams {
     warnings,
     start: async (from, to, tables, options) => {
       const databases = { from: from.database, to: to.database };
-      const sync = await syncTables({ ...databases, tables, pollMs: 3_600_000, logger, ...options });
+      const sync = await syncTables({
+        ...databases,
+        tables,
+        pollMs: 3_600_000,
+        logger,
+        ...options,
+      });
       syncs.push(sync);
       await sync.caughtUp({ timeoutMs: 50_000 });
       return sync;
