@@ -217,7 +217,7 @@ describe.skipIf(!has('postgres'))('with the same schema in PostgreSQL', () => {
     await expectEqual('staff', 'store');
   });
 
-  test('a constraint that old rows break is refused by name, unless a replica skips it', async () => {
+  test('a constraint that old rows break is refused by name, or skipped', async () => {
     await both(
       'create table people (id int primary key); create table logins (id int primary key, who int)',
     );
