@@ -101,6 +101,52 @@ describe.skipIf(server === undefined || refusal !== undefined)('a RedisEventSink
     await sync.uninstall();
   });
 
+  test('an idle reader notices an evicted stream, and can begin again', async () => {
+    await pair.from.query('create table v (id int primary key, n text)');
+    const sync = await publish(['v']);
+    const start = await source.end();
+    await pair.from.query("insert into v values (1, 'x')");
+    await sync.caughtUp();
+    await redis.del(stream);
+    await expect(source.read({ after: start }).next()).rejects.toThrow('are missing');
+    const end = await source.end();
+    await sync.copy();
+    await follow(new Map(), 1, end);
+    await sync.uninstall();
+  });
+
+  test('the replication and a reader end while Redis is silent', async () => {
+    const silence = { isOn: false, calls: 0 };
+    const call = (command: string, ...values: string[]) =>
+      silence.isOn ? new Promise(() => silence.calls++) : redis.call(command, ...values);
+    const sync = await pair.sync(['v'], { to: new RedisEventSink({ redis: { call }, stream }) });
+    await sync.caughtUp();
+    silence.isOn = true;
+    const stop = new AbortController();
+    const read = new RedisEventSource({ redis: { call }, stream }).read({ signal: stop.signal });
+    const next = read.next();
+    await pair.from.query("insert into v values (2, 'y')");
+    await expect.poll(() => silence.calls, { timeout: 30_000 }).toBe(2);
+    stop.abort();
+    await sync.close();
+    expect((await next).done).toBe(true);
+    silence.isOn = false;
+    await sync.uninstall();
+  });
+
+  test('both keys have the same hash tag in a cluster whose client has a prefix', async () => {
+    const prefixed = redis.duplicate({ keyPrefix: 'coxswain_test:' });
+    const cluster = { isCluster: true, call: (...all) => prefixed.call(...all) };
+    const sync = await pair.sync(['v'], { to: new RedisEventSink({ redis: cluster, stream }) });
+    const { value } = await new RedisEventSource({ redis: cluster, stream }).read().next();
+    expect(value.changes[0]).toEqual({ type: 'truncate', table: 'v' });
+    const keys = await redis.keys('coxswain_test:*');
+    expect(keys.map((key) => /\{.*\}/.exec(key)?.[0])).toEqual([`{${stream}}`, `{${stream}}`]);
+    await sync.uninstall();
+    expect(await redis.keys('coxswain_test:*')).toEqual([]);
+    prefixed.disconnect();
+  });
+
   test('is taken over by a new cluster only if it is told so', async () => {
     const { signal } = new AbortController();
     const claim = (token: number, takeOver = false): Promise<unknown> => {

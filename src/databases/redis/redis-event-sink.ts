@@ -21,7 +21,7 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { readProgress } from '../shared/copy-progress.ts';
-import { callRedis, type RedisClient, stateKey } from './redis-client.ts';
+import { callRedis, findStreamKey, type RedisClient, stateKey } from './redis-client.ts';
 
 export interface RedisEventSinkOptions {
   /** A client of `ioredis`. */
@@ -75,6 +75,7 @@ return {'done'}`;
 export class RedisEventSink implements ChangeSink {
   readonly #options: RedisEventSinkOptions;
   #fence = '';
+  #streamKey = '';
   /** The tables whose copy has begun, and not passed its first page. */
   #starting: readonly string[] = [];
 
@@ -91,13 +92,18 @@ export class RedisEventSink implements ChangeSink {
   }
 
   /** @internal */
-  async open(name: string, fencingToken: number | undefined): Promise<StreamPosition> {
+  async open(
+    name: string,
+    fencingToken: number | undefined,
+    signal: AbortSignal,
+  ): Promise<StreamPosition> {
     const token = fencingToken === undefined ? '' : String(fencingToken);
     const epoch = randomBytes(8).toString('hex');
     const { redis, stream, takeOver = false } = this.#options;
     const keys = ['1', stateKey(stream)];
     const values = [token, epoch, name, String(takeOver)];
-    const answer = await callRedis(redis, 'EVAL', CLAIM, ...keys, ...values);
+    this.#streamKey = await findStreamKey(redis, stream, signal);
+    const answer = await callRedis(redis, signal, 'EVAL', [CLAIM, ...keys, ...values]);
     const [state, fence, cursor, progress] = answer as readonly (string | null)[];
     if (state === 'taken') {
       const message = `Redis: the stream ${stream} belongs to another replication: ${fence}`;
@@ -120,7 +126,7 @@ export class RedisEventSink implements ChangeSink {
   }
 
   /** @internal */
-  async apply({ changes, from, progress, to }: Batch): Promise<number> {
+  async apply({ changes, from, progress, to }: Batch, signal: AbortSignal): Promise<number> {
     const { maxEntries = 1_000_000, redis, stream } = this.#options;
     const starting = startingOf(progress);
     // Readers do not know which rows are gone since the last copy, so they begin with none.
@@ -128,9 +134,9 @@ export class RedisEventSink implements ChangeSink {
       .filter((table) => !this.#starting.includes(table))
       .map((table): Change => ({ type: 'truncate', table }));
     const entries = [...emptied, ...changes].map((change) => JSON.stringify(change));
-    const keys = ['2', stateKey(stream), stream];
+    const keys = ['2', stateKey(stream), this.#streamKey];
     const values = [this.#fence, from ?? '', to, progress, String(maxEntries), ...entries];
-    const answer = await callRedis(redis, 'EVAL', APPEND, ...keys, ...values);
+    const answer = await callRedis(redis, signal, 'EVAL', [APPEND, ...keys, ...values]);
     const [state, stored] = answer as readonly (string | null)[];
     if (state === 'fenced') throw this.#fenced(String(stored));
     if (state === 'moved') {
@@ -153,16 +159,19 @@ export class RedisEventSink implements ChangeSink {
   }
 
   /** Removes the stream. @internal */
-  async forget(): Promise<string | undefined> {
+  async forget(_name: string, signal: AbortSignal): Promise<string | undefined> {
     const { redis, stream } = this.#options;
-    const cursor = await callRedis(redis, 'HGET', stateKey(stream), 'cursor');
-    await callRedis(redis, 'DEL', stateKey(stream), stream);
+    const keys = [stateKey(stream), await findStreamKey(redis, stream, signal)];
+    const cursor = await callRedis(redis, signal, 'HGET', [stateKey(stream), 'cursor']);
+    await callRedis(redis, signal, 'DEL', keys);
     return typeof cursor === 'string' ? cursor : undefined;
   }
 }
 
 function startingOf(progress: string | undefined): readonly string[] {
   return readProgress(progress)
-    .filter(({ after, phase }) => after === undefined && phase !== 'deletes')
+    .filter(
+      ({ after, isSuspended, phase }) => !isSuspended && after === undefined && phase !== 'deletes',
+    )
     .map(({ table }) => table);
 }

@@ -12,7 +12,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { callRedis, type RedisClient, stateKey } from './redis-client.ts';
+import { callRedis, findStreamKey, type RedisClient, stateKey } from './redis-client.ts';
 import { STREAM } from './redis-event-sink.ts';
 
 export interface RedisEventSourceOptions {
@@ -70,11 +70,20 @@ export class RedisEventSource {
   /** The position of the last event. */
   async end(): Promise<string> {
     const { redis, stream } = this.#options;
-    const answer = await callRedis(redis, 'XREVRANGE', stream, '+', '-', 'COUNT', '1');
+    const key = await findStreamKey(redis, stream, undefined);
+    // In this order, the count has no event that the stream gets meanwhile.
+    const { count, epoch } = await this.#readState(undefined);
+    const answer = await callRedis(redis, undefined, 'XREVRANGE', [key, '+', '-', 'COUNT', '1']);
     const [last] = answer as readonly Entry[];
-    if (last !== undefined) return positionOf(last);
-    const epoch = await callRedis(redis, 'HGET', stateKey(stream), 'epoch');
-    return `0-0 0 ${epoch ?? ''}`;
+    return last === undefined ? `0-0 ${count} ${epoch}` : positionOf(last);
+  }
+
+  /** How many events the sink has appended. This outlives a stream that Redis has evicted. */
+  async #readState(signal: AbortSignal | undefined): Promise<{ count: number; epoch: string }> {
+    const { redis, stream } = this.#options;
+    const answer = await callRedis(redis, signal, 'HMGET', [stateKey(stream), 'count', 'epoch']);
+    const [count, epoch] = answer as readonly (string | null)[];
+    return { count: Number(count ?? 0), epoch: epoch ?? '' };
   }
 
   /**
@@ -87,24 +96,40 @@ export class RedisEventSource {
     const { clock = systemClock, pollMs = 100, redis, stream } = this.#options;
     const { after = '0-0 0 ', signal = new AbortController().signal } = options;
     let position = after;
-    while (!signal.aborted) {
-      const [, id = '', number, epoch] = PARTS.exec(position) ?? [];
-      const range = [`(${id}`, '+', 'COUNT', AT_ONCE];
-      const entries = (await callRedis(redis, 'XRANGE', stream, ...range)) as readonly Entry[];
-      const [first] = entries;
-      if (first === undefined) {
-        await pause(clock, pollMs, signal);
-        continue;
+    try {
+      const key = await findStreamKey(redis, stream, signal);
+      while (!signal.aborted) {
+        const entries = await this.#readAfter(key, position, signal);
+        const last = entries.at(-1);
+        if (last === undefined) {
+          await pause(clock, pollMs, signal);
+          continue;
+        }
+        position = positionOf(last);
+        const changes = entries.map(([, fields]): Change => JSON.parse(fieldOf(fields, 'change')));
+        yield { changes, position };
       }
-      const [, , next, history] = PARTS.exec(positionOf(first)) ?? [];
-      if (Number(next) !== Number(number) + 1 || (epoch !== '' && history !== epoch)) {
-        const message = `Redis: events of ${stream} after number ${number} are missing`;
-        throw new CoxswainError('ERR_COMPACTED', message);
-      }
-      position = positionOf(entries.at(-1) ?? first);
-      const changes = entries.map(([, fields]): Change => JSON.parse(fieldOf(fields, 'change')));
-      yield { changes, position };
+    } catch (error) {
+      if (!signal.aborted || error !== signal.reason) throw error;
     }
+  }
+
+  async #readAfter(key: string, position: string, signal: AbortSignal): Promise<readonly Entry[]> {
+    const { redis, stream } = this.#options;
+    const [, id = '', number, epoch] = PARTS.exec(position) ?? [];
+    const state = await this.#readState(signal);
+    const range = [key, `(${id}`, '+', 'COUNT', AT_ONCE];
+    const entries = (await callRedis(redis, signal, 'XRANGE', range)) as readonly Entry[];
+    const [first] = entries;
+    // Without a state, the sink has not come back yet. It then begins another epoch.
+    if (first === undefined && state.epoch === '') return entries;
+    const [, , next, history] = first ? (PARTS.exec(positionOf(first)) ?? []) : [];
+    const before = first ? Number(next) - 1 : Math.max(state.count, Number(number));
+    if (before === Number(number) && (epoch === '' || epoch === (history ?? state.epoch))) {
+      return entries;
+    }
+    const message = `Redis: events of ${stream} after number ${number} are missing`;
+    throw new CoxswainError('ERR_COMPACTED', message);
   }
 }
 

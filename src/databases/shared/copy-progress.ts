@@ -11,6 +11,8 @@ export interface CopyStep {
   readonly phase: CopyPhase;
   /** The last key that is done. */
   readonly after?: Row | undefined;
+  /** The table's changes are being skipped. Its copy begins when that has ended. */
+  readonly isSuspended?: true;
 }
 
 /** The tables that are not complete. */
@@ -32,6 +34,15 @@ export function beginCopies(
 ): CopyProgress {
   const others = progress.filter(({ table }) => !tables.includes(table));
   return [...others, ...tables.map((table) => ({ table, phase }))];
+}
+
+/** Plans a copy of each suspended table, and lets those of all other tables begin. */
+export function suspendCopies(progress: CopyProgress, tables: readonly string[]): CopyProgress {
+  const others = progress.flatMap(({ isSuspended: _, ...step }) => {
+    return tables.includes(step.table) ? [] : [step];
+  });
+  const waiting = tables.map((table): CopyStep => ({ table, phase: 'sweep', isSuspended: true }));
+  return [...others, ...waiting];
 }
 
 /**
