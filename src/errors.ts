@@ -316,6 +316,14 @@ export type ErrorCode =
    */
   | 'ERR_SCHEMA'
   /**
+   * `cutOver` has found that the application cannot move to the target yet.
+   *
+   * - no command, retryable: The source is still being written. Stop its writers, and call again.
+   * - no command: Rows are rejected or differ. The message names one, and `rejected()` and
+   *   `verify()` list the others.
+   */
+  | 'ERR_CUT_OVER'
+  /**
    * A newer leader, or another process, has taken over this work.
    *
    * - no command: Usually there is nothing to do. If a new cluster replaced an old one, its tokens

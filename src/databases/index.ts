@@ -69,6 +69,7 @@ export {
   type RoutedWrite,
   type RoutedWriteOptions,
 } from './routing/read-write-router.ts';
+export type { ConvertedColumn, Converter, Converters, ConvertValue } from './shared/converters.ts';
 export type {
   CopiedLines,
   SqlConnection,
@@ -88,3 +89,5 @@ export {
 } from './sqlite/from-sqlite.ts';
 export { syncTables } from './sync-tables.ts';
 export type { SyncTablesOptions } from './sync-tables-options.ts';
+export type { CutOverOptions, CutOverReport, SequencePosition } from './verify/cut-over.ts';
+export type { VerifyOptions, VerifyProgress, VerifyReport } from './verify/verify.ts';

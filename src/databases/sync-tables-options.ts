@@ -12,6 +12,7 @@ import {
   withMethods,
 } from '../lib/check-arguments.ts';
 import { BETWEEN } from './pipeline/copy-pace.ts';
+import { CONVERTERS, type Converters } from './shared/converters.ts';
 import type { SqlDatabase } from './shared/sql-database.ts';
 import type { TableOptions } from './shared/table-options.ts';
 import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
@@ -47,6 +48,12 @@ export interface SyncTablesOptions {
    * the role may, and the target has no trigger or foreign key that the source lacks.
    */
   readonly writeAs?: 'replica' | 'origin' | undefined;
+  /**
+   * Changes values on their way, in all tables: `{ createdAt: 'unixMs' }` converts each column of
+   * that name, and a function gets every value outside the key. Default: values stay as they are,
+   * but zero dates from MariaDB and MySQL become null in PostgreSQL.
+   */
+  readonly convert?: Converters | undefined;
   /** Default true. Pass false to run it with `whileLeader`. */
   readonly start?: boolean | undefined;
   /**
@@ -129,6 +136,7 @@ export const SYNC_TABLES_RULES: Rules = {
   install: BOOLEAN,
   createTables: BOOLEAN,
   writeAs: oneOf('replica', 'origin'),
+  convert: CONVERTERS,
   start: BOOLEAN,
   capture: oneOf('triggers', 'timestamps'),
   notify: BOOLEAN,

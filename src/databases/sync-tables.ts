@@ -2,11 +2,14 @@
 import type { SourceDescription } from '../contracts/index.ts';
 import { guardLogger, silentLogger, systemClock } from '../host/index.ts';
 import { checkOptions } from '../lib/check-arguments.ts';
+import { createProbe } from './create-probe.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
+import { Objections } from './pipeline/objections.ts';
 import { TableSync } from './pipeline/table-sync.ts';
 import { TableReader } from './postgres/table-reader.ts';
+import { checkConverters } from './shared/converters.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import { readTableOptions, type TableMapping } from './shared/table-options.ts';
 import { SYNC_TABLES_RULES, type SyncTablesOptions } from './sync-tables-options.ts';
@@ -28,16 +31,32 @@ export async function syncTables(options: SyncTablesOptions): Promise<TableSync>
   const sink = createSink(options, tables, { clock, install, logger });
   const { signal } = new AbortController();
   const description = await source.describe(signal);
+  const hasZeroDates = isMysql && 'connect' in options.to && !isMysqlDatabase(options.to);
+  const converters = { convert: options.convert, tables, hasZeroDates };
+  checkConverters(converters, description.tables);
   await sink.prepare(description, signal);
   const stream = options.name ?? nameStream(description, tables);
+  const objections = new Objections(logger, stream);
+  const hasCursor = await sink.hasCursor?.(stream, signal);
+  if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);
   const isTimed = options.capture === 'timestamps';
   const { sweepMs = HOUR_MS, pollMs = isTimed ? 1000 : 100 } = options;
   const isSwept = options.deletes !== 'keep';
   const sync = new TableSync({
-    ...{ source, sink, stream, clock, logger, pollMs, pace: new CopyPace(clock, options) },
-    ...{ firstPhase: isSwept ? 'sweep' : 'rows', isResynced: options.onLost !== 'stop' },
+    source,
+    sink,
+    stream,
+    tables,
+    clock,
+    logger,
+    objections,
+    converters,
+    probes: { source: createProbe(options.from, clock), target: createProbe(options.to, clock) },
+    pollMs,
+    pace: new CopyPace(clock, options),
+    firstPhase: isSwept ? 'sweep' : 'rows',
+    isResynced: options.onLost !== 'stop',
     sweepMs: isSwept && (isTimed || isMysql) ? sweepMs : undefined,
-    tables: tables.map(({ name }) => name),
     copies: takesCopiedRows(sink) && source instanceof TableReader ? source : undefined,
     ddl: async (each) => ({
       source: (await source.ddl?.(each)) ?? '',

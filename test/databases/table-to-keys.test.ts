@@ -38,7 +38,7 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     const stale = new KvClient<object>({ proposer: keys.proposer, namespace: 'counted' });
     await stale.set('-5', { n: 1 });
     const to = new KvSink({ proposer: keys.proposer, tables: [map] });
-    expect(to.supports).toEqual({ transactionRows: 1000 });
+    expect(to.supports).toMatchObject({ transactionRows: 1000 });
     const sync = await pair.sync(['counted'], { to });
     await sync.caughtUp();
     expect(await same()).toBe(2300);

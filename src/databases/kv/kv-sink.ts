@@ -4,10 +4,12 @@
 // take effect twice.
 import type {
   Batch,
+  Change,
   ChangeSink,
   PageQuery,
   RejectedRow,
   Row,
+  RowKey,
   SourceDescription,
   StreamPosition,
   TableShape,
@@ -56,7 +58,10 @@ interface Opened {
 
 /** Pass it to `syncTables` as `to`. */
 export class KvSink implements ChangeSink {
-  readonly supports: { readonly transactionRows: number } = { transactionRows: MOST_WRITES };
+  readonly supports: { readonly transactionRows: number; readonly refusedRows: boolean } = {
+    transactionRows: MOST_WRITES,
+    refusedRows: true,
+  };
   readonly #options: KvSinkOptions;
   #opened: Opened | undefined;
 
@@ -110,7 +115,8 @@ export class KvSink implements ChangeSink {
   }
 
   /** @internal */
-  async apply({ changes, from, progress, to }: Batch, signal: AbortSignal): Promise<number> {
+  async apply(batch: Batch, signal: AbortSignal): Promise<number> {
+    const { changes, from, progress, refused: unconverted = [], to } = batch;
     if (this.#opened === undefined) {
       throw new CoxswainError('ERR_INVARIANT', 'the sink is used before it is open');
     }
@@ -122,10 +128,22 @@ export class KvSink implements ChangeSink {
     const kept = new Set(plan.writes.map(({ key, namespace }) => `${namespace}/${key}`));
     for (const map of plan.emptied) await this.#empty(map, writer, kept, signal);
     const needed = await this.#findNeeded(plan.writes, signal);
-    const notesOnRows = refused.update(changes, plan.refused).map((write) => ({ write }));
+    const notesOnRows = refused
+      .update(changes, [...plan.refused, ...unconverted])
+      .map((write) => ({ write }));
     const next = { ...writer.cursor, cursor: to, progress };
     await writer.write([...notesOnRows, ...needed], next, signal);
     return refused.count;
+  }
+
+  /** @internal */
+  async findDifferent(changes: readonly Change[], signal: AbortSignal): Promise<readonly RowKey[]> {
+    const { refused, writes } = planWrites(this.#options.tables, changes);
+    // The member may be a follower. After this, a local read has all that the stream has written.
+    await this.#opened?.claim.confirm(signal);
+    const isNeeded = await Promise.all(writes.map((each) => this.#findNeeded([each], signal)));
+    const rows = writes.filter((_, at) => isNeeded[at]?.length === 1).map(({ row }) => row);
+    return [...rows, ...refused].map(({ key, table }) => ({ table, key }));
   }
 
   /** Leaves out what would change nothing, so that no watcher is woken and no history grows. */

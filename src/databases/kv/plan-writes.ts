@@ -1,6 +1,7 @@
 // Decides which keys a batch of changed rows writes and deletes, and which rows have none.
 import type { Change, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { rowName } from '../shared/row-name.ts';
 import type { TableMap } from './table-map.ts';
 
 export interface PlannedWrite {
@@ -74,10 +75,4 @@ function planWrite(
     const { code, message } = error;
     return change.type === 'put' ? { ...row, code, message } : undefined;
   }
-}
-
-/** Names a row among those of all tables. */
-export function rowName({ key, table }: RowKey): string {
-  const columns = Object.entries(key).sort(([one], [other]) => (one < other ? -1 : 1));
-  return JSON.stringify([table, columns]);
 }

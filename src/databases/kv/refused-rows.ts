@@ -2,8 +2,9 @@
 import type { Change, RejectedRow, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Write } from '../../kv/index.ts';
+import { rowName } from '../shared/row-name.ts';
 import { hashText } from '../shared/sql-text.ts';
-import { type RefusedRow, rowName } from './plan-writes.ts';
+import type { RefusedRow } from './plan-writes.ts';
 import type { StreamNotes } from './stream-notes.ts';
 
 /** More refused rows than this stop the stream: then not the rows are wrong, but the table. */

@@ -10,7 +10,12 @@ import type {
   PageQuery,
   Row,
   RowKey,
+  SourceDescription,
+  SuspendedTable,
+  TableShape,
 } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { RowConverter } from '../shared/converters.ts';
 import {
   advance,
   beginCopies,
@@ -20,10 +25,17 @@ import {
   nextStep,
   writeProgress,
 } from '../shared/copy-progress.ts';
-import { type CopiedPage, countPacked, type PackedBatch } from '../shared/packed-rows.ts';
+import {
+  type CopiedPage,
+  countPacked,
+  type PackedBatch,
+  unpackChanges,
+} from '../shared/packed-rows.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { findVictims } from './cascade-victims.ts';
 import type { CopyPace } from './copy-pace.ts';
+import { readRowBatches } from './read-rows.ts';
+import { RetrySchedule } from './retry-schedule.ts';
 import type { StatusKeeper } from './sync-status.ts';
 
 export interface SessionParts {
@@ -39,6 +51,7 @@ export interface SessionParts {
   readonly pace: CopyPace;
   /** Reads pages in the form that the sink takes fastest; undefined if there is no such form. */
   readonly copies: CopyReader | undefined;
+  readonly observers: ReadonlySet<ChangeObserver>;
 }
 
 export interface CopyReader {
@@ -50,15 +63,26 @@ export interface SessionStart {
   readonly fencingToken: number;
   readonly cursor: string;
   readonly progress: CopyProgress;
+  readonly description: SourceDescription;
+  /** The tables that can be copied, parents first. */
   readonly order: readonly string[];
+  /** Tables whose changes are skipped. */
+  readonly suspended: readonly SuspendedTable[];
+  /** Tables whose copies wait. */
+  readonly deferred: readonly SuspendedTable[];
   readonly rejected: number;
+  readonly converter: RowConverter;
 }
+
+/** Sees changes that have been read from the source, before they are written. */
+export type ChangeObserver = (
+  changes: readonly Change[],
+  session: StreamSession,
+  signal: AbortSignal,
+) => void | Promise<void>;
 
 /** How often the source hears how far the sink has come. */
 const RELEASE_MS = 10_000;
-/** How often rejected rows are tried again. */
-const RETRY_MS = 30_000;
-const RETRIED_AT_ONCE = 500;
 /** After so many batches, requests and copies have their turn. */
 const MOST_BATCHES = 32;
 /** For how long changes may wait for a copy. */
@@ -79,7 +103,15 @@ const NOTHING: RowsToWrite = { changes: [] };
 export class StreamSession {
   readonly #parts: SessionParts;
   readonly #order: readonly string[];
+  readonly #skipped: ReadonlySet<string>;
   readonly fencingToken: number;
+  /** The tables that are replicated, parents first. */
+  readonly shapes: readonly TableShape[];
+  readonly converter: RowConverter;
+  /** The tables that keep the target from being complete until somebody corrects them. */
+  readonly suspended: readonly SuspendedTable[];
+  /** The table whose copy has ended this session with an error that does not pass by itself. */
+  failedCopy: SuspendedTable | undefined;
   /** What the sink has stored. */
   #cursor: string;
   #progress: CopyProgress;
@@ -90,7 +122,7 @@ export class StreamSession {
   /** The table that both are about. */
   #copied = '';
   #releaseAt: number;
-  #retryAt = 0;
+  readonly #retries = new RetrySchedule();
   #sweepAt: number;
   #isWaiting = false;
 
@@ -100,9 +132,15 @@ export class StreamSession {
     this.#cursor = start.cursor;
     this.#progress = start.progress;
     this.#order = start.order;
+    this.#skipped = new Set(start.suspended.map(({ table }) => table));
+    const rank = ({ name }: TableShape) => start.order.indexOf(name);
+    this.shapes = [...start.description.tables].sort((one, other) => rank(one) - rank(other));
+    this.converter = start.converter;
+    this.suspended = [...start.suspended, ...start.deferred];
     this.#rejected = start.rejected;
     this.#releaseAt = parts.clock.now() + RELEASE_MS;
     this.#sweepAt = parts.clock.now() + (parts.sweepMs ?? Number.POSITIVE_INFINITY);
+    parts.status.countRejected(start.rejected);
     parts.status.enter(this.#isCopying() ? 'copying' : 'running');
   }
 
@@ -110,13 +148,16 @@ export class StreamSession {
     return nextStep(this.#progress, this.#order) !== undefined;
   }
 
-  /** Whether nothing is left to do but a copy whose time has not come. */
+  /** Whether nothing is left to do but a copy whose time has not come, or a suspended table. */
   get isWaiting(): boolean {
     return this.#isWaiting;
   }
 
-  /** Returns true if the sink has everything that had been committed when the call was made. */
-  async step(signal: AbortSignal): Promise<boolean> {
+  /**
+   * Returns true if the sink has everything that had been committed when the call was made.
+   * `isAwaited`: somebody relies on that answer, so migrations and rejected rows are looked at.
+   */
+  async step(isAwaited: boolean, signal: AbortSignal): Promise<boolean> {
     const { clock, pace, source, status, sweepMs } = this.#parts;
     const hasAllChanges = await this.#follow(signal);
     if (clock.now() >= this.#releaseAt) {
@@ -136,9 +177,13 @@ export class StreamSession {
     const isCopying = mayCopy ? await this.#copy(signal) : this.#isCopying();
     this.#isWaiting = hasAllChanges && isCopying && !mayCopy;
     const isDone = hasAllChanges && !isCopying;
-    if (isDone && this.#rejected > 0 && clock.now() >= this.#retryAt) await this.retry(signal);
+    const isRetryDue = this.#rejected > 0 && this.#retries.isDue(clock.now(), isAwaited);
+    if (isDone && isRetryDue) await this.retry(signal);
     // A row that was deleted only now may have made a copy necessary.
-    const isComplete = isDone && !this.#isCopying();
+    const isIdle = isDone && !this.#isCopying();
+    const isComplete = isIdle && this.suspended.length === 0;
+    this.#isWaiting ||= isIdle && !isComplete;
+    if (isComplete && isAwaited) await source.checkLayout?.(signal);
     if (isComplete) status.catchUp();
     return isComplete;
   }
@@ -158,10 +203,11 @@ export class StreamSession {
       status.refuse(source.refused?.length ?? 0);
       if (count > 0) status.receive(read.ageMs);
       // A row may be refused only because its parent, or its children, are in a later batch.
-      if (!read.isComplete) this.#retryAt = 0;
+      if (!read.isComplete) this.#retries.hasten();
       // The cursor of a source without changes moves as well, but is not worth a write each time.
       const isMoved = !read.isComplete || (isReleaseDue && read.to !== this.#cursor);
       if (count === 0 && !isMoved) return read.isComplete;
+      if (count > 0) await this.#showObservers(read, signal);
       const writing = this.#apply(read, read.to, this.#progress, signal);
       if (read.isComplete || isReleaseDue || batches >= mostBatches) {
         await writing;
@@ -171,23 +217,56 @@ export class StreamSession {
     }
   }
 
+  async #showObservers(rows: RowsToWrite, signal: AbortSignal): Promise<void> {
+    const { observers } = this.#parts;
+    if (observers.size === 0) return;
+    const { changes } = this.#unpack(rows, () => true);
+    for (const observer of [...observers]) await observer(changes, this, signal);
+  }
+
+  /** Turns packed rows into changes, if `isNeeded` is true for one of their tables. */
+  #unpack(rows: RowsToWrite, isNeeded: (table: string) => boolean): RowsToWrite {
+    const { changes, packed } = rows;
+    if (packed === undefined || !packed.some(({ table }) => isNeeded(table))) return rows;
+    const unpacked = packed.flatMap((each) => {
+      const shape = this.shapes.find(({ name }) => name === each.table);
+      return shape === undefined ? [] : unpackChanges(shape.key, each);
+    });
+    return { changes: [...changes, ...unpacked] };
+  }
+
+  /** Leaves out suspended tables, and unpacks the rows that have to be converted. */
+  #select(given: RowsToWrite): RowsToWrite {
+    const skipped = this.#skipped;
+    const rows = this.#unpack(given, (table) => skipped.has(table) || this.converter.has(table));
+    if (skipped.size === 0) return rows;
+    return { ...rows, changes: rows.changes.filter(({ table }) => !skipped.has(table)) };
+  }
+
   async #apply(
-    rows: RowsToWrite,
+    given: RowsToWrite,
     to: string,
     planned: CopyProgress,
     signal: AbortSignal,
   ): Promise<void> {
     const { firstPhase, sink, source, status } = this.#parts;
+    const rows = this.#select(given);
     const { copied, packed } = rows;
     const victims = sink.cascades?.length
       ? await findVictims(sink.cascades, source, rows, signal)
       : { puts: [], tables: [] };
-    const changes = rows.changes.concat(victims.puts);
+    const { changes, refused } = this.converter.convert(rows.changes.concat(victims.puts));
+    if (refused[0] !== undefined && sink.supports?.refusedRows !== true) {
+      throw new CoxswainError('ERR_DATABASE', refused[0].message);
+    }
     const progress = beginCopies(planned, victims.tables, firstPhase);
     const place = { from: this.#cursor, to, progress: writeProgress(progress) };
     // Only a sink that knows them is given packed rows.
     const batch: Batch & PackedBatch = { ...place, changes, copied, packed };
-    this.#rejected = await sink.apply(batch, signal);
+    const before = this.#rejected;
+    this.#rejected = await sink.apply(refused.length > 0 ? { ...batch, refused } : batch, signal);
+    if (this.#rejected > before) this.#retries.noteRejections();
+    if (changes.length + countPacked(rows) > 0) this.#retries.noteChanges();
     this.#cursor = to;
     this.#progress = progress;
     status.apply(changes.length + countPacked(rows), this.#rejected);
@@ -196,7 +275,8 @@ export class StreamSession {
 
   /** Copies tables from the start, while changes go on. */
   async beginCopies(tables: readonly string[] | undefined, signal: AbortSignal): Promise<void> {
-    await this.#begin(tables ?? this.#order, this.#parts.firstPhase, signal);
+    const wanted = tables?.filter((table) => !this.#skipped.has(table));
+    await this.#begin(wanted ?? this.#order, this.#parts.firstPhase, signal);
   }
 
   async #begin(tables: readonly string[], phase: CopyPhase, signal: AbortSignal): Promise<void> {
@@ -215,10 +295,10 @@ export class StreamSession {
     const { clock, pace, source, status } = this.#parts;
     const until = clock.now() + (source.readsAhead === true ? COPY_MS : 0);
     let step: CopyStep = first;
-    let page = await this.#readPage(step, signal);
+    let page = await this.#blame(step, this.#readPage(step, signal));
     for (;;) {
       const progress = advance(this.#progress, step, page.last);
-      const writing = this.#apply(page.rows, this.#cursor, progress, signal);
+      const writing = this.#blame(step, this.#apply(page.rows, this.#cursor, progress, signal));
       pace.count(page.count);
       const next = nextStep(progress, this.#order);
       // A sweep reads the target, which must have the last page then, and may begin other copies.
@@ -229,14 +309,25 @@ export class StreamSession {
         break;
       }
       step = next;
-      [page] = await both(this.#readPage(step, signal), writing);
+      [page] = await both(this.#blame(step, this.#readPage(step, signal)), writing);
     }
     if (!this.#isCopying()) {
       // A row may have been refused only because its parent had not been copied.
-      this.#retryAt = 0;
+      this.#retries.hasten();
       status.enter('running');
     }
     return true;
+  }
+
+  async #blame<T>({ table }: CopyStep, work: Promise<T>): Promise<T> {
+    try {
+      return await work;
+    } catch (error) {
+      if (error instanceof CoxswainError && !error.retryable) {
+        this.failedCopy ??= { table, reason: `the copy of ${table} failed: ${error.message}` };
+      }
+      throw error;
+    }
   }
 
   async #readPage({ after, phase, table }: CopyStep, signal: AbortSignal): Promise<Page> {
@@ -251,7 +342,8 @@ export class StreamSession {
     if (table !== this.#copied) for (const size of [this.#size, this.#copiedSize]) size.reset();
     this.#copied = table;
     const limit = Math.min(this.#copiedSize.rows, pace.mostRows);
-    const page = await copies?.readCopied({ table, after, limit }, signal);
+    const reader = this.converter.has(table) ? undefined : copies;
+    const page = await reader?.readCopied({ table, after, limit }, signal);
     if (page !== undefined) {
       const { last, rows } = page;
       this.#copiedSize.learnBytes(rows.count, rows.lines.length);
@@ -264,16 +356,26 @@ export class StreamSession {
     return { rows: { changes }, count: changes.length, last: keyOf(changes.at(-1)) };
   }
 
-  /** Reads the rows again that the sink has refused, and writes them as they are now. */
-  async retry(signal: AbortSignal): Promise<number> {
-    const { clock, sink, source, stream } = this.#parts;
-    const rejected = await sink.readRejected(stream, signal);
-    for (let at = 0; at < rejected.length; at += RETRIED_AT_ONCE) {
-      const changes = await source.readRows(rejected.slice(at, at + RETRIED_AT_ONCE), signal);
+  /** Writes the rejected rows again. One that succeeds may be what another one waits for. */
+  async retry(signal: AbortSignal): Promise<void> {
+    const { clock, sink, stream } = this.#parts;
+    const startedMs = clock.now();
+    for (let before = Number.POSITIVE_INFINITY; this.#rejected < before; ) {
+      const rejected = await sink.readRejected(stream, signal);
+      if (rejected.length === 0) break;
+      before = Math.min(this.#rejected, rejected.length);
+      await this.rewrite(rejected, signal);
+      if (this.#rejected === 0) break;
+    }
+    this.#retries.finish(startedMs, clock.now());
+  }
+
+  /** Reads these rows from the source, and writes them as they are now. */
+  async rewrite(keys: readonly RowKey[], signal: AbortSignal): Promise<void> {
+    const wanted = keys.filter(({ table }) => !this.#skipped.has(table));
+    for await (const changes of readRowBatches(this.#parts.source, wanted, signal)) {
       await this.#apply({ changes }, this.#cursor, this.#progress, signal);
     }
-    this.#retryAt = clock.now() + RETRY_MS;
-    return this.#rejected;
   }
 }
 

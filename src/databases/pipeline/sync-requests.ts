@@ -12,63 +12,110 @@ export interface SyncWaitOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-interface Request {
-  /** Undefined: it waits until the target has everything. */
-  readonly work: ((session: StreamSession, signal: AbortSignal) => Promise<void>) | undefined;
-  readonly resolve: () => void;
-  readonly reject: (error: CoxswainError) => void;
-}
-
-const RULES: Rules = {
+export const SYNC_WAIT: Rules = {
   signal: SIGNAL,
   timeoutMs: ANY_TIMEOUT_MS,
 };
 
+export type SessionWork<T> = (session: StreamSession, signal: AbortSignal) => Promise<T>;
+
+interface Request {
+  /** Undefined: it waits until the target has everything. */
+  readonly work: SessionWork<unknown> | undefined;
+  /** Whether it fails with errors that a person must correct, instead of waiting for that. */
+  readonly isStrict: boolean;
+  readonly resolve: (value?: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  failures: number;
+}
+
+/** The first such error may only mean that a table has changed, and the next session knows that. */
+const MAX_STRICT_FAILURES = 2;
+
 export class SyncRequests {
   readonly #clock: Clock;
   readonly #wake: () => void;
+  readonly #reason: () => string | undefined;
   readonly #open = new Set<Request>();
+  /** Why no request can be served. */
+  #ended: CoxswainError | undefined;
 
-  /** `wake` is called when there is something to do. */
-  constructor(clock: Clock, wake: () => void) {
+  /** `wake` is called when there is something to do. `reason` says why the stream is held up. */
+  constructor(clock: Clock, wake: () => void, reason: () => string | undefined) {
     this.#clock = clock;
     this.#wake = wake;
+    this.#reason = reason;
   }
 
-  add(call: string, options: SyncWaitOptions, work: Request['work']): Promise<void> {
-    const limits = { clock: this.#clock, rules: RULES };
-    return withWaitOptions(call, options, limits, (signal) => {
-      return new Promise<void>((resolve, reject) => {
-        const remove = () => void this.#open.delete(request);
-        const request: Request = {
-          work,
-          resolve: () => resolve(remove()),
-          reject: (error) => {
-            remove();
-            reject(error);
-          },
-        };
-        this.#open.add(request);
-        whenAborted(signal, remove);
-        this.#wake();
-      });
+  /** Runs the work of a public call within the limits that its caller has set. */
+  limit<T>(
+    call: string,
+    options: SyncWaitOptions,
+    work: (signal: AbortSignal) => Promise<T>,
+    rules: Rules = SYNC_WAIT,
+  ): Promise<T> {
+    const cause = () => {
+      const reason = this.#reason();
+      return reason === undefined ? undefined : new Error(reason);
+    };
+    return withWaitOptions(call, options, { clock: this.#clock, rules, cause }, work);
+  }
+
+  add<T = void>(
+    work: SessionWork<T> | undefined,
+    signal: AbortSignal,
+    isStrict = false,
+  ): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      signal.throwIfAborted();
+      if (this.#ended !== undefined) throw this.#ended;
+      const settle = (how: (value: never) => void) => (value: unknown) => {
+        this.#open.delete(request);
+        leave();
+        how(value as never);
+      };
+      const request = {
+        work,
+        isStrict,
+        failures: 0,
+        resolve: settle(resolve),
+        reject: settle(reject),
+      };
+      const leave = whenAborted(signal, () => request.reject(signal.reason));
+      this.#open.add(request);
+      this.#wake();
     });
   }
 
   /** Takes one step, and settles what was asked for before it. Returns what the step returns. */
   async serve(session: StreamSession, signal: AbortSignal): Promise<boolean> {
     const asked = [...this.#open];
-    for (const { resolve, work } of asked) {
-      if (work === undefined) continue;
-      await work(session, signal);
-      resolve();
+    for (const request of asked) {
+      if (request.work === undefined || !this.#open.has(request)) continue;
+      request.resolve(await request.work(session, signal));
     }
-    const isComplete = await session.step(signal);
-    for (const { resolve, work } of asked) if (isComplete && work === undefined) resolve();
+    const waiting = asked.filter(({ work }) => work === undefined);
+    const isComplete = await session.step(waiting.length > 0, signal);
+    if (isComplete) for (const { resolve } of waiting) resolve();
     return isComplete;
   }
 
-  rejectAll(error: CoxswainError): void {
+  /** Tells strict requests that an attempt has failed, or that a table is suspended. */
+  fail(error: CoxswainError): void {
+    if (error.retryable) return;
+    for (const request of [...this.#open]) {
+      if (request.isStrict && ++request.failures >= MAX_STRICT_FAILURES) request.reject(error);
+    }
+  }
+
+  /** Rejects all requests, and those that come later. */
+  end(error: CoxswainError): void {
+    this.#ended = error;
     for (const { reject } of [...this.#open]) reject(error);
+  }
+
+  /** Takes requests again. */
+  reopen(): void {
+    this.#ended = undefined;
   }
 }

@@ -1,5 +1,5 @@
 // What `TableSync.status` reports.
-import type { Clock } from '../../contracts/index.ts';
+import type { Clock, SuspendedTable } from '../../contracts/index.ts';
 
 export type SyncState =
   | 'idle'
@@ -23,11 +23,14 @@ export interface SyncStatus {
    * - `copying`: whole tables are being copied. Changes are applied as well.
    * - `running`: changes are applied as they come.
    * - `paused`: `pause` was called. The source goes on noting changes.
-   * - `retrying`: the last attempt has failed. `reason` says why; it goes on by itself.
+   * - `retrying`: the last attempt has failed, or a table is suspended. `reason` says why, and it
+   *   continues automatically.
    * - `stopped`: it cannot go on. `reason` says why.
    */
   readonly state: SyncState;
   readonly reason: string | undefined;
+  /** Tables that wait until somebody corrects them, while the others are replicated. */
+  readonly suspended: readonly SuspendedTable[];
   /** When this process had applied everything last. */
   readonly lastSyncTime: Date | undefined;
   /** How many rows this process has written or deleted. */
@@ -48,6 +51,7 @@ export interface SyncStatus {
 }
 
 const MOST_ERRORS = 10;
+const ACTIVE: readonly SyncState[] = ['starting', 'copying', 'running'];
 
 export class StatusKeeper {
   readonly #clock: Clock;
@@ -62,6 +66,8 @@ export class StatusKeeper {
   /** Since when the target has lacked a change, by the clock. */
   #behindSince: number | undefined;
   #retainedBytes: number | undefined;
+  #suspended: readonly SuspendedTable[] = [];
+  #suspendedSince: number | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -72,7 +78,15 @@ export class StatusKeeper {
     this.#reason = undefined;
     if (state === 'paused') this.receive(0);
     // The lag is that of the process that runs the stream.
-    if (state === 'idle') this.#behindSince = undefined;
+    if (state !== 'idle') return;
+    this.#behindSince = undefined;
+    this.suspend([]);
+  }
+
+  suspend(tables: readonly SuspendedTable[]): void {
+    this.#suspended = tables;
+    if (tables.length === 0) this.#suspendedSince = undefined;
+    else this.#suspendedSince ??= this.#clock.now();
   }
 
   /** `ageMs`: how old the oldest of the changes is. */
@@ -85,9 +99,13 @@ export class StatusKeeper {
     this.#refused = rows;
   }
 
+  countRejected(rejected: number): void {
+    this.#rejected = rejected;
+  }
+
   apply(records: number, rejected: number): void {
     this.#recordsSynced += records;
-    this.#rejected = rejected;
+    this.countRejected(rejected);
     this.#behindSince = undefined;
   }
 
@@ -103,19 +121,30 @@ export class StatusKeeper {
   fail(state: 'retrying' | 'stopped', code: string, message: string): void {
     this.#state = state;
     this.#reason = message;
-    this.#errorCount++;
     // Changes that come from now on wait as well, although nobody can count them.
     this.#behindSince ??= this.#clock.now();
+    this.addError(code, message);
+  }
+
+  addError(code: string, message: string): void {
+    this.#errorCount++;
     const error = { time: new Date(this.#clock.wallMs()), code, message };
     this.#recentErrors = [...this.#recentErrors, error].slice(-MOST_ERRORS);
   }
 
   read(): SyncStatus {
-    const since = this.#behindSince;
+    const since = this.#suspendedSince ?? this.#behindSince;
+    const suspended = this.#suspended;
+    const isSuspended = suspended.length > 0 && ACTIVE.includes(this.#state);
     return {
-      ...{ state: this.#state, reason: this.#reason, lastSyncTime: this.#lastSyncTime },
-      ...{ recordsSynced: this.#recordsSynced, errorCount: this.#errorCount },
-      ...{ recentErrors: this.#recentErrors, rejected: this.#rejected + this.#refused },
+      state: isSuspended ? 'retrying' : this.#state,
+      reason: isSuspended ? suspended.map(({ reason }) => reason).join('; ') : this.#reason,
+      suspended,
+      lastSyncTime: this.#lastSyncTime,
+      recordsSynced: this.#recordsSynced,
+      errorCount: this.#errorCount,
+      recentErrors: this.#recentErrors,
+      rejected: this.#rejected + this.#refused,
       retainedBytes: this.#retainedBytes,
       lagMs: since === undefined ? 0 : Math.max(0, Math.round(this.#clock.now() - since)),
     };

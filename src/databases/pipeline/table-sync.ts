@@ -1,27 +1,29 @@
 // Runs one stream from a source to a sink: opens it, keeps it going, and opens it again after an
 // error. A new attempt relies on nothing but what the databases have stored.
-import type {
-  ChangeSink,
-  ChangeSource,
-  Clock,
-  Logger,
-  OpenedSource,
-  RejectedRow,
-} from '../../contracts/index.ts';
+import type { RejectedRow, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import {
-  beginCopies,
-  type CopyPhase,
-  readProgress,
-  writeProgress,
-} from '../shared/copy-progress.ts';
 import { messageOf } from '../shared/database-error.ts';
 import { Pause } from '../shared/pause.ts';
-import type { CopyPace } from './copy-pace.ts';
-import { type CopyReader, StreamSession } from './stream-session.ts';
-import { SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import {
+  CUT_OVER_RULES,
+  type CutOverOptions,
+  type CutOverReport,
+  cutOver,
+} from '../verify/cut-over.ts';
+import type { Probes, StreamAccess } from '../verify/stream-access.ts';
+import {
+  VERIFY_RULES,
+  Verification,
+  type VerifyOptions,
+  type VerifyReport,
+} from '../verify/verify.ts';
+import { type OpenParts, openStream } from './open-stream.ts';
+import { suspensionError } from './prepare-tables.ts';
+import type { ChangeObserver, StreamSession } from './stream-session.ts';
+import { type SessionWork, SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
 import { StatusKeeper, type SyncStatus } from './sync-status.ts';
 import { Watchdog } from './watchdog.ts';
 
@@ -37,20 +39,10 @@ export interface SyncStatements {
   readonly target: string;
 }
 
-export interface TableSyncParts {
-  readonly source: ChangeSource;
-  readonly sink: ChangeSink;
-  readonly stream: string;
-  readonly tables: readonly string[];
-  readonly firstPhase: CopyPhase;
-  readonly sweepMs: number | undefined;
-  /** Whether tables are copied again when changes have been lost. */
-  readonly isResynced: boolean;
+export interface TableSyncParts extends Omit<OpenParts, 'observers' | 'status'> {
+  readonly tables: readonly TableMapping[];
+  readonly probes: Probes;
   readonly pollMs: number;
-  readonly pace: CopyPace;
-  readonly copies?: CopyReader | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
   ddl(signal: AbortSignal): Promise<SyncStatements>;
 }
 
@@ -78,11 +70,18 @@ export class TableSync implements AsyncDisposable {
   /** Why it cannot go on. */
   #stopped: CoxswainError | undefined;
   #lastReason = '';
+  /** How many attempts in a row have failed. */
+  #failures = 0;
   #isPaused = false;
   /** Ends a pause, and the wait after an error. */
   readonly #resumed: Pause;
   /** Resolves when the step that is under way has ended, in whichever way. */
   #step: Promise<unknown> = Promise.resolve();
+  readonly #observers = new Set<ChangeObserver>();
+  /** Tables whose copies have failed since the last probe. */
+  #deferred: readonly SuspendedTable[] = [];
+  /** When the stream is opened again to try its suspended tables, and how often it was. */
+  #probe = { atMs: 0, count: 0 };
 
   /** @internal */
   constructor(parts: TableSyncParts) {
@@ -90,7 +89,11 @@ export class TableSync implements AsyncDisposable {
     this.#status = new StatusKeeper(parts.clock);
     this.#pause = new Pause(parts.clock);
     this.#resumed = new Pause(parts.clock);
-    this.#requests = new SyncRequests(parts.clock, () => this.#pause.wake());
+    this.#requests = new SyncRequests(
+      parts.clock,
+      () => this.#pause.wake(),
+      () => this.#status.read().reason,
+    );
   }
 
   /**
@@ -150,14 +153,20 @@ export class TableSync implements AsyncDisposable {
     const { clock, pollMs } = this.#parts;
     let session = first;
     let fencingToken = token;
-    let failures = 0;
     let watchdog = new Watchdog(clock, signal);
     this.#stopped = undefined;
+    if (!this.#closing.signal.aborted) this.#requests.reopen();
     /** Returns true if there is nothing to do for now. */
     const takeStep = async () => {
+      if (session?.suspended.length && clock.now() >= this.#probe.atMs) {
+        session = undefined;
+        this.#deferred = [];
+      }
       session ??= await this.#open(watchdog.signal, fencingToken);
       fencingToken = session.fencingToken;
-      return (await this.#requests.serve(session, watchdog.signal)) || session.isWaiting;
+      const isComplete = await this.#requests.serve(session, watchdog.signal);
+      if (isComplete) this.#probe.count = 0;
+      return isComplete || session.isWaiting;
     };
     while (!signal.aborted && this.#stopped === undefined) {
       if (this.#isPaused) {
@@ -173,17 +182,18 @@ export class TableSync implements AsyncDisposable {
         this.#step = step.catch(() => undefined);
         const isIdle = await step;
         watchdog.stop();
-        failures = 0;
-        this.#lastReason = '';
+        this.#failures = 0;
+        if (this.#probe.count === 0) this.#lastReason = '';
         if (isIdle) await this.#pause.wait(pollMs, signal);
       } catch (error) {
+        if (session?.failedCopy) this.#deferred = [...this.#deferred, session.failedCopy];
         session = undefined;
         watchdog.end();
         watchdog = new Watchdog(clock, signal);
         if (signal.aborted) break;
         // Another process has the stream now. If this one leads again, it gets a larger token.
         const isFenced = this.#fail(error) === 'ERR_FENCED' && token !== undefined;
-        const delayMs = retryDelayMs(++failures, RETRY, Math.random());
+        const delayMs = retryDelayMs(++this.#failures, RETRY, Math.random());
         if (isFenced) await aborted(signal);
         else await this.#resumed.wait(delayMs, signal);
       }
@@ -213,43 +223,33 @@ export class TableSync implements AsyncDisposable {
     this.#status.fail(isFinal ? 'stopped' : 'retrying', code, message);
     if (isFinal) {
       this.#stopped = known;
-      this.#requests.rejectAll(known);
+      this.#requests.end(known);
       logger.error({ stream, code }, `replication has stopped: ${message}`);
     } else if (message !== this.#lastReason) {
       logger.warn({ stream, code }, `replication has failed and is tried again: ${message}`);
     }
+    this.#requests.fail(known);
     this.#lastReason = message;
     return code;
   }
 
   async #open(signal: AbortSignal, fencingToken: number | undefined): Promise<StreamSession> {
-    const { clock, copies, firstPhase, pace, sink, source, stream, sweepMs } = this.#parts;
-    this.#status.enter('starting');
-    const order = await sink.prepare(await source.describe(signal), signal);
-    const position = await sink.open(stream, fencingToken, signal);
-    const { cursor, incomplete } = await this.#openSource(position.cursor, signal);
-    const progress = beginCopies(readProgress(position.progress), incomplete, firstPhase);
-    if (cursor !== position.cursor || incomplete.length > 0) {
-      const start = { from: position.cursor, to: cursor, progress: writeProgress(progress) };
-      await sink.apply({ ...start, changes: [] }, signal);
+    const { clock, logger, stream } = this.#parts;
+    const parts = { ...this.#parts, status: this.#status, observers: this.#observers };
+    const session = await openStream(parts, { fencingToken, deferred: this.#deferred }, signal);
+    const before = this.#status.read().suspended;
+    this.#status.suspend(session.suspended);
+    if (session.suspended.length === 0) return session;
+    const error = suspensionError(session.suspended);
+    this.#status.addError(error.code, error.message);
+    this.#requests.fail(error);
+    const count = this.#probe.count + 1;
+    this.#probe = { count, atMs: clock.now() + retryDelayMs(count, RETRY, Math.random()) };
+    for (const { reason, table } of session.suspended) {
+      if (before.some((each) => each.reason === reason)) continue;
+      logger.warn({ stream, table }, `${table} is suspended until this is corrected: ${reason}`);
     }
-    const status = this.#status;
-    const parts = { source, sink, clock, stream, firstPhase, sweepMs, pace, copies, status };
-    const { rejected } = position;
-    const start = { fencingToken: position.fencingToken, cursor, progress, order, rejected };
-    return new StreamSession(parts, start);
-  }
-
-  async #openSource(cursor: string | undefined, signal: AbortSignal): Promise<OpenedSource> {
-    const { isResynced, logger, source, stream } = this.#parts;
-    try {
-      return await source.open(cursor, stream, signal);
-    } catch (error) {
-      const isLost = error instanceof CoxswainError && error.code === 'ERR_COMPACTED';
-      if (!isLost || !isResynced) throw error;
-      logger.warn({ stream }, `all tables are copied again: ${error.message}`);
-      return source.open(undefined, stream, signal);
-    }
+    return session;
   }
 
   /**
@@ -279,13 +279,7 @@ export class TableSync implements AsyncDisposable {
 
   /** Copies tables again, all of them by default, while changes go on. */
   async copy(tables?: readonly string[], options: SyncWaitOptions = {}): Promise<void> {
-    const isList = tables === undefined || Array.isArray(tables);
-    if (!isList) throw invalidOption('sync.copy: tables', tables, 'a list of tables');
-    const unknown = tables?.find((name) => !this.#parts.tables.includes(name));
-    if (unknown !== undefined) {
-      const accepted = `one of ${this.#parts.tables.join(', ')}`;
-      throw invalidOption('sync.copy: tables', unknown, accepted);
-    }
+    this.#checkTables('sync.copy', tables);
     return this.#ask('copy', options, (session, signal) => session.beginCopies(tables, signal));
   }
 
@@ -294,20 +288,78 @@ export class TableSync implements AsyncDisposable {
    * refuses. This also happens by itself twice a minute.
    */
   async retry(options: SyncWaitOptions = {}): Promise<number> {
-    await this.#ask('retry', options, async (session, signal) => {
-      await session.retry(signal);
-    });
+    await this.#ask('retry', options, (session, signal) => session.retry(signal));
     return this.#status.read().rejected;
   }
 
-  #ask(
-    call: string,
-    options: SyncWaitOptions,
-    work: Parameters<SyncRequests['add']>[2],
-  ): Promise<void> {
-    if (this.#closing.signal.aborted) return Promise.reject(closed());
-    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
-    return this.#requests.add(`sync.${call}`, options, work);
+  /**
+   * Compares the target with the source while writes continue, and names the rows that differ. Call
+   * it in the process that runs the stream. It rejects if a table cannot be replicated as it is.
+   *
+   * ```js
+   * const { equal, missing, mismatch, extra } = await sync.verify();
+   * ```
+   */
+  verify(options: VerifyOptions = {}): Promise<VerifyReport> {
+    const work = async (signal: AbortSignal) => {
+      this.#checkTables('sync.verify', options.tables);
+      return new Verification(this.#access('sync.verify', signal), options).run();
+    };
+    return this.#requests.limit('sync.verify', options, work, VERIFY_RULES);
+  }
+
+  /**
+   * Resolves when the application can move to the target: it has caught up, every row is equal, and
+   * its sequences are set. Stop the source's writers first. It rejects with ERR_CUT_OVER while they
+   * write, and if rows are rejected or differ. The replication continues until you end it.
+   */
+  cutOver(options: CutOverOptions = {}): Promise<CutOverReport> {
+    const work = async (signal: AbortSignal) =>
+      cutOver(this.#access('sync.cutOver', signal), options);
+    return this.#requests.limit('sync.cutOver', options, work, CUT_OVER_RULES);
+  }
+
+  #access(call: string, signal: AbortSignal): StreamAccess {
+    const { clock, firstPhase, probes, sink, source, tables } = this.#parts;
+    if (sink.findDifferent === undefined) {
+      const message = `${call}: the target cannot be compared: its sink has no findDifferent`;
+      throw new CoxswainError('ERR_INVALID_OPTION', message);
+    }
+    // A table may have just been corrected.
+    this.#probe = { atMs: 0, count: 0 };
+    this.#failures = 0;
+    this.#resumed.wake();
+    return {
+      source,
+      sink,
+      findDifferent: sink.findDifferent.bind(sink),
+      probes,
+      mappings: tables,
+      keepsExtraRows: firstPhase !== 'sweep',
+      clock,
+      signal,
+      run: (work) => this.#requests.add(work, signal, true),
+      caughtUp: () => this.#requests.add(undefined, signal, true),
+      rejected: () => this.rejected(),
+      observe: async (observer, work) => {
+        this.#observers.add(observer);
+        return work().finally(() => this.#observers.delete(observer));
+      },
+    };
+  }
+
+  #checkTables(call: string, tables: readonly string[] | undefined): void {
+    if (tables === undefined) return;
+    if (!Array.isArray(tables)) throw invalidOption(`${call}: tables`, tables, 'a list of tables');
+    const names = this.#parts.tables.map(({ name }) => name);
+    for (const table of tables) {
+      if (names.includes(table)) continue;
+      throw invalidOption(`${call}: tables`, table, `one of ${names.join(', ')}`);
+    }
+  }
+
+  #ask(call: string, options: SyncWaitOptions, work: SessionWork<void> | undefined): Promise<void> {
+    return this.#requests.limit(`sync.${call}`, options, (each) => this.#requests.add(work, each));
   }
 
   /** The rows that the target has refused, and why. Of a `KvSource`, also keys that are no rows. */
@@ -339,7 +391,7 @@ export class TableSync implements AsyncDisposable {
   /** Ends the replication. It continues from the same place when it is started again. */
   async close(): Promise<void> {
     this.#closing.abort(closed());
-    this.#requests.rejectAll(closed());
+    this.#requests.end(closed());
     await this.#running;
   }
 

@@ -7,6 +7,7 @@ import {
   type Rules,
   TEXT,
 } from '../../lib/check-arguments.ts';
+import { CONVERTERS, type Converters } from './converters.ts';
 
 /** A condition in the SQL of the source, or the value that each of some columns must have. */
 export type RowFilter =
@@ -30,6 +31,11 @@ export interface TableOptions {
    */
   readonly where?: RowFilter | undefined;
   /**
+   * Changes values on their way, such as `{ createdAt: 'unixMs' }`. Columns have their names in the
+   * source. Default: the option `convert` of `syncTables`.
+   */
+  readonly convert?: Converters | undefined;
+  /**
    * A column that marks deleted rows: with a value, or with true if it is a boolean. The target
    * does not get these rows. Only for a source in PostgreSQL. Default: every row counts.
    */
@@ -48,6 +54,7 @@ export interface TableMapping {
   /** The name of each chosen column in the target. Undefined: all, with the same names. */
   readonly columns: ReadonlyMap<string, string> | undefined;
   readonly where?: RowFilter | undefined;
+  readonly convert?: Converters | undefined;
   readonly deletedColumn: string | undefined;
   readonly updatedColumn: string;
 }
@@ -73,6 +80,7 @@ const RULES: Rules = {
   to: TEXT,
   columns: COLUMNS,
   where: WHERE,
+  convert: CONVERTERS,
   deletedColumn: TEXT,
   updatedColumn: TEXT,
 };
@@ -97,7 +105,14 @@ function mappingOf(table: unknown): TableMapping {
       throw invalidOption('syncTables: tables', name, 'the name of a table');
     }
   }
-  const mapping = { name: from, target: to, where, deletedColumn, updatedColumn };
+  const mapping = {
+    name: from,
+    target: to,
+    where,
+    convert: options.convert,
+    deletedColumn,
+    updatedColumn,
+  };
   if (columns === undefined) return { ...mapping, columns: undefined };
   const renamed: readonly (readonly [string, string])[] = Array.isArray(columns)
     ? columns.map((name: string) => [name, name])

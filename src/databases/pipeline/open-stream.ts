@@ -1,0 +1,79 @@
+// Opens a stream: checks the tables, claims the stream at the sink, and continues the source from
+// the cursor that the sink has stored.
+import type { Logger, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { type ConvertOptions, RowConverter } from '../shared/converters.ts';
+import {
+  beginCopies,
+  readProgress,
+  suspendCopies,
+  writeProgress,
+} from '../shared/copy-progress.ts';
+import type { Objections } from './objections.ts';
+import { prepareTables } from './prepare-tables.ts';
+import { type SessionParts, StreamSession } from './stream-session.ts';
+
+export interface OpenParts extends SessionParts {
+  /** Whether tables are copied again when changes have been lost. */
+  readonly isResynced: boolean;
+  readonly converters: ConvertOptions;
+  readonly objections: Objections;
+  readonly logger: Logger;
+}
+
+export interface OpenRequest {
+  readonly fencingToken: number | undefined;
+  /** Tables whose copies have just failed. Their changes are applied, but their copies wait. */
+  readonly deferred: readonly SuspendedTable[];
+}
+
+export async function openStream(
+  parts: OpenParts,
+  { deferred, fencingToken }: OpenRequest,
+  signal: AbortSignal,
+): Promise<StreamSession> {
+  const { firstPhase, objections, sink, source, status, stream } = parts;
+  status.enter('starting');
+  // Without a sweep, nothing would make up for the deletes that a suspended table has skipped.
+  const isPartial = firstPhase === 'sweep';
+  const { description, order, suspended } = await prepareTables(source, sink, isPartial, signal);
+  const hasCursor = await sink.hasCursor?.(stream, signal);
+  if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);
+  const position = await sink.open(stream, fencingToken, signal);
+  objections.raise(description, sink, position.cursor !== undefined);
+  const { cursor, incomplete } = await openSource(parts, position.cursor, signal);
+  const skipped = suspended.map(({ table }) => table);
+  const stored = readProgress(position.progress);
+  const progress = suspendCopies(beginCopies(stored, incomplete, firstPhase), skipped);
+  const text = writeProgress(progress);
+  if (cursor !== position.cursor || incomplete.length > 0 || text !== writeProgress(stored)) {
+    await sink.apply({ from: position.cursor, to: cursor, progress: text, changes: [] }, signal);
+  }
+  const waiting = deferred.filter(({ table }) => !skipped.includes(table));
+  return new StreamSession(parts, {
+    fencingToken: position.fencingToken,
+    cursor,
+    progress,
+    rejected: position.rejected,
+    description,
+    order: order.filter((name) => ![...suspended, ...waiting].some(({ table }) => table === name)),
+    suspended,
+    deferred: waiting,
+    converter: new RowConverter(parts.converters, description.tables),
+  });
+}
+
+async function openSource(
+  { isResynced, logger, source, stream }: OpenParts,
+  cursor: string | undefined,
+  signal: AbortSignal,
+): Promise<OpenedSource> {
+  try {
+    return await source.open(cursor, stream, signal);
+  } catch (error) {
+    const isLost = error instanceof CoxswainError && error.code === 'ERR_COMPACTED';
+    if (!isLost || !isResynced) throw error;
+    logger.warn({ stream }, `all tables are copied again: ${error.message}`);
+    return source.open(undefined, stream, signal);
+  }
+}

@@ -1,0 +1,44 @@
+// Decides when rejected rows are tried again. A row often waits for another one, such as its
+// parent, so a change is a reason to try again. But there may be very many rejected rows, and
+// trying them must not take most of the stream's time.
+
+/** How often they are tried while nothing changes. */
+const INTERVAL_MS = 30_000;
+/** A retry that takes no longer is repeated whenever it may help. */
+const CHEAP_MS = 250;
+/** A longer one is followed by a rest of so many times its duration. */
+const REST_FACTOR = 10;
+
+export class RetrySchedule {
+  #dueAt = Number.NEGATIVE_INFINITY;
+  #restUntil = Number.NEGATIVE_INFINITY;
+  #hasChanges = false;
+
+  /** Rows were written, which may be what a rejected row waits for. */
+  noteChanges(): void {
+    this.#hasChanges = true;
+  }
+
+  /**
+   * A transaction may have been divided, so its other rows are probably what the first ones need.
+   */
+  hasten(): void {
+    this.#dueAt = Number.NEGATIVE_INFINITY;
+  }
+
+  isDue(nowMs: number, isAwaited: boolean): boolean {
+    return nowMs >= this.#dueAt || (isAwaited && this.#hasChanges && nowMs >= this.#restUntil);
+  }
+
+  /** New rows were rejected. */
+  noteRejections(): void {
+    this.#dueAt = Math.min(this.#dueAt, this.#restUntil);
+  }
+
+  finish(startedMs: number, nowMs: number): void {
+    const tookMs = nowMs - startedMs;
+    this.#restUntil = nowMs + (tookMs <= CHEAP_MS ? 0 : tookMs * REST_FACTOR);
+    this.#dueAt = Math.max(nowMs + INTERVAL_MS, this.#restUntil);
+    this.#hasChanges = false;
+  }
+}

@@ -1,0 +1,152 @@
+// `sync.cutOver`: makes sure that an application can move from the source to the target.
+import type { RowKey, TableShape } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import { FUNCTION, MAX_TIMER_MS, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import type { ChangeObserver } from '../pipeline/stream-session.ts';
+import { SYNC_WAIT, type SyncWaitOptions } from '../pipeline/sync-requests.ts';
+import { bothSides, type StreamAccess } from './stream-access.ts';
+import { Verification, type VerifyOptions, type VerifyReport } from './verify.ts';
+
+export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'onProgress'> {
+  /** For how long at least no row of the source may change, in ms. Default 2000. */
+  readonly quietMs?: number | undefined;
+}
+
+/** A column of the target that takes its values from a sequence or a counter. */
+export interface SequencePosition {
+  /** The table, by the name that the host gave to it. */
+  readonly table: string;
+  /** The column's name in the target. */
+  readonly column: string;
+  /** New rows get numbers after this one. */
+  readonly last: string;
+}
+
+export interface CutOverReport {
+  /** How many rows were compared. All are equal. */
+  readonly rows: number;
+  readonly sequences: readonly SequencePosition[];
+}
+
+export const CUT_OVER_RULES: Rules = {
+  ...SYNC_WAIT,
+  quietMs: wholeNumber(0, MAX_TIMER_MS),
+  onProgress: FUNCTION,
+};
+
+/** How often the stream is asked for changes while the source has to be quiet. */
+const LOOK_MS = 100;
+
+export async function cutOver(
+  access: StreamAccess,
+  { onProgress, quietMs = 2000 }: CutOverOptions,
+): Promise<CutOverReport> {
+  const { clock, signal } = access;
+  await access.caughtUp();
+  const shapes = await access.run(async (session, each) => {
+    await session.retry(each);
+    return session.shapes;
+  });
+  await refuseRejected(access);
+  let written: string | undefined;
+  // Changes that leave the target as it is do not count, such as those outside `where`.
+  const watch: ChangeObserver = async (changes, session, each) => {
+    written ??= changes.find(({ type }) => type === 'truncate')?.table;
+    if (written !== undefined) return;
+    const converted = session.converter.convert(changes);
+    const different = await access.findDifferent(converted.changes, each);
+    written = (different[0] ?? converted.refused[0])?.table;
+  };
+  const refuseWritten = () => {
+    if (written !== undefined) throw stillWritten(`a row of ${written} has just changed`);
+  };
+  return access.observe(watch, async () => {
+    const quietUntil = clock.now() + quietMs;
+    await refuseOpenWrites(access, shapes);
+    const report = await new Verification(access, {
+      onProgress: (progress) => {
+        refuseWritten();
+        onProgress?.(progress);
+      },
+    }).run();
+    while (written === undefined && report.equal && clock.now() < quietUntil) {
+      await pause(clock, Math.min(LOOK_MS, quietUntil - clock.now()), signal);
+      await access.caughtUp();
+    }
+    refuseWritten();
+    await refuseRejected(access);
+    refuseDifferences(report);
+    const sequences = await advanceSequences(access, shapes);
+    // In this order, a transaction is seen whether it commits before, between or after the two.
+    await refuseOpenWrites(access, shapes);
+    await access.caughtUp();
+    refuseWritten();
+    return { rows: report.rows, sequences };
+  });
+}
+
+function textOf({ key, table }: RowKey): string {
+  return `${table} ${JSON.stringify(key).slice(0, 200)}`;
+}
+
+function refusal(message: string, isRetryable: boolean, cause?: unknown): CoxswainError {
+  const details = { retryable: isRetryable, ...(cause === undefined ? undefined : { cause }) };
+  return new CoxswainError('ERR_CUT_OVER', `sync.cutOver: ${message}`, details);
+}
+
+function stillWritten(sign: string): CoxswainError {
+  return refusal(`the source is still being written: ${sign}. Stop its writers first`, true);
+}
+
+async function refuseRejected(access: StreamAccess): Promise<void> {
+  const rows = await access.rejected();
+  const [first] = rows;
+  if (first === undefined) return;
+  const example = `such as ${textOf(first)}: ${first.message}`;
+  throw refusal(`rejected() lists ${rows.length} of the rows, ${example}`, false);
+}
+
+function refuseDifferences(report: VerifyReport): void {
+  const rows = [...report.missing, ...report.mismatch, ...report.extra];
+  const [first] = rows;
+  if (first === undefined) return;
+  const count = `${report.isTruncated ? 'over ' : ''}${rows.length}`;
+  const remedy = 'verify({ repair: true }) writes them again';
+  const message = `the target differs in ${count} of the rows, such as ${textOf(first)}; ${remedy}`;
+  throw refusal(message, false, report);
+}
+
+async function refuseOpenWrites(
+  { mappings, probes, run }: StreamAccess,
+  shapes: readonly TableShape[],
+): Promise<void> {
+  for (const shape of shapes) {
+    const [table] = bothSides(shape, mappings);
+    // Others may go on writing the rows that are not replicated.
+    if (table.mapping?.where !== undefined) continue;
+    if (await run(async (_, signal) => probes.source?.hasOpenWrites(table, signal))) {
+      throw stillWritten(`a transaction that writes to ${shape.name} is open`);
+    }
+  }
+}
+
+async function advanceSequences(
+  { mappings, probes, signal }: StreamAccess,
+  shapes: readonly TableShape[],
+): Promise<readonly SequencePosition[]> {
+  const positions: SequencePosition[] = [];
+  for (const shape of shapes) {
+    const [from, to] = bothSides(shape, mappings);
+    const inSource = await probes.source?.readSequences(from, signal);
+    const used = new Map<string, bigint>();
+    for (const [at, column] of to.columns.entries()) {
+      const last = inSource?.get(from.columns[at] ?? '');
+      if (last !== undefined) used.set(column, last);
+    }
+    for (const [column, last] of (await probes.target?.advanceSequences(to, used, signal)) ?? []) {
+      positions.push({ table: shape.name, column, last: String(last) });
+    }
+  }
+  return positions;
+}
