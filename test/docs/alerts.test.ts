@@ -41,6 +41,7 @@ test('the table of readings has all of them', async () => {
   sync.recordStart('one', { peer: 'eu', direction: 'pull' });
   sync.recordProgress('one', { cursor: 1, target: 1 });
   sync.recordSuccess('one');
+  sync.recordContact('eu', { isPaused: false, heardAt: 0 });
   const none = { missing: [], mismatch: [], extra: [], isTruncated: false, repaired: 0 };
   sync.recordCheck({ site: 'eu', equal: true, ...none });
   const task = { id: 'task-1', site: 'eu', cursor: 0, from: 0, failures: 0, updatedAt: 0 };

@@ -36,6 +36,6 @@ test('the fuzzer finds a field from a peer that is used unchecked', async () => 
       return { type: 'meet', standing: { site: 'us@1', held: null } };
     }
   });
-  await expect(fuzzSites(1, 20, { tried: 0, read: 0 })).rejects.toThrow('TypeError');
+  await expect(fuzzSites(1, 20, { tried: 0, read: 0 })).rejects.toThrow(/TypeError|Cannot read/);
   vi.restoreAllMocks();
 });

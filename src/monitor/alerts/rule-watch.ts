@@ -49,6 +49,8 @@ export interface RuleReading {
 export type ReadingsOf = ReadonlyMap<string | undefined, number | 'gone'>;
 
 interface Watched {
+  /** The subject's name, as alerts show it. */
+  readonly of: string | undefined;
   state: AlertState;
   readonly window: ReadingWindow | undefined;
   alert: Alert | undefined;
@@ -92,7 +94,7 @@ export class RuleWatch {
     { nowMs, wallMs }: Moment,
   ): AlertChange | undefined {
     const { rule } = this;
-    const watched = this.#watched.get(of) ?? createWatched(rule);
+    const watched = this.#watched.get(of) ?? createWatched(rule, of);
     this.#watched.set(of, watched);
     const { alert: before, window } = watched;
     const value = window === undefined ? reading : summarise(window, reading, nowMs);
@@ -105,7 +107,7 @@ export class RuleWatch {
     const firedAt = before?.firedAt ?? wallMs;
     const now = {
       rule,
-      of: of === undefined ? of : printable(String(of)),
+      of: watched.of,
       value: watched.value,
       firedAt,
     };
@@ -118,9 +120,10 @@ export class RuleWatch {
   }
 }
 
-function createWatched(rule: AlertRule): Watched {
+function createWatched(rule: AlertRule, subject: string | undefined): Watched {
+  const of = subject === undefined ? subject : printable(String(subject));
   const window = rule.over && new ReadingWindow(rule.over);
-  return { state: calmAlert(rule), window, alert: undefined, value: undefined };
+  return { of, state: calmAlert(rule), window, alert: undefined, value: undefined };
 }
 
 function summarise(

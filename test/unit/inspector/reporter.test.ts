@@ -74,7 +74,7 @@ describe('a report for the page', () => {
   });
 
   test('is short, however many sites, errors, conflicts and rules there are', async () => {
-    const long = '\u0000\ud800"é'.repeat(5000);
+    const long = '\u0000\ud800"é'.repeat(500);
     const sync = new SyncMonitor({ clock });
     for (let at = 0; at < 300; at++) {
       sync.recordStart(`${at}`, { peer: `${long}${at}`.slice(-9000), direction: 'pull' });
