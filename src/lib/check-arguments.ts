@@ -126,5 +126,6 @@ function textOf(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 80));
   if (typeof value === 'function') return 'a function';
   if (Array.isArray(value)) return 'a list';
+  if (isObject(value) && typeof Reflect.get(value, 'then') === 'function') return 'a promise';
   return isObject(value) ? 'an object' : String(value);
 }

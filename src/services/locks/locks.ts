@@ -200,6 +200,7 @@ export class Locks {
     name: string | readonly string[],
     options: AcquireOptions,
   ): Promise<Tenure> {
+    for (const each of Array.isArray(name) ? name : []) checkArgument(`${call}: name`, each, NAME);
     checkArgument(`${call}: name`, name, NAMES);
     checkOptions(call, options, ACQUIRE_RULES);
     return new Tenure(await this.#parts.acquirer.acquire([name].flat(), options));

@@ -65,7 +65,7 @@ test.each([[[]], [['a', '']], [['a', 5]], [new Array(2)]])(
   'the names %j are refused',
   async (names) => {
     const { locks } = (await LeaseWorld.create()).process();
-    await expect(locks.acquire(names as string[])).rejects.toThrow(/acquire: name is a list/);
+    await expect(locks.acquire(names as string[])).rejects.toThrow(/^acquire: name is /);
   },
 );
 
@@ -141,4 +141,10 @@ test('a reentrant call does not begin under a lock that was lost', async () => {
   await world.clock.advance(200);
   expect([await failure, inner.mock.calls]).toMatchObject([{ code: 'ERR_LEASE_LOST' }, []]);
   expect(world.line('lock')).toEqual([0, 0]);
+});
+
+test('an error names the id that is no text, and a forgotten await', async () => {
+  const { locks } = (await LeaseWorld.create()).process();
+  await expect(locks.run(['a', 7], () => 0)).rejects.toThrow('run: name is 7;');
+  await expect(locks.run('a', Promise.resolve())).rejects.toThrow('run: work is a promise;');
 });
