@@ -80,7 +80,7 @@ test('a codec that returns no bytes does not delete the key', async () => {
 test.each([
   [{ namespase: 'n' }, /no option 'namespase'/],
   [{ namespace: 5 }, /namespace is 5/],
-  [{ proposer: Promise.resolve() }, /proposer is an object; accepted: .*propose/],
+  [{ proposer: Promise.resolve() }, /proposer is a promise; accepted: .*propose/],
   [{ codec: { encode: () => Buffer.of() } }, /codec is an object; accepted: .*decode/],
   [{ machine: {} }, /machine/],
   [{ by: 5 }, /by is 5/],
