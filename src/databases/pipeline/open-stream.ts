@@ -25,17 +25,19 @@ export interface OpenRequest {
   readonly fencingToken: number | undefined;
   /** Tables whose copies have just failed. Their changes are applied, but their copies wait. */
   readonly deferred: readonly SuspendedTable[];
+  /** False while the host waits for the start, and can be told of a fault by an error. */
+  readonly maySuspend: boolean;
 }
 
 export async function openStream(
   parts: OpenParts,
-  { deferred, fencingToken }: OpenRequest,
+  { deferred, fencingToken, maySuspend }: OpenRequest,
   signal: AbortSignal,
 ): Promise<StreamSession> {
   const { firstPhase, objections, sink, source, status, stream } = parts;
   status.enter('starting');
   // Without a sweep, nothing would make up for the deletes that a suspended table has skipped.
-  const isPartial = firstPhase === 'sweep';
+  const isPartial = maySuspend && firstPhase === 'sweep';
   const { description, order, suspended } = await prepareTables(source, sink, isPartial, signal);
   const hasCursor = await sink.hasCursor?.(stream, signal);
   if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);

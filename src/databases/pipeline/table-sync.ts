@@ -110,7 +110,7 @@ export class TableSync implements AsyncDisposable {
   /** Resolves once both databases are open; then it goes on by itself. @internal */
   async start(): Promise<void> {
     const { signal } = this.#closing;
-    const session = await this.#open(signal, undefined);
+    const session = await this.#open(signal, undefined, false);
     // The error is in `status`, and `caughtUp` rejects with it.
     void this.#begin(() => this.#goOn(signal, undefined, session), signal);
   }
@@ -233,10 +233,18 @@ export class TableSync implements AsyncDisposable {
     return code;
   }
 
-  async #open(signal: AbortSignal, fencingToken: number | undefined): Promise<StreamSession> {
+  async #open(
+    signal: AbortSignal,
+    fencingToken: number | undefined,
+    maySuspend = true,
+  ): Promise<StreamSession> {
     const { clock, logger, stream } = this.#parts;
     const parts = { ...this.#parts, status: this.#status, observers: this.#observers };
-    const session = await openStream(parts, { fencingToken, deferred: this.#deferred }, signal);
+    const session = await openStream(
+      parts,
+      { fencingToken, deferred: this.#deferred, maySuspend },
+      signal,
+    );
     const before = this.#status.read().suspended;
     this.#status.suspend(session.suspended);
     if (session.suspended.length === 0) return session;
