@@ -230,13 +230,12 @@ describe.skipIf(mariadb === undefined)('a source in MariaDB or MySQL', () => {
     expect(rows('moved')).toEqual(['1,3']);
   });
 
-  test('writes go on when the table of change records is gone', async () => {
+  test('writes go on and arrive when the table of change records is dropped', async () => {
     await run('create table alone (id int primary key)');
-    const { sync } = await start(['alone']);
-    await sync.pause();
-    await run('rename table coxswain_change to hidden; insert into alone values (1)');
-    await run('rename table hidden to coxswain_change');
-    expect(await select('select * from alone')).toEqual(['1']);
+    const { rows, sync } = await start(['alone']);
+    await run('drop table coxswain_change; insert into alone values (1)');
+    await sync.caughtUp();
+    expect(rows('alone')).toEqual(['1']);
   });
 
   test('a truncated table is copied again, and the others are not', async () => {

@@ -22,6 +22,8 @@ interface Database {
   /** Names are in double quotes. */
   run(statements: string): Promise<unknown>;
   countTriggers(table: string): Promise<number>;
+  /** Locks a table against readers. Resolves with a function that unlocks it. */
+  lock?(table: string): Promise<() => Promise<void>>;
   close(): Promise<unknown>;
 }
 
@@ -32,6 +34,11 @@ async function openPostgres(): Promise<Database> {
     from: fromPg(from),
     run: (statements) => from.query(statements),
     countTriggers: async (table) => (await from.query(text, [table])).rows.length,
+    lock: async (table) => {
+      const client = await from.connect();
+      await client.query(`begin; lock table ${table}`);
+      return () => client.query('commit').then(() => client.release());
+    },
     close,
   };
 }
@@ -45,6 +52,11 @@ async function openMysql(): Promise<Database> {
     run: (statements) => pool.query(statements),
     countTriggers: async (table) =>
       Object((await pool.query(`show triggers like '${table}'`))[0]).length,
+    lock: async (table) => {
+      const connection = await pool.getConnection();
+      await connection.query(`lock tables ${table} write`);
+      return () => connection.query('unlock tables').then(() => connection.release());
+    },
     close: drop,
   };
 }
@@ -213,6 +225,20 @@ for (const { isPresent, name, open } of DIALECTS) {
       while (!read.changes.some(({ table }) => table === 'urgent'))
         read = await source.read(signal);
       expect(read.isComplete).toBe(false);
+      await source.forget(cursor, signal);
+    });
+
+    test.skipIf(name.startsWith('SQLite'))('lets other tables pass a locked one', async () => {
+      await run('create table shut (id int primary key); create table free (id int primary key)');
+      const source = sourceOf(['shut', 'free']);
+      await source.describe(signal);
+      const { cursor } = await source.open(undefined, 'locked', signal);
+      await run('insert into shut values (1); insert into free values (1)');
+      const unlock = await database.lock?.('shut');
+      const passed = await source.read(signal).finally(unlock);
+      expect(passed).toMatchObject({ changes: [{ table: 'free' }], isComplete: false });
+      const { changes, isComplete } = await source.read(signal);
+      expect([changes[0]?.table, isComplete]).toEqual(['shut', true]);
       await source.forget(cursor, signal);
     });
 

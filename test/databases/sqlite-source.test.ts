@@ -38,6 +38,19 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a source in SQLite, with $name'
     expect(file.prepare('select n from tags').all()).toMatchObject([{ n: 3 }]);
   });
 
+  test('a row for which the condition fails is listed, and the others arrive', async () => {
+    const file = open(':memory:');
+    file.exec(`create table docs (id integer primary key, body text);
+      insert into docs values (1, 'no JSON'), (2, '1')`);
+    const tables = [{ from: 'docs', where: "json_extract(body, '$') = 1" }];
+    const { rows, sync } = await follow({ from: fromSqlite(file), tables });
+    expect([rows('docs'), await sync.rejected()]).toMatchObject([['2,1'], [{ key: { id: '1' } }]]);
+    file.exec("update docs set body = '1'");
+    await sync.caughtUp();
+    expect([rows('docs'), await sync.rejected()]).toEqual([['1,1', '2,1'], []]);
+    await sync.close();
+  });
+
   test('a row whose key is an empty blob arrives', async () => {
     const file = open(':memory:');
     file.exec('create table hashes (k blob primary key)');

@@ -10,7 +10,7 @@ import { errorNumberOf } from './from-mysql2.ts';
 import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
 import { readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
-import { type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
+import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
 
 export interface InstalledTrigger {
   readonly name: string;
@@ -26,11 +26,25 @@ const CHANGE_TABLE = "concat('`', replace(database(), '`', '``'), '`.`coxswain_c
 const WRITES_HERE = `(event_object_schema = database()
   or locate(${CHANGE_TABLE}, action_statement) > 0)`;
 
-const LOCK_WAIT_TIMEOUT = 1205;
+export const LOCK_WAIT_TIMEOUT = 1205;
 const NO_SUCH_TRIGGER = 1360;
 const NEEDS_SUPER = 1419;
 const DENIED = 1142;
 const MAX_TRIES = 8;
+
+async function hasTable(connection: SqlConnection, name: string): Promise<boolean> {
+  const text = `select 1 from information_schema.tables
+    where table_schema = database() and table_name = ?`;
+  return (await connection.query(text, [name])).rows.length > 0;
+}
+
+/** Readers that exist without the table of change records have missed changes, and get a mark. */
+export async function createTables(connection: SqlConnection): Promise<void> {
+  const hasReaders = await hasTable(connection, 'coxswain_reader');
+  if (hasReaders && (await hasTable(connection, 'coxswain_change'))) return;
+  if (hasReaders) await connection.query('update coxswain_reader set done = -2');
+  for (const statement of MYSQL_TABLES) await connection.query(statement);
+}
 
 /** The triggers of a reader in these databases. */
 export async function readTriggers(
@@ -175,9 +189,8 @@ export class MysqlInstaller {
   /** Removes a reader, and the tables of change records after the last one. */
   uninstall(reader: string | undefined, signal: AbortSignal): Promise<void> {
     return this.whenFree(MAX_TRIES, signal, async (connection) => {
-      const exists = `select 1 from information_schema.tables
-        where table_schema = database() and table_name = 'coxswain_reader'`;
-      if ((await connection.query(exists)).rows.length === 0) return;
+      if (!(await hasTable(connection, 'coxswain_reader'))) return;
+      await createTables(connection);
       if (reader !== undefined) await removeReader(connection, reader);
       const { rows } = await connection.query('select id from coxswain_reader limit 1');
       if (rows.length === 0) await connection.query('drop table coxswain_change, coxswain_reader');

@@ -34,11 +34,11 @@ export async function readState(
     const triggers = JSON.stringify(own.map(({ created, name }) => [name, created]));
     return [table.shape.name, `${hashText(triggers)}/${table.layout}`];
   });
-  const traits = tables.map(({ cascades, mapping, shape }, at) => {
+  const traits = tables.map(({ cascades, expressions, mapping, shape }, at) => {
     const above = installed
       .filter(({ table }) => cascades.some(({ parent }) => isSameTable(parent, table)))
       .map((trigger) => `t${hashText(JSON.stringify(trigger))}`);
-    const key = `k${hashText(JSON.stringify(shape.key))}`;
+    const key = `k${hashText(JSON.stringify([shape.key, expressions]))}`;
     const start = server.start === undefined ? [] : [`s${server.start}`];
     return [shape.name, [mappingTrait(mapping), key, ...above, ...(storage[at] ?? []), ...start]];
   });

@@ -34,6 +34,8 @@ export interface MysqlTable extends MysqlTableName {
   /** The foreign keys whose actions may reach this table, directly or through others. */
   readonly cascades: readonly ForeignKey[];
   readonly engine: string;
+  /** Those of the generated columns that are replicated. */
+  readonly expressions: readonly string[];
   /** It differs once the table has other columns, cascades, or another condition. */
   readonly layout: string;
 }
@@ -45,7 +47,7 @@ const FIND = `
   select table_schema, table_name, table_type, engine from information_schema.tables ${OF_TABLE}`;
 const COLUMNS = `
   select ${COLUMN_FIELDS}, character_maximum_length, numeric_precision, numeric_scale,
-    column_key = 'PRI'
+    column_key = 'PRI', generation_expression
   from information_schema.columns ${OF_TABLE} order by ordinal_position`;
 /** The fields before this one make up the layout. */
 const IS_PRIMARY = 10;
@@ -101,6 +103,7 @@ export async function readMysqlTable(
     key,
     cascades,
     engine: String(engine),
+    expressions: relevant.flatMap((row) => (row.at(-1) ? [`${row[0]} ${row.at(-1)}`] : [])),
     layout: layout + conditionSuffix(condition) + reached,
   };
 }

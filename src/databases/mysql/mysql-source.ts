@@ -22,12 +22,14 @@ import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
-import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlDatabase, SqlResult } from '../shared/sql-database.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
-import { MysqlInstaller, removeReader } from './mysql-installer.ts';
+import { errorNumberOf } from './from-mysql2.ts';
+import { quoteMysqlText } from './mysql-catalog.ts';
+import { createTables, LOCK_WAIT_TIMEOUT, MysqlInstaller, removeReader } from './mysql-installer.ts';
 import {
   isIntact,
   type MysqlLayouts,
@@ -45,6 +47,11 @@ interface MysqlCursor extends MysqlLayouts {
   /** How many batches this reader has deleted when the sink has everything up to here. */
   readonly done: number;
   readonly unreadable?: readonly RejectedRow[] | undefined;
+}
+
+interface MysqlBatch extends Pick<ChangedRows, 'changes' | 'isComplete'> {
+  /** The change records: id, table, key and age. */
+  readonly rows: SqlResult['rows'];
 }
 
 export interface MysqlSourceOptions {
@@ -131,7 +138,7 @@ export class MysqlSource implements ChangeSource {
     if (cursor !== undefined && known === undefined) throw this.#lost('another source wrote it');
     const reader = known?.mysqlReader ?? randomBytes(8).toString('hex');
     const done = await withConnection(database, signal, async (connection) => {
-      for (const statement of MYSQL_TABLES) await connection.query(statement);
+      await createTables(connection);
       if (known !== undefined) return resume(connection, known);
       const text = 'insert into coxswain_reader (id, stream) values (?, ?)';
       await connection.query(text, [reader, stream]);
@@ -189,35 +196,18 @@ export class MysqlSource implements ChangeSource {
 
   async read(signal: AbortSignal): Promise<ChangedRows> {
     const { database } = this.#options;
-    const limit = this.#size.rows;
     return withConnection(database, signal, async (connection) => {
       const cursor = await this.#deleteTaken(connection);
       // All queries see the same state, so a transaction arrives whole if it fits into a batch.
       await connection.query('set transaction isolation level repeatable read');
       await connection.query('start transaction read only');
-      const select = `select cast(id as char), tab, row_key,
-          cast(timestampdiff(microsecond, at, now(6)) / 1000 as char)
-        from coxswain_change where reader = '${cursor.mysqlReader}' order by id`;
-      const recorded = (await connection.query(`${select} limit ${limit + 1}`)).rows;
-      const rows = recorded.slice(0, limit);
-      const newest = this.#backlog.isLongAfter(recorded.length <= limit)
-        ? (await connection.query(`${select} desc limit ${NEWEST_RECORDS}`)).rows
-        : [];
-      const busy = new Set([GAP, ...rows.map(([, tab]) => tab)]);
-      const all = [...rows, ...this.#backlog.overtaking(newest, busy)];
-      const keysOf = (table: string) =>
-        all.filter(([, tab]) => tab === table).map(([, , key]) => String(key));
-      const parts: (readonly Change[])[] = [];
-      for (const table of this.#tables) {
-        const reading = { connection, table, unreadable: this.#unreadable };
-        parts.push(await readRecorded(reading, keysOf(table.shape.name)));
-      }
+      const { isComplete, rows, ...read } = await this.#readBatch(connection, []);
       await connection.query('commit');
-      const changes = this.#unreadable.settle(parts.flat());
+      const changes = this.#unreadable.settle(read.changes);
       if (changes.length > 0) this.#size.learn(changes);
       else this.#size.learnBytes(rows.length, 0);
       // A table with a gap loses its layout, in the cursor as well: the next check finds that.
-      const gaps = keysOf(GAP).flatMap((tables): readonly string[] => JSON.parse(tables));
+      const gaps = keysOf(rows, GAP).flatMap((tables): readonly string[] => JSON.parse(tables));
       const layouts = Object.entries(cursor.layouts).filter(([table]) => !gaps.includes(table));
       this.#cursor = { ...cursor, layouts: Object.fromEntries(layouts) };
       // A batch without changes is not always stored by the sink, and so is not counted.
@@ -226,10 +216,38 @@ export class MysqlSource implements ChangeSource {
       return {
         changes,
         to: this.#write({ ...this.#cursor, done }),
-        isComplete: recorded.length <= limit && gaps.length === 0,
+        isComplete: isComplete && gaps.length === 0,
         ageMs: Number(rows[0]?.[3] ?? 0),
       };
     });
+  }
+
+  /** The records of a table that a migration has locked stay in the queue, and others pass them. */
+  async #readBatch(connection: SqlConnection, locked: readonly MysqlTable[]): Promise<MysqlBatch> {
+    const limit = this.#size.rows;
+    const skipped = locked.map(({ shape }) => `and tab <> ${quoteMysqlText(shape.name)}`);
+    const select = `select cast(id as char), tab, row_key,
+        cast(timestampdiff(microsecond, at, now(6)) / 1000 as char) from coxswain_change
+      where reader = '${this.#opened().mysqlReader}' ${skipped.join(' ')} order by id`;
+    const recorded = (await connection.query(`${select} limit ${limit + 1}`)).rows;
+    const rows = recorded.slice(0, limit);
+    const newest = this.#backlog.isLongAfter(recorded.length <= limit)
+      ? (await connection.query(`${select} desc limit ${NEWEST_RECORDS}`)).rows
+      : [];
+    const busy = new Set(rows.map(([, tab]) => tab));
+    const all = [...rows, ...this.#backlog.overtaking(newest, busy)];
+    const parts: (readonly Change[])[] = [];
+    for (const table of this.#tables) {
+      const reading = { connection, table, unreadable: this.#unreadable };
+      try {
+        parts.push(await readRecorded(reading, keysOf(all, table.shape.name)));
+      } catch (error) {
+        if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT) throw error;
+        return this.#readBatch(connection, [...locked, table]);
+      }
+    }
+    const isComplete = recorded.length <= limit && locked.length === 0;
+    return { changes: parts.flat(), rows, isComplete };
   }
 
   async #deleteTaken(connection: SqlConnection): Promise<MysqlCursor> {
@@ -363,6 +381,10 @@ export class MysqlSource implements ChangeSource {
   }
 }
 
+function keysOf(records: SqlResult['rows'], table: string): readonly string[] {
+  return records.filter(([, tab]) => tab === table).map(([, , key]) => String(key));
+}
+
 /** The id of the reader is written into statements, so it must be one that `open` has made. */
 function readCursor(text: string): MysqlCursor | undefined {
   const cursor: Partial<MysqlCursor> = JSON.parse(text);
@@ -373,6 +395,7 @@ function readCursor(text: string): MysqlCursor | undefined {
 async function resume(connection: SqlConnection, known: MysqlCursor): Promise<number | string> {
   const done = await readDone(connection, known.mysqlReader);
   if (done === undefined) return 'this reader was removed, or this is another database';
+  if (done < 0) return 'the table of change records was dropped';
   if (done > known.done) return 'the target was restored to an older state';
   // The sink may have stored a batch whose records are still here. They are read again.
   if (done < known.done - 1) return 'the database was restored to an older state';

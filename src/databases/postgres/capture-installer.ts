@@ -28,7 +28,7 @@ import {
 /** Members of a cluster that start together would create the same schema at the same time. */
 const LOCK = `select pg_advisory_xact_lock(hashtext('${SCHEMA}'))`;
 /** `create trigger` waits for open transactions, and meanwhile blocks all that come after it. */
-const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
+export const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
 const LOCK_TRIES = 8;
 const LOCK_NOT_AVAILABLE = '55P03';
 const INSUFFICIENT_PRIVILEGE = '42501';
@@ -78,6 +78,10 @@ export interface Capture {
   readonly isAlways: boolean;
   /** Whether this role may replace the function. */
   readonly isOwned: boolean;
+}
+
+export function isLockTimeout(error: unknown): boolean {
+  return sqlStateOf(error instanceof CoxswainError ? error.cause : error) === LOCK_NOT_AVAILABLE;
 }
 
 /** Whether a transaction that records changes notifies those who listen. */
@@ -243,8 +247,7 @@ export class CaptureInstaller {
         await inTransaction(database, `begin;${LOCK_TIMEOUT};${LOCK}`, signal, work);
         return;
       } catch (error) {
-        const cause = error instanceof CoxswainError ? error.cause : error;
-        if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE || tries >= maxTries) throw error;
+        if (!isLockTimeout(error) || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, mostMs: 2000 }, Math.random());
         await new Pause(clock).wait(delayMs, signal);
       }

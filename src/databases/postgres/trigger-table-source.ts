@@ -25,6 +25,8 @@ import {
   CaptureInstaller,
   type CaptureInstallerOptions,
   hasWakeTrigger,
+  isLockTimeout,
+  LOCK_TIMEOUT,
   readCaptures,
 } from './capture-installer.ts';
 import { ChangeListener } from './change-listener.ts';
@@ -105,6 +107,8 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
   /** The tables as they were described when the stream was opened. */
   #followed: readonly SourceTable[] = [];
   #cursor: TriggerCursor | undefined;
+  /** How far the other tables have been read while one is locked. */
+  #passing: TriggerCursor | undefined;
   #traits: TableTraits | undefined;
   #retainedBytes: number | undefined;
   /** When the server was started. Afterwards it may be another one, or a restored one. */
@@ -201,6 +205,7 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
     if (typeof opened === 'string') throw this.#lost(opened);
     const { captures } = opened.cursor;
     this.#cursor = opened.cursor;
+    this.#passing = undefined;
     this.#traits = opened.traits;
     await this.#installer.removeUnused(opened.left, signal);
     const names = Object.keys(captures);
@@ -292,17 +297,37 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
     if (this.#opened().page === undefined && !(await this.#poll(signal))) {
       return { changes: [], to: this.#write(this.#opened()), isComplete: true, ageMs: 0 };
     }
-    const { snapshot } = this.#opened();
-    const attempt = (isCareful: boolean) =>
-      this.inSnapshot(signal, (connection, read) =>
-        this.#read({ connection, tables: this.#followed, snapshot, isCareful, read }),
-      );
-    const { cursor, ...rows } = await attempt(false).catch((error: unknown) => {
-      if (isAboutValues(error)) return attempt(true);
-      throw error;
-    });
-    this.#cursor = cursor;
-    return { ...rows, to: this.#write(cursor) };
+    const { cursor, isPassing, ...rows } = await this.#readUnlocked(this.#followed, false, signal);
+    this.#passing = isPassing ? cursor : undefined;
+    if (!isPassing) this.#cursor = cursor;
+    return { ...rows, isComplete: rows.isComplete && !isPassing, to: this.#write(this.#opened()) };
+  }
+
+  /**
+   * While a migration locks a table, the others pass it with a cursor of their own. That one is not
+   * stored, so their rows are sent again afterwards.
+   */
+  async #readUnlocked(
+    tables: readonly SourceTable[],
+    isCareful: boolean,
+    signal: AbortSignal,
+  ): Promise<ReadBatch & { readonly isPassing: boolean }> {
+    const isPassing = tables !== this.#followed;
+    const from = (isPassing ? this.#passing : undefined) ?? this.#opened();
+    let asked: ReadonlySet<SourceTable> = new Set();
+    try {
+      const batch = await this.inSnapshot(signal, (connection, read) => {
+        asked = read;
+        return this.#read({ connection, tables, snapshot: from.snapshot, isCareful, read }, from);
+      });
+      return { ...batch, isPassing };
+    } catch (error) {
+      if (!isCareful && isAboutValues(error)) return this.#readUnlocked(tables, true, signal);
+      const locked = [...asked].at(-1);
+      if (locked === undefined || !isLockTimeout(error)) throw error;
+      const others = tables.filter((table) => table !== locked);
+      return this.#readUnlocked(others, isCareful, signal);
+    }
   }
 
   /** Returns true if there is something to read. Otherwise it moves the cursor forward. */
@@ -327,9 +352,8 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
   }
 
   /** All queries see the same snapshot, so a transaction arrives whole if it fits into a batch. */
-  async #read(query: RecordsQuery): Promise<ReadBatch> {
-    const { page, ...rest } = this.#opened();
-    const now = await query.connection.query('select pg_current_snapshot()');
+  async #read(query: RecordsQuery, { page, ...rest }: TriggerCursor): Promise<ReadBatch> {
+    const now = await query.connection.query(`${LOCK_TIMEOUT}; select pg_current_snapshot()`);
     const until = page?.until ?? String(now.rows[0]?.[0]);
     const read = await this.#records.read(query, page ?? { until, xid: '0', id: '0' });
     const { ageMs, isLast, next, packed } = read;

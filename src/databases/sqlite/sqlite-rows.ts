@@ -1,8 +1,9 @@
 // Reads present rows of a table of SQLite, as changes for the sink.
-import type { Change, ColumnValue, Row, TableShape } from '../../contracts/index.ts';
+import type { Change, ColumnValue, PageQuery, Row, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { messageOf } from '../shared/database-error.ts';
-import { numberIn, textSpellings } from '../shared/key-spellings.ts';
+import type { UnreadableRows } from '../shared/unreadable-rows.ts';
+import { deleteOf, numberIn, textSpellings } from '../shared/key-spellings.ts';
 import { filterColumns, filterCondition } from '../shared/row-filter.ts';
 import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
@@ -18,6 +19,7 @@ import {
 import { sqliteCodeOf } from './sqlite-error.ts';
 import {
   hasKey,
+  isAfter,
   type KeyedRows,
   readKey,
   type SqliteField,
@@ -159,26 +161,90 @@ export function readRecorded(
   table: SourceTable,
   from: number,
   until: number,
+  unreadable: UnreadableRows,
 ): readonly Change[] {
   const recorded = table.key.map((field, at) => ({ ...field, sql: `k${at}` }));
   const text = `select ${selectFields(table, recorded)} from (
     select distinct ${list(recorded, ({ sql }) => sql)} from ${CHANGE}
     where id > ? and id <= ? and tab = ?) t`;
   const keys = connection.select(text, [BigInt(from), BigInt(until), table.name]);
+  return readAround(connection, table, keys, unreadable);
+}
+
+/** The rows with keys from `selectFields`. It leaves out those that cannot be read, and lists them. */
+function readAround(
+  connection: SqliteConnection,
+  table: SourceTable,
+  keys: readonly (readonly SqliteValue[])[],
+  unreadable: UnreadableRows,
+): readonly Change[] {
   return keys.flatMap((row) => {
     const values = row.map(readExact);
     const texts = table.key.map((field, at) => textOf(field, values[at] ?? null));
-    return readByValues(
-      connection,
-      table,
-      texts,
-      values.map((value) => [value]),
-    );
+    try {
+      const wanted = values.map((value) => [value]);
+      return readByValues(connection, table, texts, wanted);
+    } catch (error) {
+      const code = codeOfUnreadable(error);
+      if (code === undefined) throw error;
+      unreadable.add(deleteOf(table.shape, texts), code, messageOf(error));
+      return [];
+    }
   });
 }
 
-/** The present row with this key, or a `delete`. */
+/** Undefined unless a value may be too long, or may have made the condition fail. */
+function codeOfUnreadable(error: unknown): string | undefined {
+  const isTooLong = Reflect.get(Object(error), 'code') === 'ERR_STRING_TOO_LONG';
+  const code = isTooLong ? 'SQLITE_TOOBIG' : sqliteCodeOf(error);
+  return code === 'SQLITE_TOOBIG' || code === 'SQLITE_ERROR' ? code : undefined;
+}
+
+/** The rows after a key, in the order of their keys. */
+export function readSqlitePage(
+  connection: SqliteConnection,
+  table: SourceTable,
+  { after, limit }: PageQuery,
+  unreadable: UnreadableRows,
+): readonly Change[] {
+  const { fields, key } = table;
+  const select = (read: readonly SqliteField[], from: string, texts?: readonly ColumnValue[]) => {
+    const start = texts && isAfter(connection, table, texts);
+    const text = `select ${selectFields(table, read)} from ${from} t
+      where ${start?.text ?? 'true'} order by ${list(key, (each) => `t.${each.sql}`)} limit ?`;
+    return connection.select(text, [...(start?.values ?? []), BigInt(limit)]);
+  };
+  let start = after && key.map(({ source }) => after[source] ?? null);
+  try {
+    return select(fields, table.rows, start).map((row) => rowOf(table, row));
+  } catch (error) {
+    if (codeOfUnreadable(error) === undefined) throw error;
+  }
+  for (;;) {
+    const keys = select(key, table.sql, start);
+    const last = keys.at(-1);
+    const changes = readAround(connection, table, keys, unreadable);
+    const puts = changes.filter(({ type }) => type === 'put');
+    if (last === undefined || puts.length > 0) return puts;
+    start = key.map((field, at) => textOf(field, readExact(last[at])));
+  }
+}
+
+/** The present row with this key, or a `delete`. Nothing if the row cannot be read. */
 export function readByKey(
+  connection: SqliteConnection,
+  table: SourceTable,
+  key: Row,
+): readonly Change[] {
+  try {
+    return readInAnySpelling(connection, table, key);
+  } catch (error) {
+    if (codeOfUnreadable(error) === undefined) throw error;
+    return [];
+  }
+}
+
+function readInAnySpelling(
   connection: SqliteConnection,
   table: SourceTable,
   key: Row,
@@ -226,7 +292,7 @@ function readByValues(
   return [{ type: 'delete', table: shape.name, key: gone }, ...puts];
 }
 
-export function rowOf({ fields, key, shape }: SourceTable, values: readonly SqliteValue[]): Change {
+function rowOf({ fields, key, shape }: SourceTable, values: readonly SqliteValue[]): Change {
   const row: Row = Object.fromEntries(
     fields.map((field, at) => [field.source, textOf(field, readExact(values[at]))]),
   );

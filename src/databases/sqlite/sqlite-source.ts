@@ -13,6 +13,7 @@ import type {
   Logger,
   OpenedSource,
   PageQuery,
+  RejectedRow,
   RowKey,
   SourceDescription,
   SuspendedTable,
@@ -22,18 +23,17 @@ import { silentLogger } from '../../host/index.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
-import { list } from '../shared/sql-text.ts';
+import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { type DescribedTables, suspend } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
-import { isAfter, selectFields } from './sqlite-keys.ts';
 import {
   readByKey,
   readRecorded,
   readSourceTable,
-  rowOf,
+  readSqlitePage,
   type SourceTable,
 } from './sqlite-rows.ts';
 import {
@@ -61,6 +61,7 @@ interface SqliteCursor {
   /** For each table, since when its changes have been captured, and with which columns. */
   readonly captures: Readonly<Record<string, string>>;
   readonly traits?: TableTraits | undefined;
+  readonly unreadable?: readonly RejectedRow[] | undefined;
 }
 
 export interface SqliteSourceOptions {
@@ -92,6 +93,7 @@ export class SqliteSource implements ChangeSource {
   #schemaVersion: unknown;
 
   readonly #idleReaders: IdleReaders;
+  readonly #unreadable: UnreadableRows;
   readonly #backlog = new Backlog();
   /** An older build that follows the same table puts its triggers back. They must not alternate. */
   #hasOpened = false;
@@ -100,6 +102,11 @@ export class SqliteSource implements ChangeSource {
     const { clock, database, logger = silentLogger } = options;
     this.#options = options;
     this.#idleReaders = new IdleReaders(database.label, clock, logger);
+    this.#unreadable = new UnreadableRows(database.label, clock);
+  }
+
+  get refused(): readonly RejectedRow[] {
+    return this.#unreadable.all;
   }
 
   async describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
@@ -168,7 +175,13 @@ export class SqliteSource implements ChangeSource {
         known?.captures[name] !== opened.captures[name] ||
         hasLostTrait(traitsOf(known?.traits, name), traitsOf(traits, name)),
     );
-    return { cursor: JSON.stringify(this.#cursor), incomplete };
+    const complete = Object.keys(opened.captures).filter((name) => !incomplete.includes(name));
+    this.#unreadable.restore(known?.unreadable, complete);
+    return { cursor: this.#write(this.#cursor), incomplete };
+  }
+
+  #write(cursor: SqliteCursor): string {
+    return JSON.stringify({ ...cursor, unreadable: this.#unreadable.stored });
   }
 
   /** Creates what is missing. Returns since when the changes of each table have been captured. */
@@ -264,7 +277,7 @@ export class SqliteSource implements ChangeSource {
     );
     this.#cursor = cursor;
     this.#schemaVersion = version;
-    return { ...read, to: JSON.stringify(cursor) };
+    return { ...read, to: this.#write(cursor) };
   }
 
   #read(connection: SqliteConnection): Omit<ChangedRows, 'to'> & {
@@ -287,7 +300,7 @@ export class SqliteSource implements ChangeSource {
       const before = changes.length;
       for (const table of this.#tables) {
         if (!part.some(([, tab]) => tab === table.name)) continue;
-        for (const change of readRecorded(connection, table, note, until)) changes.push(change);
+        for (const change of this.#readRecorded(connection, table, note, until)) changes.push(change);
       }
       note = until;
       done += part.length;
@@ -303,6 +316,15 @@ export class SqliteSource implements ChangeSource {
     };
   }
 
+  #readRecorded(
+    connection: SqliteConnection,
+    table: SourceTable,
+    from: number,
+    until: number,
+  ): readonly Change[] {
+    return this.#unreadable.settle(readRecorded(connection, table, from, until, this.#unreadable));
+  }
+
   #readOvertaking(connection: SqliteConnection, busy: ReadonlySet<unknown>): readonly Change[] {
     const text = `select id as c0, tab as c1 from ${CHANGE} order by id desc limit ?`;
     const newest = connection.select(text, [BigInt(NEWEST_RECORDS)]);
@@ -310,7 +332,7 @@ export class SqliteSource implements ChangeSource {
     return this.#tables.flatMap((table) => {
       const ids = records.filter(([, tab]) => tab === table.name).map(([id]) => Number(id));
       if (ids.length === 0) return [];
-      return readRecorded(connection, table, Math.min(...ids) - 1, Math.max(...ids));
+      return this.#readRecorded(connection, table, Math.min(...ids) - 1, Math.max(...ids));
     });
   }
 
@@ -333,31 +355,27 @@ export class SqliteSource implements ChangeSource {
     this.#schemaVersion = await this.#run('read', signal, (each) => this.#checkSchema(each));
   }
 
-  readPage(
-    { after, limit, table: name }: PageQuery,
-    signal: AbortSignal,
-  ): Promise<readonly Change[]> {
-    const table = this.#tables.find(({ shape }) => shape.name === name);
-    if (table === undefined) return Promise.resolve([]);
-    const { fields, key, rows } = table;
-    return this.#run('read', signal, (connection) => {
-      const texts = after && key.map(({ source }) => after[source] ?? null);
-      const start = texts && isAfter(connection, table, texts);
-      const text = `select ${selectFields(table, fields)} from ${rows} t
-        where ${start?.text ?? 'true'} order by ${list(key, (each) => `t.${each.sql}`)}
-        limit ${limit}`;
-      return connection.select(text, start?.values).map((row) => rowOf(table, row));
-    });
+  async readPage(query: PageQuery, signal: AbortSignal): Promise<readonly Change[]> {
+    const table = this.#tables.find(({ shape }) => shape.name === query.table);
+    if (table === undefined) return [];
+    return this.#unreadable.readPage(() =>
+      this.#run('read', signal, (connection) => {
+        // Otherwise a column that is gone would make every row look unreadable.
+        if (this.#cursor !== undefined) this.#checkSchema(connection);
+        return readSqlitePage(connection, table, query, this.#unreadable);
+      }),
+    );
   }
 
   readRows(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {
-    return this.#run('read', signal, (connection) =>
-      this.#tables.flatMap((table) =>
+    return this.#run('read', signal, (connection) => {
+      if (this.#cursor !== undefined) this.#checkSchema(connection);
+      return this.#tables.flatMap((table) =>
         keys
           .filter((each) => each.table === table.shape.name)
           .flatMap(({ key }) => readByKey(connection, table, key)),
-      ),
-    );
+      );
+    });
   }
 
   async findMissing(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {
