@@ -196,6 +196,24 @@ describe.skipIf(mariadb === undefined)('a source in MariaDB or MySQL', () => {
     expect(rows('reply')).toEqual([]);
   });
 
+  test('an open transaction holds up neither the changes of others nor uninstall()', async () => {
+    await run('create table busy (id int primary key); create table calm (id int primary key)');
+    await start(['busy']);
+    const { rows, sync } = await start(['calm']);
+    const open = await database.pool.getConnection();
+    await open.query('begin; insert into busy values (0)');
+    try {
+      await run(`insert into calm values ${Array.from({ length: 30 }, (_, at) => `(${at})`)}`);
+      await sync.caughtUp();
+      await sync.caughtUp();
+      expect([rows('calm').length, sync.status().recentErrors]).toEqual([30, []]);
+      await run('delete from calm');
+      await syncs.pop()?.uninstall();
+    } finally {
+      await open.query('rollback').then(() => open.release());
+    }
+  });
+
   test('a trigger does not hide a deadlock from the application', async () => {
     await run(`create table cart (id int primary key); insert into cart values (1), (2);
       create table line (id int primary key, cart int, n int,

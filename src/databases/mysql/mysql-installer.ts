@@ -80,7 +80,8 @@ export async function removeReader(connection: SqlConnection, reader: string): P
   }
   // Otherwise this would also lock the places where the application adds records.
   await connection.query('set transaction isolation level read committed');
-  await connection.query('delete from coxswain_change where reader = ?', [reader]);
+  const records = 'delete c from coxswain_change c force index (reader) where reader = ?';
+  await connection.query(records, [reader]);
   await connection.query('delete from coxswain_reader where id = ?', [reader]);
 }
 

@@ -29,7 +29,12 @@ import { withConnection } from '../shared/transaction.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlText } from './mysql-catalog.ts';
-import { createTables, LOCK_WAIT_TIMEOUT, MysqlInstaller, removeReader } from './mysql-installer.ts';
+import {
+  createTables,
+  LOCK_WAIT_TIMEOUT,
+  MysqlInstaller,
+  removeReader,
+} from './mysql-installer.ts';
 import {
   isIntact,
   type MysqlLayouts,
@@ -260,7 +265,10 @@ export class MysqlSource implements ChangeSource {
     // Otherwise this could also lock the places where the application adds records.
     await connection.query('set transaction isolation level read committed');
     await connection.query('start transaction');
-    await connection.query(`delete from coxswain_change where id in (${ids.join()})`);
+    // For a list of ids, the server may scan the table, and wait for records that are uncommitted.
+    await connection.query(`delete c
+      from json_table('[${ids.join()}]', '$[*]' columns (id bigint unsigned path '$')) x
+        straight_join coxswain_change c force index (primary) on c.id = x.id`);
     // A leader that was replaced may come late.
     await connection.query(`update coxswain_reader set done = greatest(done, ${done}),
       seen_at = now() where id = '${cursor.mysqlReader}'`);

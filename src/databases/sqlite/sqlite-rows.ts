@@ -2,12 +2,12 @@
 import type { Change, ColumnValue, PageQuery, Row, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { messageOf } from '../shared/database-error.ts';
-import type { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { deleteOf, numberIn, textSpellings } from '../shared/key-spellings.ts';
 import { filterColumns, filterCondition } from '../shared/row-filter.ts';
 import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { conditionSuffix } from '../shared/table-traits.ts';
+import type { UnreadableRows } from '../shared/unreadable-rows.ts';
 import type { SqliteConnection, SqliteValue } from './from-sqlite.ts';
 import {
   collationOf,
@@ -171,7 +171,9 @@ export function readRecorded(
   return readAround(connection, table, keys, unreadable);
 }
 
-/** The rows with keys from `selectFields`. It leaves out those that cannot be read, and lists them. */
+/**
+ * The rows with keys from `selectFields`. It leaves out those that cannot be read, and lists them.
+ */
 function readAround(
   connection: SqliteConnection,
   table: SourceTable,

@@ -23,10 +23,10 @@ import { silentLogger } from '../../host/index.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
-import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { type DescribedTables, suspend } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
+import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
 import {
@@ -300,7 +300,8 @@ export class SqliteSource implements ChangeSource {
       const before = changes.length;
       for (const table of this.#tables) {
         if (!part.some(([, tab]) => tab === table.name)) continue;
-        for (const change of this.#readRecorded(connection, table, note, until)) changes.push(change);
+        for (const change of this.#readRecorded(connection, table, note, until))
+          changes.push(change);
       }
       note = until;
       done += part.length;
