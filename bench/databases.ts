@@ -15,6 +15,7 @@ import {
   type Work,
   type WorkResult,
 } from './databases/measure-follower.ts';
+import { measureVerify, type VerifyResult } from './databases/measure-verify.ts';
 import { ServerPair } from './databases/server-pair.ts';
 import { formatNumber, formatRate, formatRatio } from './report/numbers.ts';
 import { median, medianRatio } from './report/statistics.ts';
@@ -28,6 +29,7 @@ interface Row {
 
 const FOLLOWERS = [subscription, triggers, notified, timestamps];
 const SIZES = [20_000, 200_000];
+const VERIFIED_ROWS = 1_000_000;
 /** Single changes whose delays are measured, beside the smaller number of rows. */
 const COMMITS = 30;
 /** How many times as fast as the subscription triggers are to be. */
@@ -47,6 +49,8 @@ export const databases: Bench = {
         (follower): Row => ({ follower, rows: size, results: [] }),
       ),
     );
+    const verifiedRows = smoke ? 200 : VERIFIED_ROWS;
+    const verified: VerifyResult[] = [];
     const servers = await ServerPair.start(programs);
     const stop = () => void servers.stop();
     process.once('SIGINT', stop).once('SIGTERM', stop);
@@ -57,6 +61,8 @@ export const databases: Bench = {
           const load = { rows: size, commits: smoke ? 1 : size === SIZES[0] ? COMMITS : 0 };
           results.push(await measureFollower(servers, follower, load));
         }
+        progress(`databases, round ${round + 1}: ${verifiedRows} rows, verify`);
+        verified.push(await measureVerify(servers, verifiedRows));
       }
     } finally {
       process.off('SIGINT', stop).off('SIGTERM', stop);
@@ -64,7 +70,10 @@ export const databases: Bench = {
     }
     const sizes = [...new Set(rows.map((row) => row.rows))];
     const tables = sizes.map((size) => tableOf(rows.filter((row) => row.rows === size)));
-    return { tables: [...tables, delaysOf(rows)], records: rows };
+    return {
+      tables: [...tables, delaysOf(rows), verifyTable(verifiedRows, verified)],
+      records: [...rows, { work: 'verify', rows: verifiedRows, results: verified }],
+    };
   },
 };
 
@@ -120,6 +129,25 @@ function delaysOf(rows: readonly Row[]): Table {
       return [follower.name, formatNumber(median(delays))];
     }),
     notes: ['syncTables asks every 100 ms, and with timestamps every second'],
+  };
+}
+
+function verifyTable(rows: number, results: readonly VerifyResult[]): Table {
+  const copies = results.map(({ copyMs }) => copyMs);
+  const verifies = results.map(({ verifyMs }) => verifyMs);
+  const line = (work: string, times: readonly number[]) => [
+    work,
+    formatNumber(median(times)),
+    formatRate((rows * 1000) / median(times)),
+  ];
+  return {
+    title: `databases: sync.verify() of ${rows} equal rows, beside their first copy`,
+    columns: ['work', 'median ms', 'rows/s', '× as fast as the copy', 'to reach'],
+    rows: [
+      [...line('first copy', copies), formatRatio(1), '–'],
+      [...line('sync.verify()', verifies), judge(medianRatio(copies, verifies), 1), '1'],
+    ],
+    notes: [],
   };
 }
 

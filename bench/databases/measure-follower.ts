@@ -29,7 +29,7 @@ const LOOK_MS = 2;
 const MOST_PAUSE_MS = 150;
 
 /** A row has 110 bytes: 24 in the other columns, and one for the length of the text. */
-const TABLE = `create table item (id bigint primary key, n int not null,
+export const TABLE = `create table item (id bigint primary key, n int not null,
   updated_at timestamptz not null default now(), name text not null)`;
 const NAME = "rpad(md5(id::text), 85, 'x')";
 
@@ -70,7 +70,7 @@ export async function measureFollower(
   }
 }
 
-function inserts(first: number, last: number): string {
+export function inserts(first: number, last: number): string {
   return inTransactions(
     ...([first, last] as const),
     `insert into item (id, n, name) select id, 0, ${NAME} from generate_series(low, high) id`,

@@ -192,7 +192,7 @@ describe('npm run bench -- --smoke', () => {
   });
 
   it('has tables that follow others, beside a subscription of PostgreSQL', () => {
-    const [catchingUp, delays] = tablesOf('databases');
+    const [catchingUp, delays, verified] = tablesOf('databases');
     if (delays === undefined) {
       expect(catchingUp?.notes).toEqual(['PostgreSQL is not installed here: there is no initdb']);
       return;
@@ -204,6 +204,7 @@ describe('npm run bench -- --smoke', () => {
     );
     expect(catchingUp && column(catchingUp, '× subscription')[0]).toBe('1.00');
     expect(column(delays, 'by')).toEqual(followers);
+    expect(verified && column(verified, 'work')).toEqual(['first copy', 'sync.verify()']);
     for (const delay of column(delays, 'median ms')) expect(Number(delay)).toBeGreaterThan(0);
   });
 

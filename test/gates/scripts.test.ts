@@ -53,6 +53,7 @@ describe('the scripts', () => {
       'npm run -s sim -- --seeds 600',
       'npm run -s sim:disk -- --seeds 60',
       'npm run -s sim:sites -- --seeds 500',
+      'npm run -s sim:tables -- --seeds 200 --budget 32',
       'npm run -s mutants -- --rotate 32 --budget 240',
     ];
     expect(listCommands('search')).toEqual(commands);

@@ -189,6 +189,8 @@ const MYSQL: Readonly<Record<string, ColumnType>> = {
   binary: type('bytes', 'bytea | binary(4) | blob', ['\\x00000000', '\\x61202020'], { nth: bytes }),
   set: type('text', "text | set('z', 'a', 'm')", ['', 'z', 'a', 'z,a,m'], { isPrefix: true }),
   'default time': type('time', 'timestamp | datetime default current_timestamp', [moment(1)]),
+  'update time': type('time', 'timestamp | datetime on update current_timestamp', [moment(2)]),
+  'invisible int': type('number', 'integer | int invisible default 7 | integer', INTEGERS),
   point: type('bytes', 'bytea | point | blob', [
     '\\x000000000101000000000000000000f83f9a9999999999b93f',
   ]),
@@ -206,6 +208,7 @@ const COMPUTED = { isComputed: true, isSpecial: true } as const;
 const SPECIAL: Readonly<Record<string, ColumnType>> = {
   // The target has a check that refuses values from 1,000.
   checked: type('number', 'integer | int | integer', ['1', '999', '1000'], { isSpecial: true }),
+  tenant: type('number', 'integer | int | integer', ['1', '1', '2'], { isSpecial: true }),
   'large blob': type('bytes', 'bytea | longblob | blob', [`\\x${'c3'.repeat(LARGE)}`], {
     isSpecial: true,
   }),

@@ -99,12 +99,16 @@ export class SchemaWriter {
 
   #foreignKeys(table: Table, tables: readonly Table[]): readonly string[] {
     const kind = this.#kind;
+    const isDeferred =
+      table.traits.includes('deferred foreign keys') && dialectOf(kind) !== 'mysql';
+    const timing = isDeferred ? ' deferrable initially deferred' : '';
     return table.references.flatMap(({ action, columns, parent: id }, at) => {
       const parent = tables.find((each) => each.id === id);
       if (parent === undefined) return [];
       const own = quoteAll(kind, columnsOf(table, columns));
       const key = `${quote(kind, parent)} (${quoteAll(kind, columnsOf(parent, parent.key))})`;
-      return [`constraint fk_${table.id}_${at} foreign key (${own}) references ${key} ${action}`];
+      const name = `fk_${table.id}_${at}`;
+      return [`constraint ${name} foreign key (${own}) references ${key} ${action}${timing}`];
     });
   }
 

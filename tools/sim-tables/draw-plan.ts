@@ -24,6 +24,8 @@ const WEIGHTS: Readonly<Record<Step['action'], number>> = {
   stop: 5,
   check: 10,
   copy: 2,
+  verify: 4,
+  'cut over': 1,
   'pass an hour': 3,
   'cut source': 3,
   'cut target': 3,
@@ -54,7 +56,7 @@ export function drawPlan(seed: number): Plan {
   if (from === 'postgres' && capture !== 'triggers') settings.push(capture);
   const outline = { from, to, target, settings };
   const tables = drawTables(dice, outline);
-  return { ...outline, pollMs: dice.pick([5, 50, 1000]), tables, steps: drawSteps(dice, tables) };
+  return { ...outline, pollMs: dice.pick([10, 100, 1000]), tables, steps: drawSteps(dice, tables) };
 }
 
 function drawSteps(dice: Dice, tables: readonly Table[]): readonly Step[] {

@@ -83,7 +83,9 @@ class TableDrawer {
     const dice = this.#dice;
     const traits = this.#traits();
     const isPartitioned = traits.includes('partitions');
-    const parents = earlier.filter((table) => this.#mayLink(table) && this.#mayLink({ traits }));
+    const parents = earlier.filter(
+      (table) => this.#mayBeParent(table) && this.#mayLink({ traits }),
+    );
     const isInKey = dice.chance(0.3);
     const links = dice
       .sample(parents, dice.pick([0, 1, 1, 2]))
@@ -113,7 +115,8 @@ class TableDrawer {
   /** Adds a foreign key to the table itself or to a later one, which may close a cycle. */
   addBackReference(table: Table, tables: readonly Table[]): Table {
     const parent = this.#dice.pick(tables.slice(table.id));
-    if (!this.#dice.chance(0.25) || !this.#mayLink(table) || !this.#mayLink(parent)) return table;
+    if (!this.#dice.chance(0.25) || !this.#mayLink(table) || !this.#mayBeParent(parent))
+      return table;
     const [reference, columns] = this.#refer(parent, true);
     const references = [...table.references, reference];
     return { ...table, columns: [...table.columns, ...columns], references };
@@ -124,6 +127,10 @@ class TableDrawer {
     const entry = { ...this.#column('int', true), name: 'entry' };
     const columns = [key, entry, ...this.#timeColumn()];
     return { id, name: 'audit', columns, key: [key.id], references: [], traits: ['audit table'] };
+  }
+
+  #mayBeParent(table: Table): boolean {
+    return this.#mayLink(table) && !table.traits.includes('where');
   }
 
   #mayLink({ traits }: Pick<Table, 'traits'>): boolean {
@@ -138,6 +145,8 @@ class TableDrawer {
     const chances: readonly (readonly [Trait, number])[] = [
       ['partitions', { postgres: 0.15, mysql: 0.05, sqlite: 0 }[dialect]],
       ['unique key', 0.1],
+      ['where', 0.1],
+      ['deferred foreign keys', dialect === 'mysql' ? 0 : 0.15],
       ['stamp trigger', 0.08],
       ['audit trigger', 0.04],
       ['target trigger', isSame ? 0.06 : 0],
@@ -157,6 +166,7 @@ class TableDrawer {
     const dice = this.#dice;
     const types = [
       ...(traits.includes('stamp trigger') ? ['stamp'] : []),
+      ...(traits.includes('where') ? ['tenant'] : []),
       ...(dice.chance(0.08) ? ['generated'] : []),
       ...(dice.chance(0.06) && this.#outline.target === 'same schema' ? ['checked'] : []),
       ...(dice.chance(0.004) ? [dice.pick(['large blob', 'large text'])] : []),

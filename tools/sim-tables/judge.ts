@@ -5,7 +5,7 @@ import { canonical } from './canonical.ts';
 import { typeOf } from './column-types.ts';
 import type { Side } from './create-schema.ts';
 import { messageOf } from './database.ts';
-import { type Column, columnsOf, dialectOf, relatedTables, type Table } from './plan.ts';
+import { type Column, columnsOf, dialectOf, filterOf, relatedTables, type Table } from './plan.ts';
 import { quote, selectList, type Value } from './sql.ts';
 import { Broken, shorten, type World } from './world.ts';
 
@@ -36,10 +36,14 @@ export class Judge {
     const classes = table.columns.map((column) => `typeof(${quote(kind, column)})`).join(' || ');
     const list =
       selectList(kind, table.columns) + (this.#isExact() ? `, ${classes} as classes` : '');
-    const found = await admin.select(`select ${list} from ${quote(kind, table)}`).catch((error) => {
-      if (side === 'source') throw error;
-      throw new Broken('rows differ', `the target cannot be read: ${messageOf(error)}`);
-    });
+    const filter = side === 'source' ? filterOf(table) : undefined;
+    const where = filter === undefined ? '' : ` where ${quote(kind, filter)} = 1`;
+    const found = await admin
+      .select(`select ${list} from ${quote(kind, table)}${where}`)
+      .catch((error) => {
+        if (side === 'source') throw error;
+        throw new Broken('rows differ', `the target cannot be read: ${messageOf(error)}`);
+      });
     const families = table.columns.map((column) => typeOf(column).family);
     const positions = table.key.map((id) => table.columns.findIndex((each) => each.id === id));
     const nulled = table.columns.flatMap((each, at) => (this.#losesZero(table, each) ? [at] : []));

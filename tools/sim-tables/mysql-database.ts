@@ -22,7 +22,11 @@ export async function openMysql(
 ): Promise<Database> {
   const connections: mysql.Connection[] = [];
   const connect = async (zone: string): Promise<Session> => {
-    const connection = await mysql.createConnection({ ...address, multipleStatements: true });
+    const connection = await mysql.createConnection({
+      ...address,
+      multipleStatements: true,
+      trace: false,
+    });
     connections.push(connection);
     await connection.query(`create database if not exists ${name}; use ${name};
       set time_zone = '${zone}', lock_wait_timeout = 20,
@@ -40,7 +44,8 @@ export async function openMysql(
     const stream = () => line.createSocket().connect(address.port, address.host);
     const key = `${user} ${charset}`;
     const pool =
-      pools.get(key) ?? mysql.createPool({ ...address, database: name, user, charset, stream });
+      pools.get(key) ??
+      mysql.createPool({ ...address, database: name, user, charset, stream, trace: false });
     pools.set(key, pool);
     return pool;
   };
@@ -58,7 +63,7 @@ export async function openMysql(
     forLibrary: (library, { hasOldCharset, isPlain }) => {
       const user = isPlain && logged?.[0] === '0' ? name : address.user;
       const pool = openPool(user, hasOldCharset ? 'utf8' : 'utf8mb4');
-      return library.fromMysql2(pool as Pick<mysql.Pool, 'getConnection'>);
+      return library.fromMysql2(pool);
     },
     isViolation: (error) => VIOLATIONS.includes(fieldOf(error, 'errno')),
     findInstalled: async () => (await admin.select(INSTALLED)).flat().map(String),

@@ -31,6 +31,7 @@ export interface Reference {
  * - `audit trigger`: each insert adds a row to the audit table, which is replicated as well.
  * - `target trigger`: only the target has it, and it writes to a table that is not replicated.
  * - `loose key`: the target takes two keys of the source for the same.
+ * - `where`: only the rows of one tenant are replicated.
  */
 export const TRAITS = [
   'unique key',
@@ -42,6 +43,8 @@ export const TRAITS = [
   'without rowid',
   'unlogged',
   'loose key',
+  'deferred foreign keys',
+  'where',
 ] as const;
 export type Trait = (typeof TRAITS)[number];
 
@@ -79,6 +82,8 @@ export type StreamAction =
   | 'stop'
   | 'check'
   | 'copy'
+  | 'verify'
+  | 'cut over'
   | 'pass an hour'
   | 'cut source'
   | 'cut target'
@@ -131,6 +136,11 @@ export function columnsOf(table: Table, ids: readonly number[]): readonly Column
 export function freeColumns({ columns, key, references }: Table): readonly Column[] {
   const bound = [...key, ...references.flatMap((reference) => reference.columns)];
   return columns.filter(({ id }) => !bound.includes(id));
+}
+
+/** The column that must be 1 for a row to be replicated; undefined if all rows are. */
+export function filterOf({ columns, traits }: Table): Column | undefined {
+  return traits.includes('where') ? columns.find(({ type }) => type === 'tenant') : undefined;
 }
 
 /** The ids of the tables that foreign keys and triggers connect with this one, and its own. */

@@ -14,7 +14,6 @@ export function hasRemedy(message: string): boolean {
 export function findCause(world: World, message: string): Side | undefined {
   const { plan, tables } = world;
   const has = (trait: Trait) => tables.some(({ traits }) => traits.includes(trait));
-  if (has('unlogged') && message.includes('unlogged')) return 'source';
   if (plan.target === 'proposed statements') return world.hasTarget ? undefined : 'target';
   if (plan.target !== 'same schema') return undefined;
   // Only PostgreSQL can switch triggers off, and then those of the target's own would stop as well.

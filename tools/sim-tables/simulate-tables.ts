@@ -10,6 +10,7 @@ import { Application } from './application.ts';
 import { SchemaWriter } from './create-schema.ts';
 import { type Database, type Library, messageOf } from './database.ts';
 import { Dice } from './dice.ts';
+import { Inspection } from './inspection.ts';
 import { Judge } from './judge.ts';
 import { Migrations } from './migrations.ts';
 import { type Plan, relatedTables, type Step, type Table } from './plan.ts';
@@ -66,6 +67,8 @@ class Run {
   readonly #judge: Judge;
   readonly #application: Application;
   readonly #migrations: Migrations;
+  /** Without a name, another list of tables is another stream, and the earlier one stays. */
+  #hasOrphan = false;
 
   constructor(world: World, stream: Stream) {
     this.#world = world;
@@ -102,6 +105,9 @@ class Run {
         return this.#check();
       case 'copy':
         return (await this.#check()) && stream.call('copy', (sync) => sync.copy());
+      case 'verify':
+      case 'cut over':
+        return this.#inspect(step);
       case 'pass an hour':
         world.trace('an hour passes');
         return stream.pass(HOUR_MS);
@@ -180,6 +186,15 @@ class Run {
     return true;
   }
 
+  async #inspect(step: Step): Promise<void> {
+    if (!(await this.#check())) return;
+    const world = this.#world;
+    for (const { line } of [world.source, world.target]) line.spare();
+    const inspection = new Inspection(world, this.#stream, this.#judge);
+    await (step.action === 'verify' ? inspection.verify(step) : inspection.cutOver());
+    await this.#check();
+  }
+
   #isSwept(): boolean {
     return this.#world.needsSweep || this.#world.has('timestamps');
   }
@@ -193,6 +208,7 @@ class Run {
     world.trace(`waiting for ${others.map(({ name }) => name).join(', ')}`);
     let difference = '';
     const areEqual = async () => {
+      stream.wake();
       try {
         // The list itself may need the ailing table.
         await this.#judge.compare(others, await stream.rejected().catch(() => []));
@@ -245,6 +261,7 @@ class Run {
     else return;
     await this.#stream.stop();
     await this.#stream.start();
+    this.#hasOrphan ||= !world.has('named stream');
     world.count('changed lists');
   }
 
@@ -293,7 +310,8 @@ class Run {
     await stream.stop();
     for (const side of ['source', 'target'] as const) {
       const left = await world[side].findInstalled();
-      if (left.length > 0) throw new Broken('objects left', `in the ${side}: ${left.join(', ')}`);
+      if (left.length > 0 && !this.#hasOrphan)
+        throw new Broken('objects left', `in the ${side}: ${left.join(', ')}`);
     }
     world.count('uninstalls');
   }

@@ -18,6 +18,16 @@ export function literal(kind: Kind, column: Column, value: Value): string {
   const quoted = () => `'${value.replaceAll("'", "''")}'`;
   if (kind === 'postgres') return quoted();
   const { family } = typeOf(column);
+  if (kind !== 'sqlite' && column.type.startsWith('large')) {
+    // As a literal, it would not fit into a packet.
+    const isBytes = family === 'bytes';
+    const unit = literal(
+      kind,
+      { ...column, type: isBytes ? 'blob' : 'text' },
+      value.slice(0, isBytes ? 4 : 1),
+    );
+    return `repeat(${unit}, ${isBytes ? value.length / 2 - 1 : value.length})`;
+  }
   if (family === 'bytes') return `x'${value.slice(2)}'`;
   if (['number', 'float', 'double', 'boolean'].includes(family)) {
     if (/^-?[\d.]+(e[+-]?\d+)?$/.test(value)) return value;

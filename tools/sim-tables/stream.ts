@@ -1,9 +1,11 @@
 // The replication under test, used through its public API alone.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from 'coxswain';
-import type { RejectedRow, SyncTablesOptions, TableSync } from 'coxswain/databases';
+import type { RejectedRow, SyncTablesOptions, TableOptions, TableSync } from 'coxswain/databases';
 import { fieldOf, type Library, messageOf } from './database.ts';
+import { filterOf, type Kind, type Table } from './plan.ts';
 import { findCause, hasRemedy, runRemedy } from './refusals.ts';
+import { quote } from './sql.ts';
 import { Broken, type Fault, type World } from './world.ts';
 
 const MAX_REMEDIES = 12;
@@ -38,6 +40,13 @@ class JumpingClock implements Clock {
   }
 }
 
+function optionsOf(kind: Kind, table: Table): string | TableOptions {
+  const column = filterOf(table);
+  if (column === undefined) return table.name;
+  const where = column.id % 2 === 0 ? { [column.name]: 1 } : `${quote(kind, column)} < 2`;
+  return { from: table.name, where };
+}
+
 export class Stream {
   readonly #world: World;
   readonly #library: Library;
@@ -68,7 +77,7 @@ export class Stream {
         hasOldCharset,
       });
     const chosen = {
-      tables: world.listed.map(({ name }) => name),
+      tables: world.listed.map((table) => optionsOf(world.plan.from, table)),
       ...(world.has('named stream') && { name: 'search' }),
       ...(world.has('notify') && { notify: true }),
       ...(world.has('timestamps') && { capture: 'timestamps' as const }),
@@ -189,6 +198,11 @@ export class Stream {
       return isDone;
     };
     await this.waitUntil('never catches up', condition, ask()).finally(() => ended.abort());
+  }
+
+  /** Makes an idle stream look for changes now, instead of after `pollMs`. */
+  wake(): void {
+    this.#sync?.caughtUp({ timeoutMs: 1 }).catch(() => undefined);
   }
 
   /** Waits while the library makes progress. `wake` makes it look at the condition at once. */

@@ -12,6 +12,7 @@ export type Fault =
   | 'application fails'
   | 'table held up'
   | 'never catches up'
+  | 'wrong verdict'
   | 'objects left'
   | 'call fails';
 

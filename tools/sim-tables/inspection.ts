@@ -1,0 +1,125 @@
+// Judges `verify` and `cutOver`. It damages the target, finds out by itself which rows differ, and
+// expects `verify` to name exactly those.
+import { typeOf } from './column-types.ts';
+import { messageOf } from './database.ts';
+import { Dice } from './dice.ts';
+import type { Judge, Rows } from './judge.ts';
+import { type Column, columnsOf, freeColumns, type Step, type Table } from './plan.ts';
+import { assignments, matching, quote } from './sql.ts';
+import type { Stream } from './stream.ts';
+import { Broken, type World } from './world.ts';
+
+const DIFFERENCES = ['missing', 'mismatch', 'extra'] as const;
+type Difference = (typeof DIFFERENCES)[number];
+
+export class Inspection {
+  readonly #world: World;
+  readonly #stream: Stream;
+  readonly #judge: Judge;
+
+  constructor(world: World, stream: Stream, judge: Judge) {
+    this.#world = world;
+    this.#stream = stream;
+    this.#judge = judge;
+  }
+
+  /** Both databases must be equal when it is called. It asks for a repair at the end. */
+  async verify(step: Step): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    if ((await stream.rejected()).length > 0) return;
+    const intact = new Map<Table, Rows>();
+    for (const table of world.listed) intact.set(table, await this.#judge.read('target', table));
+    const damaged = world.listed.find(({ id }) => id === step.table);
+    if (damaged !== undefined) await this.#damage(damaged, intact.get(damaged) ?? new Map(), step);
+    const report = await stream.call('verify', (sync) => sync.verify({ maxRows: 10_000 }));
+    let count = 0;
+    for (const [table, before] of intact) {
+      const expected = classify(before, await this.#judge.read('target', table));
+      const named = new Map<string, Difference>();
+      for (const kind of DIFFERENCES) {
+        const own = report[kind].filter((row) => row.table === table.name);
+        for (const { key } of own) named.set(this.#judge.keyOf(table, key), kind);
+      }
+      for (const key of new Set([...expected.keys(), ...named.keys()])) {
+        const [is, says] = [expected.get(key) ?? 'equal', named.get(key) ?? 'equal'];
+        if (is === says || is === 'respelled') continue;
+        throw new Broken('wrong verdict', `verify: ${table.name} ${key} is ${is}, not ${says}`);
+      }
+      count += named.size;
+    }
+    if (report.equal !== (count === 0)) {
+      throw new Broken('wrong verdict', `verify names ${count} rows, and equal is ${report.equal}`);
+    }
+    world.count('verifications');
+    world.count('damaged rows that verify named', count);
+    if (count > 0) await stream.call('repair', (sync) => sync.verify({ repair: true }));
+  }
+
+  async #damage(table: Table, rows: Rows, { count, salt }: Step): Promise<void> {
+    const { kind } = this.#world.target;
+    const dice = new Dice(salt);
+    const key = columnsOf(table, table.key);
+    const isWritable = (each: Column) => !typeOf(each).isSpecial;
+    const sorted = [...rows].sort(([one], [other]) => (one < other ? -1 : 1));
+    for (const [, { values }] of dice.sample(sorted, count % 5)) {
+      const keyValues = key.map((column) => values[table.columns.indexOf(column)] ?? null);
+      const where = `where ${matching(kind, key, keyValues)}`;
+      const choices = dice.chance(0.3) ? key.slice(-1) : freeColumns(table);
+      const columns = dice.sample(choices.filter(isWritable), dice.chance(0.25) ? 0 : 1);
+      const changes = columns.map((column) => {
+        const { nth, values: samples } = typeOf(column);
+        if (column.isNullable && dice.chance(0.3)) return null;
+        return nth !== undefined && key.includes(column)
+          ? nth(dice.below(10_000))
+          : dice.pick(samples);
+      });
+      const name = quote(kind, table);
+      const change = `update ${name} set ${assignments(kind, columns, changes)}`;
+      const statement = `${columns.length === 0 ? `delete from ${name}` : change} ${where}`;
+      // The target may refuse it. What counts is what has changed.
+      await this.#world.run('target', [statement]).catch(() => undefined);
+    }
+  }
+
+  /** The stream must have caught up. It may only be cut over if no row is rejected. */
+  async cutOver(): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    const rejected = await stream.rejected();
+    const refusal = await stream.call('cutOver', (sync) =>
+      sync.cutOver({ quietMs: 1 }).then(() => undefined, messageOf),
+    );
+    if ((refusal === undefined) !== (rejected.length === 0)) {
+      const verdict = refusal ?? 'it succeeds';
+      throw new Broken(
+        'wrong verdict',
+        `cutOver with ${rejected.length} rejected rows: ${verdict}`,
+      );
+    }
+    await stream.stop();
+    if (refusal !== undefined) return;
+    world.count('cut-overs');
+    const isAudited = world.listed.some(({ traits }) => traits.includes('audit table'));
+    if (!isAudited || world.plan.target !== 'same schema') return;
+    try {
+      await world.run('target', ['begin', 'insert into audit (entry) values (0)']);
+    } catch (error) {
+      throw new Broken('application fails', `after cutOver: ${messageOf(error)}`);
+    } finally {
+      await world.run('target', ['rollback']);
+    }
+  }
+}
+
+/** A row that is `respelled`, such as 1.0 as 1.00, may count as equal or not. */
+function classify(before: Rows, after: Rows): ReadonlyMap<string, Difference | 'respelled'> {
+  const found = new Map<string, Difference | 'respelled'>();
+  const differ = (one: unknown, other: unknown) => JSON.stringify(one) !== JSON.stringify(other);
+  for (const [key, row] of before) {
+    const now = after.get(key);
+    if (now === undefined) found.set(key, 'missing');
+    else if (differ(row.canonical, now.canonical)) found.set(key, 'mismatch');
+    else if (differ(row.values, now.values)) found.set(key, 'respelled');
+  }
+  for (const key of after.keys()) if (!before.has(key)) found.set(key, 'extra');
+  return found;
+}
