@@ -70,7 +70,7 @@ test.skipIf(server === undefined)('the programs about keys do what the guide say
   const pair = await openPair('guide_keys');
   await pair.both('create table prices (item text primary key, price numeric)');
   await pair.from.query("insert into prices values ('tea', 3.20)");
-  const guide = await readFile('docs/guide/databases.md', 'utf8');
+  const guide = await readFile('docs/guide/database-connectors.md', 'utf8');
   const [, section = ''] = guide.split('## Replicated keys');
   const blocks = [...section.matchAll(/```js\n([\s\S]*?)```/g)].map(([, text = '']) => text);
   const [imports = '', ...first] = (blocks[0] ?? '').split('\n\n');

@@ -297,8 +297,18 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
   },
   {
     title: 'syncTables: tables',
-    about: 'A table that has another name in the target, or of which only some columns are wanted.',
+    about: 'A table with another name in the target, fewer columns or rows, or converted values.',
     type: 'TableOptions',
+  },
+  {
+    title: 'sync.verify',
+    about: 'Compares the target with the source, and names the rows that differ.',
+    type: 'VerifyOptions',
+  },
+  {
+    title: 'sync.cutOver',
+    about: 'Makes sure that the application can move to the target.',
+    type: 'CutOverOptions',
   },
   {
     title: 'new KvSink',
