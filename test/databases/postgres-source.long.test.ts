@@ -142,7 +142,7 @@ describe.skipIf(server === undefined)('a source in PostgreSQL', () => {
 
   test('lists a row for which the condition fails, also after a restart', async () => {
     await run(`create table shares (id int primary key, n int);
-      insert into shares values (1, 1), (2, 0), (3, 1)`);
+      insert into shares values (1, 1), (2, 0), (3, 1); analyze shares`);
     const tables = [{ from: 'shares', where: '1 / n > 0' }];
     const target = createMemoryTarget();
     await (await start(tables, { target })).sync.close();

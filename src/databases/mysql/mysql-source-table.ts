@@ -71,9 +71,8 @@ export async function readMysqlTable(
   if (kind === 'VIEW') throw refuse('is a view; only tables can be replicated');
   const { rows } = await connection.query(COLUMNS, [name]);
   const all = rows.map(readMysqlColumn);
-  const key = chooseKey((await connection.query(UNIQUES, [name])).rows, rows).flatMap((each) =>
-    all.filter((column) => column.name === each),
-  );
+  const index = chooseIndex((await connection.query(UNIQUES, [name])).rows, rows);
+  const key = index.flatMap(([, each]) => all.filter((column) => column.name === each));
   if (key.length === 0) {
     const statement = `alter table ${sql} add column row_id bigint auto_increment primary key`;
     throw refuse(`has no primary key, and no unique index on not-null columns: ${statement}`);
@@ -85,7 +84,9 @@ export async function readMysqlTable(
   const columns = all.filter((_, at) => isUsed[at]);
   const condition = mysqlCondition(database, mapping, all);
   const names = list(columns, (column) => quoteMysqlName(column.name));
-  const select = `select ${names} from ${sql} where ${condition ?? 'true'}`;
+  // The server might prefer to test the condition on all rows, for each key or page.
+  const hint = condition ? `force index (${quoteMysqlName(String(index[0]?.[0]))})` : '';
+  const select = `select ${names} from ${sql} ${hint} where ${condition ?? 'true'}`;
   await checkReading(connection, select, sql, refuse);
   const cascades = await readCascadesInto(connection, { schema, name: actual });
   // A condition may depend on any column.
@@ -127,16 +128,16 @@ function shapeOf(
 }
 
 /** The primary key, or else the unique index that the server uses in its place, or another one. */
-function chooseKey(uniques: Rows, columns: Rows): readonly ColumnValue[] {
+function chooseIndex(uniques: Rows, columns: Rows): Rows {
   const partsOf = (index: ColumnValue | undefined) => uniques.filter(([name]) => name === index);
-  const usable = [...new Set(['PRIMARY', ...uniques.map(([index]) => index)])]
+  if (partsOf('PRIMARY').length > 0) return partsOf('PRIMARY');
+  const usable = [...new Set(uniques.map(([index]) => index))]
     .map(partsOf)
-    .filter((parts) => parts.length > 0 && parts.every(([, , isLoose]) => isLoose !== '1'))
-    .map((parts) => parts.map(([, column = null]) => column));
+    .filter((parts) => parts.every(([, , isLoose]) => isLoose !== '1'));
   const primary = columns.filter((row) => row[IS_PRIMARY] === '1').map(([name]) => name);
-  const isPrimary = (names: readonly ColumnValue[]) =>
-    names.length === primary.length && names.every((name) => primary.includes(name));
-  return (partsOf('PRIMARY').length > 0 ? undefined : usable.find(isPrimary)) ?? usable[0] ?? [];
+  const isPrimary = (parts: Rows) =>
+    parts.length === primary.length && parts.every(([, name]) => primary.includes(name));
+  return usable.find(isPrimary) ?? usable[0] ?? [];
 }
 
 /**

@@ -146,7 +146,12 @@ async function readByKeys(
     isLoose ? [` or ${names[at]}::text collate "C" <> x.c${at}`] : [],
   );
   const isGone = `${names[0]} is null${other.join('')}`;
-  const from = `from ${unnest(key.length)} left join ${table.rows} t on ${same}`;
+  // With `offset`, a condition that may fail is only tested on the rows that are asked for.
+  const join =
+    table.mapping.where === undefined
+      ? `${table.rows} t on ${same}`
+      : `lateral (select * from ${table.rows} t where ${same} offset 0) t on true`;
+  const from = `from ${unnest(key.length)} left join ${join}`;
   const text = isMissing
     ? `select x.n, true, false ${from} where ${isGone}`
     : `select x.n, ${isGone}, ${names[0]}::text is not null, ${select(columns)} ${from}`;
