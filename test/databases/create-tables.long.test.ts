@@ -96,6 +96,28 @@ describe.skipIf(!has('postgres'))('createTables in PostgreSQL', () => {
   });
 });
 
+describe.skipIf(!has('mysql', 'postgres'))('from MariaDB or MySQL', () => {
+  test('bits arrive as bits in PostgreSQL, and an enum keeps its emoji', async () => {
+    const [from, to] = [place(sources, 'mysql'), place(targets, 'postgres')];
+    await from.run(`create table masks (k bit(4) primary key, v bit(8),
+        e enum('😀') charset utf8mb4);
+      insert into masks values (2, 10, '😀')`);
+    await to.run('create table masks (k bit(6) primary key, v varbit, e text)');
+    const sync = await streams.start(from, to, ['masks']);
+    expect(await to.rows('select * from masks')).toEqual(['000010|00001010|😀']);
+    expect(await sync.verify()).toMatchObject({ differences: [] });
+    await streams.start(from, place(targets, 'mysql'), ['masks'], { createTables: true });
+    expect(await place(targets, 'mysql').rows('select e from masks')).toEqual(['😀']);
+  });
+
+  test('two columns whose names PostgreSQL would cut to one are refused', async () => {
+    const [from, to] = [place(sources, 'mysql'), place(targets, 'postgres')];
+    const name = 'n'.repeat(63);
+    await from.run(`create table wordy (id int primary key, ${name}a int, ${name}b int)`);
+    await expect(streams.start(from, to, ['wordy'])).rejects.toThrow('with the option columns');
+  });
+});
+
 describe.each(kinds)('streams that share a table in %s', (kind) => {
   test.skipIf(!has('postgres'))('never delete the rows of another source', async () => {
     const [from, to] = [place(sources, 'postgres'), place(targets, kind)];

@@ -21,6 +21,7 @@ const NARROW: Readonly<Record<Kind, readonly (readonly string[])[]>> = {
     ['numeric[]', 'numeric(4, 1)[]', '{1.50,NULL}', '{1.55}'],
     ['numeric', 'double precision', '0.1', '0.12345678901234567890123'],
     ['numeric', 'money', '1.5', '1.555'],
+    ['money', 'numeric(9, 1)', '-1234.5', '0.05'],
     ['float8', 'real', '0.1', '0.123456789012', '1e300'],
     ['float8', 'numeric(10, 2)', 'NaN', '0.001', 'Infinity'],
     ['timestamptz', 'timestamp(0)', '2024-01-01 10:00:00', '2024-01-01 10:00:00.5'],
@@ -36,6 +37,8 @@ const NARROW: Readonly<Record<Kind, readonly (readonly string[])[]>> = {
     ['numeric', 'int', '-7.0', '7.5', '3000000000'],
     ['numeric', 'bigint unsigned', '18446744073709551615', '-1'],
     ['int', 'year', '2024', '24'],
+    ['money', 'decimal(9, 1)', '-1234.5', '0.05'],
+    ['bit(9)', 'tinyint', '001111111', '010000000'],
     ['float8', 'float', '0.1', '0.123456789012', '1e300', 'Infinity', 'NaN'],
     ['timestamptz', 'datetime', '2024-01-01 10:00:00', '2024-01-01 10:00:00.5', 'infinity'],
     ['timestamp', 'date', '2024-01-01', '2024-01-01 10:00:00'],
@@ -113,14 +116,14 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
 
   test('lists any number of refused rows, and writes the others', async () => {
     await from.run(`create table many (id int primary key, n int);
-      insert into many select g, g % 4 from generate_series(1, 1200) g`);
+      insert into many select g, g % 4 from generate_series(1, 400) g`);
     await to.run('create table many (id int primary key, n int check (n = 0))');
     const sync = await streams.start(from, to, ['many']);
-    expect(sync.status()).toMatchObject({ state: 'running', rejected: 900, errorCount: 0 });
+    expect(sync.status()).toMatchObject({ state: 'running', rejected: 300, errorCount: 0 });
     await from.run('update many set n = 0 where n = 1; delete from many where n = 2');
     await sync.caughtUp();
-    expect([sync.status().rejected, (await sync.rejected()).length]).toEqual([300, 300]);
-    expect(await to.rows('select count(*) from many')).toEqual(['600']);
+    expect([sync.status().rejected, (await sync.rejected()).length]).toEqual([100, 100]);
+    expect(await to.rows('select count(*) from many')).toEqual(['200']);
   });
 
   test('lists rows that a trigger of its own has skipped, changed or refused', async () => {

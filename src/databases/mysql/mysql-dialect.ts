@@ -65,7 +65,7 @@ export function mysqlDialect(database: SqlDatabase): SinkDialect<MysqlStoredColu
         for (const statement of STREAM_TABLES) await connection.query(statement);
       }),
     blame: blameMysql,
-    isSameName: (one, other) => one.toLowerCase() === other.toLowerCase(),
+    foldName: (name) => name.toLowerCase(),
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteMysqlName(name))})`,
     proposeOptional: ({ sql }, { fullType, name, text }) => {

@@ -6,6 +6,7 @@ import type { ColumnValue } from '../../contracts/index.ts';
 import { decimalOf } from '../shared/decimal.ts';
 import { momentIn, numberIn } from '../shared/key-spellings.ts';
 import type { Fault } from '../sink/dialect.ts';
+import { plainNumbers, toSourceNumber } from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import { isBinary, isWholeNumber, sizesOf } from './mysql-catalog.ts';
 import { membersOf, spellMysqlKey } from './mysql-keys.ts';
@@ -60,14 +61,13 @@ function fitBytes({ maxBytes, type }: Column): Fit {
 
 function fitExact(column: Column): Fit {
   const { from, isUnsigned, type } = column;
-  const isBits = type === 'bit' && baseTypeOf(from).startsWith('bit');
+  const toDecimal = plainNumbers(from);
   // Two strings such as '7' and '007' would become one key.
   const isSpelled = from.isKey && /^(text|character|varchar)/.test(baseTypeOf(from));
-  const isPlain = type !== 'decimal' && type !== 'year' && !isBits;
+  const isPlain = type !== 'decimal' && type !== 'year' && toDecimal === undefined;
   return (text) => {
     if (isPlain && /^[1-9]\d{0,14}$/.test(text)) return text;
-    const decimal = isBits && /^[01]+$/.test(text) ? String(BigInt(`0b${text}`)) : text;
-    const [number] = spellMysqlKey(column, decimal);
+    const [number] = spellMysqlKey(column, toDecimal?.(text) ?? text);
     if (isSpelled && number !== text) return undefined;
     if (isUnsigned && number?.startsWith('-')) return undefined;
     // The server would take '0' for the year 2000.
@@ -163,6 +163,5 @@ export function spellForSource({ from, type }: Column, value: ColumnValue): Colu
   const sourceType = baseTypeOf(from);
   if (isBinary(type) && sourceType !== 'bytea')
     return Buffer.from(value.slice(2), 'hex').toString();
-  const bits = type === 'bit' ? /^bit\((\d+)\)$/.exec(sourceType)?.[1] : undefined;
-  return bits === undefined ? value : BigInt(value).toString(2).padStart(Number(bits), '0');
+  return isWholeNumber(type) ? toSourceNumber(from, value) : value;
 }

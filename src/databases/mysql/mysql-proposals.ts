@@ -57,6 +57,8 @@ function sameType({ native }: SourceColumn, target: ProposalTarget): string | un
   if (native === undefined) return undefined;
   const { text, type } = native;
   if (text === undefined) return (target.isMariadb ? undefined : ONLY_IN_MARIADB[type]) ?? type;
+  // The catalog shows a character of four bytes in the members of an enum or a set as `?`.
+  if (/^(enum|set).*\?/s.test(type)) return `varchar(255) ${exactText(target)}`;
   if (target.collations.has(text.collation)) return `${type} collate ${text.collation}`;
   return `${type} ${exactText(target)}`;
 }

@@ -7,7 +7,7 @@ import type { Access, SinkDialect } from '../sink/dialect.ts';
 import { runAsync } from '../sink/work.ts';
 import { toPackedRows } from './copied-rows.ts';
 import { blamePostgres } from './postgres-faults.ts';
-import { isLooseKey, mayChange } from './postgres-fit.ts';
+import { isLooseKey, mayChange, respeller } from './postgres-fit.ts';
 import { truncateName } from './postgres-proposals.ts';
 import { PostgresRows } from './postgres-rows.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
@@ -40,14 +40,14 @@ export function postgresDialect(database: SqlDatabase): SinkDialect<PostgresColu
       ),
     install: (signal) => inTransaction(database, BEGIN_WRITING, signal, installStreams),
     blame: blamePostgres,
-    isSameName: (one, other) => one === truncateName(other),
+    foldName: truncateName,
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteName(name))})`,
     proposeOptional: ({ sql }, { name }) =>
       `alter table ${sql} alter column ${quoteName(name)} drop not null`,
     // An identity column that only takes its own numbers can be inserted, but not updated.
     needsReadBack: (column) => (column.from.isKey ? isLooseKey(column) : column.isAlwaysIdentity),
-    takesPacked: ({ columns }) => !columns.some(mayChange),
+    takesPacked: ({ columns }) => !columns.some((each) => mayChange(each) || respeller(each)),
     packCopied: toPackedRows,
   };
 }

@@ -2,6 +2,8 @@
 //
 // PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
 // a string that is too long, and drops the time of day from a date, all without an error.
+import type { ColumnValue, Row } from '../../contracts/index.ts';
+import { plainNumbers, toBits, toSourceNumber } from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
 
@@ -103,4 +105,33 @@ function keeps(column: Column, stored: string, text: string): string {
     default:
       return sameText(type, stored, text);
   }
+}
+
+/** MariaDB and MySQL write a bit string as a decimal number, which would be read as bits. */
+function bitsFor({ from, native, type }: Column): number | undefined {
+  const isNumber = from.dialect === 'mysql' && from.native?.text === undefined;
+  if (!isNumber || !/^"?bit\b/.test(type)) return undefined;
+  const lengthOf = (declared = '') => /^bit\((\d+)\)/.exec(declared)?.[1];
+  return Number(lengthOf(native.type) ?? lengthOf(from.native?.type) ?? 1);
+}
+
+/** Returns the function that respells the values of the source, if the column needs one. */
+export function respeller(column: Column): ((text: string) => string) | undefined {
+  if (NUMBER.test(column.type)) return plainNumbers(column.from);
+  const length = bitsFor(column);
+  return length === undefined ? undefined : (text) => toBits(text, length);
+}
+
+/** The values that the rows have for a column. */
+export function columnValues(column: Column, rows: readonly Row[]): readonly ColumnValue[] {
+  const values = rows.map((row) => row[column.source] ?? null);
+  const respell = respeller(column);
+  return respell ? values.map((value) => (value === null ? null : respell(value))) : values;
+}
+
+/** The opposite of `respeller`, for keys. */
+export function spellForSource(column: Column, value: ColumnValue): ColumnValue {
+  if (value === null) return null;
+  if (bitsFor(column) !== undefined) return String(BigInt(`0b0${value}`));
+  return NUMBER.test(column.type) ? toSourceNumber(column.from, value) : value;
 }

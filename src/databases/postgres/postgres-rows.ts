@@ -2,7 +2,7 @@
 // The rows are parameters, as a table `x` with one column of texts for each column of the target.
 import type { ColumnValue, Row } from '../../contracts/index.ts';
 import type { PackedRows } from '../shared/packed-rows.ts';
-import { keyRow } from '../shared/rejected-rows.ts';
+
 import type { SqlConnection, SqlParameter } from '../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { splitBySize } from '../shared/steps.ts';
@@ -13,7 +13,15 @@ import type { TargetTable } from '../sink/schema.ts';
 import type { Work } from '../sink/work.ts';
 import { tryQuery } from './postgres-attempt.ts';
 import { blamePostgres, faultOf } from './postgres-faults.ts';
-import { type Column, EXACT, holds, isLooseKey, mayChange } from './postgres-fit.ts';
+import {
+  type Column,
+  columnValues,
+  EXACT,
+  holds,
+  isLooseKey,
+  mayChange,
+  spellForSource,
+} from './postgres-fit.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
 
 type Table = TargetTable<PostgresColumn>;
@@ -104,7 +112,8 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     statement: (from: string) => string,
   ): Promise<readonly RefusedRow[] | undefined> {
     if (rows.length > MAX_TRIED_ROWS || split(columns, rows).length > 1) return undefined;
-    const values = rows.map((row) => columns.map(({ source }) => row[source] ?? null));
+    const byColumn = valuesOf(columns, rows);
+    const values = rows.map((_, at) => byColumn.map((each) => each[at]));
     // `offset 0` makes it parse the row once, and not once for each column.
     const item = 'select array(select json_array_elements_text($1)) as v offset 0';
     const fields = list(columns, (_, at) => `v[${at + 1}] as c${at}`);
@@ -203,8 +212,8 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     const start = after === undefined ? '' : `and (${names}) > (${bounds})`;
     const text = `select ${selectKey(table, 't')} from ${sql} t where ${isKeyed} ${start}
       order by ${names} limit ${limit}`;
-    const values = after === undefined ? [] : key.map(({ source }) => after[source] ?? null);
-    return (await this.#connection.query(text, values)).rows.map((row) => keyRow(table, row));
+    const values = after === undefined ? [] : valuesOf(key, [after]).flat();
+    return (await this.#connection.query(text, values)).rows.map((row) => keyOf(table, row));
   }
 
   async readChildren(
@@ -224,7 +233,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     await this.#connection.query('set local enable_seqscan = on; set local enable_hashjoin = on');
     const children: Row[] = [];
     await this.#select(parent.key, parents, query, (values) => {
-      if (children.length < limit) children.push(keyRow(child, values));
+      if (children.length < limit) children.push(keyOf(child, values));
     });
     return children;
   }
@@ -248,8 +257,17 @@ function columnsOf({ table, type }: Omit<Step, 'rows'>): readonly Column[] {
   return type === 'delete' ? table.key : table.columns;
 }
 
-function valuesOf(columns: readonly Column[], rows: readonly Row[]): readonly SqlParameter[] {
-  return columns.map(({ source }) => rows.map((row) => row[source] ?? null));
+function valuesOf(
+  columns: readonly Column[],
+  rows: readonly Row[],
+): readonly (readonly ColumnValue[])[] {
+  return columns.map((column) => columnValues(column, rows));
+}
+
+function keyOf({ key }: Table, values: readonly ColumnValue[]): Row {
+  return Object.fromEntries(
+    key.map((column, at) => [column.source, spellForSource(column, values[at] ?? null)]),
+  );
 }
 
 function split(columns: readonly Column[], rows: readonly Row[]): readonly (readonly Row[])[] {

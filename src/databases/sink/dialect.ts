@@ -170,8 +170,8 @@ export interface SinkDialect<Column extends StoredColumn> {
   /** Returns undefined if neither a row nor a table is to blame, as for a lost connection. */
   blame(error: unknown): Fault | undefined;
 
-  /** Whether the database takes both for the name of the same column. */
-  isSameName(one: string, other: string): boolean;
+  /** Two names with the same result are those of the same column. */
+  foldName(name: string): string;
   /** The statement that adds a unique index on the key. */
   proposeKey(table: StoredTable<Column>, key: readonly Column[]): string;
   /** The statement that lets a column be left out. */

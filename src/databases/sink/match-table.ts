@@ -56,18 +56,33 @@ export function missingTables(
   return new CoxswainError('ERR_SCHEMA', `${database}: ${problem}`);
 }
 
+/** Names that differ in the source may be one name to the target, by their case or their length. */
+export function refuseSameNames(
+  { foldName, label }: Pick<SinkDialect<StoredColumn>, 'foldName' | 'label'>,
+  table: SourceTable,
+): void {
+  const sources = new Map<string, string>();
+  for (const { name, target } of table.columns) {
+    const other = sources.get(foldName(target));
+    if (other !== undefined) {
+      const problem = `would get both ${other} and ${name} in one column`;
+      throw schemaError(label, table, `${problem}; rename one of them, with the option columns`);
+    }
+    sources.set(foldName(target), name);
+  }
+}
+
 /** Finds the column of the target for each column of the source. */
 export function pairColumns<Column extends StoredColumn>(
-  dialect: Pick<SinkDialect<Column>, 'isSameName'>,
+  dialect: Pick<SinkDialect<Column>, 'foldName'>,
   source: SourceTable,
   { columns }: StoredTable<Column>,
 ): { readonly paired: readonly TargetColumn<Column>[]; readonly missing: readonly SourceColumn[] } {
-  const byName = new Map(columns.map((column) => [column.name, column]));
+  const byName = new Map(columns.map((column) => [dialect.foldName(column.name), column]));
   const paired: TargetColumn<Column>[] = [];
   const missing: SourceColumn[] = [];
   for (const from of source.columns) {
-    const own =
-      byName.get(from.target) ?? columns.find(({ name }) => dialect.isSameName(name, from.target));
+    const own = byName.get(dialect.foldName(from.target));
     if (own === undefined) missing.push(from);
     else paired.push({ ...own, source: from.name, from });
   }
@@ -82,15 +97,7 @@ export function matchTable<Column extends StoredColumn>(
   paired: readonly TargetColumn<Column>[],
 ): TargetTable<Column> {
   const refuse = (problem: string) => schemaError(dialect.label, from, problem);
-  const sources = new Map<string, string>();
-  for (const { name, source } of paired) {
-    const other = sources.get(name);
-    if (other !== undefined) {
-      const remedy = 'give one of them another name, with the option columns';
-      throw refuse(`would get both ${other} and ${source} in its column ${name}; ${remedy}`);
-    }
-    sources.set(name, source);
-  }
+  const filled = new Set(paired.map(({ name }) => name));
   const key = from.key.flatMap((column) => paired.filter(({ source }) => source === column.name));
   const isKey = (names: readonly string[]) =>
     names.length === key.length && key.every(({ name }) => names.includes(name));
@@ -99,7 +106,7 @@ export function matchTable<Column extends StoredColumn>(
   }
   const unfilled = stored.columns.find(
     ({ hasDefault, isGenerated, isNullable, name }) =>
-      !(hasDefault || isGenerated || isNullable || sources.has(name)),
+      !(hasDefault || isGenerated || isNullable || filled.has(name)),
   );
   if (unfilled !== undefined) {
     const problem = `needs a value for ${unfilled.name}, which the source does not have`;

@@ -93,7 +93,7 @@ function maker(column: TargetColumn, rows: readonly Row[], attempt: number): Mak
     case 'bytes':
       return (wanted, at) => `\\x${digits(at).padEnd((wanted?.length ?? 0) - 2, '0')}`;
     default:
-      return (wanted, at) => inventText(wanted ?? '', digits(at), at, attempt);
+      return texts(column, rows.length, attempt);
   }
 }
 
@@ -104,15 +104,32 @@ function numbers({ source }: TargetColumn, rows: readonly Row[], attempt: number
   return (_, at) => String(downFrom === undefined ? above + at : downFrom - at);
 }
 
-/** A prefix keeps most patterns; the later attempts keep the length, or are short. */
-function inventText(wanted: string, digits: string, at: number, attempt: number): string {
-  const letters = digits.replace(/\d/g, (digit) => 'ghijklmnop'.charAt(Number(digit)));
-  const characters = [...wanted];
-  const replace = (start: string) =>
-    start.slice(0, Math.max(1, characters.length)) + characters.slice(8).join('');
-  if (attempt < 2) return letters.slice(0, 8) + wanted;
-  if (attempt === 2) return replace(letters.slice(0, 8));
-  if (attempt === 3) return replace(letters.slice(0, 8).toUpperCase());
-  if (attempt === 4) return replace(String(Number.parseInt(digits.slice(0, 8), 16)).slice(-8));
-  return attempt === 5 ? `~${at.toString(36)}` : String.fromCharCode(33 + (at % 94));
+const LETTERS = 'zqxjkvwyfbghmpduclsntoirae';
+const ALPHABETS = [
+  LETTERS,
+  LETTERS,
+  LETTERS,
+  LETTERS.toUpperCase(),
+  '9876543210',
+  '~^`|{}[]',
+  LETTERS,
+];
+
+/**
+ * Each value begins with its own code. At first the code is a prefix, which keeps most patterns.
+ * Later it replaces the start of the value, which keeps the length; at last it stands alone.
+ */
+function texts({ from }: TargetColumn, count: number, attempt: number): Maker {
+  const alphabet = ALPHABETS[attempt] ?? LETTERS;
+  const base = alphabet.length;
+  const maxLength = Number(/\((\d+)\)/.exec(baseTypeOf(from))?.[1] ?? Number.POSITIVE_INFINITY);
+  const needed = (count - 1).toString(base).length;
+  const width = Math.max(needed, Math.min(needed + (attempt < 5 ? 3 : 0), maxLength));
+  return (wanted, at) => {
+    const digits = [...at.toString(base).padStart(width, '0')];
+    const code = digits.map((digit) => alphabet.charAt(Number.parseInt(digit, base))).join('');
+    const characters = attempt < 5 ? [...(wanted ?? '')] : [];
+    const isPrefix = attempt < 2 && width + characters.length <= maxLength;
+    return code + characters.slice(isPrefix ? 0 : width).join('');
+  };
 }

@@ -22,7 +22,7 @@ import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect, SinkSession } from './dialect.ts';
-import { sourceTables } from './match-table.ts';
+import { refuseSameNames, sourceTables } from './match-table.ts';
 import { objectToBrokenConstraints, objectToRivals } from './objections.ts';
 import { entryName, type Feed, findRivals, type Register, writeEntry } from './register.ts';
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
@@ -114,6 +114,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const names = description.tables.map(({ name }) => name);
     const catalog = await this.#options.source?.readCatalog(names, signal);
     const tables = sourceTables(description, this.#options.tables, catalog);
+    for (const table of tables) refuseSameNames(dialect, table);
     if (this.#options.createTables === true) {
       await dialect.transact('origin', signal, (each) => createTables(dialect, each, tables));
     }

@@ -5,7 +5,7 @@ import type { SinkDialect } from '../sink/dialect.ts';
 import { runSync } from '../sink/work.ts';
 import type { SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
-import { isSameName, type SqliteStoredColumn } from './sqlite-schema.ts';
+import type { SqliteStoredColumn } from './sqlite-schema.ts';
 import { SqliteStreams, STREAM_TABLES } from './sqlite-streams.ts';
 import { proposeTable, SqliteTarget } from './sqlite-target.ts';
 import { blameSqlite, SqliteWriter } from './sqlite-writer.ts';
@@ -46,7 +46,7 @@ export function sqliteDialect(
         each.execute(STREAM_TABLES.join(';')),
       ),
     blame: blameSqlite,
-    isSameName,
+    foldName: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
     proposeKey: ({ id, sql }, key) => {
       const names = list(key, ({ name }) => quoteName(name));
       return `create unique index ${quoteName(`${id} key`)} on ${sql} (${names})`;

@@ -33,12 +33,6 @@ const FOREIGN_KEYS = `select m.name as c0, f.id as c1, coalesce(p.name, f."table
     left join sqlite_schema p on p.type = 'table' and p.name = f."table" collate nocase
   where m.type = 'table' order by m.name, f.id, f.seq`;
 
-/** SQLite does not distinguish `Name` from `name`. */
-export function isSameName(one: string, other: string): boolean {
-  const fold = (name: string) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-  return one.length === other.length && fold(one) === fold(other);
-}
-
 /** The indexes by which a row can be found. A key that is the row's own number is one, too. */
 export function keyIndexes({ key, uniques }: SqliteTable): readonly SqliteIndex['columns'][] {
   const isIndexed = uniques.some(({ isPrimary }) => isPrimary);
