@@ -22,7 +22,7 @@ export function createSink(
 ): ChangeSink {
   const { createTables, deletes, from, takeOver = false, to, writeAs } = options;
   const all: SqlSinkOptions = {
-    tables,
+    tables: tables.map((table) => ({ ...table, convert: table.convert ?? options.convert })),
     source: inspectorOf(from, clock),
     install,
     takeOver,

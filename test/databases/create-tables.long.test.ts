@@ -72,7 +72,7 @@ describe.each(kinds.flatMap((one) => kinds.map((other) => [one, other] as const)
         expect(await sync.rejected()).toEqual([]);
         await sync.copy();
         await sync.caughtUp();
-        expect(await sync.verify()).toMatchObject({ differences: [] });
+        expect(await sync.verify()).toMatchObject({ equal: true });
         await sync.close();
         for (const [at, name] of names.map((each) => quote(target, each)).entries()) {
           expect(await to.rows(`select count(*) from ${name}`)).toEqual([String(at + 1)]);
@@ -105,7 +105,7 @@ describe.skipIf(!has('mysql', 'postgres'))('from MariaDB or MySQL', () => {
     await to.run('create table masks (k bit(6) primary key, v varbit, e text)');
     const sync = await streams.start(from, to, ['masks']);
     expect(await to.rows('select * from masks')).toEqual(['000010|00001010|😀']);
-    expect(await sync.verify()).toMatchObject({ differences: [] });
+    expect(await sync.verify()).toMatchObject({ equal: true });
     await streams.start(from, place(targets, 'mysql'), ['masks'], { createTables: true });
     expect(await place(targets, 'mysql').rows('select e from masks')).toEqual(['😀']);
   });
@@ -135,7 +135,12 @@ describe.each(kinds)('streams that share a table in %s', (kind) => {
     await second.caughtUp();
     expect(await to.rows('select * from merged')).toEqual(['1', '2']);
     expect(streams.warnings.join()).toMatch(/not swept.*truncate of its source was skipped/);
-    await second.uninstall();
+    await second.close();
+
+    const error = await streams
+      .start(from, to, [{ from: north, to: 'merged' }], { name: 'fourth' })
+      .catch(String);
+    await to.run(String(error).split('run this: ')[1] ?? '');
     await first.copy();
     await first.caughtUp();
     expect(await to.rows('select * from merged')).toEqual(['1']);

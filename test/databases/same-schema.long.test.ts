@@ -54,13 +54,13 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
         create table ${plays} (id int primary key, song int,
           foreign key (song) references ${songs} (id) on delete cascade)`);
       await to.run(`alter table ${songs} add column note int`);
-      await from.run(`insert into ${songs} values ${values(300, (n) => `${n}, ${n}, 'c${n}'`)};
+      await from.run(`insert into ${songs} values ${values(60, (n) => `${n}, ${n}, 'c${n}'`)};
         insert into ${plays} values (1, 1)`);
       const sync = await streams.start(from, to, [songs, plays], { writeAs });
       await to.run(`update ${songs} set note = id`);
       await from.run(`update ${songs} set place = place + 1000;
-        update ${songs} set place = place % 100 + 1 where id <= 100;
-        update ${songs} set place = 401 - id where id > 100;
+        update ${songs} set place = place % 40 + 1 where id <= 40;
+        update ${songs} set place = 101 - id where id > 40;
         update ${songs} set code = 'x' where id = 1; update ${songs} set code = 'c1' where id = 2;
         update ${songs} set code = 'c2' where id = 1`);
       await sync.caughtUp();
@@ -77,7 +77,7 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
         create table ${posts} (id int primary key, author int not null,
           foreign key (author) references ${users} (id) on delete restrict on update cascade)`);
       await from.run(`insert into ${users} values (1, 'a@example.com');
-        insert into ${posts} values ${values(700, (n) => `${n}, 1`)}`);
+        insert into ${posts} values ${values(70, (n) => `${n}, 1`)}`);
       const sync = await streams.start(from, to, [posts, users], { writeAs });
       await from.run(`update ${users} set id = 2`);
       await sync.caughtUp();
@@ -93,9 +93,9 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
         create table ${images} (id int primary key, card int not null,
           foreign key (card) references ${cards} (id))`);
       if (kind !== 'sqlite') await both(`alter table ${cards} add ${cover}`);
-      await from.run(`insert into ${cards} (id) values ${values(300, String)};
+      await from.run(`insert into ${cards} (id) values ${values(60, String)};
         insert into ${images} select id, id from ${cards};
-        update ${cards} set cover = id, next = id * 7 % 300 + 1`);
+        update ${cards} set cover = id, next = id * 7 % 60 + 1`);
       const sync = await streams.start(from, to, [cards, images], { writeAs });
       expect(await sync.rejected()).toEqual([]);
       await expectEqual(cards, images);

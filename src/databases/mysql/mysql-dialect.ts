@@ -1,9 +1,10 @@
 // MariaDB and MySQL as the target of `SqlSink`.
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
-import { list } from '../shared/sql-text.ts';
+import { hashText, list } from '../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
 import type { Fault, SinkDialect } from '../sink/dialect.ts';
+import { hasFewerDigits } from '../sink/rounding.ts';
 import { runAsync } from '../sink/work.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
@@ -66,6 +67,9 @@ export function mysqlDialect(database: SqlDatabase): SinkDialect<MysqlStoredColu
       }),
     blame: blameMysql,
     foldName: (name) => name.toLowerCase(),
+    proposeForget: (stream) => `delete from coxswain_cursor where id = '${hashText(stream)}'`,
+    findNarrowType: ({ from, native: { type } }) =>
+      hasFewerDigits(from, type, 'mysql') ? type : undefined,
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteMysqlName(name))})`,
     proposeOptional: ({ sql }, { fullType, name, text }) => {

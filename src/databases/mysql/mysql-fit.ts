@@ -10,6 +10,7 @@ import { plainNumbers, toSourceNumber } from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import { isBinary, isWholeNumber, sizesOf } from './mysql-catalog.ts';
 import { membersOf, spellMysqlKey } from './mysql-keys.ts';
+import { roundValue } from './mysql-rounding.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 
 export type Column = TargetColumn<MysqlStoredColumn>;
@@ -19,14 +20,15 @@ type Fit = (text: string) => string | undefined;
 
 /** Returns the function that converts the values for this column. */
 export function fitterFor(column: Column): (value: ColumnValue) => ColumnValue | Fault {
-  const { fullType, isNullable, maxBytes, name } = column;
+  const { from, fullType, isNullable, maxBytes, name } = column;
   const convert = chooseFit(column);
   return (value) => {
     if (value === null) {
       const message = `column ${name} cannot be null`;
       return isNullable ? null : { kind: 'value', code: '23000', message };
     }
-    const fitted = convert(value);
+    const fitted =
+      convert(value) ?? (from.mayRound ? convert(roundValue(column, value)) : undefined);
     if (fitted !== undefined) return fitted;
     const problem = `column ${name} of the type ${fullType} cannot keep the value`;
     const code = Number.isFinite(maxBytes) ? '22001' : '22000';

@@ -40,6 +40,9 @@ interface Input {
 const PACKET_OVERHEAD = 512;
 const MAX_STATEMENT_BYTES = 16 * 1024 * 1024;
 const MIN_STAGED_LENGTH = 1024;
+const MAX_UNGROUPED = 100;
+/** A statement can join 61 tables. */
+const MAX_GROUPS = 32;
 /** Steps with no more rows are tried row by row. */
 const MAX_TRIED_ROWS = 64;
 
@@ -213,7 +216,7 @@ function encoderFor(columns: readonly Column[]): (row: Row) => EncodedRow | Refu
       if (value !== null && typeof value === 'object') return { row, fault: value };
       values.push(value);
     }
-    const json = JSON.stringify(values);
+    const json = toJson(values);
     const bytes = Buffer.byteLength(json);
     return bytes <= room ? { row, json, bytes } : encodeLong(columns, row, values);
   };
@@ -232,7 +235,7 @@ function encodeLong(
     staged.set(at, isBytes ? Buffer.from(value.slice(2), 'hex') : Buffer.from(value));
     return '';
   });
-  const json = JSON.stringify(rest);
+  const json = toJson(rest);
   const bytes = Buffer.byteLength(json);
   const longest = Math.max(bytes, ...[...staged.values()].map(({ length }) => length));
   if (longest <= roomFor(columns)) return { row, json, bytes, staged };
@@ -244,12 +247,39 @@ function variable(at: number): string {
   return `@coxswain_value_${at}`;
 }
 
+/**
+ * MariaDB parses a row from its start for each column. So a wide row is an array of JSON strings,
+ * each with a group of its values. Returns the size of a group, or undefined for a narrow row.
+ */
+function groupSize(columns: number): number | undefined {
+  return columns <= MAX_UNGROUPED ? undefined : Math.max(16, Math.ceil(columns / MAX_GROUPS));
+}
+
+function inGroups<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
+  return splitBySize(items, () => 1, size);
+}
+
+function toJson(values: readonly ColumnValue[]): string {
+  const size = groupSize(values.length);
+  if (size === undefined) return JSON.stringify(values);
+  return JSON.stringify(inGroups(values, size).map((group) => JSON.stringify(group)));
+}
+
 function inputFor(columns: readonly Column[], staged: ReadonlyMap<number, Buffer>): Input {
-  const paths = list(columns, (_, at) => `c${at} longtext character set utf8mb4 path '$[${at}]'`);
+  const paths = (items: readonly unknown[]) =>
+    list(items, (_, at) => `c${at} longtext character set utf8mb4 path '$[${at}]'`);
+  const size = groupSize(columns.length);
+  const groups = size === undefined ? [] : inGroups(columns, size);
+  const outer = `n for ordinality, ${paths(size === undefined ? columns : groups)}`;
+  const inner = groups.map(
+    (group, at) => ` straight_join json_table(x.c${at}, '$' columns (${paths(group)})) x${at}`,
+  );
+  const field = (at: number) =>
+    size === undefined ? `x.c${at}` : `x${Math.floor(at / size)}.c${at % size}`;
   return {
-    from: `json_table(?, '$[*]' columns (n for ordinality, ${paths})) x`,
-    text: (at) => (staged.has(at) ? `convert(${variable(at)} using utf8mb4)` : `x.c${at}`),
-    bytes: (at) => (staged.has(at) ? variable(at) : `unhex(substr(x.c${at}, 3))`),
+    from: `json_table(?, '$[*]' columns (${outer})) x${inner.join('')}`,
+    text: (at) => (staged.has(at) ? `convert(${variable(at)} using utf8mb4)` : field(at)),
+    bytes: (at) => (staged.has(at) ? variable(at) : `unhex(substr(${field(at)}, 3))`),
   };
 }
 
@@ -308,7 +338,7 @@ function isSameKey({ key }: Table, input: Input): string {
 }
 
 function statementsOf({ table, type }: Step, input: Input): readonly string[] {
-  const { columns, sql } = table;
+  const { columns, sql, stored } = table;
   const same = isSameKey(table, input);
   if (type === 'delete') return [`delete t from ${input.from} straight_join ${sql} t on ${same}`];
   // The key is written as well: it may have changed from 'a' to 'A'.
@@ -319,9 +349,11 @@ function statementsOf({ table, type }: Step, input: Input): readonly string[] {
       { name: quoteMysqlName(column.name), value: isBinary(column.type) ? input.bytes(at) : text },
     ];
   });
+  // The server skips a row that is equal already, but only after it has run the triggers.
+  const isChanged = stored.triggers.length === 0 ? 'true' : `not (${isEqualRow(columns, input)})`;
   const update = `update ${input.from} straight_join ${sql} t on ${same}
     set ${list(written, ({ name, value }) => `t.${name} = ${value}`)}
-    where not (${isEqualRow(columns, input)})`;
+    where ${isChanged}`;
   const insert = `insert into ${sql} (${list(written, ({ name }) => name)})
     select ${list(written, ({ value }) => value)} from ${input.from}
     where not exists (select 1 from ${sql} t where ${same}) order by x.n`;

@@ -4,6 +4,7 @@ import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
 import type { Access, SinkDialect } from '../sink/dialect.ts';
+import { hasFewerDigits } from '../sink/rounding.ts';
 import { runAsync } from '../sink/work.ts';
 import { toPackedRows } from './copied-rows.ts';
 import { blamePostgres } from './postgres-faults.ts';
@@ -11,7 +12,12 @@ import { isLooseKey, mayChange, respeller } from './postgres-fit.ts';
 import { truncateName } from './postgres-proposals.ts';
 import { PostgresRows } from './postgres-rows.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
-import { installStreams, PostgresStreams, STREAM_TABLES } from './postgres-streams.ts';
+import {
+  installStreams,
+  PostgresStreams,
+  proposeForget,
+  STREAM_TABLES,
+} from './postgres-streams.ts';
 import { AS_REPLICA, PostgresTarget } from './postgres-target.ts';
 
 const BEGIN: Readonly<Record<Access, string>> = {
@@ -41,6 +47,9 @@ export function postgresDialect(database: SqlDatabase): SinkDialect<PostgresColu
     install: (signal) => inTransaction(database, BEGIN_WRITING, signal, installStreams),
     blame: blamePostgres,
     foldName: truncateName,
+    proposeForget,
+    findNarrowType: ({ from, native: { type } }) =>
+      hasFewerDigits(from, type, 'postgres') ? type : undefined,
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteName(name))})`,
     proposeOptional: ({ sql }, { name }) =>

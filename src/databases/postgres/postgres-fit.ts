@@ -15,6 +15,7 @@ export const EXACT: RegExp =
 
 /** The types that change some values, also as arrays. So does any type with a modifier. */
 const LOSSY = /^(real|double precision|date|time.*|interval.*|money|name|"char"|bpchar)(\[\])?$|\(/;
+const ROUNDED = /^(numeric|real|double precision|money|date|time[a-z ]*|interval)(\[\])?$/;
 const NUMBER = /^(smallint|integer|bigint|numeric)/;
 const TEXT = /^(text|character|varchar)/;
 
@@ -36,8 +37,13 @@ function isNumberForText({ from, type }: Column): boolean {
   return from.isKey && NUMBER.test(type) && TEXT.test(baseTypeOf(from));
 }
 
-/** Whether the column may store another value than it is given. */
+function isRounded(column: Column): boolean {
+  return column.from.mayRound && ROUNDED.test(column.type) && !hasSourceType(column);
+}
+
+/** Whether the column may store another value than it is given, and must not. */
 export function mayChange(column: Column): boolean {
+  if (isRounded(column)) return false;
   return !hasSourceType(column) && (LOSSY.test(column.native.type) || isNumberForText(column));
 }
 
@@ -51,7 +57,10 @@ export function isLooseKey({ from, native }: Column): boolean {
 
 /** `stored` is an expression of the column's type, and `text` one of the type text. */
 export function holds(column: Column, stored: string, text: string): string {
-  const { type } = column;
+  const { native, type } = column;
+  if (isRounded(column)) {
+    return `${stored}::text is not distinct from ${text}::${type}::${native.type}::text`;
+  }
   if (!mayChange(column) && EXACT.test(type)) {
     return `${stored} is not distinct from ${text}::${type}`;
   }

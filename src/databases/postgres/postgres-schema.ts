@@ -120,13 +120,14 @@ export async function readPostgresTables(
     return (oid: string): Rows => byTable.get(oid) ?? [];
   };
   return withoutSearchPath(connection, async () => {
-    // The catalog has no index for some of these joins.
-    await connection.query('savepoint catalog; set local enable_hashjoin = on');
+    const columns = await read(COLUMNS);
     const triggers = await read(TRIGGERS);
-    const foreignKeys = await read(FOREIGN_KEYS);
     const unchecked = await read(UNCHECKED);
     const indexes = await read(INDEXES);
-    const columns = await read(COLUMNS);
+    // The catalog has no index for the parents of foreign keys.
+    await connection.query('savepoint catalog; set local enable_hashjoin = on');
+    const foreignKeys = await read(FOREIGN_KEYS);
+
     await connection.query('rollback to savepoint catalog; release savepoint catalog');
     return catalogs.map((catalog): PostgresTable | undefined => {
       if (catalog === undefined) return undefined;

@@ -1,7 +1,7 @@
 // The tables in which a target in PostgreSQL keeps its cursors and its rejected rows.
 import type { Batch, ColumnValue } from '../../contracts/index.ts';
 import type { SqlConnection, SqlParameter, SqlResult } from '../shared/sql-database.ts';
-import { hashText, SCHEMA } from '../shared/sql-text.ts';
+import { hashText, quoteText, SCHEMA } from '../shared/sql-text.ts';
 import type { StoredCursor, StoredRejection, StreamStore } from '../sink/dialect.ts';
 import { toAscii } from '../sink/register.ts';
 import type { CursorRows } from '../sink/schema.ts';
@@ -92,7 +92,7 @@ export class PostgresStreams implements StreamStore {
     if (Buffer.byteLength(stream) <= MAX_STREAM_BYTES) return stream;
     const text = `select from ${SCHEMA}.cursor where stream = $1`;
     const { count } = await this.#connection.query(text, [stream]);
-    return count > 0 ? stream : `${toAscii(stream.slice(0, 200))}... ${hashText(stream)}`;
+    return count > 0 ? stream : shortName(stream);
   }
 
   async isInstalled(): Promise<boolean> {
@@ -198,6 +198,16 @@ export class PostgresStreams implements StreamStore {
     );
     return Number((await this.#query(ADD_REJECTED, stream, table, ...columns)).rows[0]?.[0]);
   }
+}
+
+function shortName(stream: string): string {
+  return `${toAscii(stream.slice(0, 200))}... ${hashText(stream)}`;
+}
+
+export function proposeForget(stream: string): string {
+  const isShort = Buffer.byteLength(stream) <= MAX_STREAM_BYTES;
+  const names = isShort ? [stream] : [stream, shortName(stream)];
+  return `delete from ${SCHEMA}.cursor where stream in (${names.map(quoteText).join(', ')})`;
 }
 
 export function cursorRows(rows: readonly (readonly ColumnValue[])[]): CursorRows {

@@ -172,10 +172,14 @@ export interface SinkDialect<Column extends StoredColumn> {
 
   /** Two names with the same result are those of the same column. */
   foldName(name: string): string;
+  /** The statement that removes the cursor of a stream. */
+  proposeForget(stream: string): string;
   /** The statement that adds a unique index on the key. */
   proposeKey(table: StoredTable<Column>, key: readonly Column[]): string;
   /** The statement that lets a column be left out. */
   proposeOptional(table: StoredTable<Column>, column: Column, source: SourceTable): string;
+  /** Returns the type of a column if it has fewer digits than that of the source. */
+  findNarrowType?(column: TargetColumn<Column>): string | undefined;
   /** Whether a value may arrive changed, or not at all, although no trigger runs. */
   needsReadBack?(column: TargetColumn<Column>): boolean;
   /** Whether rows of this table may be written without `findUnfit`. */

@@ -18,13 +18,14 @@ export function sourceTables(
   { tables }: SourceDescription,
   mappings: readonly TableMapping[],
   catalog: SourceCatalog | undefined,
+  isRounding: boolean,
 ): readonly SourceTable[] {
   const dialect = catalog?.dialect;
   return tables.flatMap((shape) => {
     const mapping = mappings.find(({ name }) => name === shape.name);
     if (mapping === undefined) return [];
     const native = catalog?.tables.get(shape.name);
-    const isConverted = Reflect.get(mapping, 'convert') !== undefined;
+    const isConverted = mapping.convert !== undefined;
     const columns = shape.columns.map(
       (column): SourceColumn => ({
         ...column,
@@ -33,6 +34,8 @@ export function sourceTables(
         dialect,
         native: native?.columns.get(column.name),
         isTyped: !isConverted && (dialect === 'postgres' || dialect === 'mysql'),
+        // A rounded key could be that of another row.
+        mayRound: isRounding && !shape.key.includes(column.name),
       }),
     );
     const key = shape.key.flatMap((name) => columns.filter((column) => column.name === name));

@@ -5,11 +5,11 @@ import type { SourceInspector, StoredColumn } from './schema.ts';
 import type { Survey } from './survey.ts';
 import { chooseMode, type ModeFacts } from './write-mode.ts';
 
-type Target = Pick<SinkDialect<StoredColumn>, 'label' | 'cursorTable'>;
+type Target = Pick<SinkDialect<StoredColumn>, 'label' | 'proposeForget'>;
 
 /** A table with two sources cannot be swept: nothing says from which source a row has come. */
 export function objectToRivals(
-  { cursorTable, label }: Target,
+  { label, proposeForget }: Target,
   { feeds }: Pick<Survey<StoredColumn>, 'feeds'>,
   register: Register,
   stream: string | undefined,
@@ -18,7 +18,7 @@ export function objectToRivals(
     findRivals(register, stream, feed).map((rival) => {
       const problem = `table ${feed.table} has another source, by the stream ${rival}`;
       const keep = "pass deletes: 'keep' to both streams";
-      const end = `call uninstall() on that one, or delete its row from ${cursorTable}`;
+      const end = `call uninstall() on that one, or run this: ${proposeForget(rival)}`;
       return `${label}: ${problem}; ${keep}, or, if this stream replaces it, ${end}`;
     }),
   );
@@ -46,4 +46,19 @@ export async function objectToBrokenConstraints(
     }
   }
   return objections;
+}
+
+/** Only a stream that has a cursor rounds, so these are always warnings. */
+export function objectToRounding<Column extends StoredColumn>(
+  { findNarrowType, label }: SinkDialect<Column>,
+  { tables }: Survey<Column>,
+): readonly string[] {
+  return tables.flatMap(({ columns, sql }) =>
+    columns.flatMap((column) => {
+      const type = column.from.mayRound ? findNarrowType?.(column) : undefined;
+      if (type === undefined) return [];
+      const problem = `column ${column.name} of ${sql} has the type ${type}, which rounds values`;
+      return [`${label}: ${problem}; to keep all digits, widen the type and call copy()`];
+    }),
+  );
 }

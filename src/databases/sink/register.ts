@@ -22,6 +22,8 @@ export interface Feed {
 export interface RegisterEntry {
   readonly stream: string;
   readonly writeAs: WriteMode;
+  /** Whether the stream was begun by a build that let the target round values. */
+  readonly rounds?: boolean | undefined;
   readonly feeds: readonly Feed[];
 }
 

@@ -101,6 +101,8 @@ export interface SourceColumn extends ColumnShape {
   readonly native: NativeColumn | undefined;
   /** Whether every value is known to have the declared type. */
   readonly isTyped: boolean;
+  /** Whether the target may round its values. See `rounding.ts`. */
+  readonly mayRound: boolean;
 }
 
 /** A table of the source, with the names that it has in the target. */

@@ -23,7 +23,7 @@ import { planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect, SinkSession } from './dialect.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
-import { objectToBrokenConstraints, objectToRivals } from './objections.ts';
+import { objectToBrokenConstraints, objectToRivals, objectToRounding } from './objections.ts';
 import { entryName, type Feed, findRivals, type Register, writeEntry } from './register.ts';
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
@@ -52,6 +52,8 @@ interface KnownStream {
   readonly name: string;
   /** Undefined for a new stream. */
   readonly mode: WriteMode | undefined;
+  /** See `RegisterEntry.rounds`. */
+  readonly rounds: boolean;
 }
 
 export class SqlSink<Column extends StoredColumn> implements ChangeSink {
@@ -92,7 +94,12 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ? []
       : objectToRivals(dialect, this.#survey, this.#register, this.#stream?.name);
     const triggers = objectToMode(dialect.label, chooseMode(facts), facts);
-    return [...triggers, ...this.#brokenConstraints, ...rivals];
+    return [
+      ...triggers,
+      ...this.#brokenConstraints,
+      ...rivals,
+      ...objectToRounding(dialect, this.#survey),
+    ];
   }
 
   /** A replica runs no cascades. */
@@ -113,7 +120,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const dialect = this.#dialect;
     const names = description.tables.map(({ name }) => name);
     const catalog = await this.#options.source?.readCatalog(names, signal);
-    const tables = sourceTables(description, this.#options.tables, catalog);
+    const rounds = this.#stream?.rounds ?? false;
+    const tables = sourceTables(description, this.#options.tables, catalog, rounds);
     for (const table of tables) refuseSameNames(dialect, table);
     if (this.#options.createTables === true) {
       await dialect.transact('origin', signal, (each) => createTables(dialect, each, tables));
@@ -133,7 +141,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return survey.tables.map(({ name }) => name);
   }
 
-  async hasCursor(stream: string, signal: AbortSignal): Promise<boolean> {
+  /** Reads what is stored about the stream. Returns true if it has a cursor. */
+  async #lookUp(stream: string, signal: AbortSignal): Promise<boolean> {
     const [stored, register] = await this.#dialect.transact('read', signal, function* (session) {
       const { streams } = session;
       const isInstalled = yield* wait(streams.isInstalled());
@@ -141,7 +150,17 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       return [row, yield* loadRegister(streams)] as const;
     });
     const hasCursor = stored?.cursor !== undefined;
+    const wasRounding = this.#stream?.rounds ?? false;
     this.#learn(stream, hasCursor, register);
+    const description = this.#survey?.source.description;
+    if (description !== undefined && this.#stream?.rounds !== wasRounding) {
+      await this.prepare(description, signal);
+    }
+    return hasCursor;
+  }
+
+  async hasCursor(stream: string, signal: AbortSignal): Promise<boolean> {
+    const hasCursor = await this.#lookUp(stream, signal);
     const facts = this.#modeFacts;
     const { source } = this.#options;
     // This may read whole tables of the source, which is not worth a warning.
@@ -151,10 +170,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return hasCursor;
   }
 
-  /** Earlier builds have always written as the origin. */
+  /** Earlier builds have always written as the origin, and have rounded. */
   #learn(name: string, hasCursor: boolean, register: Register): void {
     const entry = register.entries.find(({ stream }) => stream === name);
-    this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined };
+    const rounds = hasCursor && (entry === undefined || entry.rounds === true);
+    this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined, rounds };
     this.#register = register;
   }
 
@@ -164,6 +184,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     signal: AbortSignal,
   ): Promise<StreamPosition> {
     const dialect = this.#dialect;
+    if (this.#stream?.name !== stream) await this.#lookUp(stream, signal);
     const survey = this.#survey;
     if (survey === undefined) throw misuse('open', 'prepare');
     await this.#install(signal);
@@ -212,7 +233,12 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     this.#learn(stream, cursor !== undefined, yield* loadRegister(streams));
     const mode = chooseMode(this.#modeFacts);
     const feeds = this.#feedsOf(survey, stream);
-    const entry = writeEntry({ stream, writeAs: writeAs ?? this.#stream?.mode ?? mode, feeds });
+    const entry = writeEntry({
+      stream,
+      writeAs: writeAs ?? this.#stream?.mode ?? mode,
+      rounds: this.#stream?.rounds || undefined,
+      feeds,
+    });
     yield* wait(streams.addCursor(entryName(stream)));
     yield* wait(streams.setProgress(entryName(stream), entry));
     const writer = new StreamWriter(this.#dialect, survey, { claim, mode, keepsRows, logger });

@@ -47,6 +47,8 @@ export function sqliteDialect(
       ),
     blame: blameSqlite,
     foldName: (name) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+    proposeForget: (stream) =>
+      `delete from coxswain_cursor where stream = '${stream.replaceAll("'", "''")}'`,
     proposeKey: ({ id, sql }, key) => {
       const names = list(key, ({ name }) => quoteName(name));
       return `create unique index ${quoteName(`${id} key`)} on ${sql} (${names})`;
