@@ -65,6 +65,7 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
     await primary.query('create table account (id int primary key, n int not null)');
     // It notes each write, so that none can happen twice unseen.
     await pair.to.query(`
+      drop schema if exists coxswain cascade;
       drop table if exists account, written;
       create table account (id int primary key, n int not null);
       create table written (id int, n int);
