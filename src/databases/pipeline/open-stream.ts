@@ -2,7 +2,7 @@
 // the cursor that the sink has stored.
 import type { Logger, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type ConvertOptions, RowConverter } from '../shared/converters.ts';
+import { type ConversionRules, RowConverter } from '../shared/converters.ts';
 import {
   beginCopies,
   readProgress,
@@ -16,7 +16,7 @@ import { type SessionParts, StreamSession } from './stream-session.ts';
 export interface OpenParts extends SessionParts {
   /** Whether tables are copied again when changes have been lost. */
   readonly isResynced: boolean;
-  readonly converters: ConvertOptions;
+  readonly converters: ConversionRules;
   readonly objections: Objections;
   readonly logger: Logger;
 }

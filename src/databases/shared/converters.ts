@@ -57,7 +57,7 @@ function nullForZeroDate(value: string): ColumnValue {
   return value.startsWith('0000-00-00') ? null : value;
 }
 
-export interface ConvertOptions {
+export interface ConversionRules {
   /** For all tables. */
   readonly convert: Converters | undefined;
   /** A table's own converters come first. */
@@ -68,7 +68,7 @@ export interface ConvertOptions {
 type ColumnConverter = readonly [ConvertedColumn, ConvertValue];
 
 /** Throws ERR_INVALID_OPTION for a converter that would never be called. */
-export function checkConverters(options: ConvertOptions, shapes: readonly TableShape[]): void {
+export function checkConverters(options: ConversionRules, shapes: readonly TableShape[]): void {
   const check = (converters: Converters | undefined, among: readonly TableShape[]) => {
     const names = among.flatMap((shape) => convertibleColumns(shape).map(({ name }) => name));
     const keys = typeof converters === 'object' ? Object.keys(converters) : [];
@@ -105,7 +105,7 @@ export type ConvertedRows = Required<Pick<Batch, 'changes'>> & {
 export class RowConverter {
   readonly #tables = new Map<string, readonly ColumnConverter[]>();
 
-  constructor({ convert, hasZeroDates, tables }: ConvertOptions, shapes: readonly TableShape[]) {
+  constructor({ convert, hasZeroDates, tables }: ConversionRules, shapes: readonly TableShape[]) {
     for (const shape of shapes) {
       const own = tables.find(({ name }) => name === shape.name)?.convert;
       const converters = convertibleColumns(shape).flatMap(({ name, type }): ColumnConverter[] => {
