@@ -1,10 +1,10 @@
 // The catalog of a target in MariaDB or MySQL: its tables, and what this role may do with them.
 import type { SqlConnection } from '../shared/sql-database.ts';
-import { list } from '../shared/sql-text.ts';
+import { hashText, list } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
 import type { SourceColumn, SourceTable, StoredTable, TargetTable } from '../sink/schema.ts';
 import { errorNumberOf } from './from-mysql2.ts';
-import { quoteMysqlName, sizesOf } from './mysql-catalog.ts';
+import { quoteMysqlName, quoteMysqlText, sizesOf } from './mysql-catalog.ts';
 import { defineColumn, exactText, type ProposalTarget, proposeTable } from './mysql-proposals.ts';
 import {
   type MysqlStoredColumn,
@@ -15,13 +15,9 @@ import {
 
 type Table = TargetTable<MysqlStoredColumn>;
 
-const LAYOUT = `
-  select concat_ws('/', @@max_allowed_packet,
-    (select sum(crc32(concat_ws(' ', column_name, column_type, collation_name, is_nullable,
-        column_key)))
-      from information_schema.columns where table_schema = database() and table_name = ?),
-    (select sum(crc32(trigger_name)) from information_schema.triggers
-      where event_object_schema = database() and event_object_table = ?))`;
+const TRIGGERS = `
+  select concat_ws('/', @@max_allowed_packet, sum(crc32(trigger_name)))
+  from information_schema.triggers where event_object_schema = database() and event_object_table =`;
 
 const TABLE_EXISTS = 1050;
 const DENIED = [1142, 1143];
@@ -45,8 +41,12 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
 
   async readLayouts(tables: readonly Table[]): Promise<readonly string[]> {
     const layouts: string[] = [];
-    for (const { stored } of tables) {
-      layouts.push(String((await this.#connection.query(LAYOUT, [stored.id, stored.id])).rows[0]));
+    for (const { sql, stored } of tables) {
+      // Both take a fraction of the time that a prepared query of the catalog would.
+      const table = await this.#connection.query(`show create table ${sql}`);
+      const triggers = await this.#connection.query(`${TRIGGERS} ${quoteMysqlText(stored.id)}`);
+      const definition = String(table.rows[0]).replace(/ AUTO_INCREMENT=\d+/, '');
+      layouts.push(`${hashText(definition)} ${triggers.rows[0]}`);
     }
     return layouts;
   }

@@ -75,6 +75,7 @@ const INDEXES = `${FAMILY}
   from family f join pg_index i on i.indrelid = f.member
   where i.indisunique or i.indisexclusion`;
 
+/** `pg_get_expr` would find `nextval` too, at a cost for each call that grows with the table. */
 const COLUMNS = `
   select a.attrelid, a.attname, a.atttypid, (
       with recursive chain as (
@@ -83,8 +84,11 @@ const COLUMNS = `
         where t.typbasetype <> 0)
       select format_type(oid, modifier) from chain order by depth desc limit 1),
     (select collname from pg_collation where oid = a.attcollation and not collisdeterministic),
-    a.attidentity <> '' or coalesce((select pg_get_expr(adbin, adrelid) like 'nextval(%'
-      from pg_attrdef where adrelid = a.attrelid and adnum = a.attnum), false)
+    a.attidentity <> '' or exists (
+      select from pg_attrdef d
+        join pg_depend p on p.classid = 'pg_attrdef'::regclass and p.objid = d.oid
+        join pg_class s on s.oid = p.refobjid and s.relkind = 'S'
+      where d.adrelid = a.attrelid and d.adnum = a.attnum offset 0)
   from pg_attribute a where a.attrelid = any ($1::oid[]) and a.attnum > 0 and not a.attisdropped`;
 
 type Rows = readonly (readonly ColumnValue[])[];
