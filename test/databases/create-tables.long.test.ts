@@ -89,9 +89,9 @@ describe.skipIf(!has('postgres'))('createTables in PostgreSQL', () => {
     await from.run(`create schema "Sales"; create table "Sales"."user" (id int
       generated always as identity primary key);
       insert into "Sales"."user" overriding system value values (7);
-        create table "a.b" (id int primary key)`);
+        create table "a.b" (id serial primary key)`);
     await streams.start(from, to, ['Sales.user', 'a.b'], { createTables: true });
-    await to.run('insert into "Sales"."user" default values; select from "a.b"');
+    await to.run('insert into "Sales"."user" default values; insert into "a.b" default values');
     expect(await to.rows('select * from "Sales"."user"')).toEqual(['1', '7']);
   });
 });

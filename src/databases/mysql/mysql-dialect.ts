@@ -23,7 +23,7 @@ const TABLE = [1036, 1288, 1364, 1423, 1442, 1449, 1467, 1471, 3105];
 /** Limits of the server, which pass, although their SQLSTATE is 42000. */
 const TRANSIENT = [1203, 1226, 1461];
 
-export function blameMysql(error: unknown): Fault | undefined {
+function blameMysql(error: unknown): Fault | undefined {
   const [code, number = 0] = [sqlStateOf(error), errorNumberOf(error)];
   if (code === undefined || TRANSIENT.includes(number)) return undefined;
   const message = messageOf(error);

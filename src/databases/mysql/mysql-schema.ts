@@ -123,7 +123,7 @@ function groupBy(rows: Rows, idOf: (row: Rows[number]) => string): readonly Rows
 }
 
 /** Other collations ignore the case of letters, or spaces at the end. */
-export function isExactCollation(collation: string): boolean {
+function isExactCollation(collation: string): boolean {
   return /_(nopad|0900)_bin$/.test(collation);
 }
 

@@ -142,11 +142,15 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     const run = async (rows: readonly Row[], mayTryEach: boolean): Promise<void> => {
       if (rows.length === 0) return;
       const result = await tryQuery(this.#connection, text, valuesOf(columns, rows));
-      if ('rows' in result) return result.rows.forEach((values) => void found(values, rows));
-      // This throws the error as it is.
-      if (result.kind === 'table')
-        return void (await this.#connection.query(text, valuesOf(columns, rows)));
-      if (rows.length === 1) return void failed.push({ row: rows[0] ?? {}, fault: result });
+      if ('rows' in result) {
+ for (const values of result.rows) found(values, rows);
+ return;
+}
+      if (result.kind === 'table') throw Object.assign(new Error(result.message), { code: result.code });
+      if (rows.length === 1) {
+        failed.push(...rows.map((row) => ({ row, fault: result })));
+        return;
+      }
       const refused = mayTryEach ? await this.#tryEach(columns, rows, query) : undefined;
       if (refused === undefined) {
         for (const part of divide(rows)) await run(part, mayTryEach);

@@ -77,18 +77,18 @@ const INDEXES = `${FAMILY}
 
 /** `pg_get_expr` would find `nextval` too, at a cost for each call that grows with the table. */
 const COLUMNS = `
-  select a.attrelid, a.attname, a.atttypid, (
+  select a.attrelid, a.attname, a.atttypid,
+    case when a.atttypid < 10000 then format_type(a.atttypid, a.atttypmod) else (
       with recursive chain as (
         select a.atttypid as oid, a.atttypmod as modifier, 0 as depth union all
         select t.typbasetype, t.typtypmod, depth + 1 from chain join pg_type t on t.oid = chain.oid
         where t.typbasetype <> 0)
-      select format_type(oid, modifier) from chain order by depth desc limit 1),
+      select format_type(oid, modifier) from chain order by depth desc limit 1) end,
     (select collname from pg_collation where oid = a.attcollation and not collisdeterministic),
-    a.attidentity <> '' or exists (
-      select from pg_attrdef d
-        join pg_depend p on p.classid = 'pg_attrdef'::regclass and p.objid = d.oid
-        join pg_class s on s.oid = p.refobjid and s.relkind = 'S'
-      where d.adrelid = a.attrelid and d.adnum = a.attnum offset 0)
+    a.attidentity <> '' or a.atthasdef and exists (
+      select from pg_depend p where p.classid = 'pg_attrdef'::regclass
+        and p.objid = (select oid from pg_attrdef where adrelid = a.attrelid and adnum = a.attnum)
+        and (select relkind from pg_class where oid = p.refobjid) = 'S' offset 0)
   from pg_attribute a where a.attrelid = any ($1::oid[]) and a.attnum > 0 and not a.attisdropped`;
 
 type Rows = readonly (readonly ColumnValue[])[];

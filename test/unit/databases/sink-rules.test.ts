@@ -1,0 +1,61 @@
+// The decisions of the SQL sink that need no database.
+import { expect, test } from 'vitest';
+import { orderTables } from '../../../src/databases/shared/order-tables.ts';
+import { splitBySize } from '../../../src/databases/shared/steps.ts';
+import { Attempts } from '../../../src/databases/sink/attempts.ts';
+import type { RowWriter, TableStep } from '../../../src/databases/sink/dialect.ts';
+import { entryName, findRivals, readRegister, writeEntry } from '../../../src/databases/sink/register.ts';
+import { roundDecimal } from '../../../src/databases/sink/rounding.ts';
+import type { StoredColumn, TargetTable } from '../../../src/databases/sink/schema.ts';
+import { runSync } from '../../../src/databases/sink/work.ts';
+
+test('a chain of 100,000 rows is sorted with parents first', () => {
+  const rows = Array.from({ length: 100_000 }, (_, at) => at);
+  const references = rows.slice(1).map((parent) => ({ child: parent - 1, parent }));
+  expect(orderTables(rows, references)).toEqual(rows.toReversed());
+});
+
+test('an item that is larger than a part is a part by itself', () => {
+  expect(splitBySize([2, 3, 9, 1, 4, 1], Number, 5)).toEqual([[2, 3], [9], [1, 4], [1]]);
+});
+
+test('a decimal is rounded half away from zero', () => {
+  const rounded = ['9.995', '-0.005', '1.004', '1.5', 'NaN'].map((text) => roundDecimal(text, 2));
+  expect(rounded.map(Number)).toEqual([10, -0.01, 1, 1.5, Number.NaN]);
+});
+
+test('an entry of the register counts only while its stream has a cursor', () => {
+  const feed = { table: 't', source: 'north', filter: '', upstream: [] };
+  const entry = [entryName('ñ'), writeEntry({ stream: 'ñ', writeAs: 'origin', feeds: [feed] })] as const;
+  const rivals = (...streams: readonly string[]) => {
+    const register = readRegister(new Map([entry, ...streams.map((name) => [name, '[]'] as const)]));
+    return findRivals(register, 'other', { ...feed, source: 'south' });
+  };
+  expect([rivals('ñ', 'other'), rivals('other')]).toEqual([['ñ'], []]);
+});
+
+test.each([
+  ['are all refused', () => false, 2000],
+  ['each wait for the next one', (n: number, done: Set<number>) => n === 1999 || done.has(n + 1), 0],
+])('2,000 rows that %s take a few statements each', (_, fits, refused) => {
+  const done = new Set<number>();
+  let statements = 0;
+  const writer = {
+    atomically: (work) => work,
+    write: ({ rows }: TableStep<StoredColumn>) => {
+      statements++;
+      const written = new Set<number>();
+      const seen = { has: (n: number) => done.has(n) || written.has(n) } as Set<number>;
+      for (const { n } of rows) {
+        if (!fits(Number(n), seen)) throw new Error('taken');
+        written.add(Number(n));
+      }
+      for (const n of written) done.add(n);
+    },
+  } as RowWriter<StoredColumn>;
+  const attempts = new Attempts(writer, () => ({ kind: 'unique', code: '', message: '' }), 0);
+  const rows = Array.from({ length: 2000 }, (_, n) => ({ n: String(n) }));
+  const first = runSync(attempts.writeOnce([{ table: {} as TargetTable, type: 'put', rows }]));
+  expect(runSync(attempts.settle(first))).toHaveLength(refused);
+  expect(statements).toBeLessThan(3 * rows.length);
+});
