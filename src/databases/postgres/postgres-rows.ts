@@ -143,10 +143,11 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
       if (rows.length === 0) return;
       const result = await tryQuery(this.#connection, text, valuesOf(columns, rows));
       if ('rows' in result) {
- for (const values of result.rows) found(values, rows);
- return;
-}
-      if (result.kind === 'table') throw Object.assign(new Error(result.message), { code: result.code });
+        for (const values of result.rows) found(values, rows);
+        return;
+      }
+      if (result.kind === 'table')
+        throw Object.assign(new Error(result.message), { code: result.code });
       if (rows.length === 1) {
         failed.push(...rows.map((row) => ({ row, fault: result })));
         return;

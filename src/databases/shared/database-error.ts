@@ -8,15 +8,6 @@ export function sqlStateOf(error: unknown): string | undefined {
   return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : undefined;
 }
 
-/** Whether the values of a row are to blame, so that other rows of the same statement may pass. */
-export function isAboutRow(error: unknown): boolean {
-  return /^(22|23|44|54|P0)/.test(sqlStateOf(error) ?? '');
-}
-
-export function isAboutValue(error: unknown): boolean {
-  return sqlStateOf(error)?.startsWith('22') === true;
-}
-
 /** Errors of this library stay as they are. */
 export function databaseError(database: SqlDatabase, error: unknown): CoxswainError {
   if (error instanceof CoxswainError) return error;

@@ -4,7 +4,12 @@ import { orderTables } from '../../../src/databases/shared/order-tables.ts';
 import { splitBySize } from '../../../src/databases/shared/steps.ts';
 import { Attempts } from '../../../src/databases/sink/attempts.ts';
 import type { RowWriter, TableStep } from '../../../src/databases/sink/dialect.ts';
-import { entryName, findRivals, readRegister, writeEntry } from '../../../src/databases/sink/register.ts';
+import {
+  entryName,
+  findRivals,
+  readRegister,
+  writeEntry,
+} from '../../../src/databases/sink/register.ts';
 import { roundDecimal } from '../../../src/databases/sink/rounding.ts';
 import type { StoredColumn, TargetTable } from '../../../src/databases/sink/schema.ts';
 import { runSync } from '../../../src/databases/sink/work.ts';
@@ -26,9 +31,14 @@ test('a decimal is rounded half away from zero', () => {
 
 test('an entry of the register counts only while its stream has a cursor', () => {
   const feed = { table: 't', source: 'north', filter: '', upstream: [] };
-  const entry = [entryName('ñ'), writeEntry({ stream: 'ñ', writeAs: 'origin', feeds: [feed] })] as const;
+  const entry = [
+    entryName('ñ'),
+    writeEntry({ stream: 'ñ', writeAs: 'origin', feeds: [feed] }),
+  ] as const;
   const rivals = (...streams: readonly string[]) => {
-    const register = readRegister(new Map([entry, ...streams.map((name) => [name, '[]'] as const)]));
+    const register = readRegister(
+      new Map([entry, ...streams.map((name) => [name, '[]'] as const)]),
+    );
     return findRivals(register, 'other', { ...feed, source: 'south' });
   };
   expect([rivals('ñ', 'other'), rivals('other')]).toEqual([['ñ'], []]);
@@ -36,7 +46,11 @@ test('an entry of the register counts only while its stream has a cursor', () =>
 
 test.each([
   ['are all refused', () => false, 2000],
-  ['each wait for the next one', (n: number, done: Set<number>) => n === 1999 || done.has(n + 1), 0],
+  [
+    'each wait for the next one',
+    (n: number, done: Set<number>) => n === 1999 || done.has(n + 1),
+    0,
+  ],
 ])('2,000 rows that %s take a few statements each', (_, fits, refused) => {
   const done = new Set<number>();
   let statements = 0;
