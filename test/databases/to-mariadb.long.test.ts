@@ -133,7 +133,8 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     await copy.query('create table strict (k varchar(9) primary key, must int not null)');
     await refused('alter table `strict` add column `n` int');
     await copy.query('alter table `strict` add column `n` int');
-    await refused('alter table `strict` modify `must` int(11) null');
+    // MySQL leaves the display width out.
+    await expect(follow(['strict'])).rejects.toThrow(/`strict` modify `must` int(\(11\))? null/);
     await copy.query('alter table `strict` modify `must` int(11) null');
     await refused("does not tell 'a' from 'A' in its key");
   });

@@ -51,7 +51,8 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
     // If only the source distinguishes 'a' from 'A', one row would replace the other.
     const loose = keyIndexOf(table).find(({ collation, name }) => {
       const { from } = table.key.find((column) => column.name === name) ?? {};
-      return collation !== 'BINARY' && collation !== from?.native?.looseCollation;
+      // A source in SQLite names the collation of its key in the type.
+      return collation !== 'BINARY' && from?.type.endsWith(`collate ${collation}`) !== true;
     });
     if (loose === undefined) return undefined;
     const problem = `compares its key by ${loose.collation}, which the source does not`;
