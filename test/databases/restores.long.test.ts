@@ -18,6 +18,15 @@ describe.skipIf(server === undefined)('the replication', () => {
     const run = async (statements: string, onLost?: 'stop') => {
       const sync = await pair.sync(['restored'], { clock, onLost });
       await pair.from.query(statements);
+      // An older transaction in any database of the server would keep the change record alive, and
+      // a restored target could then continue without a loss.
+      const { rows } = await pair.from.query('select pg_current_xact_id() as id');
+      const isOldest = async () => {
+        const text = 'select from pg_snapshot_xmin(pg_current_snapshot()) x where x > $1::xid8';
+        return (await pair.from.query(text, [rows[0].id])).rowCount;
+      };
+      await expect.poll(isOldest, { timeout: 300_000 }).toBe(1);
+      now += 20_000;
       await sync.caughtUp();
       // Now the source hears how far the target has come.
       now += 20_000;
