@@ -11,7 +11,8 @@ import { Broken, type Fault, type World } from './world.ts';
 const MAX_REMEDIES = 12;
 /** After so many failed attempts without a cut, the next one would fail as well. */
 const MAX_ERRORS = 10;
-const MAX_WAIT_MS = 30_000;
+/** Shorter than the time for which InnoDB waits for a lock, so that such a stall is a failure. */
+const MAX_WAIT_MS = 45_000;
 /** No plan has nearly as many rows, so a copy that has written more goes round in circles. */
 const MAX_RECORDS = 50_000;
 const TICK_MS = 10;
