@@ -109,6 +109,17 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
     });
   });
 
+  test('a row that is its own parent is deleted', async () => {
+    await both(
+      'create table roots (id int primary key, up int, foreign key (up) references roots (id))',
+    );
+    await from.run('insert into roots values (1, 1)');
+    const sync = await streams.start(from, to, ['roots'], { writeAs: 'origin' });
+    await from.run('update roots set up = null; delete from roots');
+    await sync.caughtUp();
+    expect(await to.rows('select * from roots')).toEqual([]);
+  });
+
   test('rows that exchange a value arrive beside one that the target refuses', async () => {
     await from.run('create table seats (id int primary key, seat int)');
     await to.run('create table seats (id int primary key, seat int unique)');

@@ -169,8 +169,9 @@ function* makeRoom<Column extends StoredColumn>(
     if (stuck.size === 0) result = refusals.filter((each) => !isWaiting(each)).concat(left);
     return stuck.size === 0;
   }
-  // A single row waits for a row that is not in the batch.
-  for (let round = 1; movable.length > 0 && waiting.length > 1; round++) {
+  // A single row waits for a row outside the batch, unless it is deleted and is its own parent.
+  if (waiting.length === 1 && waiting[0]?.type !== 'delete') return refusals;
+  for (let round = 1; movable.length > 0; round++) {
     if (round > 2 && !attempts.afford(waiting.length)) break;
     if (yield* attempts.writer.atomically(once())) break;
   }
