@@ -32,9 +32,10 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables from 
     ).rows.flat();
 
   test('copies rows and follows inserts, updates, new keys and deletes', async () => {
+    const values = Array.from({ length: 1000 }, (_, id) => `(${id}, 'a', 'n${id}')`);
     await shop.query(`create table users (
         id int, part varchar(5), name text, primary key (id, part));
-      insert into users select seq, 'a', concat('n', seq) from seq_0_to_999`);
+      insert into users values ${values}`);
     await pair.to.query(`create table users (id int, part text, name text, primary key (id, part));
       insert into users values (5000, 'x', 'extra')`);
     const sync = await follow(['users']);

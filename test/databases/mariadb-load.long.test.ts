@@ -13,7 +13,8 @@ test.skipIf(server === undefined || mariadb === undefined)(
     const pair = await openPair('mariadb_load');
     const create = 'create table counts (id int primary key, n int)';
     await Promise.all([pool.query(create), pair.to.query(create)]);
-    await pool.query(`insert into counts select seq, 0 from seq_1_to_${ROWS}`);
+    const first = Array.from({ length: ROWS }, (_, at) => [at + 1, 0]);
+    await pool.query('insert into counts values ?', [first]);
     const sync = await syncTables({
       ...{ from: fromMysql2(pool), to: fromPg(pair.to), tables: ['counts'], pollMs: 1 },
     });

@@ -102,6 +102,13 @@ describe.skipIf(mariadb === undefined)('a source in MariaDB or MySQL', () => {
     expect(rows('big').map(({ length }) => length)).toEqual([2 * bytes + 5, bytes + 3]);
   });
 
+  test('a returned connection can compare a parameter with a constant', async () => {
+    const pool = mysql.createPool({ ...mariadb, connectionLimit: 1, database: NAME });
+    (await fromMysql2(pool).connect()).release();
+    const answer = await pool.execute("select ? = 'a' as same", ['a']).finally(() => pool.end());
+    expect(answer[0]).toEqual([{ same: 1 }]);
+  });
+
   test('a pool with other settings loses no character, and gets its settings back', async () => {
     await run(`create table \`größe\` (k varchar(9) primary key, j json) charset utf8mb4`);
     const options = { charset: 'latin1', connectionLimit: 1, nestTables: true, typeCast: false };

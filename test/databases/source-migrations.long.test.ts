@@ -54,8 +54,19 @@ async function openMysql(): Promise<Database> {
       Object((await pool.query(`show triggers like '${table}'`))[0]).length,
     lock: async (table) => {
       const connection = await pool.getConnection();
-      await connection.query(`lock tables ${table} write`);
-      return () => connection.query('unlock tables').then(() => connection.release());
+      // A migration that waits for a reader blocks all later readers.
+      await connection.query(`begin; select * from ${table}`);
+      const statement = `alter table ${table} comment 'migrated'`;
+      const altered = pool.query(statement);
+      const text = `select 1 from information_schema.processlist
+        where info = ? and state like 'Waiting for table metadata lock'`;
+      const waiting = async () => (await pool.query(text, [statement]))[0];
+      await expect.poll(waiting, { timeout: 60_000 }).toHaveLength(1);
+      return async () => {
+        await connection.query('commit');
+        connection.release();
+        await altered;
+      };
     },
     close: drop,
   };

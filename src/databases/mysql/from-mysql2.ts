@@ -62,8 +62,20 @@ const SETTINGS = Object.entries({
 });
 const PREPARE = `set ${list(SETTINGS, ([name]) => `@coxswain_${name} = @@session.${name}`)},
   ${list(SETTINGS, ([name, value]) => `session ${name} = ${value}`)}`;
-const RESTORE = `set ${list(SETTINGS, ([name]) => `session ${name} = @coxswain_${name}`)},
-  ${list(SETTINGS, ([name]) => `@coxswain_${name} = null`)}`;
+const SAVED_NAMES = `select concat(@coxswain_character_set_client, ' collate ',
+  @coxswain_collation_connection)`;
+
+/**
+ * MariaDB keeps a collation with `character_set_client`, which only `set names` can restore. With
+ * another one, the application's own parameters could no longer be compared with its constants.
+ */
+function restoreText(names: ColumnValue | undefined): string {
+  const fitsTogether = /^(\w+) collate \1_\w+$/.test(names ?? '');
+  const rest = SETTINGS.filter(([name]) => !fitsTogether || name !== 'character_set_client');
+  return `set ${fitsTogether ? `names ${names}, ` : ''}
+    ${list(rest, ([name]) => `session ${name} = @coxswain_${name}`)},
+    ${list(SETTINGS, ([name]) => `@coxswain_${name} = null`)}`;
+}
 
 /** These override the options of the pool, which would change the form of results. */
 const PLAIN_ROWS = {
@@ -164,7 +176,8 @@ class MysqlConnection implements SqlConnection {
 
   async #restore(): Promise<void> {
     this.#unprepare();
-    await this.#connection.query({ ...PLAIN_ROWS, sql: RESTORE });
+    const { rows } = await this.query(SAVED_NAMES);
+    await this.query(restoreText(rows[0]?.[0]));
   }
 
   #unprepare(): void {

@@ -25,7 +25,8 @@ export interface MariadbDatabase {
 export async function openMariadb(name: string): Promise<MariadbDatabase> {
   const database = `coxswain_test_${name}`;
   const admin = await mysql.createConnection({ ...mariadb, multipleStatements: true });
-  await admin.query(`drop database if exists ${database}; create database ${database}`);
+  await admin.query(`drop database if exists ${database};
+    create database ${database} character set utf8mb4`);
   const pool = mysql.createPool({ ...mariadb, database, multipleStatements: true });
   return {
     pool,
