@@ -58,6 +58,11 @@ describe.skipIf(lacks('postgres'))('verify', () => {
     await expect(sync.verify({ tables: ['other'] })).rejects.toThrow(`one of ${table}`);
     await expect(sync.verify({ fix: true })).rejects.toThrow("no option 'fix'");
     await expect(sync.verify([table])).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
+    const onProgress = () => Promise.reject(new Error('a mistake of the host'));
+    await expect(sync.verify({ onProgress })).rejects.toThrow('a mistake of the host');
+    await sync.pause();
+    await expect(sync.verify({ timeoutMs: 1 })).rejects.toThrow('the stream is paused');
+    sync.resume();
     await from.run(`alter table ${table} add column more int`);
     await expect(sync.verify()).rejects.toThrow('add column "more"');
     const waiting = sync.verify().catch((error) => error.code);

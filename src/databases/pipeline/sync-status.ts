@@ -50,6 +50,17 @@ export interface SyncStatus {
   readonly retainedBytes: number | undefined;
 }
 
+const WAITS: Readonly<Partial<Record<SyncState, string>>> = {
+  idle: 'this process does not run the stream',
+  paused: 'the stream is paused',
+  copying: 'tables are still being copied',
+};
+
+/** Why a call that waits for the stream has not ended, if the status tells. */
+export function explainWait({ reason, state }: SyncStatus): string | undefined {
+  return reason ?? WAITS[state];
+}
+
 const MOST_ERRORS = 10;
 const ACTIVE: readonly SyncState[] = ['starting', 'copying', 'running'];
 

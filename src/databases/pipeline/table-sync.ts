@@ -24,7 +24,7 @@ import { type OpenParts, openStream } from './open-stream.ts';
 import { suspensionError } from './prepare-tables.ts';
 import type { ChangeObserver, StreamSession } from './stream-session.ts';
 import { type SessionWork, SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
-import { StatusKeeper, type SyncStatus } from './sync-status.ts';
+import { explainWait, StatusKeeper, type SyncStatus } from './sync-status.ts';
 import { Watchdog } from './watchdog.ts';
 
 /** What `whileLeader` passes to its work. */
@@ -92,7 +92,7 @@ export class TableSync implements AsyncDisposable {
     this.#requests = new SyncRequests(
       parts.clock,
       () => this.#pause.wake(),
-      () => this.#status.read().reason,
+      () => explainWait(this.#status.read()),
     );
   }
 

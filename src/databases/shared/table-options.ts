@@ -67,7 +67,7 @@ const COLUMNS: Rule = {
 };
 const VALUE_TYPES = ['string', 'number', 'bigint', 'boolean'];
 const WHERE: Rule = {
-  accepted: 'a condition in SQL, or an object with a value for each of some columns',
+  accepted: 'a condition in SQL, or an object with a string, number, boolean or null by column',
   accepts: (value) =>
     typeof value === 'string'
       ? value.trim() !== ''

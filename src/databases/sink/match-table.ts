@@ -54,7 +54,7 @@ export function missingTables(
   statements: readonly string[],
 ): CoxswainError {
   const [first, ...others] = tables.map(({ mapping }) => mapping.target);
-  const subject = others.length === 0 ? first : `${first}, like ${others.join(', ')},`;
+  const subject = others.length === 0 ? first : `${first}, as well as ${others.join(', ')},`;
   const problem = `table ${subject} does not exist: ${statements.join('; ')}`;
   return new CoxswainError('ERR_SCHEMA', `${database}: ${problem}`);
 }

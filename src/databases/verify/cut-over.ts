@@ -67,7 +67,7 @@ export async function cutOver(
     const report = await new Verification(access, {
       onProgress: (progress) => {
         refuseWritten();
-        onProgress?.(progress);
+        return onProgress?.(progress);
       },
     }).run();
     while (written === undefined && report.equal && clock.now() < quietUntil) {

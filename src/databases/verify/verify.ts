@@ -17,8 +17,10 @@ export interface VerifyOptions extends SyncWaitOptions {
    * 1000.
    */
   readonly maxRows?: number | undefined;
-  /** Is called after each range of rows. If it throws, the call rejects with that error. */
-  readonly onProgress?: ((progress: VerifyProgress) => void) | undefined;
+  /**
+   * Is called and awaited after each range of rows. If it fails, the call rejects with that error.
+   */
+  readonly onProgress?: ((progress: VerifyProgress) => unknown) | undefined;
 }
 
 export interface VerifyProgress {
@@ -89,11 +91,11 @@ export class Verification {
     for (const [at, shape] of shapes.entries()) {
       const report = (tablesDone: number) => {
         const counts = { rows: this.#rows, differences: this.#differences };
-        onProgress?.({ table: shape.name, tablesDone, tables: shapes.length, ...counts });
+        return onProgress?.({ table: shape.name, tablesDone, tables: shapes.length, ...counts });
       };
       await this.#verifyTable(shape, () => report(at), isOver);
       if (isOver()) break;
-      report(at + 1);
+      await report(at + 1);
     }
     await access.caughtUp();
     const rejected = (await access.rejected()).filter(({ table }) => isChosen(table)).length;
@@ -113,7 +115,11 @@ export class Verification {
     };
   }
 
-  async #verifyTable(shape: TableShape, report: () => void, isOver: () => boolean): Promise<void> {
+  async #verifyTable(
+    shape: TableShape,
+    report: () => unknown,
+    isOver: () => boolean,
+  ): Promise<void> {
     let suspects: RowKey[] = [];
     for await (const scanned of new TableScan(this.#access, shape).scan()) {
       this.#rows += scanned.rows;
@@ -122,7 +128,7 @@ export class Verification {
         await this.#settle(suspects);
         suspects = [];
       }
-      report();
+      await report();
       if (isOver()) return;
     }
     await this.#settle(suspects);
