@@ -25,7 +25,9 @@ export function findCause(world: World, message: string): Side | undefined {
 }
 
 export async function runRemedy(world: World, side: Side, message: string): Promise<void> {
-  const [, statements] = REMEDY.exec(message) ?? [];
+  // Each of several objections begins with the database. The next start names the others again.
+  const [first = ''] = message.split(new RegExp(`; \\S*${world[side].name}`));
+  const [, statements] = REMEDY.exec(first) ?? [];
   if (statements === undefined) throw new Broken('remedy fails', `none is proposed: ${message}`);
   try {
     await world.run(side, [statements]);

@@ -56,7 +56,9 @@ export async function simulateTables(
     failure = { fault, message: messageOf(error) };
   }
   for (const { line } of [source, target]) line.spare();
-  await stream.stop();
+  await stream.stop().catch((error) => {
+    failure ??= { fault: 'call hangs', message: messageOf(error) };
+  });
   world.count('connections lost', source.line.cuts + target.line.cuts - cuts);
   return { failure, events: world.events };
 }

@@ -48,6 +48,13 @@ function optionsOf(kind: Kind, table: Table): string | TableOptions {
   return { from: table.name, where };
 }
 
+function inTime<T>(name: string, call: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Broken('call hangs', name)), MAX_WAIT_MS);
+    call.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
 export class Stream {
   readonly #world: World;
   readonly #library: Library;
@@ -117,7 +124,7 @@ export class Stream {
       try {
         return await call();
       } catch (error) {
-        if (this.#cuts() === cuts) throw error;
+        if (this.#cuts() === cuts || error instanceof Broken) throw error;
         await sleep(TICK_MS);
       }
     }
@@ -127,8 +134,11 @@ export class Stream {
     const world = this.#world;
     for (let remedies = 0; this.#sync === undefined; remedies++) {
       try {
-        this.#sync = await this.#survive(() => this.#library.syncTables(this.#options()));
+        this.#sync = await this.#survive(() =>
+          inTime('syncTables', this.#library.syncTables(this.#options())),
+        );
       } catch (error) {
+        if (error instanceof Broken) throw error;
         const message = messageOf(error);
         world.trace(`  ${fieldOf(error, 'code')}: ${message}`);
         const side =
@@ -145,8 +155,9 @@ export class Stream {
   async stop(): Promise<void> {
     const sync = this.#sync;
     this.#sync = undefined;
-    if (sync !== undefined) this.#world.trace('close()');
-    await sync?.close();
+    if (sync === undefined) return;
+    this.#world.trace('close()');
+    await inTime('close', sync.close());
   }
 
   /** Calls a method that must succeed. */

@@ -37,7 +37,7 @@ export class Workshop {
     const [source, target] = [await this.#take(plan.from), await this.#take(plan.to)];
     const report = await simulateTables(plan, { library: this.#library, source, target }, trace);
     // After such a failure, a session may be broken or in a transaction.
-    const isSound = !/^(search|application) fails$/.test(report.failure?.fault ?? '');
+    const isSound = !/^(search|application) fails$|hangs/.test(report.failure?.fault ?? '');
     if (isSound) this.#idle.add(source).add(target);
     return report;
   }

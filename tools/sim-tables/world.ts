@@ -14,6 +14,7 @@ export type Fault =
   | 'never catches up'
   | 'wrong verdict'
   | 'objects left'
+  | 'call hangs'
   | 'call fails';
 
 export class Broken extends Error {
