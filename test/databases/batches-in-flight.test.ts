@@ -45,7 +45,7 @@ describe.skipIf(server === undefined)('with two batches in flight, nothing is lo
     await pair.from.query('create table item (id int primary key, v int)');
     await pair.to.query('create table item (id int primary key, v int check (v <> 13))');
     const from = observed(fromPg(pair.from), async (text) => {
-      if (text === 'select pg_current_snapshot()') reads++;
+      if (text.endsWith('select pg_current_snapshot()')) reads++;
     });
     const to = observed(fromPg(pair.to), async (text) => {
       hasWritten ||= text.startsWith('insert into "public"."item"');

@@ -109,6 +109,16 @@ describe.skipIf(mariadb === undefined)('a source in MariaDB or MySQL', () => {
     expect(answer[0]).toEqual([{ same: 1 }]);
   });
 
+  test('a query ends with its connection, although the driver stays silent', async () => {
+    const query = async ({ sql }) => (sql === 'select 1' ? new Promise(() => undefined) : [[]]);
+    const getConnection = async () => ({ query, destroy: () => undefined });
+    const connection = await fromMysql2({ getConnection }).connect();
+    const running = connection.query('select 1');
+    connection.release(new Error('aborted'));
+    await expect(running).rejects.toThrow('aborted');
+    await expect(connection.query('select 1')).rejects.toThrow('aborted');
+  });
+
   test('a pool with other settings loses no character, and gets its settings back', async () => {
     await run(`create table \`größe\` (k varchar(9) primary key, j json) charset utf8mb4`);
     const options = { charset: 'latin1', connectionLimit: 1, nestTables: true, typeCast: false };

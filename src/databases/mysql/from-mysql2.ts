@@ -120,6 +120,9 @@ class MysqlConnection implements SqlConnection {
   readonly #connection: Mysql2Connection;
   readonly #prepared = new Set<string>();
   #isReleased = false;
+  /** Rejects the queries under way. The driver never settles them once it has been destroyed. */
+  readonly #running = new Set<(error: Error) => void>();
+  #destroyedBy: Error | undefined;
 
   constructor(connection: Mysql2Connection) {
     this.#connection = connection;
@@ -134,8 +137,18 @@ class MysqlConnection implements SqlConnection {
     }
   }
 
+  query(sql: string, parameters?: readonly SqlParameter[]): Promise<SqlResult> {
+    return new Promise((resolve, reject) => {
+      if (this.#destroyedBy !== undefined) throw this.#destroyedBy;
+      this.#running.add(reject);
+      void this.#query(sql, parameters)
+        .then(resolve, reject)
+        .then(() => this.#running.delete(reject));
+    });
+  }
+
   /** Statements with parameters are prepared by the server: nothing is written into the text. */
-  async query(sql: string, parameters?: readonly SqlParameter[]): Promise<SqlResult> {
+  async #query(sql: string, parameters?: readonly SqlParameter[]): Promise<SqlResult> {
     try {
       const values = parameters?.map((value) =>
         Array.isArray(value) ? JSON.stringify(value) : value,
@@ -165,7 +178,9 @@ class MysqlConnection implements SqlConnection {
     this.#isReleased = true;
     const connection = this.#connection;
     if (error !== undefined) {
+      this.#destroyedBy = error;
       connection.destroy();
+      for (const reject of this.#running) reject(error);
       return;
     }
     this.#restore().then(

@@ -16,7 +16,14 @@ export class Objections {
   /** Throws ERR_SCHEMA for a new stream. Otherwise it logs each objection once. */
   raise(description: SourceDescription, sink: ChangeSink, hasCursor: boolean): void {
     const all = [...(description.objections ?? []), ...(sink.objections ?? [])];
-    if (all.length > 0 && !hasCursor) throw new CoxswainError('ERR_SCHEMA', all.join('; '));
+    const [first, ...others] = all;
+    if (first !== undefined && !hasCursor) {
+      // A message ends with its statement, so that it can be pasted. Several would not fit.
+      const errors = others.map((other) => new CoxswainError('ERR_SCHEMA', other));
+      if (errors.length === 0) throw new CoxswainError('ERR_SCHEMA', first);
+      const cause = new AggregateError(errors, 'the other reasons');
+      throw new CoxswainError('ERR_SCHEMA', `(1 of ${all.length} reasons) ${first}`, { cause });
+    }
     for (const objection of all) {
       if (!this.#logged.has(objection)) this.#logger.warn({ stream: this.#stream }, objection);
       this.#logged.add(objection);
