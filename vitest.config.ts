@@ -32,6 +32,14 @@ const RANDOM = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .map((name) => join('test', name).replaceAll(sep, '/'))
   .filter((path) => /\/(how-many|versions\/runs)\.ts'/.test(readFileSync(path, 'utf8')));
 
+/**
+ * The slowest of them. `npm test` leaves them to `npm run search`. `npm run check` and the planted
+ * bugs run them with few seeds.
+ */
+const SIMULATIONS = RANDOM.filter(
+  (path) => /^test\/(sim|unit\/(testkit|sync))\//.test(path) && !/\.(long|alone)\./.test(path),
+);
+
 const source = (path: string) => fileURLToPath(new URL(`./src/${path}`, import.meta.url));
 
 export default defineConfig({
@@ -48,7 +56,11 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: 'shared', include: SHARED, isolate: false },
+        test: { name: 'shared', include: SHARED, exclude: SIMULATIONS, isolate: false },
+      },
+      {
+        extends: true,
+        test: { name: 'simulations', include: SIMULATIONS, isolate: false },
       },
       {
         extends: true,

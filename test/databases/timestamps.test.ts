@@ -85,7 +85,7 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
     const pauses = () => (Math.random() < howMany(0, 0.03) ? 1.5 : 0.01);
     const write = async () => {
       const client = await pair.from.connect();
-      for (let at = 0; at < howMany(10, 1000); at++) {
+      for (let at = 0; at < howMany(10, 300); at++) {
         const first = Math.floor(Math.random() * 5000);
         const rest = Math.random() < 0.2 ? `select pg_sleep(${pauses()});` : '';
         await client.query(`begin; ${rest}

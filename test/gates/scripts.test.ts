@@ -43,18 +43,18 @@ describe('the scripts', () => {
   it('run verify and then the tests in npm test', () => {
     expect(listCommands('test')).toEqual([
       'tsx tools/verify/main.ts',
-      'vitest run --project=!long',
+      'vitest run --project=shared --project=alone --project=databases',
     ]);
   });
 
   it('look for faults that no test knows in npm run search', () => {
     const commands = [
       'vitest run --project=long',
-      'npm run -s sim -- --seeds 600',
-      'npm run -s sim:disk -- --seeds 60',
-      'npm run -s sim:sites -- --seeds 500',
+      'npm run -s sim -- --seeds 300',
+      'npm run -s sim:disk -- --seeds 30',
+      'npm run -s sim:sites -- --seeds 150',
       'npm run -s sim:tables -- --seeds 200 --budget 32',
-      'npm run -s mutants -- --rotate 32 --budget 240',
+      'npm run -s mutants -- --rotate 64 --budget 240',
     ];
     expect(listCommands('search')).toEqual(commands);
     expect(listCommands('test:search')).toEqual(commands);

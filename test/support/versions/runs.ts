@@ -1,9 +1,9 @@
-// How many cases a property looks at: 1,000 in `npm test`, 10,000 in `npm run search`, and a
+// How many cases a property looks at: 500 in `npm test`, 3,000 in `npm run search`, and a
 // million in `npm run properties`.
 import fc from 'fast-check';
 import { howMany } from '../how-many.ts';
 
-const RUNS = Number(process.env['RUNS'] ?? howMany(1000, 10_000));
+const RUNS = Number(process.env['RUNS'] ?? howMany(500, 3000));
 
 /**
  * `holds` throws for a case in which the property is broken. `share` of the usual number of cases

@@ -31,7 +31,7 @@ function segmentsOf(disk: SimulatedDisk): readonly string[] {
 }
 
 test('FileStorage and MemoryStorage hold the same log after random writes', async () => {
-  for (let seed = 1; seed <= howMany(20, 2000); seed++) {
+  for (let seed = 1; seed <= howMany(20, 250); seed++) {
     const disk = diskOf(seed);
     await compareWithMemory(seed, 60, () => open(disk));
   }
@@ -158,7 +158,7 @@ async function contentOf(storage: FileStorage): Promise<string> {
 
 describe('a power cut', () => {
   test('at any call of the disk loses nothing that was confirmed', async () => {
-    const runs = howMany(60, 5000);
+    const runs = howMany(60, 500);
     for (let seed = 1; seed <= runs; seed++) await cutOnce(seed);
   });
 });

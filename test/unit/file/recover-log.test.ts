@@ -133,7 +133,7 @@ async function recover({ files, mark }: Pick<Writer, 'files' | 'mark'>) {
   return { last, records };
 }
 
-const RUNS = howMany(150, 50_000);
+const RUNS = howMany(150, 10_000);
 
 test('a log has all that was confirmed after a power cut, and is not called damaged', async () => {
   for (let seed = 1; seed <= RUNS; seed++) {

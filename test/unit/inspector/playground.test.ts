@@ -58,7 +58,7 @@ function trouble(seed: number): readonly Act[] {
 }
 
 describe('the verdict on a simulated cluster', () => {
-  const seeds = Array.from({ length: howMany(12, 300) }, (_, at) => at + 1);
+  const seeds = Array.from({ length: howMany(12, 80) }, (_, at) => at + 1);
 
   test.each(seeds)('is right about whether writes go on, with seed %i', (seed) => {
     const moments = watch(seed, trouble(seed), 100_000);

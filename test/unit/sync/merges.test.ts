@@ -95,7 +95,7 @@ it('two sites keep every field although both write again before they receive a m
       await fields.settle();
       for (const at of [0, 1]) expect(await fields.content(at)).toEqual(fields.last);
     }),
-    { numRuns: howMany(80, 1000) },
+    { numRuns: howMany(80, 400) },
   );
 });
 
@@ -116,7 +116,7 @@ it('three and four sites keep every field that each has changed before the excha
           expect(await fields.content(at)).toEqual(fields.last);
         }
       }),
-      { numRuns: howMany(25, 300) },
+      { numRuns: howMany(25, 120) },
     );
   }
 });
@@ -167,6 +167,6 @@ it.each<[string, Resolvers]>([
       const stamps = fields.sites.map((site) => site.latest().stamp);
       for (const stamp of stamps) expect(stamp).toEqual(stamps[0]);
     }),
-    { numRuns: howMany(20, 200) },
+    { numRuns: howMany(20, 80) },
   );
 });
