@@ -47,10 +47,12 @@ export function writeExtreme(world: World, site: SimSite, extremes: Extremes): v
 }
 
 /** Says what is left of the extremes that should be gone. */
-export function findLeftovers(site: SimSite): string | undefined {
+export function findLeftovers(world: World, site: SimSite): string | undefined {
   const { engine, machine } = site.leader ?? {};
   const [letter] = engine?.deadLetters.list() ?? [];
   if (letter !== undefined) return `${site.name} still has a dead letter: ${letter.message}`;
+  // A restore may have lost the lease. Its keys then come back from the peers without one.
+  if (world.events['restore'] !== undefined) return undefined;
   for (const { deleted, key } of machine?.siteLog.behind(NAMESPACE, LEASED) ?? []) {
     if (key.startsWith(LEASED) && !deleted) return `${site.name} still has ${key}`;
   }

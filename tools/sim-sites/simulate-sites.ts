@@ -108,7 +108,8 @@ async function settleExtremes(
   for (const site of sites) site.revokeLeases();
   await world.clock.advance(5000);
   for (const site of sites) await site.upgrade();
-  return (await settle(world, sites)) ?? sites.map(findLeftovers).find(Boolean);
+  const broken = await settle(world, sites);
+  return broken ?? sites.map((site) => findLeftovers(world, site)).find(Boolean);
 }
 
 /** Returns what is wrong if the sites go on for ever. */
