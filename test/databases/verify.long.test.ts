@@ -96,3 +96,15 @@ for (const dialect of ['postgres', 'mariadb']) {
     });
   });
 }
+
+test.skipIf(lacks('mariadb'))('a zero date in a key is not taken for a missing row', async () => {
+  const { both, from, sync: start, table, to } = open('mariadb', 'mariadb');
+  await both(`create table ${table} (day date primary key, v int)`);
+  await from.run(`set @mode = @@sql_mode, sql_mode = '';
+    insert into ${table} values ('0000-00-00', 1), ('2024-03-01', 2); set sql_mode = @mode`);
+  const sync = await start([table]);
+  await sync.caughtUp();
+  await to.run(`update ${table} set v = 3 where v = 2`);
+  const { mismatch, missing } = await sync.verify();
+  expect([missing, mismatch]).toEqual([[], [{ table, key: { day: '2024-03-01' } }]]);
+});

@@ -53,7 +53,7 @@ describe('the scripts', () => {
       'npm run -s sim -- --seeds 300',
       'npm run -s sim:disk -- --seeds 30',
       'npm run -s sim:sites -- --seeds 150',
-      'npm run -s sim:tables -- --seeds 200 --budget 32',
+      'npm run -s sim:tables -- --from 0 --seeds 200 --budget 32',
       'npm run -s mutants -- --rotate 64 --budget 240',
     ];
     expect(listCommands('search')).toEqual(commands);

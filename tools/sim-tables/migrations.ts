@@ -105,8 +105,8 @@ export class Migrations {
     const { from, to } = this.#world.plan;
     const isInPartitionKey = table.traits.includes('partitions') && dialectOf(from) === 'mysql';
     if (column === undefined || isInPartitionKey) return false;
-    // In a cycle of foreign keys, MySQL 8.4.2 fails in the middle of a rename, and loses the table.
-    if ([from, to].includes('mysql') && this.#mayBeInCycle(table)) return false;
+    // MySQL 8.4.2 can fail in the middle of renaming a referenced column, and lose the table.
+    if ([from, to].includes('mysql') && this.#isReferenced(table)) return false;
     const name = `renamed${salt}`;
     if (!(await this.#attempt(table, `rename column ${quote(from, column)} to ${name}`)))
       return false;
@@ -116,10 +116,10 @@ export class Migrations {
     return true;
   }
 
-  #mayBeInCycle({ id }: Table): boolean {
-    const { tables } = this.#world;
-    const related = tables.filter((table) => relatedTables(tables, id).has(table.id));
-    return related.some((table) => table.references.some(({ parent }) => parent > table.id));
+  #isReferenced({ id }: Table): boolean {
+    return this.#world.tables.some(({ references }) =>
+      references.some(({ parent }) => parent === id),
+    );
   }
 
   /** In PostgreSQL, this also changes every value, without running a trigger. */

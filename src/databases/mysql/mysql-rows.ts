@@ -149,7 +149,7 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
       return [
         `select cast(x.n as char) from ${input.from}
         left join ${table.sql} t on ${isSameKey(table, input)}${isEqual}
-        where ${first} is ${type === 'delete' ? 'not null' : 'null'}`,
+        where ${type === 'delete' ? 'not ' : ''}${isNull(first ?? '')}`,
       ];
     };
     const different = type === 'delete' ? [] : this.findUnfit(step).map(({ row }) => row);
@@ -316,7 +316,7 @@ function holds(column: Column, at: number, input: Input): string {
   const hasSign = isFloat ? ` and (concat(${stored}) = '-0') = (${text} = '-0')` : '';
   const isEqual = `${stored} = ${fromText(column, text)}${hasSign}`;
   // A cast returns null for a text that it cannot read.
-  return `if(${text} is null, ${stored} is null, (${isEqual}) is true)`;
+  return `if(${text} is null, ${isNull(stored)}, (${isEqual}) is true)`;
 }
 
 function isEqualRow(columns: readonly Column[], input: Input): string {
@@ -359,4 +359,9 @@ function statementsOf({ table, type }: Step, input: Input): readonly string[] {
     where not exists (select 1 from ${sql} t where ${same}) order by x.n`;
   if (type === 'insert') return [insert];
   return type === 'update' ? [update] : [update, insert];
+}
+
+/** `is null` is also true for a zero date in a column that is declared `not null`. */
+function isNull(value: string): string {
+  return `(${value} <=> null)`;
 }
