@@ -8,6 +8,7 @@ const INSTALLED = `
   select tgname::text from pg_trigger where tgname ~ 'coxswain'
   union select oid::regclass::text from pg_class where relnamespace = to_regnamespace('coxswain')
   union select proname::text from pg_proc where pronamespace = to_regnamespace('coxswain')`;
+const CUT_OVER_RIGHTS = 'select, update on all sequences';
 const RIGHTS = { source: 'select, trigger', target: 'select, insert, update, delete' };
 
 export async function openPostgres(address: Address, name: string): Promise<Database> {
@@ -48,6 +49,7 @@ export async function openPostgres(address: Address, name: string): Promise<Data
     grant: (side) =>
       admin.run(`grant ${RIGHTS[side]} on all tables in schema public to ${plain};
         ${side === 'target' ? `grant create on schema public to ${plain};` : ''}
+        ${side === 'target' ? `grant ${CUT_OVER_RIGHTS} in schema public to ${plain};` : ''}
         grant all on all tables in schema public to ${writer}`),
     forLibrary: (library, { isPlain }) => library.fromPg(pools[isPlain ? 1 : 0]),
     isViolation: (error) => /^(23|27000)/.test(String(fieldOf(error, 'code'))),
