@@ -59,6 +59,20 @@ describe.skipIf(server === undefined)('a source in PostgreSQL', () => {
     expect([rows('p').join(' '), copied().length]).toEqual([expected, copies]);
   });
 
+  test('notices a partition that comes back with rows whose changes were captured', async () => {
+    await run(`create table q (id int primary key) partition by range (id);
+      create table q1 partition of q ${BOUNDS}`);
+    const { rows, sync } = await start(['q']);
+    await run('insert into q values (11)');
+    await sync.caughtUp();
+    await run('alter table q detach partition q1');
+    await sync.caughtUp();
+    expect(rows('q')).toEqual([]);
+    await run(`alter table q attach partition q1 ${BOUNDS}`);
+    await sync.caughtUp();
+    expect(rows('q')).toEqual(['11']);
+  });
+
   test('copies again for a renamed enum value, but not for a new one', async () => {
     await run(`create type mood as enum ('sad'); create domain moods as mood[];
       create table people (id int primary key, m moods); insert into people values (1, '{sad}')`);

@@ -225,17 +225,21 @@ export async function readTruncated({
 
 /**
  * Whether a row that meets the condition was written without a change record. It reads no more rows
- * than there are records.
+ * than there are records. A record from before the partition was attached does not count: the
+ * target has lost that row when the partition was detached.
  */
 export async function hasUnrecordedRows(
   connection: SqlConnection,
   { catalog, key }: SourceTable,
   condition: string,
+  partition: string,
 ): Promise<boolean> {
   const texts = list(key, ({ name }) => `${quoteName(name)}::text collate "C"`);
-  const records = `from ${SCHEMA}.change where tab = $1`;
+  const attached = `select min(age(xmin)) from pg_inherits
+    where inhrelid in (select pg_partition_ancestors($2::oid))`;
+  const records = `from ${SCHEMA}.change where tab = $1 and age(xid::xid) <= (${attached})`;
   const text = `(select array[${texts}], xmin::text from ${catalog.sql} where ${condition}
       limit (select count(*) + 1 ${records}))
     except select key, (xid::text::numeric % 4294967296)::text ${records} limit 1`;
-  return (await connection.query(text, [catalog.sql])).rows.length > 0;
+  return (await connection.query(text, [catalog.sql, partition])).rows.length > 0;
 }

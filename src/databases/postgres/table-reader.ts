@@ -71,6 +71,7 @@ export abstract class TableReader {
     connection: SqlConnection,
     table: SourceTable,
     condition: string,
+    partition: string,
   ): Promise<boolean>;
 
   /** A condition that holds if all that a snapshot has shown so far survives a crash. */
@@ -146,7 +147,7 @@ export abstract class TableReader {
       const text = 'select pg_get_partition_constraintdef($1::oid)';
       const bounds = (await connection.query(text, [oid])).rows[0]?.[0] ?? 'true';
       const condition = `tableoid = ${oid} and ${bounds}`;
-      if (await this.hasUncapturedRows(connection, table, condition)) return true;
+      if (await this.hasUncapturedRows(connection, table, condition, oid)) return true;
     }
     return false;
   }

@@ -156,8 +156,9 @@ export class TriggerTableSource extends TableReader implements ChangeSource {
     connection: SqlConnection,
     table: SourceTable,
     condition: string,
+    partition: string,
   ): Promise<boolean> {
-    return hasUnrecordedRows(connection, table, condition);
+    return hasUnrecordedRows(connection, table, condition, partition);
   }
 
   protected isDurable(): string {
