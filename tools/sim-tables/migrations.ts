@@ -162,6 +162,8 @@ export class Migrations {
   async #recreate(table: Table): Promise<boolean> {
     const world = this.#world;
     if (relatedTables(world.tables, table.id).size > 1) return false;
+    // SQLite deletes the rows of a table that it drops, which their own references may forbid.
+    if (world.plan.from === 'sqlite' && table.references.length > 0) return false;
     const writer = new SchemaWriter(world.plan, 'source');
     await world.run('source', [
       `drop table ${quote(world.plan.from, table)}`,
