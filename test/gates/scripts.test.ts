@@ -49,7 +49,7 @@ describe('the scripts', () => {
 
   it('look for faults that no test knows in npm run search', () => {
     const commands = [
-      'vitest run --project=long',
+      `vitest run --project=long --shard=\${SHARD:-1/1}`,
       'npm run -s sim -- --seeds 300',
       'npm run -s sim:disk -- --seeds 30',
       'npm run -s sim:sites -- --seeds 150',
@@ -70,7 +70,7 @@ describe('the scripts', () => {
     const text = readFileSync(path, 'utf8');
     expect(statSync(path).mode & 0o111).toBe(0o111);
     expect(text).toMatch(/^set -euo pipefail$/m);
-    expect(text).toMatch(/^stage npm ci$.*^stage npm test\nstage npm run search$/ms);
+    expect(text).toMatch(/^stage npm ci$.*^stage npm test$.*^stage npm run search$/ms);
     expect(readFileSync(join(REPOSITORY, 'README.md'), 'utf8')).toMatch(/\bnpm test\b/);
   });
 });
