@@ -67,6 +67,14 @@ describe('a member that is started again', () => {
     expect(again.only('snapshot-request').message.index).toBe(8);
   });
 
+  test('stores that it has diverged, although nothing else has to be written', () => {
+    const member = follower({ terms: [1, 1], commit: 7, applied: 7 });
+    member.writeAll();
+    member.step({ type: 'repair', index: 6 });
+    // The driver adds the verdict to this write.
+    expect(ofType(member, 'write')).toHaveLength(1);
+  });
+
   test('is repaired by a snapshot that it had received before it was stopped', () => {
     const again = follower({ repairFrom: 4 });
     again.step({ type: 'restored', index: 5 });
