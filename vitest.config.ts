@@ -11,8 +11,8 @@ const DATABASES = 'test/databases/**/*.test.ts';
 
 /**
  * Tests that leave nothing behind in their process, and therefore can run one after another in the
- * same one. It loads the sources once, instead of once for each file. Tests that replace modules are
- * named `*.alone.test.ts`.
+ * same one. It loads the sources once, instead of once for each file. Tests that replace modules
+ * are named `*.alone.test.ts`.
  */
 const SHARED = [
   'chaos',

@@ -52,7 +52,7 @@ export interface SourceDescription {
   readonly objections?: readonly string[] | undefined;
 }
 
-/** A table that waits until somebody corrects it, while the other tables are replicated. */
+/** A table that waits until it is corrected, while the other tables are replicated. */
 export interface SuspendedTable {
   readonly table: string;
   /** What is wrong, and the remedy. */

@@ -32,7 +32,8 @@ export interface SyncTablesOptions {
   readonly tables: readonly (string | TableOptions)[];
   /**
    * Under which name the target remembers how far it has come. Default: made from the source and
-   * the tables, so another list of tables begins anew. With a name, only added tables are copied.
+   * the tables, so another list of tables is another stream. With a name, only added tables are
+   * copied.
    */
   readonly name?: string | undefined;
   /**
@@ -57,9 +58,9 @@ export interface SyncTablesOptions {
   /** Default true. Pass false to run it with `whileLeader`. */
   readonly start?: boolean | undefined;
   /**
-   * How changes are found. `triggers` note every change. `timestamps` needs no more than the right
-   * to read, but each table must have a column with the time of the last write, which the server
-   * sets, and an index that begins with it. Default `triggers`.
+   * How changes are found. `triggers` capture every change. `timestamps` needs no more than the
+   * right to read, but each table must have a column with the time of the last write, which the
+   * server sets, and an index that begins with it. Default `triggers`.
    */
   readonly capture?: 'triggers' | 'timestamps' | undefined;
   /**

@@ -27,7 +27,7 @@ export interface KeyWriterParts {
 }
 
 /** The limit is 1024 writes, and the cursor is one of them. */
-export const MOST_WRITES = 1000;
+export const MAX_WRITES = 1000;
 /** Half of what a command may take by default. */
 const PART_BYTES = 512 * 1024;
 export const CURSOR = 'cursor';
@@ -106,7 +106,7 @@ export class KeyWriter {
     let bytes = 0;
     const end = writes.findIndex((each, at) => {
       bytes += bytesOf([each]);
-      return at === MOST_WRITES || (at > 0 && bytes > this.#partBytes);
+      return at === MAX_WRITES || (at > 0 && bytes > this.#partBytes);
     });
     return end === -1 ? writes.length : end;
   }

@@ -26,7 +26,7 @@ import {
 import { beginCopies, readProgress, writeProgress } from '../shared/copy-progress.ts';
 import { fitsColumn } from './column-value.ts';
 import { hasSameKeyForm } from './key-text.ts';
-import { CURSOR, KeyWriter, MOST_WRITES, type RowWrite, type StreamCursor } from './key-writer.ts';
+import { CURSOR, KeyWriter, MAX_WRITES, type RowWrite, type StreamCursor } from './key-writer.ts';
 import { type PlannedWrite, planWrites } from './plan-writes.ts';
 import { RefusedRows, readRefused, removeRefused } from './refused-rows.ts';
 import { AUTHOR, moved, StreamClaim } from './stream-claim.ts';
@@ -59,7 +59,7 @@ interface Opened {
 /** Pass it to `syncTables` as `to`. */
 export class KvSink implements ChangeSink {
   readonly supports: { readonly transactionRows: number; readonly refusedRows: boolean } = {
-    transactionRows: MOST_WRITES,
+    transactionRows: MAX_WRITES,
     refusedRows: true,
   };
   readonly #options: KvSinkOptions;

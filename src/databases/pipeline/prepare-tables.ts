@@ -1,6 +1,6 @@
 // Finds out which tables can be replicated when a stream is opened. A table that cannot be read or
 // written, usually after a migration, is suspended: its changes are skipped, so that the others can
-// go on, and it is copied again once it has been corrected.
+// continue, and it is copied again once it has been corrected.
 import type {
   ChangeSink,
   ChangeSource,

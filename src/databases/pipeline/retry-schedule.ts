@@ -2,11 +2,11 @@
 // parent, so a change is a reason to try again. But there may be very many rejected rows, and
 // trying them must not take most of the stream's time.
 
-/** How often they are tried while nothing changes. */
+/** How often rejected rows are tried while nothing changes. */
 const INTERVAL_MS = 30_000;
-/** A retry that takes no longer is repeated whenever it may help. */
+/** A retry that takes at most this long is repeated whenever it may help. */
 const CHEAP_MS = 250;
-/** A longer one is followed by a rest of so many times its duration. */
+/** A slower retry is followed by a pause of this many times its duration. */
 const REST_FACTOR = 10;
 
 export class RetrySchedule {

@@ -108,9 +108,9 @@ export class StreamSession {
   /** The tables that are replicated, parents first. */
   readonly shapes: readonly TableShape[];
   readonly converter: RowConverter;
-  /** The tables that keep the target from being complete until somebody corrects them. */
+  /** The tables that keep the target from being complete until they are corrected. */
   readonly suspended: readonly SuspendedTable[];
-  /** The table whose copy has ended this session with an error that does not pass by itself. */
+  /** The table whose copy has ended this session with an error that is not retryable. */
   failedCopy: SuspendedTable | undefined;
   /** What the sink has stored. */
   #cursor: string;
@@ -155,7 +155,7 @@ export class StreamSession {
 
   /**
    * Returns true if the sink has everything that had been committed when the call was made.
-   * `isAwaited`: somebody relies on that answer, so migrations and rejected rows are looked at.
+   * `isAwaited`: a caller waits for that answer, so migrations and rejected rows are checked.
    */
   async step(isAwaited: boolean, signal: AbortSignal): Promise<boolean> {
     const { clock, pace, source, status, sweepMs } = this.#parts;

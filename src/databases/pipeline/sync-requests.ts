@@ -37,8 +37,6 @@ export class SyncRequests {
   readonly #wake: () => void;
   readonly #reason: () => string | undefined;
   readonly #open = new Set<Request>();
-  /** Why no request can be served. */
-  #ended: CoxswainError | undefined;
 
   /** `wake` is called when there is something to do. `reason` says why the stream is held up. */
   constructor(clock: Clock, wake: () => void, reason: () => string | undefined) {
@@ -64,11 +62,10 @@ export class SyncRequests {
   add<T = void>(
     work: SessionWork<T> | undefined,
     signal: AbortSignal,
-    isStrict = false,
+    isStrict: boolean,
   ): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       signal.throwIfAborted();
-      if (this.#ended !== undefined) throw this.#ended;
       const settle = (how: (value: never) => void) => (value: unknown) => {
         this.#open.delete(request);
         leave();
@@ -108,14 +105,7 @@ export class SyncRequests {
     }
   }
 
-  /** Rejects all requests, and those that come later. */
-  end(error: CoxswainError): void {
-    this.#ended = error;
+  rejectAll(error: CoxswainError): void {
     for (const { reject } of [...this.#open]) reject(error);
-  }
-
-  /** Takes requests again. */
-  reopen(): void {
-    this.#ended = undefined;
   }
 }

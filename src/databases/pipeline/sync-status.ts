@@ -29,7 +29,7 @@ export interface SyncStatus {
    */
   readonly state: SyncState;
   readonly reason: string | undefined;
-  /** Tables that wait until somebody corrects them, while the others are replicated. */
+  /** Tables that wait until they are corrected, while the others are replicated. */
   readonly suspended: readonly SuspendedTable[];
   /** When this process had applied everything last. */
   readonly lastSyncTime: Date | undefined;

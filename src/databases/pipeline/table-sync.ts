@@ -78,10 +78,10 @@ export class TableSync implements AsyncDisposable {
   /** Resolves when the step that is under way has ended, in whichever way. */
   #step: Promise<unknown> = Promise.resolve();
   readonly #observers = new Set<ChangeObserver>();
-  /** Tables whose copies have failed since the last probe. */
+  /** Tables whose copies have failed. They are tried again at the next reopening. */
   #deferred: readonly SuspendedTable[] = [];
-  /** When the stream is opened again to try its suspended tables, and how often it was. */
-  #probe = { atMs: 0, count: 0 };
+  /** When the stream is next opened to try its suspended tables, and how many tries came before. */
+  #reopening = { atMs: 0, count: 0 };
 
   /** @internal */
   constructor(parts: TableSyncParts) {
@@ -155,17 +155,16 @@ export class TableSync implements AsyncDisposable {
     let fencingToken = token;
     let watchdog = new Watchdog(clock, signal);
     this.#stopped = undefined;
-    if (!this.#closing.signal.aborted) this.#requests.reopen();
     /** Returns true if there is nothing to do for now. */
     const takeStep = async () => {
-      if (session?.suspended.length && clock.now() >= this.#probe.atMs) {
+      if (session?.suspended.length && clock.now() >= this.#reopening.atMs) {
         session = undefined;
         this.#deferred = [];
       }
       session ??= await this.#open(watchdog.signal, fencingToken);
       fencingToken = session.fencingToken;
       const isComplete = await this.#requests.serve(session, watchdog.signal);
-      if (isComplete) this.#probe.count = 0;
+      if (isComplete) this.#reopening.count = 0;
       return isComplete || session.isWaiting;
     };
     while (!signal.aborted && this.#stopped === undefined) {
@@ -183,7 +182,7 @@ export class TableSync implements AsyncDisposable {
         const isIdle = await step;
         watchdog.stop();
         this.#failures = 0;
-        if (this.#probe.count === 0) this.#lastReason = '';
+        if (this.#reopening.count === 0) this.#lastReason = '';
         if (isIdle) await this.#pause.wait(pollMs, signal);
       } catch (error) {
         if (session?.failedCopy) this.#deferred = [...this.#deferred, session.failedCopy];
@@ -223,7 +222,7 @@ export class TableSync implements AsyncDisposable {
     this.#status.fail(isFinal ? 'stopped' : 'retrying', code, message);
     if (isFinal) {
       this.#stopped = known;
-      this.#requests.end(known);
+      this.#requests.rejectAll(known);
       logger.error({ stream, code }, `replication has stopped: ${message}`);
     } else if (message !== this.#lastReason) {
       logger.warn({ stream, code }, `replication has failed and is tried again: ${message}`);
@@ -251,8 +250,8 @@ export class TableSync implements AsyncDisposable {
     const error = suspensionError(session.suspended);
     this.#status.addError(error.code, error.message);
     this.#requests.fail(error);
-    const count = this.#probe.count + 1;
-    this.#probe = { count, atMs: clock.now() + retryDelayMs(count, RETRY, Math.random()) };
+    const count = this.#reopening.count + 1;
+    this.#reopening = { count, atMs: clock.now() + retryDelayMs(count, RETRY, Math.random()) };
     for (const { reason, table } of session.suspended) {
       if (before.some((each) => each.reason === reason)) continue;
       logger.warn({ stream, table }, `${table} is suspended until this is corrected: ${reason}`);
@@ -334,7 +333,7 @@ export class TableSync implements AsyncDisposable {
       throw new CoxswainError('ERR_INVALID_OPTION', message);
     }
     // A table may have just been corrected.
-    this.#probe = { atMs: 0, count: 0 };
+    this.#reopening = { atMs: 0, count: 0 };
     this.#failures = 0;
     this.#resumed.wake();
     return {
@@ -346,14 +345,24 @@ export class TableSync implements AsyncDisposable {
       keepsExtraRows: firstPhase !== 'sweep',
       clock,
       signal,
-      run: (work) => this.#requests.add(work, signal, true),
-      caughtUp: () => this.#requests.add(undefined, signal, true),
+      run: (work) => this.#request(work, signal, true),
+      caughtUp: () => this.#request(undefined, signal, true),
       rejected: () => this.rejected(),
       observe: async (observer, work) => {
         this.#observers.add(observer);
         return work().finally(() => this.#observers.delete(observer));
       },
     };
+  }
+
+  #request<T = void>(
+    work: SessionWork<T> | undefined,
+    signal: AbortSignal,
+    isStrict = false,
+  ): Promise<T> {
+    if (this.#closing.signal.aborted) return Promise.reject(closed());
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    return this.#requests.add(work, signal, isStrict);
   }
 
   #checkTables(call: string, tables: readonly string[] | undefined): void {
@@ -367,7 +376,7 @@ export class TableSync implements AsyncDisposable {
   }
 
   #ask(call: string, options: SyncWaitOptions, work: SessionWork<void> | undefined): Promise<void> {
-    return this.#requests.limit(`sync.${call}`, options, (each) => this.#requests.add(work, each));
+    return this.#requests.limit(`sync.${call}`, options, (each) => this.#request(work, each));
   }
 
   /** The rows that the target has refused, and why. Of a `KvSource`, also keys that are no rows. */
@@ -399,7 +408,7 @@ export class TableSync implements AsyncDisposable {
   /** Ends the replication. It continues from the same place when it is started again. */
   async close(): Promise<void> {
     this.#closing.abort(closed());
-    this.#requests.end(closed());
+    this.#requests.rejectAll(closed());
     await this.#running;
   }
 

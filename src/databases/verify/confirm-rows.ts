@@ -1,8 +1,8 @@
 // Tells rows that differ from rows that were only on their way. A row differs if the target still
 // has something else after it has caught up, and the source's row has not changed meanwhile.
 //
-// Reading the source's row twice is not enough: it may have changed, and changed back. So the
-// stream is watched as well, until it has caught up once more after the comparison.
+// Two equal reads of the source's row prove nothing: it may have changed, and changed back. So the
+// stream is watched instead, until it has caught up once more after the comparison.
 import type { Change, RowKey } from '../../contracts/index.ts';
 import type { StreamSession } from '../pipeline/stream-session.ts';
 import { rowName } from '../shared/row-name.ts';

@@ -123,7 +123,7 @@ async function refuseOpenWrites(
 ): Promise<void> {
   for (const shape of shapes) {
     const [table] = bothSides(shape, mappings);
-    // Others may go on writing the rows that are not replicated.
+    // The application may continue to write the rows that are not replicated.
     if (table.mapping?.where !== undefined) continue;
     if (await run(async (_, signal) => probes.source?.hasOpenWrites(table, signal))) {
       throw stillWritten(`a transaction that writes to ${shape.name} is open`);
