@@ -1,6 +1,32 @@
-export type { Transaction } from './change-log.ts';
-export { changeSettings } from './change-settings.ts';
-export type { ClosingListener } from './closing-listeners.ts';
+export { changeSettings } from './client/change-settings.ts';
+export {
+  type GetOptions,
+  type HistoryOptions,
+  KvClient,
+  type KvClientOptions,
+  type KvList,
+  type ListOptions,
+  type Watched,
+  type WatchOptions,
+  type WriteOptions,
+  type Written,
+} from './client/kv-client.ts';
+export { grantLease, renewLeases, revokeLease } from './client/lease-calls.ts';
+export {
+  type KvProposer,
+  proposeWrites,
+  refusalError,
+  type WrittenTransaction,
+} from './client/propose-writes.ts';
+export {
+  byteValues,
+  decodeAmongOthers,
+  decodeVersion,
+  jsonValues,
+  type KvVersion,
+  type ValueCodec,
+} from './client/value-codec.ts';
+export type { KvEvent, WatchedMachine } from './client/watch.ts';
 export type {
   ComposedContent,
   Condition,
@@ -20,38 +46,12 @@ export type {
   StoredPart,
   TakenVersions,
   Write,
-} from './commands.ts';
-export { contentChecksum } from './content-checksum.ts';
-export type { GrantWake } from './grant-waiters.ts';
-export {
-  type GetOptions,
-  type HistoryOptions,
-  KvClient,
-  type KvClientOptions,
-  type KvList,
-  type ListOptions,
-  type Watched,
-  type WatchOptions,
-  type WriteOptions,
-  type Written,
-} from './kv-client.ts';
-export { KvMachine } from './kv-machine.ts';
-export { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
-export {
-  type KvProposer,
-  proposeWrites,
-  refusalError,
-  type WrittenTransaction,
-} from './propose-writes.ts';
-export { DEFAULT_SITE, type KvSettings } from './settings.ts';
-export { closeCommand, receivedWrite } from './taken-versions.ts';
-export {
-  byteValues,
-  decodeAmongOthers,
-  decodeVersion,
-  jsonValues,
-  type KvVersion,
-  type ValueCodec,
-} from './value-codec.ts';
-export type { KvEvent, WatchedMachine } from './watch.ts';
-export type { Ended, Wake, WatchedNames } from './watchers.ts';
+} from './commands/commands.ts';
+export { contentChecksum } from './commands/content-checksum.ts';
+export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
+export { closeCommand, receivedWrite } from './commands/taken-versions.ts';
+export type { ClosingListener } from './machine/closing-listeners.ts';
+export type { GrantWake } from './machine/grant-waiters.ts';
+export { KvMachine } from './machine/kv-machine.ts';
+export type { Ended, Wake, WatchedNames } from './machine/watchers.ts';
+export type { Transaction } from './state/change-log.ts';

@@ -1,23 +1,15 @@
-export { askResolver } from './ask-resolver.ts';
-export {
-  type ConflictOrigin,
-  ConflictStore,
-  type ConflictStoreOptions,
-  type RecordedConflict,
-  type ResolveOptions,
-} from './conflict-store.ts';
 export {
   type CheckOptions,
   ConsistencyChecker,
   type ConsistencyCheckerOptions,
   type ConsistencyEvents,
-} from './consistency-checker.ts';
+} from './checker/consistency-checker.ts';
 export type {
   AbsentKey,
   ConsistencyReport,
   KeyDifference,
   VersionSummary,
-} from './consistency-report.ts';
+} from './checker/consistency-report.ts';
 export {
   DeadLetters,
   type DropOptions,
@@ -50,7 +42,18 @@ export {
   type SyncObserverState,
   type SyncObserverStatus,
 } from './observer/index.ts';
-export type { ConflictRecord, StoredConflict } from './stored-conflict.ts';
+export { askResolver } from './receiver/ask-resolver.ts';
+export {
+  type ConflictOrigin,
+  ConflictStore,
+  type ConflictStoreOptions,
+  type RecordedConflict,
+  type ResolveOptions,
+} from './receiver/conflict-store.ts';
+export type { ConflictRecord, StoredConflict } from './receiver/stored-conflict.ts';
+export { VersionManager, type VersionRange } from './receiver/version-manager.ts';
+export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';
+export { VersionReceiver, type VersionReceiverOptions } from './receiver/version-receiver.ts';
 export type {
   DeadLetter,
   DeadLetterReason,
@@ -58,6 +61,3 @@ export type {
   SyncStrategy,
   SyncTaskState,
 } from './stream/index.ts';
-export { VersionManager, type VersionRange } from './version-manager.ts';
-export type { Reception, VersionPlan, VersionPlanner } from './version-planner.ts';
-export { VersionReceiver, type VersionReceiverOptions } from './version-receiver.ts';

@@ -162,8 +162,8 @@ describe('a hunt', () => {
     expect(of('src/raft/log.ts')).toEqual(['sim', 'core', 'explorer', 'cluster']);
     expect(of('src/level/vote-file.ts')).toEqual(['stores', 'disks']);
     expect(of('src/tcp/link.ts')).toEqual(['tcp']);
-    expect(of('src/kv/watch.ts')).toEqual(['sync', 'sites', 'disks']);
-    expect(of('src/sync/version-receiver.ts')).toEqual(['sync', 'sites']);
+    expect(of('src/kv/client/watch.ts')).toEqual(['sync', 'sites', 'disks']);
+    expect(of('src/sync/receiver/version-receiver.ts')).toEqual(['sync', 'sites']);
     expect(of('src/node/log/writer.ts')).toEqual(['cluster']);
   });
 

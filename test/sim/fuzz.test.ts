@@ -27,7 +27,7 @@ test('the fuzzer finds an error that is not typed, and says which frame it was',
 
 test('the fuzzer finds a field from a peer that is used unchecked', async () => {
   const { fuzzSites } = await import('../../tools/fuzz/site-messages.ts');
-  const { MessageCodec } = await import('../../src/sync/engine/message-codec.ts');
+  const { MessageCodec } = await import('../../src/sync/engine/site/message-codec.ts');
   const { decodeQuestion } = MessageCodec.prototype;
   vi.spyOn(MessageCodec.prototype, 'decodeQuestion').mockImplementation(function (...all) {
     try {

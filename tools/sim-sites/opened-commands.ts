@@ -1,7 +1,8 @@
 // Shows the transaction inside a command, whose writes are judged one by one.
-import { Chunks } from '../../src/kv/chunks.ts';
+
+import { openCommand } from '../../src/kv/commands/taken-versions.ts';
 import type { KvCommand } from '../../src/kv/index.ts';
-import { openCommand } from '../../src/kv/taken-versions.ts';
+import { Chunks } from '../../src/kv/state/chunks.ts';
 import { loadChecksum } from '../../src/lib/checksum.ts';
 
 const checksum = await loadChecksum();

@@ -13,15 +13,26 @@ import {
 } from '../../host/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
-import { checkWait } from '../check-calls.ts';
-import { ConflictCounter } from '../conflict-counter.ts';
 import { checkAddresses } from '../line/index.ts';
-import { BOOKS } from '../stream/index.ts';
-import { Answerer } from './answerer.ts';
-import { Bell } from './bell.ts';
-import { CompareAnswers } from './compare-answers.ts';
-import type { ComparisonParts } from './comparison.ts';
-import { DeadLetters } from './dead-letters.ts';
+import { checkWait } from '../receiver/check-calls.ts';
+import { ConflictCounter } from '../receiver/conflict-counter.ts';
+import { type Answer, BOOKS, type Comparing } from '../stream/index.ts';
+import type { Tally } from './client/caller.ts';
+import {
+  type LinkParts,
+  noAddress,
+  PeerLink,
+  type SyncPeerStatus,
+  type SyncPreview,
+} from './client/peer-link.ts';
+import { PeerReports } from './client/peer-reports.ts';
+import { PullStrategy, PushStrategy } from './client/strategies.ts';
+import { SyncTasks } from './client/sync-tasks.ts';
+import type { SyncTask } from './client/task-run.ts';
+import { Answerer } from './server/answerer.ts';
+import { CompareAnswers } from './server/compare-answers.ts';
+import { Bell } from './site/bell.ts';
+import { DeadLetters } from './site/dead-letters.ts';
 import {
   checkEngine,
   checkNotPeer,
@@ -29,24 +40,14 @@ import {
   limitsOf,
   type SyncEngineOptions,
   type SyncPeer,
-} from './engine-options.ts';
-import { MessageCodec } from './message-codec.ts';
-import { type EpochEvent, OwnSite } from './own-site.ts';
-import {
-  type LinkParts,
-  noAddress,
-  PeerLink,
-  type SyncPeerStatus,
-  type SyncPreview,
-} from './peer-link.ts';
-import { PeerReports } from './peer-reports.ts';
-import { expectedNameOf, prepareSite } from './prepare-site.ts';
-import { Sketches } from './sketches.ts';
-import { PullStrategy, PushStrategy } from './strategies.ts';
-import { SyncTasks } from './sync-tasks.ts';
-import { Taker } from './taker.ts';
-import type { SyncTask } from './task-run.ts';
-import { Upkeep } from './upkeep.ts';
+} from './site/engine-options.ts';
+import { MessageCodec } from './site/message-codec.ts';
+import { type EpochEvent, OwnSite } from './site/own-site.ts';
+import type { Peer } from './site/peer.ts';
+import { expectedNameOf, prepareSite } from './site/prepare-site.ts';
+import { Sketches } from './site/sketches.ts';
+import { Taker } from './site/taker.ts';
+import { Upkeep } from './site/upkeep.ts';
 
 export interface SyncEvents {
   /** The state of a peer has changed. */
@@ -82,6 +83,14 @@ interface Running {
   readonly upkeep: Upkeep;
   readonly sketches: Sketches;
   readonly silence: Cancel;
+}
+
+/** The parts of the engine that a comparison with one peer uses. */
+export interface ComparisonParts {
+  readonly site: OwnSite;
+  readonly sketches: Sketches;
+  readonly peer: Peer;
+  readonly ask: (question: Comparing, tally: Tally, signal: AbortSignal) => Promise<Answer>;
 }
 
 /** What a `ConsistencyChecker` works with. */

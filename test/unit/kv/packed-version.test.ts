@@ -1,7 +1,7 @@
 // Versions that the state keeps in a packed form come back as they were.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { PackedVersion, unpacked, VersionPacker } from '../../../src/kv/packed-version.ts';
+import { PackedVersion, unpacked, VersionPacker } from '../../../src/kv/state/packed-version.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 
 const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });

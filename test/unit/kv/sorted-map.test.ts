@@ -1,6 +1,6 @@
 // Random changes, compared with a plain map whose keys are sorted each time.
 import { expect, test } from 'vitest';
-import { SortedMap } from '../../../src/kv/sorted-map.ts';
+import { SortedMap } from '../../../src/kv/state/sorted-map.ts';
 
 /** A few blocks of keys. Some runs add them in ascending order, which fills blocks differently. */
 const KEYS = 2000;

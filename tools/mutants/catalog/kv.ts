@@ -2,8 +2,8 @@
 // what of all this a snapshot brings back.
 import type { Mutant } from '../mutant.ts';
 
-const MACHINE = 'src/kv/kv-machine.ts';
-const SNAPSHOT = 'src/kv/kv-snapshot.ts';
+const MACHINE = 'src/kv/machine/kv-machine.ts';
+const SNAPSHOT = 'src/kv/state/kv-snapshot.ts';
 
 export const KV: readonly Mutant[] = [
   {
@@ -18,7 +18,7 @@ export const KV: readonly Mutant[] = [
     source: 'gazette/core#337',
     edits: [
       {
-        file: 'src/kv/watch.ts',
+        file: 'src/kv/client/watch.ts',
         find: 'seen = change.revision;',
         replace: 'seen = (machine as KvMachine).revision;',
       },
@@ -48,7 +48,7 @@ export const KV: readonly Mutant[] = [
     source: 'etcd#6102',
     edits: [
       {
-        file: 'src/kv/leases.ts',
+        file: 'src/kv/state/leases.ts',
         find: '      this.#keysOf.get(before)?.delete(name);\n',
         replace: '',
       },
@@ -60,7 +60,7 @@ export const KV: readonly Mutant[] = [
     source: 'etcd#7184',
     edits: [
       {
-        file: 'src/kv/refusals.ts',
+        file: 'src/kv/machine/refusals.ts',
         find: 'revision === wanted) return',
         replace: 'revision <= wanted) return',
       },
@@ -72,7 +72,7 @@ export const KV: readonly Mutant[] = [
     source: 'etcd#18089',
     edits: [
       {
-        file: 'src/kv/kv-state.ts',
+        file: 'src/kv/state/kv-state.ts',
         find: '!== undefined && latest.revision <= floor &&',
         replace: '!== undefined &&',
       },
@@ -84,7 +84,7 @@ export const KV: readonly Mutant[] = [
     source: 'etcd#2660',
     edits: [
       {
-        file: 'src/kv/kv-state.ts',
+        file: 'src/kv/state/kv-state.ts',
         find: '    this.leases.extendAll(timeMs, timeMs - lastMs);\n',
         replace: '',
       },
@@ -96,7 +96,7 @@ export const KV: readonly Mutant[] = [
     source: 'etcd#13766',
     edits: [
       {
-        file: 'src/kv/state-hash.ts',
+        file: 'src/kv/state/state-hash.ts',
         find: '    mixer.text(version.createdBy);\n',
         replace: '',
       },
@@ -108,7 +108,7 @@ export const KV: readonly Mutant[] = [
     source: 'nats.go#1538',
     edits: [
       {
-        file: 'src/kv/wanted-settings.ts',
+        file: 'src/kv/machine/wanted-settings.ts',
         find: 'isMore(value, before)',
         replace: 'value !== before',
       },
@@ -120,7 +120,7 @@ export const KV: readonly Mutant[] = [
     source: 'couchbase/sync_gateway#426',
     edits: [
       {
-        file: 'src/kv/tombstones.ts',
+        file: 'src/kv/state/tombstones.ts',
         find: 'revision <= last && includes(known, stamp.ctx)',
         replace: 'revision <= last',
       },
@@ -132,7 +132,7 @@ export const KV: readonly Mutant[] = [
     source: 'medic/cht-core#8093',
     edits: [
       {
-        file: 'src/kv/epochs.ts',
+        file: 'src/kv/machine/epochs.ts',
         find: 'if (state.settings.site !== from || isFormer) return;',
         replace: 'if (isFormer) return;',
       },
@@ -150,7 +150,7 @@ export const KV: readonly Mutant[] = [
     source: 'ravendb/ravendb#4567',
     edits: [
       {
-        file: 'src/kv/copy-version.ts',
+        file: 'src/kv/machine/copy-version.ts',
         find: '  if (settled !== undefined) copy.settled = settled;\n',
         replace: '',
       },

@@ -8,7 +8,7 @@ export const LOCKS: readonly Mutant[] = [
     source: 'etcd#9921',
     edits: [
       {
-        file: 'src/kv/kv-machine.ts',
+        file: 'src/kv/machine/kv-machine.ts',
         find: '(leases.get(lease)?.expiresMs ?? 0) <= timeMs',
         replace: 'leases.get(lease) === undefined',
       },

@@ -2,7 +2,7 @@
 // come back, sites that never go idle.
 import type { Mutant } from '../mutant.ts';
 
-const TAKER = 'src/sync/engine/taker.ts';
+const TAKER = 'src/sync/engine/site/taker.ts';
 const COLLECT = 'src/sync/stream/collect.ts';
 const BOOKS = 'src/sync/stream/books.ts';
 
@@ -45,7 +45,7 @@ export const SITES: readonly Mutant[] = [
     source: 'Parker et al. 1983: detection of mutual inconsistency',
     edits: [
       {
-        file: 'src/kv/kv-state.ts',
+        file: 'src/kv/state/kv-state.ts',
         find: 'this.epochs.cluster !== undefined && !this.tombstones.isForgotten(latest)',
         replace: "this.epochs.cluster === '' && !this.tombstones.isForgotten(latest)",
       },
@@ -69,7 +69,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/engine/prepare-site.ts',
+        file: 'src/sync/engine/site/prepare-site.ts',
         find: "books.confirmed(), 'recovered'",
         replace: "log.revision, 'recovered'",
       },
@@ -140,7 +140,7 @@ export const SITES: readonly Mutant[] = [
     source: 'consul-replicate#82',
     edits: [
       {
-        file: 'src/sync/engine/own-site.ts',
+        file: 'src/sync/engine/site/own-site.ts',
         find: '// This member may only lag behind its own cluster.\n    await this.refresh();',
         replace: '',
       },

@@ -3,7 +3,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const STAMP = 'src/versions/stamp.ts';
-const REFUSALS = 'src/kv/refusals.ts';
+const REFUSALS = 'src/kv/machine/refusals.ts';
 
 export const SYNC: readonly Mutant[] = [
   {
@@ -68,7 +68,7 @@ export const SYNC: readonly Mutant[] = [
     source: 'Almeida et al. 2014: dotted version vectors',
     edits: [
       {
-        file: 'src/sync/version-decider.ts',
+        file: 'src/sync/receiver/version-decider.ts',
         find: "if (before === 'behind') return KNOWN;",
         replace: '',
       },

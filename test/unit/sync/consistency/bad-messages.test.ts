@@ -1,7 +1,7 @@
 // Messages about differences that are whole, and say something wrong.
 import { expect, it } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/message-codec.ts';
+import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
 import { encodeVersions, readVersions } from '../../../../src/versions/index.ts';
 import { keysNamed, lossyPair } from '../../../support/sync/lossy-pair.ts';
 

@@ -3,7 +3,7 @@
 import type { Version } from 'coxswain/versions';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MessageCodec } from '../../../../src/sync/engine/message-codec.ts';
+import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
 import type { Answer, Question } from '../../../../src/sync/stream/index.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 

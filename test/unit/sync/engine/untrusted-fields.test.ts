@@ -4,8 +4,8 @@ import { decodeVersions, encodeVersions, type Version, versionToJson } from 'cox
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MsgpackReader } from '../../../../src/msgpack/index.ts';
-import { MemoryBudget } from '../../../../src/sync/engine/memory-budget.ts';
-import { MessageCodec } from '../../../../src/sync/engine/message-codec.ts';
+import { MemoryBudget } from '../../../../src/sync/engine/site/memory-budget.ts';
+import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
 import { matcherOf } from '../../../../src/sync/stream/index.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 

@@ -1,7 +1,7 @@
 // When deletions may be forgotten.
 import { describe, expect, test } from 'vitest';
-import { Peer } from '../../../../src/sync/engine/peer.ts';
-import { Upkeep } from '../../../../src/sync/engine/upkeep.ts';
+import { Peer } from '../../../../src/sync/engine/site/peer.ts';
+import { Upkeep } from '../../../../src/sync/engine/site/upkeep.ts';
 import { ManualClock } from '../../../../src/testkit/index.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 

@@ -1,0 +1,43 @@
+// Changes the settings of the KvMachines of a running cluster.
+import type { WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { isPlainObject } from '../../lib/check-arguments.ts';
+import { checkCommand } from '../commands/check-command.ts';
+import { checkMethods, checkOptions, refused, WAIT_OPTIONS } from '../commands/check-options.ts';
+import type { KvSettings } from '../commands/settings.ts';
+import { type KvProposer, refusalError } from './propose-writes.ts';
+
+/**
+ * Until the leader knows which version of the machine each member can run, it refuses the command.
+ * That takes it a few entries.
+ */
+const MAX_ATTEMPTS = 10;
+
+/**
+ * Changes these settings on all members at once, and leaves the others as they are. Versions that
+ * no longer have to be kept are removed at once. Rejects with ERR_INVALID_OPTION, and with
+ * ERR_CONDITION while a member runs a release that cannot change settings.
+ */
+export async function changeSettings(
+  proposer: KvProposer,
+  settings: Partial<KvSettings>,
+  wait: WaitOptions = {},
+): Promise<void> {
+  checkMethods('changeSettings: proposer', proposer, ['propose']);
+  if (!isPlainObject(settings)) {
+    throw refused('changeSettings: settings', settings, 'an object such as { keepVersions: 5 }');
+  }
+  checkOptions('changeSettings', wait, WAIT_OPTIONS);
+  const command = { type: 'configure', settings } as const;
+  checkCommand(command);
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+    const { result } = await proposer.propose(command, wait);
+    if (result.ok) return;
+    if (result.reason !== 'invalid') throw refusalError(result);
+  }
+  const message =
+    'the settings were not changed: a member runs an older release, or cannot be reached. ' +
+    'Upgrade or start it, and try again';
+  const details = { outcome: 'not-applied', retryable: true } as const;
+  throw new CoxswainError('ERR_CONDITION', message, details);
+}

@@ -1,0 +1,360 @@
+// Reads, writes and watches the keys of one namespace, with typed values, through any proposer.
+import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { Interrupt, Interruptible } from '../../host/index.ts';
+import {
+  ANYTHING,
+  checkOptions as checkRules,
+  type Rules,
+  TEXT,
+  withMethods,
+} from '../../lib/check-arguments.ts';
+import type { Version } from '../../versions/index.ts';
+import { checkCommand } from '../commands/check-command.ts';
+import {
+  checkMethods,
+  checkOptions,
+  checkText,
+  invalid,
+  READ_OPTIONS,
+  refused,
+  WAIT_OPTIONS,
+} from '../commands/check-options.ts';
+import type { Condition, Write } from '../commands/commands.ts';
+import type { WatchedNames } from '../machine/watchers.ts';
+import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
+import { Pages } from './pages.ts';
+import { isBytes, type KvProposer, proposeWrites, refusalError } from './propose-writes.ts';
+import {
+  decodeAmongOthers,
+  decodeVersion,
+  jsonValues,
+  type KvVersion,
+  type ValueCodec,
+} from './value-codec.ts';
+import {
+  ChangeDecoder,
+  type KvEvent,
+  presentEvents,
+  Watch,
+  type WatchedMachine,
+  type WatchStart,
+} from './watch.ts';
+
+export interface KvClientOptions<V> {
+  /** A node whose state machine is a `KvMachine`, or a `LevelVersionStore`. */
+  readonly proposer: KvProposer;
+  /** The namespace of all keys of this client: 1 to 1024 bytes, without `/`. */
+  readonly namespace: string;
+  /** How values become bytes. Default: JSON. */
+  readonly codec?: ValueCodec<V>;
+  /** The author of all writes, for the history. Default: no name. */
+  readonly by?: string;
+  /** The `KvMachine` of a member in this process. Only `watch` needs it. */
+  readonly machine?: WatchedMachine;
+}
+
+export interface WriteOptions extends WaitOptions {
+  /** Write only if the key was last written at this revision. With 0: only if it does not exist. */
+  readonly ifRevision?: number | undefined;
+  /** Why the key was written, for the history. */
+  readonly reason?: string | undefined;
+  /** Short texts to store with the version, by name. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** The id of a lease. The key is deleted when the lease ends. */
+  readonly lease?: number | undefined;
+}
+
+/** The result of a write. */
+export interface Written {
+  /** The number of this write among all writes of the site. */
+  readonly revision: number;
+  /** The number of this write among those of its key. */
+  readonly version: number;
+  /** The log index of the write. A read with this `atLeastIndex` sees it. */
+  readonly index: number;
+}
+
+export interface GetOptions extends ListOptions {
+  /** Read the version with this number. Default: the current version. */
+  readonly version?: number | undefined;
+}
+
+export interface HistoryOptions extends ReadOptions {
+  /** Only versions with lower numbers than this one. */
+  readonly before?: number | undefined;
+  /** Only versions with higher numbers than this one, the oldest first. */
+  readonly after?: number | undefined;
+  /** The most versions to return: a count. Default 100. */
+  readonly limit?: number | undefined;
+}
+
+export interface ListOptions extends ReadOptions {
+  /** Read the state as it was at this revision. Default: the present state. */
+  readonly revision?: number | undefined;
+}
+
+/** What to watch: one key, or all keys with a prefix. */
+export type Watched = { readonly key: string } | { readonly prefix: string };
+
+export interface WatchOptions extends ReadOptions {
+  /** Begin with the first change after this revision. Default: with changes after the call. */
+  readonly after?: number | undefined;
+  /**
+   * True: begins with the present keys, in events with `isInitial`, and goes on with every later
+   * change. The last initial event has the revision of that state, and may have no versions. The
+   * ones before it have revision 0. Other read options apply to the initial events. Default false.
+   */
+  readonly sendInitialEvents?: boolean | undefined;
+}
+
+/** What `list` returns. */
+export interface KvList<V> extends AsyncGenerator<KvVersion<V>, void, undefined> {
+  /**
+   * The revision at which all keys are read. Pass it as `after` to a watch that goes on from there.
+   */
+  revision(): Promise<number>;
+}
+
+const OPTIONS: Rules = {
+  proposer: withMethods('propose', 'read'),
+  namespace: TEXT,
+  codec: withMethods('encode', 'decode'),
+  by: TEXT,
+  machine: withMethods('changeAfter', 'onChange'),
+  // Options of the classes in coxswain/sync, which often share one options object with KvClient.
+  maxConflicts: ANYTHING,
+  detector: ANYTHING,
+  resolver: ANYTHING,
+  resolverTimeoutMs: ANYTHING,
+  clock: ANYTHING,
+};
+
+/** Reads, writes and watches the keys of one namespace. */
+export class KvClient<V> {
+  readonly #options: KvClientOptions<V>;
+  readonly #codec: ValueCodec<V>;
+  readonly #changes: ChangeDecoder<V>;
+
+  /**
+   * Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. Methods reject with
+   * it.
+   */
+  constructor(options: KvClientOptions<V>) {
+    checkRules('KvClient', options, OPTIONS);
+    checkMethods('KvClient: proposer', options.proposer, ['propose', 'read']);
+    checkText('KvClient: namespace', options.namespace);
+    const { codec = jsonValues<V>() } = options;
+    this.#options = options;
+    this.#codec = codec;
+    this.#changes = new ChangeDecoder(codec);
+  }
+
+  /** The proposer that this client was created with. */
+  get proposer(): KvProposer {
+    return this.#options.proposer;
+  }
+
+  /**
+   * Undefined if the key does not exist. With `version`, the answer may be the version that deleted
+   * the key. Rejects with ERR_VERSION_RECORD when the content cannot be decoded.
+   */
+  async get(key: string, options: GetOptions = {}): Promise<Version<V> | undefined> {
+    checkText('get: key', key);
+    checkOptions('get', options, ['revision', 'version', ...READ_OPTIONS]);
+    const { revision, version, ...wait } = options;
+    const query = { type: 'get', ...this.#name(key), ...given({ revision, version }) } as const;
+    const { versions } = await this.#options.proposer.read(query, wait);
+    return versions[0] === undefined ? undefined : decodeVersion(versions[0], this.#codec);
+  }
+
+  /** Writes the key. Rejects with ERR_CONDITION when the key is not at `ifRevision`. */
+  async set(key: string, value: V, options: WriteOptions = {}): Promise<Written> {
+    return this.#write('set', key, this.#content(value), options);
+  }
+
+  /** Like `set`, but rejects with ERR_CONDITION when the key does not exist. */
+  async update(key: string, value: V, options: WriteOptions = {}): Promise<Written> {
+    const exists: Condition = { ...this.#name(key), revision: 'any' };
+    return this.#write('update', key, this.#content(value), options, [exists]);
+  }
+
+  /** Deletes the key, and keeps its history. Rejects with ERR_CONDITION when it does not exist. */
+  async delete(key: string, options: WriteOptions = {}): Promise<Written> {
+    return this.#write('delete', key, { delete: true }, options);
+  }
+
+  /** Writes the content of an earlier version again, as a new version. */
+  async rollback(key: string, version: number, options: WriteOptions = {}): Promise<Written> {
+    if (version === undefined) throw refused('rollback: version', version, 'a number');
+    return this.#write('rollback', key, { rollbackTo: version }, options);
+  }
+
+  /**
+   * Grants a lease, and returns its id for the option `lease` of writes. It ends after `ttlMs`,
+   * unless it is renewed before. `KeptLease` of `coxswain/services` renews one by itself. Rejects
+   * with ERR_QUEUE_FULL when there are too many leases.
+   */
+  async grant(ttlMs: number, options: WaitOptions = {}): Promise<number> {
+    checkOptions('grant', options, WAIT_OPTIONS);
+    checkCommand({ type: 'grant', ttlMs });
+    return grantLease(this.#options.proposer, ttlMs, options);
+  }
+
+  /** Gives a lease its whole time again. Rejects with ERR_CONDITION when it has ended. */
+  async renew(lease: number, options: WaitOptions = {}): Promise<void> {
+    checkOptions('renew', options, WAIT_OPTIONS);
+    checkCommand({ type: 'renew', lease });
+    const ended = await renewLeases(this.#options.proposer, [lease], options);
+    if (ended.length > 0) throw refusalError({ reason: 'no-lease', lease });
+  }
+
+  /** Ends a lease and deletes its keys. Does nothing if it has ended before. */
+  async revoke(lease: number, options: WaitOptions = {}): Promise<void> {
+    checkOptions('revoke', options, WAIT_OPTIONS);
+    checkCommand({ type: 'revoke', lease });
+    await revokeLease(this.#options.proposer, lease, options);
+  }
+
+  /**
+   * The versions of a key, the latest first, deletions included. A version that cannot be decoded
+   * has an `error`.
+   */
+  async history(key: string, options: HistoryOptions = {}): Promise<readonly KvVersion<V>[]> {
+    checkText('history: key', key);
+    checkOptions('history', options, ['before', 'after', 'limit', ...READ_OPTIONS]);
+    const { after, before, limit = 100, ...wait } = options;
+    const range = given({ after, before });
+    const query = { type: 'history', ...this.#name(key), limit, ...range } as const;
+    const { versions } = await this.#options.proposer.read(query, wait);
+    return versions.map((version) => decodeAmongOthers(version, this.#codec));
+  }
+
+  /**
+   * The keys that begin with `prefix`, in ascending order, all as they were at one revision. A key
+   * whose value cannot be decoded has an `error`.
+   */
+  list(prefix: string = '', options: ListOptions = {}): KvList<V> {
+    const { revision, signal, ...read } = options ?? {};
+    const { namespace, proposer } = this.#options;
+    const interrupt = new Interrupt(signal);
+    const pages = new Pages({ proposer, namespace, prefix, revision, read }, interrupt);
+    const check = () => {
+      checkText('list: prefix', prefix);
+      checkOptions('list', options, ['revision', ...READ_OPTIONS]);
+    };
+    const codec = this.#codec;
+    async function* versions(): AsyncGenerator<KvVersion<V>, void, undefined> {
+      check();
+      for await (const page of pages.all()) {
+        for (const version of page.versions) yield decodeAmongOthers(version, codec);
+      }
+    }
+    const list = new Interruptible(versions(), () => interrupt.abort());
+    return Object.assign(list, {
+      revision: async () => {
+        check();
+        return pages.revision();
+      },
+    });
+  }
+
+  /**
+   * Follows the changes of one key or of all keys with a prefix: one event for each transaction, in
+   * order and without gaps. It needs the option `machine`. It ends when `return` is called, when
+   * `signal` aborts and when the member closes. If the member stops because of a fault, the watch
+   * fails with that fault.
+   *
+   * It fails with ERR_COMPACTED when changes after `after` are no longer stored, or when the
+   * cluster was restored to a revision before `after`. Then watch again, with `sendInitialEvents`.
+   */
+  watch(what: Watched, options: WatchOptions = {}): AsyncGenerator<KvEvent<V>, void, undefined> {
+    // Writes after this call count as changes, however late `next` is called for the first time.
+    const { isEnded = false, revision = 0 } = this.#options.machine ?? {};
+    return new Watch(this.#changes, () => {
+      if (!isEnded) return this.#startOf(what, options, revision);
+      throw new CoxswainError('ERR_CLOSED', 'watch: the member that runs this machine was closed');
+    });
+  }
+
+  #startOf(what: Watched, options: WatchOptions, now: number): WatchStart<V> {
+    const { machine, namespace, proposer } = this.#options;
+    if (machine === undefined) {
+      throw invalid(
+        "watch reads the KvMachine of a member in this process: give 'machine' to the KvClient",
+      );
+    }
+    const watched = checkWatched(what);
+    checkOptions('watch', options, ['after', 'sendInitialEvents', ...READ_OPTIONS]);
+    const { after, sendInitialEvents = false, signal, ...read } = options;
+    if (sendInitialEvents && after !== undefined) {
+      throw invalid("watch: use either 'after' or 'sendInitialEvents', not both");
+    }
+    const { isPrefix, name } = watched;
+    const present = () => {
+      const interrupt = new Interrupt(undefined);
+      const pages = { proposer, namespace, prefix: name, isKey: !isPrefix, read };
+      const events = presentEvents(new Pages(pages, interrupt), this.#codec);
+      return new Interruptible(events, () => interrupt.abort());
+    };
+    return {
+      machine,
+      after: after ?? now,
+      signal,
+      readRevision: async () => {
+        const query = { type: 'list', namespace, prefix: '', limit: 0 } as const;
+        return (await proposer.read(query, { signal })).revision;
+      },
+      name: `${namespace}/${name}`,
+      isPrefix,
+      present: sendInitialEvents ? present() : undefined,
+    };
+  }
+
+  async #write(
+    call: string,
+    key: string,
+    what: Partial<Write>,
+    options: WriteOptions,
+    conditions: Condition[] = [],
+  ): Promise<Written> {
+    checkText(`${call}: key`, key);
+    checkOptions(call, options, ['ifRevision', 'labels', 'lease', 'reason', ...WAIT_OPTIONS]);
+    const { ifRevision, labels, lease, reason, ...wait } = options;
+    const { by, proposer } = this.#options;
+    const name = this.#name(key);
+    if (ifRevision !== undefined) conditions.push({ ...name, revision: ifRevision });
+    const writes = [{ ...name, ...what, ...given({ lease }) }];
+    const origin = given({ by, labels, reason });
+    const written = await proposeWrites(proposer, { writes, conditions, ...origin }, wait);
+    const { index, revision, versions } = written;
+    return { index, revision, version: versions[0] ?? 0 };
+  }
+
+  #name(key: string) {
+    return { namespace: this.#options.namespace, key };
+  }
+
+  #content(value: V): Partial<Write> {
+    const { contentType } = this.#codec;
+    const content: unknown = this.#codec.encode(value);
+    // A write without content would delete the key.
+    if (!isBytes(content)) throw refused('the encoded value', content, 'bytes from the codec');
+    return { content, ...given({ contentType }) };
+  }
+}
+
+function checkWatched(what: Watched): WatchedNames {
+  checkRules('watch', what, { key: TEXT, prefix: TEXT });
+  const { key, prefix }: { readonly key?: string; readonly prefix?: string } = what;
+  if ((key === undefined) === (prefix === undefined)) {
+    throw invalid("watch: give either a 'key' or a 'prefix'");
+  }
+  return { name: key ?? prefix ?? '', isPrefix: key === undefined };
+}
+
+/** Leaves out undefined fields. */
+function given<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as { [K in keyof T]?: Exclude<T[K], undefined> };
+}

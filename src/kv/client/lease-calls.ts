@@ -1,0 +1,70 @@
+// Grants, renews and revokes leases through any proposer.
+import type { WaitOptions } from '../../contracts/index.ts';
+import type { KvCommand, KvResult } from '../commands/commands.ts';
+import { type KvProposer, refusalError } from './propose-writes.ts';
+
+/** The most that one command renews. */
+const MOST_LEASES = 1024;
+
+/** Returns the id of the new lease. Rejects with ERR_QUEUE_FULL when there are too many leases. */
+export async function grantLease(
+  proposer: KvProposer,
+  ttlMs: number,
+  wait: WaitOptions = {},
+): Promise<number> {
+  const { index, result } = await proposer.propose({ type: 'grant', ttlMs }, wait);
+  if (!result.ok) throw refusalError(result);
+  return result.lease ?? index;
+}
+
+/**
+ * Gives leases their whole time again. Returns those that have ended, which nothing brings back.
+ * Rejects if some may not have been renewed. It can be called again.
+ */
+export async function renewLeases(
+  proposer: KvProposer,
+  leases: readonly number[],
+  wait: WaitOptions = {},
+): Promise<readonly number[]> {
+  const ended: Promise<readonly number[]>[] = [];
+  for (let at = 0; at < leases.length; at += MOST_LEASES) {
+    ended.push(renewSome(proposer, leases.slice(at, at + MOST_LEASES), wait));
+  }
+  return (await Promise.all(ended)).flat();
+}
+
+async function renewSome(
+  proposer: KvProposer,
+  leases: readonly number[],
+  wait: WaitOptions,
+): Promise<readonly number[]> {
+  if (leases.length > 1) {
+    const { result } = await proposer.propose({ type: 'renew', leases }, wait);
+    if (result.ok) return result.ended ?? [];
+    // While some members run an earlier release, only single leases can be renewed.
+    if (result.reason !== 'invalid') throw refusalError(result);
+  }
+  const renewals = leases.map(async (lease) => {
+    return (await isThere(proposer, { type: 'renew', lease }, wait)) ? [] : [lease];
+  });
+  return (await Promise.all(renewals)).flat();
+}
+
+/** Ends a lease. Returns false if it had ended before. */
+export function revokeLease(
+  proposer: KvProposer,
+  lease: number,
+  wait: WaitOptions = {},
+): Promise<boolean> {
+  return isThere(proposer, { type: 'revoke', lease }, wait);
+}
+
+async function isThere(
+  proposer: KvProposer,
+  command: KvCommand,
+  wait: WaitOptions,
+): Promise<boolean> {
+  const { result }: { readonly result: KvResult } = await proposer.propose(command, wait);
+  if (!result.ok && result.reason !== 'no-lease') throw refusalError(result);
+  return result.ok;
+}

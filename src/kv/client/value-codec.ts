@@ -1,0 +1,92 @@
+// Converts values to bytes and back.
+import { CoxswainError } from '../../errors.ts';
+import { canonicalBytes, type JsonValue, type Version } from '../../versions/index.ts';
+import { refused } from '../commands/check-options.ts';
+
+/** How a client stores its values. */
+export interface ValueCodec<V> {
+  /**
+   * Is stored with each value. A value with another type is not decoded. If it is missing, all are.
+   */
+  readonly contentType?: string;
+  encode(value: V): Uint8Array;
+  decode(bytes: Uint8Array): V;
+  /**
+   * True: the result of `decode` contains no view of `bytes`. Otherwise the bytes are copied for
+   * each watcher, so that none can change what others receive.
+   */
+  readonly returnsCopies?: boolean;
+}
+
+/**
+ * Stores values as canonical JSON: equal values have equal bytes and the same checksum, whatever
+ * the order of their fields. Throws ERR_INVALID_OPTION for a value that JSON cannot hold, such as a
+ * Date.
+ */
+export function jsonValues<V>(): ValueCodec<V> {
+  return {
+    contentType: 'application/json',
+    returnsCopies: true,
+    encode: (value) => {
+      // A version whose content is undefined deletes the key.
+      if (value === undefined) throw refused('value', value, 'values that JSON can hold');
+      return canonicalBytes(value as JsonValue);
+    },
+    decode: ({ buffer, byteLength, byteOffset }) => {
+      return JSON.parse(Buffer.from(buffer, byteOffset, byteLength).toString()) as V;
+    },
+  };
+}
+
+/** Stores bytes as they are, and reads values of all types as bytes. */
+export function byteValues(): ValueCodec<Uint8Array> {
+  return { encode: (value) => value, decode: (bytes) => bytes };
+}
+
+/** A version from a list, a history or a watch. */
+export interface KvVersion<V> extends Version<V> {
+  /**
+   * ERR_VERSION_RECORD if the content could not be decoded. `content` is undefined then, although
+   * the key exists and `deleted` is false.
+   */
+  readonly error?: CoxswainError;
+}
+
+/** Returns the error in the version, so that one bad value does not hide the others. */
+export function decodeAmongOthers<V>(version: Version, codec: ValueCodec<V>): KvVersion<V> {
+  try {
+    return decodeVersion(version, codec);
+  } catch (error) {
+    if (!(error instanceof CoxswainError)) throw error;
+    return { ...version, content: undefined, error };
+  }
+}
+
+/** Throws ERR_VERSION_RECORD when the content has another type or cannot be decoded. */
+export function decodeVersion<V>(version: Version, codec: ValueCodec<V>): Version<V> {
+  return { ...version, content: decodeContent(version, codec) };
+}
+
+/** Like `decodeVersion`, but returns the content alone. */
+export function decodeContent<V>(version: Version, codec: ValueCodec<V>): V | undefined {
+  const { content, contentType } = version;
+  if (content === undefined) return undefined;
+  const wanted = codec.contentType;
+  if (wanted !== undefined && contentType !== undefined && wanted !== contentType) {
+    throw undecoded(version, `its type is ${contentType}, not ${wanted}`);
+  }
+  try {
+    return codec.decode(content);
+  } catch (cause) {
+    throw undecoded(version, String(cause), cause);
+  }
+}
+
+function undecoded(
+  { key, namespace, version }: Version,
+  why: string,
+  cause?: unknown,
+): CoxswainError {
+  const message = `version ${version} of ${namespace}/${key} cannot be decoded: ${why}`;
+  return new CoxswainError('ERR_VERSION_RECORD', message, { cause });
+}

@@ -1,0 +1,107 @@
+// Checks the options of KvClient's methods. If a misspelt `ifRevision` were ignored, a conditional
+// write would happen unconditionally.
+import { CoxswainError } from '../../errors.ts';
+import {
+  BOOLEAN,
+  checkArgument,
+  checkOptions as checkRules,
+  FUNCTION,
+  isObject,
+  isPlainObject,
+  MILLISECONDS,
+  type Rule,
+  SIGNAL,
+  TEXT,
+  wholeNumber,
+  withMethods,
+} from '../../lib/check-arguments.ts';
+
+export type OptionName =
+  | 'signal'
+  | 'timeoutMs'
+  | 'consistency'
+  | 'ifRevision'
+  | 'reason'
+  | 'labels'
+  | 'lease'
+  | 'revision'
+  | 'version'
+  | 'before'
+  | 'after'
+  | 'limit'
+  | 'sendInitialEvents';
+
+const REVISION: Rule = wholeNumber(0);
+const FROM_ZERO: Rule = {
+  accepted: 'a number from 0',
+  accepts: (value) => typeof value === 'number' && value >= 0,
+};
+
+const RULES: Readonly<Record<OptionName, Rule>> = {
+  signal: SIGNAL,
+  // 2^31 - 1 is the longest time that a timer can wait.
+  timeoutMs: MILLISECONDS,
+  // The member that answers the read checks the level.
+  consistency: {
+    accepted: "a level such as 'linearizable'",
+    accepts: (value) => typeof value === 'string' || isPlainObject(value),
+  },
+  ifRevision: REVISION,
+  reason: TEXT,
+  labels: { accepted: 'strings by name', accepts: areLabels },
+  lease: { accepted: 'the number of a lease', accepts: REVISION.accepts },
+  revision: FROM_ZERO,
+  version: FROM_ZERO,
+  before: FROM_ZERO,
+  after: REVISION,
+  limit: FROM_ZERO,
+  sendInitialEvents: BOOLEAN,
+};
+
+export const WAIT_OPTIONS: readonly OptionName[] = ['signal', 'timeoutMs'];
+export const READ_OPTIONS: readonly OptionName[] = ['consistency', ...WAIT_OPTIONS];
+
+/** Throws ERR_INVALID_OPTION, which names the call and the option. */
+export function checkOptions(call: string, options: object, names: readonly OptionName[]): void {
+  checkRules(call, options, Object.fromEntries(names.map((name) => [name, RULES[name]])));
+}
+
+export function checkText(name: string, value: unknown): void {
+  checkArgument(name, value, TEXT);
+}
+
+export function checkMethods(name: string, value: unknown, methods: readonly string[]): void {
+  checkArgument(name, value, withMethods(...methods));
+}
+
+/**
+ * Checks the arguments of `changeAfter` and `onChange`. A string would compare as a much later
+ * revision.
+ */
+export function checkChangeArguments(
+  call: string,
+  watched: { readonly name: string; readonly isPrefix: boolean },
+  revision: number,
+): void {
+  checkArgument(`${call}: revision`, revision, REVISION);
+  checkText(`${call}: name`, watched?.name);
+}
+
+/** Checks the arguments of `onGrant`. */
+export function checkGrantArguments(lease: number, wake: unknown): void {
+  checkArgument('onGrant: lease', lease, RULES.lease);
+  checkArgument('onGrant: wake', wake, FUNCTION);
+}
+
+export function refused(name: string, value: unknown, accepted: string): CoxswainError {
+  const shown = isObject(value) ? 'an object' : String(value);
+  return invalid(`${name} is ${shown}; accepted: ${accepted}`);
+}
+
+export function invalid(message: string): CoxswainError {
+  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+}
+
+function areLabels(value: unknown): boolean {
+  return isPlainObject(value) && Object.values(value).every(TEXT.accepts);
+}

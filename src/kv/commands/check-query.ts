@@ -1,0 +1,46 @@
+// Checks queries. Ignoring a misspelt field would answer another question.
+import { CoxswainError } from '../../errors.ts';
+import type { KvQuery } from './commands.ts';
+import { strangeInQuery } from './fields.ts';
+
+const TYPES: readonly unknown[] = ['get', 'list', 'history', 'lock', 'lease'];
+const TEXTS = ['namespace', 'key', 'prefix'] as const;
+const NUMBERS = ['revision', 'version', 'before', 'after', 'limit'] as const;
+
+/** Throws ERR_INVALID_OPTION, which names the field. */
+export function checkQuery(query: KvQuery): void {
+  const fault = findFault(query);
+  if (fault === undefined) return;
+  throw new CoxswainError('ERR_INVALID_OPTION', `refused: ${fault}`, { outcome: 'not-applied' });
+}
+
+function findFault(query: KvQuery): string | undefined {
+  if (typeof query !== 'object' || query === null) return 'a query is an object';
+  if (!TYPES.includes(query.type)) return `a query has the type ${TYPES.join(', ')}`;
+  const strange = strangeInQuery(query);
+  if (strange !== undefined) return strange;
+  const fields: Readonly<Record<string, unknown>> = { ...query };
+  if (query.type === 'lock') {
+    return typeof query.lock === 'string' ? undefined : 'lock is a text';
+  }
+  if (query.type === 'lease') {
+    return typeof query.lease === 'number' ? undefined : 'lease is the number that was granted';
+  }
+  const isList = query.type === 'list';
+  for (const name of TEXTS) {
+    const isNeeded = name === 'namespace' || (name === 'prefix') === isList;
+    if (isNeeded && typeof fields[name] !== 'string') return `${name} is a text`;
+  }
+  if (isList && query.after !== undefined && typeof query.after !== 'string') {
+    return 'after is the key to go on behind';
+  }
+  for (const name of NUMBERS) {
+    const value = fields[name];
+    if (name === 'after' && isList) continue;
+    const isMissing = value === undefined && (name !== 'limit' || query.type === 'get');
+    if (!isMissing && !(typeof value === 'number' && value >= 0)) {
+      return `${name} is a number from 0`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,339 @@
+// The commands, results, queries and answers of a KvMachine: plain data, as it is sent and stored.
+import type { RetentionPolicy, SiteId, Vector, Version } from '../../versions/index.ts';
+import type { KvSettings } from './settings.ts';
+
+/** A key in its namespace. Neither may be empty, and a namespace must not contain `/`. */
+export interface KeyName {
+  readonly namespace: string;
+  readonly key: string;
+}
+
+/**
+ * One write of a transaction. It writes `content`, writes an earlier version again, or deletes the
+ * key. A write with nothing but a key deletes it as well. Prefer `delete: true`, which says so.
+ */
+export interface Write extends KeyName {
+  readonly content?: Uint8Array;
+  /** True: deletes the key. */
+  readonly delete?: boolean;
+  readonly contentType?: string;
+  /** Writes the content of the version with this number again. */
+  readonly rollbackTo?: number;
+  /** The id of a lease. The key is deleted when the lease ends. */
+  readonly lease?: number;
+  /**
+   * Deletes the key after this many ms of log time, unless it is written again before. It needs no
+   * lease. From machine version 7 on: versions 2 to 6 refuse the field, and version 1 ignores it.
+   */
+  readonly keepMs?: number;
+  /** A version from another site that this write takes into account. */
+  readonly received?: Received;
+  /** Who wrote this, why, and with which labels. Each replaces the one of the transaction. */
+  readonly by?: string;
+  readonly reason?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** What to do with a version from another site. That is decided before the command is proposed. */
+export interface Received {
+  readonly version: Version;
+  /**
+   * - `source`: it becomes the current version, unchanged.
+   * - `target`: the current version stays, and from then on knows the received one.
+   * - `merged`: the `content` of the write replaces both. Without `content` the key is deleted.
+   */
+  readonly take: 'source' | 'target' | 'merged';
+  /**
+   * The revision of the latest version, or of the deletion, that the decision was based on. 0:
+   * there was none.
+   */
+  readonly seen: number;
+}
+
+/**
+ * Requires that the key was last written at this revision. 0: it does not exist. `any`: it exists.
+ * Revisions are never reused. Version numbers are, once a deleted key was removed from the history.
+ */
+export interface KeyCondition extends KeyName {
+  readonly revision: number | 'any';
+}
+
+/** Requires that the namespace has fewer keys than `fewerThan` before the transaction. */
+export interface RoomCondition {
+  readonly namespace: string;
+  readonly fewerThan: number;
+}
+
+/** Requires that somebody holds the lock under this token. */
+export interface LockCondition {
+  readonly lock: string;
+  readonly token: number;
+}
+
+export type Condition = KeyCondition | RoomCondition | LockCondition;
+
+/**
+ * Versions from another site that replace those of their keys, in the form in which they were sent.
+ * Each stands for a write that has nothing but `received`, with `take: 'source'`.
+ */
+export interface TakenVersions {
+  /** What `encodeVersions` has returned. */
+  readonly versions: Uint8Array;
+  /** For each version, `seen` as in `Received`, or -1 if it is not taken. */
+  readonly seen: readonly number[];
+}
+
+/** The bytes from `from` up to `to` in the content of a stored version. */
+export interface StoredPart extends KeyName {
+  readonly version: number;
+  /** The revision of that version. Unlike its number, it is never used again. */
+  readonly revision: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** `received` is the index of a write, and stands for the content of its received version. */
+export type ContentPart = Uint8Array | StoredPart | { readonly received: number };
+
+/** The content of a write, in up to 16 parts. */
+export interface ComposedContent {
+  /** The index of the write in `writes`. It has no `content` of its own. */
+  readonly write: number;
+  readonly parts: readonly ContentPart[];
+}
+
+export type KvCommand =
+  /**
+   * A transaction: all writes happen, or none. Each key may occur once. It has at most 1024 writes,
+   * or 8192 if one of them is in the namespace `.sync`.
+   */
+  | {
+      readonly type: 'write';
+      readonly writes: readonly Write[];
+      /** From machine version 5 on. They are written before `writes`, and count as writes. */
+      readonly taken?: TakenVersions;
+      readonly conditions?: readonly Condition[];
+      /** Who writes, for the history. */
+      readonly by?: string;
+      /** Why, for the history. */
+      readonly reason?: string;
+      readonly labels?: Readonly<Record<string, string>>;
+    }
+  /**
+   * A command of the type `write` whose contents refer to bytes that this site already has, up to
+   * 64 MiB of them. It is refused as `missing` if such a version is no longer stored. From machine
+   * version 6 on.
+   */
+  | {
+      readonly type: 'compose';
+      readonly transaction: KvCommand;
+      readonly contents: readonly ComposedContent[];
+    }
+  /**
+   * A part of a `write` or `compose` command in MessagePack, of up to 32 MiB. Propose the chunks in
+   * order, within a minute of each other. The last one applies the transaction, and has its result.
+   * A chunk is refused as `missing` if the one before it is. From machine version 7 on.
+   */
+  | {
+      readonly type: 'chunk';
+      /** A name for this transaction that nobody else uses, such as a UUID. */
+      readonly id: string;
+      /** The length of the whole transaction, and where `bytes` begin in it. */
+      readonly length: number;
+      readonly offset: number;
+      readonly bytes: Uint8Array;
+    }
+  /** Grants a lease. It ends after `ttlMs`, unless it is renewed before. */
+  | { readonly type: 'grant'; readonly ttlMs: number }
+  | { readonly type: 'renew' | 'revoke'; readonly lease: number }
+  /** Renews up to 1024 leases. The result has those that have ended. */
+  | { readonly type: 'renew'; readonly leases: readonly number[] }
+  /**
+   * Takes a place in a lock, under a new lease: when that ends, so does the claim. Revoke it to
+   * release the lock, or to stop waiting. The result has the `lease`, and a `token` unless the
+   * claim waits. The same `claim` can be sent again: it renews the lease, and answers as before.
+   */
+  | {
+      readonly type: 'acquire';
+      readonly lock: string;
+      /** A name for this claim that nobody else uses, such as a UUID. */
+      readonly claim: string;
+      readonly ttlMs: number;
+      /** The number of places. Default 1. Whoever takes a free lock decides. */
+      readonly limit?: number;
+      /** True: waits for a place if none is free, behind those who came before. Default false. */
+      readonly wait?: boolean;
+      /** Who takes it, or what for. Others can read it. */
+      readonly about?: string;
+    }
+  /**
+   * Evicts the holders of a lock, or the one with `token`: their leases cannot be renewed any more.
+   * They keep their places until those leases end or are revoked. The result has them as `evicted`.
+   * From machine version 7 on.
+   */
+  | { readonly type: 'evict'; readonly lock: string; readonly token?: number }
+  /**
+   * Changes settings on all members at once. With `adopts`, a member asks for the settings that it
+   * was started with. That has an effect only if exactly `adopts` such commands had one before.
+   */
+  | {
+      readonly type: 'configure';
+      readonly settings: Partial<KvSettings>;
+      readonly adopts?: number;
+    }
+  /** Removes what only states before this revision need. Current versions stay. */
+  | { readonly type: 'compact'; readonly revision: number }
+  /** Keeps a version readable until it is unpinned, whatever else is removed. */
+  | ({ readonly type: 'pin'; readonly version: number; readonly tag: string } & KeyName)
+  | ({ readonly type: 'unpin'; readonly version: number } & KeyName)
+  /** Removes versions that the policy does not keep, for up to 1000 keys after the key `after`. */
+  | {
+      readonly type: 'prune';
+      readonly namespace: string;
+      readonly after?: string;
+      readonly policy: RetentionPolicy;
+    }
+  /**
+   * Begins a new epoch of this site, because its history may have been lost or restored. Writes
+   * after the revision `since` become writes of the new epoch, with the same revisions. Without an
+   * effect unless `from` is the site in force, so several members may propose it. Without one also
+   * if the site had this epoch before.
+   */
+  | {
+      readonly type: 'epoch';
+      readonly from: SiteId;
+      /** The part of the new site behind the `@`. Choose it at random. */
+      readonly epoch: string;
+      readonly since: number;
+      /**
+       * The id of the cluster, to tell whether a later one has taken over this state. From then on,
+       * deletions are kept until a `forget` command. Empty: neither changes.
+       */
+      readonly cluster: string;
+    }
+  /**
+   * Begins a new epoch as `epoch` does, and moves the writes that were made under the default site
+   * into a closed epoch of this site, so that they can be replicated. Their revisions, values and
+   * leases stay. From machine version 7 on.
+   */
+  | { readonly type: 'restamp'; readonly from: SiteId; readonly epoch: string }
+  /**
+   * Removes deletions that no other site needs any more: those up to `revision` of which `known`
+   * includes all that the deletion knows. They are kept for that once an `epoch` command has named
+   * a cluster. One command removes some thousands: repeat it until its result says `removed: 0`.
+   */
+  | { readonly type: 'forget'; readonly revision: number; readonly known: Vector };
+
+/**
+ * Why a command was refused:
+ * - `condition`: a condition does not hold. `revision` is the present one of the key, or 0 if it
+ *   does not exist.
+ * - `missing`: the key or version to delete, restore or pin does not exist.
+ * - `no-lease`: the lease has ended. For a renewal, also if its holder was evicted.
+ * - `held`: all places of the lock are taken, and the command does not wait.
+ * - `limit`: the lock is in use with another number of places.
+ * - `not-held`: nobody holds the lock under this token any more.
+ * - `full`: the limit for `what` is reached.
+ * - `malformed`: a received version is malformed. `message` says how.
+ * - `invalid`: the command is invalid. `message` says how.
+ */
+export type KvRefusal =
+  | ({ readonly reason: 'condition' | 'missing'; readonly revision: number } & KeyName)
+  | { readonly reason: 'no-lease'; readonly lease: number }
+  | { readonly reason: 'held'; readonly lock: string }
+  | { readonly reason: 'limit'; readonly lock: string; readonly limit: number }
+  | { readonly reason: 'not-held'; readonly lock: string; readonly token: number }
+  | { readonly reason: 'full'; readonly what: string }
+  | { readonly reason: 'malformed' | 'invalid'; readonly message: string };
+
+export type KvResult =
+  | {
+      readonly ok: true;
+      /** The revision of the last write. If nothing was written, the present one. */
+      readonly revision: number;
+      /** The new version numbers of the keys, in the order of the writes. */
+      readonly versions?: readonly number[];
+      readonly lease?: number;
+      /** After `acquire`: the fencing token. Undefined while the claim waits. */
+      readonly token?: number;
+      /** After `renew` with a list: the leases that have ended, or cannot be renewed. */
+      readonly ended?: readonly number[];
+      /** After `evict`: the tokens of the holders that were evicted. */
+      readonly evicted?: readonly number[];
+      /**
+       * After `prune`: the number of removed versions. If more keys follow, `after` is for the next
+       * command. After `forget`: the number of removed deletions.
+       */
+      readonly removed?: number;
+      readonly after?: string;
+    }
+  | ({ readonly ok: false } & KvRefusal);
+
+export type KvQuery =
+  /** Reads one key: the current version, the one at a revision, or the one with a number. */
+  | ({
+      readonly type: 'get';
+      readonly revision?: number;
+      readonly version?: number;
+    } & KeyName)
+  /** Reads the keys that begin with `prefix`, in ascending order, as they were at one revision. */
+  | {
+      readonly type: 'list';
+      readonly namespace: string;
+      readonly prefix: string;
+      /** Begin behind this key. */
+      readonly after?: string;
+      readonly revision?: number;
+      readonly limit: number;
+    }
+  /** Reads the versions of one key, the latest first. With `after`, the oldest first. */
+  | ({
+      readonly type: 'history';
+      /** Only versions with lower numbers. */
+      readonly before?: number;
+      /** Only versions with higher numbers. */
+      readonly after?: number;
+      readonly limit: number;
+    } & KeyName)
+  /** Reads who holds a lock. */
+  | { readonly type: 'lock'; readonly lock: string }
+  /** Reads what has become of a lease, and of the claim to a lock that it belongs to. */
+  | { readonly type: 'lease'; readonly lease: number };
+
+/** The answer to the query `lock`. */
+export interface LockState {
+  /** The number of places. 0 if the lock is free. */
+  readonly limit: number;
+  /** Those who have one, the longest first. */
+  readonly holders: readonly {
+    readonly lease: number;
+    readonly token: number;
+    readonly about?: string;
+    /** It was evicted, and keeps its place only until its lease ends. */
+    readonly isEvicted?: true;
+  }[];
+  /** The number of claims that wait. */
+  readonly waiting: number;
+}
+
+/** The answer to the query `lease`. */
+export interface LeaseState {
+  readonly ttlMs: number;
+  /** The lock that it holds or waits for. */
+  readonly lock?: string;
+  /** Undefined while it waits. */
+  readonly token?: number;
+}
+
+/** `versions` is empty if nothing was found. */
+export interface KvAnswer {
+  /** The revision of the state that was read. */
+  readonly revision: number;
+  readonly versions: readonly Version[];
+  /** True if more follow behind the last one. */
+  readonly more: boolean;
+  /** After the query `lock`. */
+  readonly lock?: LockState;
+  /** After the query `lease`. Undefined if it has ended. */
+  readonly lease?: LeaseState;
+}

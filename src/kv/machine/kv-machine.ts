@@ -1,0 +1,451 @@
+// A state machine for configuration and coordination data: keys with history, transactions, leases.
+import type {
+  ApplyContext,
+  OwnCommandContext,
+  SnapshotSource,
+  StateMachine,
+} from '../../contracts/index.ts';
+import { markExclusive } from '../../host/index.ts';
+import { assert } from '../../lib/assert.ts';
+import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
+import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
+import type { SiteLog, Version } from '../../versions/index.ts';
+import { findFault, findLooseFault } from '../commands/check-command.ts';
+import { checkChangeArguments, checkGrantArguments } from '../commands/check-options.ts';
+import type { CheckedWrites } from '../commands/checked-writes.ts';
+import type {
+  KeyName,
+  KvAnswer,
+  KvCommand,
+  KvQuery,
+  KvResult,
+  Write,
+} from '../commands/commands.ts';
+import { checkSettings, defined, type KvSettings } from '../commands/settings.ts';
+import { openCommand } from '../commands/taken-versions.ts';
+import { compacted, type Transaction } from '../state/change-log.ts';
+import { readState, writeState } from '../state/kv-snapshot.ts';
+import { KvState, nameOf } from '../state/kv-state.ts';
+import type { Origin } from '../state/new-version.ts';
+import { ownContent } from '../state/packed-version.ts';
+import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
+import { composeContents } from './composed-contents.ts';
+import { copyVersion } from './copy-version.ts';
+import { beginEpoch, configureSite } from './epochs.ts';
+import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
+import { prune } from './prune.ts';
+import { answer } from './queries.ts';
+import { findRefusal } from './refusals.ts';
+import { restamp } from './restamp.ts';
+import { StateLog } from './state-log.ts';
+import { wantedSettings } from './wanted-settings.ts';
+import { type Wake, type WatchedNames, Watchers } from './watchers.ts';
+
+type WriteCommand = KvCommand & { readonly type: 'write' };
+type PinCommand = KvCommand & { readonly type: 'pin' };
+type ConfigureCommand = KvCommand & { readonly type: 'configure' };
+type AcquireCommand = KvCommand & { readonly type: 'acquire' };
+
+/** One tick deletes expired keys in at most so many transactions, of at most so many writes. */
+const EXPIRY_TRANSACTIONS = 4;
+const EXPIRY_WRITES = 1024;
+
+/** The two times of an entry. */
+interface Times {
+  readonly timeMs: number;
+  readonly dateMs: number;
+}
+
+/** A state machine that stores keys with their history. `KvClient` reads and writes them. */
+export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
+  readonly version: number = 7;
+  /** The settings that this member was started with. */
+  readonly #given: Partial<KvSettings>;
+  readonly #checksum: Checksum;
+  readonly #watchers = new Watchers();
+  readonly #grants = new GrantWaiters();
+  readonly #closing = new ClosingListeners();
+  #hasRun = false;
+  #state: KvState;
+  /** What other sites need to know of the state on this member, whatever that is at a call. */
+  readonly siteLog: SiteLog = new StateLog(() => this.#state);
+
+  /**
+   * Creates the machine of one member. A new cluster begins with these settings. After that they
+   * are part of the replicated state: `settings` shows those in force, and `changeSettings` changes
+   * them. Rejects with ERR_INVALID_OPTION.
+   */
+  static async create(settings: Partial<KvSettings> = {}): Promise<KvMachine> {
+    checkSettings(settings);
+    return new KvMachine(defined(settings), await loadChecksum());
+  }
+
+  private constructor(given: Partial<KvSettings>, checksum: Checksum) {
+    this.#given = given;
+    this.#checksum = checksum;
+    this.#state = new KvState(checkSettings(given), checksum);
+    markExclusive(this, 'KvMachine');
+  }
+
+  /** The settings in force. They are the same on every member. */
+  get settings(): KvSettings {
+    return { ...this.#state.settings };
+  }
+
+  /**
+   * The version of the machine at the last change that was applied on this member. It never falls,
+   * so later commands may use all that it has switched on.
+   */
+  get versionInForce(): number {
+    return this.#state.machineVersion;
+  }
+
+  /** The revision of the last write that was applied on this member. */
+  get revision(): number {
+    return this.#state.revision;
+  }
+
+  apply(given: KvCommand, context: ApplyContext): KvResult {
+    const { index, machineVersion, timeMs, wallMs = timeMs } = context;
+    const composed = composeContents(this.#state, given, machineVersion);
+    if ('reason' in composed) return { ok: false, ...composed };
+    const opened = openCommand(composed.command, machineVersion, this.#checksum);
+    if (typeof opened === 'string') return { ok: false, reason: 'invalid', message: opened };
+    const { command, own } = opened;
+    const isLoose = machineVersion < 2;
+    const message = isLoose ? findLooseFault(command) : findFault(command, machineVersion);
+    if (message !== undefined) return { ok: false, reason: 'invalid', message };
+    const dateMs = isLoose ? timeMs : wallMs;
+    const checked: CheckedWrites = { own, names: [], received: [], parts: composed.parts };
+    const refusal = findRefusal(this.#state, command, { dateMs, machineVersion }, checked);
+    if (refusal !== undefined) return { ok: false, ...refusal };
+    this.#state.begin(context);
+    assert(command.type !== 'compose', 'a valid command has been opened');
+    switch (command.type) {
+      case 'write':
+        return this.#write(command, dateMs, checked);
+      case 'chunk':
+        return this.#chunk(command, context);
+      case 'grant':
+        return this.#lease(index, command.ttlMs, timeMs);
+      case 'acquire':
+        return this.#acquire(command, index, { timeMs, dateMs });
+      case 'renew':
+        if (!('lease' in command)) return this.#renewAll(command.leases, timeMs);
+        return this.#renew(command.lease, timeMs);
+      case 'revoke':
+        this.#handOn([this.#endLease(command.lease, dateMs, 'revoked')], { timeMs, dateMs });
+        return this.#done();
+      case 'evict':
+        return this.#evict(command.lock, command.token);
+      case 'configure':
+        this.#configure(command);
+        return this.#done();
+      case 'compact':
+        this.#state.compact(command.revision);
+        return this.#done();
+      case 'pin':
+        this.#pin(command);
+        return this.#done();
+      case 'unpin':
+        this.#state.unpin(nameOf(command), command.version);
+        return this.#done();
+      case 'prune':
+        return { ...prune(this.#state, command, dateMs), ...this.#done() };
+      case 'epoch':
+        beginEpoch(this.#state, command);
+        return this.#done();
+      case 'restamp':
+        restamp(this.#state, command);
+        return this.#done();
+      case 'forget':
+        return { ...this.#done(), removed: this.#state.forget(command) };
+    }
+  }
+
+  query(query: KvQuery): KvAnswer {
+    return answer(this.#state, query);
+  }
+
+  nextDeadlineMs(): number | undefined {
+    return this.#state.nextDeadlineMs;
+  }
+
+  tick(context: ApplyContext): void {
+    const { machineVersion, timeMs, wallMs = timeMs } = context;
+    const dateMs = machineVersion < 2 ? timeMs : wallMs;
+    this.#state.begin(context);
+    const due = this.#state.leases.due(timeMs);
+    // First all that are due end. Otherwise a lock could be given to one of them.
+    const locks = due.map(({ id }) => this.#endLease(id, dateMs, 'over'));
+    this.#handOn(locks, { timeMs, dateMs });
+    for (let count = 0; count < EXPIRY_TRANSACTIONS; count++) {
+      const names = this.#state.expiries.due(timeMs, EXPIRY_WRITES);
+      this.#delete(names, { timeMs: dateMs, by: 'expiry', reason: 'keepMs is over' });
+      if (names.length < EXPIRY_WRITES) break;
+    }
+  }
+
+  /**
+   * Proposes settings that this member was started with, if they should be in force and are not.
+   */
+  ownCommand({ machineVersion, members }: OwnCommandContext): KvCommand | undefined {
+    if (machineVersion < 2) return undefined;
+    return wantedSettings(this.#state, this.#given, members === 1);
+  }
+
+  snapshot(): SnapshotSource {
+    return writeState(this.#state);
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const seen = this.revision;
+    this.#state = await readState(new KvState(checkSettings(this.#given), this.#checksum), chunks);
+    this.#watchers.ended = undefined;
+    this.#watchers.tellAll(seen);
+    for (const lease of this.#grants.leases) {
+      const token = this.#state.locks.ofLease(lease)?.token ?? 0;
+      if (token > 0) this.#grants.tell(lease, token);
+    }
+  }
+
+  digest(): string {
+    return this.#state.digest;
+  }
+
+  /**
+   * The first transaction after `revision` that writes one of the watched keys, reduced to those
+   * keys. Undefined if there is none so far. Throws ERR_COMPACTED when the changes after `revision`
+   * are no longer stored.
+   */
+  changeAfter(revision: number, watched: WatchedNames): Transaction | undefined {
+    checkChangeArguments('changeAfter', watched, revision);
+    const change = KvMachine.ownChangeAfter(this, revision, watched);
+    return change && { ...change, versions: change.versions.map(copyVersion) };
+  }
+
+  /**
+   * Like `changeAfter`, but returns the machine's own versions. Watches use it, and copy what they
+   * pass on.
+   */
+  static ownChangeAfter(
+    machine: KvMachine,
+    revision: number,
+    watched: WatchedNames,
+  ): Transaction | undefined {
+    const { histories, log } = machine.#state;
+    if (!watched.isPrefix) {
+      if (revision < log.floor) throw compacted(revision, log.floor);
+      const version = histories.get(watched.name)?.after(revision);
+      return version && { revision: log.endOf(version.revision), versions: [version] };
+    }
+    for (let next = log.after(revision); next !== undefined; next = log.after(next.revision)) {
+      const found = only(next, (each) => nameOf(each).startsWith(watched.name));
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  }
+
+  /**
+   * The revision up to which deletions have to be forgotten, so that at most `count` are kept for
+   * other sites. 0 if there are no more than that.
+   */
+  lastDeletionBeyond(count: number): number {
+    return this.#state.tombstones.lastBeyond(count);
+  }
+
+  /**
+   * The lease that a key is tied to on this member.
+   *
+   * @internal
+   */
+  leaseOf(key: KeyName): number | undefined {
+    return this.#state.leases.of(nameOf(key));
+  }
+
+  /** Tells the node that answers need not be copied: `query` and `changeAfter` return copies. */
+  get returnsCopies(): boolean {
+    return true;
+  }
+
+  /** True once the member that runs this machine was closed or has stopped. */
+  get isEnded(): boolean {
+    return this.#watchers.ended !== undefined;
+  }
+
+  /** Is called by the node. It empties a machine that was used before: the log is replayed. */
+  memberStarted(): void {
+    if (!this.#hasRun) return;
+    this.#state = new KvState(checkSettings(this.#given), this.#checksum);
+    this.#watchers.ended = undefined;
+    this.#closing.reopen();
+  }
+
+  /** Is called by the node when it begins to close. Resolves when its locks are released. */
+  memberClosing(): Promise<void> | undefined {
+    return this.#closing.close();
+  }
+
+  /**
+   * Calls `listener` once, when the member begins to close or has stopped. Returns a function that
+   * cancels it.
+   */
+  onClosing(listener: ClosingListener): () => void {
+    checkArgument('onClosing: listener', listener, FUNCTION);
+    return this.#closing.add(listener);
+  }
+
+  /** Is called by the node when it was closed or has stopped. Ends all watches. */
+  memberEnded(fault?: Error): void {
+    this.#hasRun = true;
+    void this.#closing.close();
+    this.#watchers.end(this.revision, { fault });
+  }
+
+  /**
+   * Calls `wake` once, when one of the watched keys may have changed. Returns a function that
+   * cancels it.
+   */
+  onChange(watched: WatchedNames, wake: Wake): () => void {
+    checkChangeArguments('onChange', watched, 0);
+    return this.#watchers.wait(watched, wake);
+  }
+
+  /**
+   * Calls `wake` once, with the fencing token, when the claim to a lock that has this lease gets
+   * its place on this member. It is called at once if the claim has one already. Returns a function
+   * that cancels it.
+   */
+  onGrant(lease: number, wake: GrantWake): () => void {
+    checkGrantArguments(lease, wake);
+    const cancel = this.#grants.wait(lease, wake);
+    const token = this.#state.locks.ofLease(lease)?.token ?? 0;
+    if (token > 0) this.#grants.tell(lease, token);
+    return cancel;
+  }
+
+  #configure({ adopts, settings: changes }: ConfigureCommand): void {
+    const { adopted, machineVersion, settings } = this.#state;
+    const given = defined(changes);
+    if (adopts !== undefined) {
+      if (adopts !== adopted.count) return;
+      this.#state.adopted = { count: adopts + 1, settings: { ...adopted.settings, ...given } };
+    }
+    const next = { ...settings, ...given };
+    const site =
+      machineVersion < 3 ? next.site : configureSite(this.#state, next.site, adopts === 0);
+    this.#state.configure({ ...next, site });
+  }
+
+  #write(command: WriteCommand, timeMs: number, checked: CheckedWrites): KvResult {
+    const { by = '', labels, reason, writes } = command;
+    const versions = this.#commit(writes, { timeMs, by, reason, labels }, checked);
+    const numbers = versions.map(({ version }) => version);
+    return { ok: true, revision: this.revision, versions: numbers };
+  }
+
+  #chunk(command: KvCommand & { readonly type: 'chunk' }, context: ApplyContext): KvResult {
+    const added = this.#state.chunks.add(command, context.timeMs);
+    if ('reason' in added) return { ok: false, ...added };
+    return added.transaction === undefined ? this.#done() : this.apply(added.transaction, context);
+  }
+
+  #pin({ tag, version: number, ...key }: PinCommand): void {
+    const version = this.#state.versionOf(nameOf(key), number);
+    if (version === undefined) return;
+    const own = { ...version, content: ownContent(version) };
+    this.#state.pins.put(nameOf(key), { tag, version: own });
+  }
+
+  #commit(writes: readonly Write[], origin: Origin, checked: CheckedWrites): readonly Version[] {
+    const seen = this.revision;
+    this.#watchers.ended = undefined;
+    const versions = this.#state.write(writes, origin, checked);
+    if (this.#watchers.hasAny) this.#watchers.tell(checked.names, seen);
+    return versions;
+  }
+
+  #lease(id: number, ttlMs: number, timeMs: number): KvResult {
+    this.#state.leases.put({ id, ttlMs, expiresMs: timeMs + ttlMs });
+    return { ...this.#done(), lease: id };
+  }
+
+  #renew(id: number, timeMs: number): KvResult {
+    return this.#lease(id, this.#state.leases.get(id)?.ttlMs ?? 0, timeMs);
+  }
+
+  #renewAll(ids: readonly number[], timeMs: number): KvResult {
+    const isOver = (id: number) => !this.#state.leases.canRenew(id);
+    const ended = ids.filter(isOver);
+    for (const id of ids) if (!isOver(id)) this.#renew(id, timeMs);
+    return { ...this.#done(), ended };
+  }
+
+  #acquire(command: AcquireCommand, index: number, times: Times): KvResult {
+    const { about = '', claim, limit = 1, lock, ttlMs } = command;
+    const { locks } = this.#state;
+    const known = locks.find(lock, claim);
+    if (known === undefined) {
+      this.#lease(index, ttlMs, times.timeMs);
+      locks.add({ lock, claim, lease: index, about, token: 0 }, limit);
+      this.#handOn([lock], times);
+    } else this.#renew(known.lease, times.timeMs);
+    const { lease = index, token = 0 } = locks.find(lock, claim) ?? {};
+    return { ...this.#done(), lease, ...(token > 0 ? { token } : {}) };
+  }
+
+  #evict(lock: string, token: number | undefined): KvResult {
+    const { leases, locks } = this.#state;
+    const holders = locks
+      .holders(lock)
+      .filter((holder) => (token ?? holder.token) === holder.token);
+    for (const holder of holders) {
+      const lease = leases.get(holder.lease);
+      if (lease !== undefined) leases.put({ ...lease, isEvicted: true });
+    }
+    return { ...this.#done(), evicted: holders.map((holder) => holder.token) };
+  }
+
+  /** Gives the free places of these locks to those who have waited longest and still live. */
+  #handOn(locks: readonly (string | undefined)[], { dateMs, timeMs }: Times): void {
+    const { leases, locks: table } = this.#state;
+    for (const lock of locks) {
+      if (lock === undefined) continue;
+      for (let next = table.next(lock); next !== undefined; next = table.next(lock)) {
+        const { lease } = next;
+        if ((leases.get(lease)?.expiresMs ?? 0) <= timeMs) this.#endLease(lease, dateMs, 'over');
+        else this.#grants.tell(lease, table.grant(next, timeMs).token);
+      }
+    }
+  }
+
+  /** Returns the lock that was held with the lease, or that its owner waited for. */
+  #endLease(id: number, timeMs: number, how: string): string | undefined {
+    const lock = this.#state.locks.end(id);
+    const origin = { timeMs, by: `lease ${id}`, reason: `the lease is ${how}` };
+    this.#delete(this.#state.leases.end(id), origin);
+    return lock;
+  }
+
+  #delete(names: readonly string[], origin: Origin): void {
+    if (names.length === 0) return;
+    const writes = names.map((name) => {
+      const at = name.indexOf('/');
+      return { namespace: name.slice(0, at), key: name.slice(at + 1) };
+    });
+    this.#commit(writes, origin, { own: 0, names: [...names], received: [] });
+  }
+
+  #done(): KvResult & { readonly ok: true } {
+    return { ok: true, revision: this.#state.revision };
+  }
+}
+
+function only(
+  transaction: Transaction | undefined,
+  isWanted: (version: Version) => boolean,
+): Transaction | undefined {
+  if (transaction === undefined || transaction.versions.every(isWanted)) return transaction;
+  const versions = transaction.versions.filter(isWanted);
+  return versions.length === 0 ? undefined : { ...transaction, versions };
+}

@@ -1,0 +1,188 @@
+// Checks whether a valid command can be carried out in the present state. The answer is the result
+// of the command.
+//
+// Results must be equal on every member, whatever its release, so these texts must not change.
+import { hybridTimeMs, isUsualVersion, type Version } from '../../versions/index.ts';
+import type { CheckedWrites } from '../commands/checked-writes.ts';
+import type { Condition, KvCommand, KvRefusal, Write } from '../commands/commands.ts';
+import { contentChecksum } from '../commands/content-checksum.ts';
+import { isLockCondition } from '../commands/fields.ts';
+import { type KvState, nameOf } from '../state/kv-state.ts';
+import { checkReceived } from '../state/new-version.ts';
+
+type WriteCommand = KvCommand & { readonly type: 'write' };
+
+/** What the answer depends on, besides the state. */
+interface Now {
+  /** The time of day. */
+  readonly dateMs: number;
+  readonly machineVersion: number;
+}
+
+/** Fills `checked` if the command is a transaction. */
+export function findRefusal(
+  state: KvState,
+  command: KvCommand,
+  now: Now,
+  checked: CheckedWrites,
+): KvRefusal | undefined {
+  const { leases, pins, settings } = state;
+  switch (command.type) {
+    case 'write':
+      return refuseWrites(state, command, now, checked);
+    case 'grant':
+      return leases.size < settings.maxLeases ? undefined : { reason: 'full', what: 'leases' };
+    case 'acquire':
+      return refuseLock(state, command);
+    case 'renew':
+    case 'revoke': {
+      // Machine version 1 ignores unknown fields, and `lease` is required there.
+      if (!('lease' in command)) return undefined;
+      const { lease } = command;
+      const isLive = command.type === 'renew' ? leases.canRenew(lease) : leases.get(lease);
+      return isLive ? undefined : { reason: 'no-lease', lease };
+    }
+    case 'pin': {
+      const { key, namespace, version } = command;
+      const name = nameOf(command);
+      if (state.versionOf(name, version) === undefined) {
+        const revision = state.currentOf(name)?.revision ?? 0;
+        return { reason: 'missing', namespace, key, revision };
+      }
+      const isNew = pins.get(name, version) === undefined;
+      return isNew && pins.size >= settings.maxPins ? { reason: 'full', what: 'pins' } : undefined;
+    }
+    default:
+      return undefined;
+  }
+}
+
+function refuseLock(
+  { leases, locks, settings }: KvState,
+  { claim, limit = 1, lock, wait = false }: KvCommand & { readonly type: 'acquire' },
+): KvRefusal | undefined {
+  const { lease } = locks.find(lock, claim) ?? {};
+  if (lease !== undefined)
+    return leases.canRenew(lease) ? undefined : { reason: 'no-lease', lease };
+  const inUse = locks.limitOf(lock) ?? limit;
+  if (inUse !== limit) return { reason: 'limit', lock, limit: inUse };
+  if (!wait && locks.isFull(lock)) return { reason: 'held', lock };
+  return leases.size < settings.maxLeases ? undefined : { reason: 'full', what: 'leases' };
+}
+
+function refuseWrites(
+  state: KvState,
+  { conditions = [], writes }: WriteCommand,
+  now: Now,
+  { names, own, received }: CheckedWrites,
+): KvRefusal | undefined {
+  for (const condition of conditions) {
+    const refusal = refuseCondition(state, condition, now);
+    if (refusal !== undefined) return refusal;
+  }
+  for (const write of writes) {
+    const name = nameOf(write);
+    names.push(name);
+    const { lease } = write;
+    if (lease !== undefined && state.leases.get(lease) === undefined) {
+      return { reason: 'no-lease', lease };
+    }
+    const isOwn = names.length <= own;
+    const version = write.received && checkedVersion(state, write.received.version, now, isOwn);
+    if (typeof version === 'string') return { reason: 'malformed', message: version };
+    received.push(version);
+    const refusal =
+      version === undefined
+        ? refuseWrite(state, write, name)
+        : refuseReceived(state, write, version, name);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}
+
+function refuseCondition(
+  state: KvState,
+  condition: Condition,
+  { machineVersion }: Now,
+): KvRefusal | undefined {
+  if (isLockCondition(condition, machineVersion)) {
+    const { lock, token } = condition;
+    return state.locks.isHeld(lock, token) ? undefined : { reason: 'not-held', lock, token };
+  }
+  if ('fewerThan' in condition) {
+    const { fewerThan, namespace } = condition;
+    if (state.sizeOf(namespace) < fewerThan) return undefined;
+    return { reason: 'full', what: `keys in ${namespace}` };
+  }
+  const { key, namespace, revision: wanted } = condition;
+  const revision = state.currentOf(nameOf(condition))?.revision ?? 0;
+  if (wanted === 'any' ? revision > 0 : revision === wanted) return undefined;
+  return { reason: 'condition', namespace, key, revision };
+}
+
+function refuseWrite(state: KvState, write: Write, name: string): KvRefusal | undefined {
+  const { content, key, namespace, rollbackTo } = write;
+  if (content !== undefined) return undefined;
+  const current = state.currentOf(name);
+  const needed = rollbackTo === undefined ? current : state.versionOf(name, rollbackTo);
+  if (needed?.content !== undefined) return undefined;
+  return { reason: 'missing', namespace, key, revision: current?.revision ?? 0 };
+}
+
+function refuseReceived(
+  state: KvState,
+  { key, namespace, received }: Write,
+  version: Version,
+  name: string,
+): KvRefusal | undefined {
+  const { seen, take } = received ?? {};
+  if (version.key !== key || version.namespace !== namespace) {
+    return { reason: 'malformed', message: 'a received version is of the key that is written' };
+  }
+  const revision = state.histories.get(name)?.revision ?? 0;
+  if (revision !== seen) return { reason: 'condition', namespace, key, revision };
+  if (revision > 0 || take === 'source') return undefined;
+  return { reason: 'missing', namespace, key, revision };
+}
+
+/** Returns a copy of a received version, or says what is wrong with it. */
+function checkedVersion(
+  state: KvState,
+  input: Version,
+  now: Now,
+  isOwn: boolean,
+): Version | string {
+  let version: Version;
+  try {
+    version = isOwn && isUsualVersion(input) ? input : checkReceived(input, now.machineVersion);
+  } catch (error) {
+    return (error as Error).message;
+  }
+  const { checksum, checksumAlgorithm, content, stamp } = version;
+  if (contentChecksum(content, checksumAlgorithm, state.checksum) !== checksum) {
+    return 'the checksum of a received version is not that of its content';
+  }
+  const { site } = state.settings;
+  if ((stamp.ctx[site] ?? 0) > state.revision) {
+    return `a received version knows a write of ${site} that never was`;
+  }
+  return faultOfClock(state.settings, version, now) ?? version;
+}
+
+/** A version from a clock that is far ahead would win every conflict. */
+function faultOfClock(
+  { maxClockAheadMs }: KvState['settings'],
+  { stamp }: Version,
+  { dateMs, machineVersion }: Now,
+): string | undefined {
+  if (hybridTimeMs(stamp.hlc) <= dateMs + maxClockAheadMs) return undefined;
+  const aheadMs = hybridTimeMs(stamp.hlc) - Math.floor(dateMs);
+  if (machineVersion < 2) {
+    return `the clock of a received version is ${aheadMs} ms ahead; accepted: ${maxClockAheadMs}`;
+  }
+  return (
+    `when ${stamp.dot.site} wrote this version, its clock was ${aheadMs} ms ahead of the clock ` +
+    `here, which shows ${new Date(dateMs).toISOString()}; accepted: ${maxClockAheadMs} ms ` +
+    '(maxClockAheadMs). Set the clock that is wrong; a key that is written again can be taken'
+  );
+}

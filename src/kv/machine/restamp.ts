@@ -1,0 +1,68 @@
+// Gives the writes that a site made before it had a name dots of their own. All unnamed sites use
+// the same dots, so no other site can take those writes as they are.
+import {
+  createSiteId,
+  type Dot,
+  type SiteId,
+  siteNameOf,
+  type Version,
+  withOtherWrites,
+} from '../../versions/index.ts';
+import type { KvCommand } from '../commands/commands.ts';
+import { DEFAULT_SITE } from '../commands/settings.ts';
+import { type KvState, nameOf } from '../state/kv-state.ts';
+import { beginEpoch } from './epochs.ts';
+
+/** The marks of the log change, so a new epoch begins: peers compare no marks of a closed one. */
+export function restamp(state: KvState, { epoch, from }: KvCommand & { type: 'restamp' }): void {
+  const { hash, histories, log, pins, revision } = state;
+  if (state.settings.site !== from || from === DEFAULT_SITE) return;
+  beginEpoch(state, { type: 'epoch', from, epoch, since: revision, cluster: '' });
+  if (state.settings.site === from) return;
+  const site = createSiteId(siteNameOf(from), `${epoch}.0`);
+  const closed = [...state.epochs.closed, { site, end: revision, isRestamped: true as const }];
+  state.epochs = { ...state.epochs, closed };
+  const isUnsent = unsentIn(state);
+  for (const { tag, version } of pins.all()) {
+    const name = nameOf(version);
+    if (!isUnsent(histories.get(name)?.latest ?? version)) continue;
+    pins.put(name, { tag, version: withSite(version, site) });
+  }
+  for (const history of histories.values()) {
+    const { latest } = history;
+    if (latest === undefined || !isUnsent(latest)) continue;
+    for (const version of history.cutAfter(0)) {
+      const changed = withSite(version, site);
+      hash.version(-1, version);
+      hash.version(1, changed);
+      history.push(changed);
+    }
+  }
+  log.markAgain(0);
+}
+
+/**
+ * Tells from its latest version whether a key gets new stamps. Other sites may have a version that
+ * was written under a name. With another context, its successor would be in conflict with it.
+ */
+function unsentIn({ epochs, settings }: KvState): (latest: Version) => boolean {
+  const own = new Set([DEFAULT_SITE, settings.site, ...epochs.closed.map(({ site }) => site)]);
+  return ({ stamp: { ctx, dot } }) => {
+    if (dot.site === DEFAULT_SITE) return true;
+    if (epochs.cluster !== undefined || ctx[DEFAULT_SITE] === undefined) return false;
+    return Object.keys(ctx).every((site) => own.has(site));
+  };
+}
+
+function withSite(version: Version, site: SiteId): Version {
+  const { labels, parents, stamp } = version;
+  const { [DEFAULT_SITE]: revision, ...others } = stamp.ctx;
+  if (revision === undefined) return version;
+  const changed = (dot: Dot): Dot => (dot.site === DEFAULT_SITE ? { ...dot, site } : dot);
+  return {
+    ...version,
+    parents: parents.length === 0 ? parents : parents.map(changed),
+    stamp: { ...stamp, dot: changed(stamp.dot), ctx: { ...others, [site]: revision } },
+    ...(labels === undefined ? {} : { labels: withOtherWrites(labels, changed) }),
+  };
+}

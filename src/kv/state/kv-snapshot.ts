@@ -1,0 +1,240 @@
+// Writes a KvState into a snapshot and reads it back, as blocks of MessagePack with their lengths.
+// The state can change while the snapshot is read, because everything is captured at the call.
+import { CoxswainError } from '../../errors.ts';
+import { joinBytes } from '../../lib/bytes.ts';
+import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
+import { HybridClock, type HybridTime, type Version } from '../../versions/index.ts';
+import { contentChecksum } from '../commands/content-checksum.ts';
+import type { KvSettings } from '../commands/settings.ts';
+import { ChangeLog } from './change-log.ts';
+import type { Upload } from './chunks.ts';
+import type { Expiry } from './expiries.ts';
+import type { Epochs, Lease, Pin } from './facts.ts';
+import type { History } from './history.ts';
+import { type KvState, nameOf } from './kv-state.ts';
+import type { StoredLocks } from './lock-table.ts';
+import type { FirstMark } from './marks.ts';
+import { type KeptVersion, unpacked } from './packed-version.ts';
+import { lengthOf } from './parted-version.ts';
+import type { StateHash } from './state-hash.ts';
+import type { Forgotten } from './tombstones.ts';
+
+/** Machine versions 1 to 4 and 7 each have a new format, which older releases cannot read. */
+const NEWEST_FORMAT = 5;
+const EXPIRIES_PER_BLOCK = 1024;
+/** The length of a block: of the contents in it, with a little more for each version. */
+const BLOCK_BYTES = 128 * 1024;
+const VERSION_BYTES = 256;
+const LENGTH_BYTES = 4;
+
+interface Head {
+  readonly format: number;
+  readonly revision: number;
+  readonly floor: number;
+  readonly clock: HybridTime;
+  /** Where transactions end. The versions do not show that. */
+  readonly ends: readonly (readonly [revision: number, end: number])[];
+  /** The number of pins. */
+  readonly pins: number;
+  readonly leases: readonly (readonly [Lease, readonly string[]])[];
+  readonly dueMs: number | undefined;
+  /** From format 2 on. */
+  readonly more?: More;
+}
+
+interface More extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
+  readonly settings: Partial<KvSettings>;
+  /** From format 3 on. */
+  readonly sites?: Sites;
+  /** From format 4 on. */
+  readonly locks?: StoredLocks;
+  /** From format 5 on: the log time of the state, and the number of keys that expire. */
+  readonly timeMs?: number | undefined;
+  readonly expiries?: number;
+  /** From format 5 on: transactions whose last chunk has not arrived. */
+  readonly uploads?: readonly Upload[];
+}
+
+interface Sites {
+  readonly epochs: Epochs;
+  /** The marks after this one follow from the versions. */
+  readonly mark: FirstMark | undefined;
+  readonly forgotten: Forgotten;
+}
+
+const [reader, writer] = [new MsgpackReader(), new MsgpackWriter()];
+
+/** Captures the state at the call. */
+export function writeState(state: KvState): Iterable<Uint8Array> {
+  const { clock, log, machineVersion, revision } = state;
+  const [leases, pins] = [state.leases.all(), state.pins.all()];
+  const head: Head = {
+    format: machineVersion < 7 ? Math.min(machineVersion, 4) : NEWEST_FORMAT,
+    revision,
+    floor: log.floor,
+    clock: clock.last,
+    ends: log.ends(),
+    pins: pins.length,
+    leases,
+    dueMs: state.leases.nextMs,
+    ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
+  };
+  const versions: KeptVersion[] = [];
+  for (const history of state.histories.values()) history.appendTo(versions);
+  return blocks(head, pins, state.expiries.all(), versions);
+}
+
+function moreOf(state: KvState): More {
+  const { adopted, epochs, log, machineVersion, settings, term, tombstones } = state;
+  const more = { adopted, machineVersion, settings, term };
+  if (machineVersion < 3) return more;
+  const { forgotten } = tombstones;
+  const sites = { epochs, mark: log.marks?.first, forgotten };
+  if (machineVersion < 4) return { ...more, sites };
+  const withLocks = { ...more, sites, locks: state.locks.all() };
+  if (machineVersion < 7) return withLocks;
+  return {
+    ...withLocks,
+    timeMs: state.timeMs,
+    expiries: state.expiries.size,
+    uploads: state.chunks.all(),
+  };
+}
+
+function* blocks(
+  head: Head,
+  pins: readonly Pin[],
+  expiries: readonly Expiry[],
+  versions: readonly KeptVersion[],
+): Generator<Uint8Array, void, undefined> {
+  yield block(head);
+  yield* inBlocks(pins, ({ version }) => version);
+  for (let at = 0; at < expiries.length; at += EXPIRIES_PER_BLOCK) {
+    yield block(expiries.slice(at, at + EXPIRIES_PER_BLOCK));
+  }
+  yield* inBlocks(allUnpacked(versions), (version) => version);
+}
+
+function* allUnpacked(versions: readonly KeptVersion[]): Generator<Version, void, undefined> {
+  for (const version of versions) yield unpacked(version);
+}
+
+function* inBlocks<T>(items: Iterable<T>, versionOf: (item: T) => Version): Generator<Uint8Array> {
+  let some: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    some.push(item);
+    bytes += VERSION_BYTES + (lengthOf(versionOf(item)) ?? 0);
+    if (bytes < BLOCK_BYTES) continue;
+    yield block(some);
+    some = [];
+    bytes = 0;
+  }
+  if (some.length > 0) yield block(some);
+}
+
+/** Fills an empty state. Throws ERR_STORE_FORMAT if a newer release has written the snapshot. */
+export async function readState(
+  state: KvState,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<KvState> {
+  const values = readBlocks(chunks);
+  const next = async () => (await values.next()).value;
+  const head = (await next()) as Head;
+  if (!(head.format >= 1 && head.format <= NEWEST_FORMAT)) {
+    const known = `1 to ${NEWEST_FORMAT}`;
+    const message = `this release reads formats ${known} of key snapshots, not ${head.format}`;
+    throw new CoxswainError('ERR_STORE_FORMAT', message);
+  }
+  if (head.format > 1 && head.more !== undefined) {
+    const { adopted, machineVersion, settings, term } = head.more;
+    Object.assign(state, { adopted, machineVersion, term });
+    if (head.format > 4) state.timeMs = head.more.timeMs;
+    state.settings = { ...state.settings, ...settings };
+    state.hash.loose = undefined;
+    for (const upload of head.more.uploads ?? []) state.chunks.restore(upload);
+  }
+  while (state.pins.size < head.pins) {
+    for (const pin of (await next()) as readonly Pin[]) {
+      state.pins.put(nameOf(pin.version), pin, checksumOf(state, pin.version));
+    }
+  }
+  while (state.expiries.size < (head.more?.expiries ?? 0)) {
+    for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
+  }
+  const recent: [version: Version, History][] = [];
+  for await (const versions of values) {
+    for (const version of versions as readonly Version[]) {
+      const history = state.historyOf(nameOf(version));
+      state.add(history, version, checksumOf(state, version));
+      if (version.revision > head.floor) recent.push([version, history]);
+    }
+  }
+  state.revision = head.revision;
+  state.clock = new HybridClock(head.clock);
+  state.log = logOf(head, recent, state.hash);
+  const sites = head.format > 2 ? head.more?.sites : undefined;
+  if (sites !== undefined) readSites(state, sites);
+  for (const [lease, names] of head.leases) {
+    state.leases.put(lease);
+    for (const name of names) state.leases.attach(name, lease.id);
+  }
+  if (head.dueMs !== undefined) state.leases.lowerBound(head.dueMs);
+  const locks = head.format > 3 ? head.more?.locks : undefined;
+  if (locks !== undefined) state.locks.restore(locks);
+  return state;
+}
+
+function readSites(state: KvState, { epochs, forgotten, mark }: Sites): void {
+  const { histories, log, tombstones } = state;
+  state.epochs = epochs;
+  tombstones.forgotten = forgotten;
+  if (mark !== undefined) log.markFrom(mark);
+  for (const history of histories.values()) {
+    if (history.deletion !== undefined && history.revision <= log.floor) tombstones.hold(history);
+  }
+}
+
+function logOf(
+  { ends, floor }: Head,
+  recent: readonly (readonly [version: Version, History])[],
+  hash: StateHash,
+): ChangeLog {
+  const log = new ChangeLog(hash, floor);
+  const endOf = new Map(ends);
+  const inOrder = [...recent].sort(([a], [b]) => a.revision - b.revision);
+  for (const [version, history] of inOrder) {
+    const { revision } = version;
+    log.push(history, version, endOf.get(revision) ?? revision);
+  }
+  return log;
+}
+
+/** The checksum of the content that was read, whatever the version says. */
+function checksumOf({ checksum }: KvState, { checksumAlgorithm, content }: Version): string {
+  return contentChecksum(content, checksumAlgorithm, checksum);
+}
+
+function block(value: unknown): Uint8Array {
+  const packed = writer.write(value);
+  const length = new Uint8Array(LENGTH_BYTES);
+  new DataView(length.buffer).setUint32(0, packed.length);
+  return joinBytes([length, packed]);
+}
+
+/** The bytes may be split into chunks anywhere. */
+async function* readBlocks(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<unknown, void, undefined> {
+  let held: Uint8Array = new Uint8Array(0);
+  for await (const chunk of chunks) {
+    held = held.length === 0 ? chunk : joinBytes([held, chunk]);
+    for (;;) {
+      if (held.length < LENGTH_BYTES) break;
+      const end = LENGTH_BYTES + new DataView(held.buffer, held.byteOffset).getUint32(0);
+      if (held.length < end) break;
+      yield reader.read(held.subarray(LENGTH_BYTES, end));
+      held = held.subarray(end);
+    }
+  }
+}

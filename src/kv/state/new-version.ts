@@ -1,0 +1,115 @@
+// Creates the next version of a key: from a write at this site, or from a version of another site.
+import {
+  absorbStamp,
+  checkVersion,
+  createStamp,
+  type HybridTime,
+  includes,
+  type Version,
+} from '../../versions/index.ts';
+import type { Received, Write } from '../commands/commands.ts';
+import { ownContent } from './packed-version.ts';
+
+/** Who wrote a version, when and why, for the history. */
+export interface Origin {
+  /** The time of day. */
+  readonly timeMs: number;
+  readonly by: string;
+  readonly reason?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+}
+
+/** A write may have an origin of its own. */
+export function originOf(write: Write, common: Origin): Origin {
+  const { by, labels, reason } = write;
+  if (by === undefined && labels === undefined && reason === undefined) return common;
+  return {
+    timeMs: common.timeMs,
+    by: by ?? common.by,
+    labels: labels ?? common.labels,
+    reason: reason ?? common.reason,
+  };
+}
+
+/** The position of a new version in the history. */
+export interface Place {
+  readonly site: string;
+  readonly revision: number;
+  readonly clock: HybridTime;
+  /** The latest version of the key. It may be a deletion. */
+  readonly previous: Version | undefined;
+}
+
+/** Creates the version for a write. `old` is the version that a rollback restores. */
+export function createVersion(
+  write: Write,
+  old: Version | undefined,
+  { clock, previous, revision, site }: Place,
+  { by, labels, reason, timeMs }: Origin,
+  checksum: Pick<Version, 'checksum' | 'checksumAlgorithm'>,
+): Version {
+  const content = old === undefined ? write.content : ownContent(old);
+  const contentType = old === undefined ? write.contentType : old.contentType;
+  const deleted = content === undefined;
+  const seen = previous === undefined ? [] : [previous.stamp];
+  if (write.received !== undefined) seen.push(write.received.version.stamp);
+  const version: { -readonly [Field in keyof Version]: Version[Field] } = {
+    // All versions of a key share these strings, which saves memory.
+    key: previous?.key ?? write.key,
+    namespace: previous?.namespace ?? write.namespace,
+    version: (previous?.version ?? 0) + 1,
+    revision,
+    content,
+    contentType,
+    deleted,
+    checksum: checksum.checksum,
+    checksumAlgorithm: checksum.checksumAlgorithm,
+    kind: kindOf(write, deleted),
+    parents: seen.map(({ dot }) => dot),
+    createdAt: timeMs,
+    createdBy: by,
+    stamp: createStamp({ site, revision }, clock, seen),
+  };
+  // Spreading optional fields would take as long as everything above.
+  if (old !== undefined) version.rolledBackTo = old.version;
+  if (reason !== undefined) version.reason = reason;
+  if (labels !== undefined) version.labels = labels;
+  return version;
+}
+
+/**
+ * Creates the next version from a received one, which `checkReceived` has returned, and which may
+ * be changed. The winner keeps its dot, and from then on knows the other version. Two sites that
+ * both do this agree.
+ */
+export function takeVersion(
+  take: Received['take'],
+  received: Version,
+  { previous, revision }: Place,
+  machineVersion: number,
+): Version {
+  const [kept, other] = take === 'target' ? [previous, received] : [received, previous];
+  if (kept === undefined || other === undefined) {
+    const own: { -readonly [Field in keyof Version]: Version[Field] } = received;
+    own.version = (previous?.version ?? 0) + 1;
+    own.revision = revision;
+    return own;
+  }
+  const stamp = absorbStamp(kept.stamp, other.stamp);
+  const content = take === 'target' ? ownContent(kept) : kept.content;
+  const taken = { ...kept, content, version: (previous?.version ?? 0) + 1, revision, stamp };
+  const isWider = machineVersion >= 3 && !includes(kept.stamp.ctx, other.stamp.ctx);
+  return isWider ? { ...taken, settled: true } : taken;
+}
+
+/** Throws ERR_VERSION_RECORD. Before machine version 3, versions have no field `settled`. */
+export function checkReceived(version: Version, machineVersion: number): Version {
+  const hasMore = machineVersion < 3 && version?.settled !== undefined;
+  return checkVersion(hasMore ? { ...version, settled: undefined } : version);
+}
+
+function kindOf({ received, rollbackTo }: Write, deleted: boolean): Version['kind'] {
+  if (received !== undefined) return 'merge';
+  if (rollbackTo !== undefined) return 'rollback';
+  return deleted ? 'delete' : 'write';
+}

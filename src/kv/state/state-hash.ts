@@ -1,0 +1,150 @@
+// A hash of everything in a KvState, whatever the order in which it was added. It is updated with
+// each change, so reading it costs little.
+import type { Version } from '../../versions/index.ts';
+import type { Claim, Lease, Pin } from './facts.ts';
+import { LooseHash } from './loose-hash.ts';
+import { Mixer } from './mixer.ts';
+import { lengthOf } from './parted-version.ts';
+
+/** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
+const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
+const [EVICTED, EXPIRY] = [9, 10];
+
+/** 1 adds something to the state, and -1 removes it. */
+type Sign = 1 | -1;
+
+export class StateHash {
+  /** The hash is in two numbers of 32 bits. A bigint would be a new object for each write. */
+  #high = 0;
+  #low = 0;
+  readonly #mixer = new Mixer();
+  /** The hash that members compare while some of them have machine version 1. */
+  loose: LooseHash | undefined = new LooseHash();
+
+  /**
+   * `checksum` is the checksum of the content in memory, if it was computed again. The checksum
+   * that the version stores must not hide damaged memory.
+   */
+  version(sign: Sign, version: Version, checksum: string = version.checksum): void {
+    this.#mixVersion(VERSION, version);
+    if (checksum !== version.checksum) this.#mixer.text(checksum);
+    this.#change(sign);
+    this.loose?.change(sign, version.checksum, version.revision);
+  }
+
+  pin(sign: Sign, name: string, { tag, version }: Pin, checksum: string = version.checksum): void {
+    this.#mixVersion(PIN, version);
+    this.#mixer.text(tag);
+    if (checksum !== version.checksum) this.#mixer.text(checksum);
+    this.#change(sign);
+    this.loose?.change(sign, `pin ${version.version} ${version.revision} ${tag} ${name}`, 0);
+  }
+
+  lease(sign: Sign, { expiresMs, id, isEvicted, ttlMs }: Lease): void {
+    this.#numbers(isEvicted ? EVICTED : LEASE, '', id, ttlMs, expiresMs);
+    this.#change(sign);
+    this.loose?.change(sign, `lease ${id} ${ttlMs} ${expiresMs}`, 0);
+  }
+
+  /** The key is tied to a lease. */
+  attached(sign: Sign, name: string, lease: number): void {
+    this.#numbers(ATTACHED, name, lease);
+    this.#change(sign);
+    this.loose?.change(sign, `${lease} ${name}`, 0);
+  }
+
+  /** The key is deleted at this log time. */
+  expiry(sign: Sign, name: string, expiresMs: number): void {
+    this.#numbers(EXPIRY, name, expiresMs);
+    this.#change(sign);
+  }
+
+  /** The transaction that wrote `revision` ends at `end`. */
+  end(sign: Sign, revision: number, end: number): void {
+    this.#numbers(END, '', revision, end);
+    this.#change(sign);
+  }
+
+  /** The namespace has `count` keys. */
+  size(sign: Sign, namespace: string, count: number): void {
+    this.#numbers(SIZE, namespace, count);
+    this.#change(sign);
+  }
+
+  /** The lock has so many places. */
+  lock(sign: Sign, name: string, limit: number): void {
+    this.#numbers(LOCK, name, limit);
+    this.#change(sign);
+  }
+
+  claim(sign: Sign, { about, claim, lease, lock, token }: Claim): void {
+    this.#numbers(CLAIM, lock, lease, token);
+    this.#mixer.text(claim);
+    this.#mixer.text(about);
+    this.#change(sign);
+  }
+
+  /** 16 hex digits. */
+  get text(): string {
+    return [this.#high, this.#low]
+      .map((half) => (half >>> 0).toString(16).padStart(8, '0'))
+      .join('');
+  }
+
+  #numbers(kind: number, name: string, ...numbers: readonly number[]): void {
+    const mixer = this.#mixer;
+    mixer.begin(kind);
+    mixer.text(name);
+    for (const number of numbers) mixer.number(number);
+  }
+
+  /** Includes every field. If one were missing here, a difference in it would go unnoticed. */
+  #mixVersion(kind: number, version: Version): void {
+    const mixer = this.#mixer;
+    const { labels, parents, stamp } = version;
+    mixer.begin(kind);
+    mixer.text(version.key);
+    mixer.text(version.namespace);
+    mixer.number(version.version);
+    mixer.number(version.revision);
+    mixer.number(lengthOf(version) ?? -1);
+    mixer.number((version.deleted ? 1 : 0) + (version.settled ? 2 : 0));
+    mixer.text(version.checksum);
+    mixer.text(version.checksumAlgorithm);
+    mixer.text(version.contentType);
+    mixer.text(version.kind);
+    mixer.number(version.createdAt);
+    mixer.text(version.createdBy);
+    mixer.text(version.reason);
+    mixer.number(version.rolledBackTo ?? 0);
+    mixer.number(parents.length);
+    for (const { revision, site } of parents) {
+      mixer.text(site);
+      mixer.number(revision);
+    }
+    mixer.text(stamp.dot.site);
+    mixer.number(stamp.dot.revision);
+    mixer.text(stamp.hlc);
+    for (const site of sorted(stamp.ctx)) {
+      mixer.text(site);
+      mixer.number(stamp.ctx[site] ?? 0);
+    }
+    if (labels === undefined) return;
+    for (const label of sorted(labels)) {
+      mixer.text(label);
+      mixer.text(labels[label]);
+    }
+  }
+
+  #change(sign: Sign): void {
+    const { high, low } = this.#mixer.end();
+    this.#high = (this.#high + sign * high) | 0;
+    this.#low = (this.#low + sign * low) | 0;
+  }
+}
+
+/** The sorted names of the fields. Mostly there is one, which needs no sorting. */
+function sorted(fields: object): readonly string[] {
+  const names = Object.keys(fields);
+  return names.length < 2 ? names : names.sort();
+}

@@ -1,0 +1,167 @@
+// The tasks of an engine: exchanges with a peer that somebody has asked for, beside those that the
+// engine does by itself.
+import type { Clock, WaitOptions } from '../../../contracts/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import type { Waits } from '../../../host/index.ts';
+import { checkArgument, checkOptions, oneOf, TEXT } from '../../../lib/check-arguments.ts';
+import { checkWait } from '../../receiver/check-calls.ts';
+import {
+  isEnded,
+  type SyncStrategy,
+  type SyncTaskState,
+  type TaskCall,
+} from '../../stream/index.ts';
+import { noAddress, type PeerLink } from './peer-link.ts';
+import { batchOf, STRATEGY_RULES, type StrategyOptions } from './strategies.ts';
+import { type SyncTask, TaskRun } from './task-run.ts';
+
+export interface SyncTaskOptions extends StrategyOptions {
+  /** `pull` asks for what is new at the peer, and `push` sends what is new here. Default `pull`. */
+  readonly direction?: 'push' | 'pull';
+}
+
+export interface SyncTaskFilter {
+  readonly site?: string;
+  readonly state?: SyncTaskState;
+}
+
+export interface SyncTasksParts {
+  /** Throws if there is no such peer. */
+  readonly linkOf: (call: string, site: string) => PeerLink;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly waits: Waits;
+  readonly changed: (task: SyncTask) => void;
+}
+
+/** Tasks that have ended are remembered until there are so many. */
+const MOST_TASKS = 1000;
+const STATES = [
+  ...['pending', 'running', 'retrying', 'completed', 'failed', 'paused', 'cancelled'],
+] as const;
+
+/**
+ * Exchanges with peers that were asked for: `engine.tasks`. The engine needs none of them to stay
+ * in step. They are for peers without strategies, for a copy whose progress somebody wants to see,
+ * and for all who want to know when it is done.
+ */
+export class SyncTasks {
+  readonly #parts: SyncTasksParts;
+  readonly #runs = new Map<string, TaskRun>();
+  #count = 0;
+
+  /** @internal */
+  constructor(parts: SyncTasksParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Begins to exchange changes with a peer, until the receiver has all that the sender has now. The
+   * peer needs an address. Throws ERR_INVALID_OPTION, or ERR_QUEUE_FULL if 1,000 tasks have not
+   * ended.
+   */
+  start(site: string, options: SyncTaskOptions = {}): SyncTask {
+    const rules = { ...STRATEGY_RULES, direction: oneOf('push', 'pull') };
+    checkOptions('tasks.start', options, rules);
+    const { clock, linkOf, random } = this.#parts;
+    const link = linkOf('tasks.start', site);
+    if (!link.hasAddress) throw noAddress('tasks.start', site);
+    this.#makeRoom();
+    const { direction = 'pull', maxRetries = 8 } = options;
+    const strategy: Omit<SyncStrategy, 'due'> = { direction, maxRetries, batch: batchOf(options) };
+    const onChange = (run: TaskRun) => {
+      this.#parts.changed(run.view());
+      this.#parts.waits.look();
+    };
+    const run = new TaskRun(`task-${++this.#count}`, strategy, { clock, link, onChange, random });
+    this.#runs.set(run.id, run);
+    run.begin();
+    return run.view();
+  }
+
+  /** The tasks of this process, the oldest first. */
+  list(filter: SyncTaskFilter = {}): readonly SyncTask[] {
+    checkOptions('tasks.list', filter, { site: TEXT, state: oneOf(...STATES) });
+    const { site, state } = filter;
+    const runs = [...this.#runs.values()].filter((run) => {
+      return (site ?? run.site) === run.site && (state ?? run.state) === run.state;
+    });
+    return runs.map((run) => run.view());
+  }
+
+  /** Undefined if there is no such task, or it ended long ago. */
+  get(id: string): SyncTask | undefined {
+    return this.#runs.get(id)?.view();
+  }
+
+  /** Stops asking until `resume`. Throws ERR_CONDITION if the task has failed or ended. */
+  pause(id: string): SyncTask {
+    return this.#call('pause', id);
+  }
+
+  /** Throws ERR_CONDITION if the task is not paused. */
+  resume(id: string): SyncTask {
+    return this.#call('resume', id);
+  }
+
+  /** What has arrived stays. Throws ERR_CONDITION if the task has ended. */
+  cancel(id: string): SyncTask {
+    return this.#call('cancel', id);
+  }
+
+  /** Begins again where a failed task stopped. Throws ERR_CONDITION if it has not failed. */
+  retry(id: string): SyncTask {
+    return this.#call('retry', id);
+  }
+
+  /**
+   * Resolves when the task is completed. Rejects with its last error if it fails, and with
+   * ERR_ABORTED if it is cancelled. Without `timeoutMs` it waits for 30 seconds.
+   */
+  async done(id: string, options: WaitOptions = {}): Promise<SyncTask> {
+    checkWait('tasks.done', options);
+    const run = this.#known('tasks.done', id);
+    const find = () => {
+      if (run.state === 'completed') return run.view();
+      if (run.state !== 'failed' && run.state !== 'cancelled') return undefined;
+      const message = `${id} was cancelled`;
+      throw run.error ?? new CoxswainError('ERR_ABORTED', message, { outcome: 'unknown' });
+    };
+    const why = () => [`${id} was not completed`, run.error?.message ?? []].flat().join(': ');
+    return this.#parts.waits.until(find, why, options);
+  }
+
+  /** The peer, or the whole engine, is gone. */
+  end(site: string | undefined, error: CoxswainError): void {
+    for (const run of [...this.#runs.values()]) if ((site ?? run.site) === run.site) run.end(error);
+  }
+
+  #call(call: TaskCall, id: string): SyncTask {
+    const run = this.#known(`tasks.${call}`, id);
+    run.call(call);
+    return run.view();
+  }
+
+  #known(call: string, id: string): TaskRun {
+    checkArgument(`${call}: id`, id, TEXT);
+    const run = this.#runs.get(id);
+    if (run !== undefined) return run;
+    const message = `${call}: there is no task '${id}' in this process`;
+    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  }
+
+  #makeRoom(): void {
+    if (this.#runs.size < MOST_TASKS) return;
+    const oldest = [...this.#runs.values()].find(
+      ({ state }) => isEnded(state) || state === 'failed',
+    );
+    if (oldest === undefined) {
+      const message = `tasks.start: ${MOST_TASKS} tasks have not ended`;
+      throw new CoxswainError('ERR_QUEUE_FULL', message, {
+        outcome: 'not-applied',
+        retryable: true,
+      });
+    }
+    this.#runs.delete(oldest.id);
+  }
+}

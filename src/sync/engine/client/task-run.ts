@@ -1,0 +1,183 @@
+// Runs one task: it exchanges batches with a peer until everything has arrived that the sender had
+// when the task began. Streams to the same peer may run at the same time: that does no harm.
+import type { Clock } from '../../../contracts/index.ts';
+import type { CoxswainError } from '../../../errors.ts';
+import {
+  isEnded,
+  type SyncStrategy,
+  type SyncTaskState,
+  type TaskCall,
+  taskAfterCall,
+  taskAfterNews,
+} from '../../stream/index.ts';
+import type { Exchanged } from './caller.ts';
+import type { PeerLink } from './peer-link.ts';
+import { StreamDriver, type StreamWork } from './stream-driver.ts';
+
+export interface SyncTask {
+  readonly id: string;
+  /** The other site. */
+  readonly site: string;
+  /** `push` sends what is new here, `pull` asks for what is new there. */
+  readonly direction: 'push' | 'pull';
+  readonly state: SyncTaskState;
+  /** The revision of the sender's log up to which the receiver has everything. */
+  readonly cursor: number;
+  /** Where `cursor` was when the task began. */
+  readonly from: number;
+  /** Where the sender stood when the task began. Undefined until the peer has said so. */
+  readonly target?: number | undefined;
+  /**
+   * The number of versions that this task has delivered. It also grows during a first copy, while
+   * `cursor` is still 0.
+   */
+  readonly versions: number;
+  /** The number of attempts that have failed. */
+  readonly failures: number;
+  /** The last failure, until an attempt succeeds. Otherwise, a namespace that one site lacks. */
+  readonly reason?: string | undefined;
+  /** In ms since 1970. */
+  readonly createdAt: number;
+  /** When the state changed last, in ms since 1970. */
+  readonly updatedAt: number;
+}
+
+export interface TaskParts {
+  readonly link: PeerLink;
+  readonly clock: Clock;
+  readonly random: () => number;
+  /** The state has changed. */
+  readonly onChange: (run: TaskRun) => void;
+}
+
+/**
+ * A peer that waits here for changes is answered. This is how often a task looks whether it was.
+ */
+const LOOK_MS = 50;
+
+export class TaskRun {
+  readonly id: string;
+  readonly #parts: TaskParts;
+  readonly #driver: StreamDriver;
+  readonly #createdAt: number;
+  readonly #from: number;
+  #updatedAt: number;
+  #state: SyncTaskState = 'pending';
+  #target: number | undefined;
+  #isDone = false;
+  #versions = 0;
+  #failures = 0;
+  #error: CoxswainError | undefined;
+  /** The last failure before the task was begun again. It says nothing about the new attempts. */
+  #oldError: CoxswainError | undefined;
+
+  constructor(id: string, strategy: Omit<SyncStrategy, 'due'>, parts: TaskParts) {
+    const { clock, link, random } = parts;
+    const { batch, direction } = strategy;
+    this.id = id;
+    this.#parts = parts;
+    this.#createdAt = Math.floor(clock.wallMs());
+    this.#updatedAt = this.#createdAt;
+    this.#from = link.cursorOf(direction);
+    // A pull ends where the peer stands when it first answers.
+    if (direction === 'push') this.#target = link.endOf(direction);
+    const work: StreamWork = {
+      exchange: async (maxKeys, signal) => {
+        const limits = { maxKeys, maxBytes: batch.maxBytes };
+        const exchanged = await link.exchange(direction, limits, 0, signal);
+        this.#versions += exchanged.versions ?? 0;
+        // The task may have been paused before the peer was asked.
+        if (signal.aborted) return exchanged;
+        // A peer that has nothing more may have been put back to before the target.
+        if (direction === 'pull' && isEmpty(exchanged) && !link.hasAll(direction, this.#target)) {
+          this.#target = undefined;
+        }
+        this.#target ??= link.endOf(direction);
+        this.#isDone = link.hasAll(direction, this.#target);
+        return this.#isDone ? { isMore: false } : exchanged;
+      },
+      lag: () => link.lagOf(direction),
+      onChange: () => this.#look(),
+    };
+    const due = () => (this.#isDone ? undefined : LOOK_MS);
+    this.#driver = new StreamDriver({ ...strategy, due }, work, clock, random);
+  }
+
+  get site(): string {
+    return this.#parts.link.peer.site;
+  }
+
+  get state(): SyncTaskState {
+    return this.#state;
+  }
+
+  get error(): CoxswainError | undefined {
+    return this.#error;
+  }
+
+  begin(): void {
+    this.#oldError = this.#driver.error;
+    this.#driver.send({ type: 'resumed' });
+  }
+
+  /** Throws ERR_CONDITION if the task is in a state that does not allow it. */
+  call(call: TaskCall): void {
+    const state = taskAfterCall(call, this.id, this.#state);
+    if (state === 'cancelled') this.#error = undefined;
+    if (state !== 'pending') this.#driver.send({ type: state === 'paused' ? 'paused' : 'stopped' });
+    this.#enter(state);
+    // A listener may have paused it again.
+    if (state === 'pending' && this.#state === 'pending') this.begin();
+  }
+
+  /** The peer or the engine is gone. */
+  end(error: CoxswainError): void {
+    if (isEnded(this.#state)) return;
+    this.#error = error;
+    this.#driver.send({ type: 'stopped' });
+    this.#enter('cancelled');
+  }
+
+  view(): SyncTask {
+    const { direction } = this.#driver.strategy;
+    return {
+      id: this.id,
+      site: this.site,
+      direction,
+      state: this.#state,
+      cursor: this.#parts.link.cursorOf(direction),
+      from: this.#from,
+      target: this.#target,
+      versions: this.#versions,
+      failures: this.#failures,
+      reason: this.#error?.message ?? this.#parts.link.peer.gapWarning,
+      createdAt: this.#createdAt,
+      updatedAt: this.#updatedAt,
+    };
+  }
+
+  /** An exchange has ended, or another one begins. */
+  #look(): void {
+    const { error, phase } = this.#driver;
+    if (phase === 'paused' || phase === 'stopped') return;
+    if (error !== undefined && error !== this.#error) this.#failures++;
+    this.#error = error;
+    const hasFailed = error !== undefined && error !== this.#oldError;
+    const news = { hasFailed, hasGivenUp: phase === 'resting' };
+    const state = taskAfterNews(this.#state, { ...news, isDone: this.#isDone });
+    if (state === 'completed') this.#driver.send({ type: 'stopped' });
+    if (state === 'failed') this.#driver.send({ type: 'paused' });
+    this.#enter(state);
+  }
+
+  #enter(state: SyncTaskState): void {
+    if (state === this.#state) return;
+    this.#state = state;
+    this.#updatedAt = Math.floor(this.#parts.clock.wallMs());
+    this.#parts.onChange(this);
+  }
+}
+
+function isEmpty({ isMore, versions }: Exchanged): boolean {
+  return !isMore && versions === 0;
+}

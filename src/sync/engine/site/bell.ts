@@ -1,0 +1,71 @@
+// Tells everybody who waits that this site has written to a key in one of some namespaces.
+import type { Cancel, Clock } from '../../../contracts/index.ts';
+import { pause, whenAborted } from '../../../host/index.ts';
+import type { KvMachine } from '../../../kv/index.ts';
+
+export class Bell {
+  readonly #machine: KvMachine;
+  readonly #clock: Clock;
+  readonly #namespaces: readonly string[];
+  readonly #listeners = new Set<() => void>();
+  #watches: readonly Cancel[] = [];
+  #isRinging = false;
+
+  constructor(machine: KvMachine, namespaces: readonly string[], clock: Clock) {
+    this.#machine = machine;
+    this.#clock = clock;
+    this.#namespaces = namespaces;
+  }
+
+  /** Calls `listener` after each change, until the returned function is called. */
+  listen(listener: () => void): Cancel {
+    this.#listeners.add(listener);
+    if (this.#listeners.size === 1) this.#watch();
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#listeners.size === 0) this.#unwatch();
+    };
+  }
+
+  /** Resolves after `ms`, or when `signal` is aborted, so no timer outlives a closed engine. */
+  pause(ms: number, signal: AbortSignal): Promise<void> {
+    return pause(this.#clock, ms, signal);
+  }
+
+  /** Resolves at the next change, after `ms`, or when `signal` is aborted. */
+  async next(ms: number, signal: AbortSignal): Promise<void> {
+    const over = new AbortController();
+    // The default reason is an exception with a stack, which is too slow for every change.
+    const end = () => over.abort(null);
+    const cancels = [this.listen(end), whenAborted(signal, end)];
+    await pause(this.#clock, ms, over.signal);
+    for (const cancel of cancels) cancel();
+  }
+
+  #watch(): void {
+    this.#unwatch();
+    this.#watches = this.#namespaces.map((namespace) => {
+      const names = { name: `${namespace}/`, isPrefix: true };
+      return this.#machine.onChange(names, (_seen, ended) => {
+        if (ended === undefined) this.#ring();
+      });
+    });
+  }
+
+  /** The machine is still applying the change, so nobody may ask it anything before that ends. */
+  #ring(): void {
+    if (this.#isRinging) return;
+    this.#isRinging = true;
+    this.#clock.soon(() => {
+      this.#isRinging = false;
+      if (this.#listeners.size === 0) return;
+      this.#watch();
+      for (const listener of [...this.#listeners]) listener();
+    });
+  }
+
+  #unwatch(): void {
+    for (const cancel of this.#watches) cancel();
+    this.#watches = [];
+  }
+}

@@ -1,0 +1,100 @@
+// Gives a site the identity under which it replicates, before it talks to any peer: its name, and
+// an epoch that no other copy of its data has.
+import { CoxswainError } from '../../../errors.ts';
+import { pause } from '../../../host/index.ts';
+import { DEFAULT_SITE, type KvMachine } from '../../../kv/index.ts';
+import { type SiteId, siteNameOf } from '../../../versions/index.ts';
+import type { SyncProposer } from './engine-options.ts';
+import type { OwnSite } from './own-site.ts';
+import { nameEarlierWrites } from './unnamed-writes.ts';
+
+const RETRY_MS = 100;
+/** How long the start may take. */
+const START_MS = 30_000;
+const NO_NAME =
+  "a site needs a name: give its KvMachine a 'site', as in eu@1, or call " +
+  "changeSettings(node, { site: 'eu@1' })";
+
+/**
+ * Takes a while during an election, and until every member runs a release that has epochs. Returns
+ * early if `signal` is aborted.
+ */
+export async function prepareSite(
+  site: OwnSite,
+  proposer: SyncProposer,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock } = site;
+  const untilMs = clock.now() + START_MS;
+  while (!signal.aborted) {
+    try {
+      await site.refresh();
+      await adoptName(site, proposer);
+      return await beginEpochs(site, signal);
+    } catch (error) {
+      const { code, message, retryable } = error as Partial<CoxswainError>;
+      const mayPass = retryable === true || (code === 'ERR_INVALID_OPTION' && message !== NO_NAME);
+      if (!mayPass || clock.now() > untilMs) throw error;
+    }
+    await pause(clock, RETRY_MS, signal);
+  }
+}
+
+/** The name that the site has, or is about to get from the settings of this member. */
+export function expectedNameOf(machine: KvMachine): string {
+  return siteNameOf(newNameOf(machine)?.site ?? machine.siteLog.site);
+}
+
+/** The setting `site` of this member, if it is new and has another name than the one in force. */
+function newNameOf(machine: KvMachine): { site: SiteId; adopts: number } | undefined {
+  const command = machine.ownCommand({ machineVersion: machine.version, members: 1 });
+  if (command?.type !== 'configure' || command.adopts === 0) return undefined;
+  const { adopts = 0, settings } = command;
+  const { site = DEFAULT_SITE } = settings;
+  const isNew = site !== DEFAULT_SITE && siteNameOf(site) !== siteNameOf(machine.siteLog.site);
+  return isNew ? { site, adopts } : undefined;
+}
+
+/**
+ * A lone member puts its settings in force by itself, but maybe after the engine has started. A
+ * cluster keeps the name that it has, because its members may disagree about a new one, unless it
+ * has just been made from a backup.
+ */
+async function adoptName(site: OwnSite, proposer: SyncProposer): Promise<void> {
+  const wanted = newNameOf(site.machine);
+  if (wanted === undefined) return;
+  const { learners = [], voters = [] } = proposer.status?.() ?? {};
+  const { cluster, site: id } = site.log;
+  const isRecovered = cluster !== undefined && cluster !== site.cluster;
+  if (id === DEFAULT_SITE || isRecovered || voters.length + learners.length <= 1) {
+    const { adopts } = wanted;
+    await site.propose({ type: 'configure', settings: { site: wanted.site }, adopts });
+    return site.refresh();
+  }
+  const message =
+    `this member was started with the site ${wanted.site}, but its cluster is ${site.name}; ` +
+    'to rename the cluster, call changeSettings before the engine starts';
+  site.nameWarning = message;
+  site.logger.warn({ site: id, given: wanted.site }, message);
+}
+
+async function beginEpochs(site: OwnSite, signal: AbortSignal): Promise<void> {
+  const { books, log } = site;
+  if (log.site === DEFAULT_SITE) {
+    throw new CoxswainError('ERR_INVALID_OPTION', NO_NAME, { outcome: 'not-applied' });
+  }
+  if (log.cluster === undefined) {
+    await nameEarlierWrites(site, signal);
+    // Another member may have been faster.
+    if (log.cluster === undefined) await site.beginEpoch(log.revision, 'first');
+    return;
+  }
+  const before = log.closed.at(-1);
+  const isRenamed = before !== undefined && siteNameOf(before.site) !== site.name;
+  // Another copy may have had the new name before, and with it the epoch from the settings.
+  if (isRenamed && books.confirmed() === 0) await site.beginEpoch(before.end, 'renamed');
+  // The last writes in the store of a single member may never have been confirmed. Then peers
+  // know others under their revisions.
+  else if (log.cluster !== site.cluster) await site.beginEpoch(books.confirmed(), 'recovered');
+  await nameEarlierWrites(site, signal);
+}

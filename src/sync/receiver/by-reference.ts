@@ -1,0 +1,140 @@
+// Proposes the records of conflicts with references in place of long values. The sides of a
+// conflict are in the same command, in the history of the key, or in the record before. So a
+// command holds two of them at most: the value that was received, and the result.
+import type {
+  ComposedContent,
+  ContentPart,
+  KvCommand,
+  KvProposer,
+  KvQuery,
+  Write,
+} from '../../kv/index.ts';
+import { MsgpackWriter } from '../../msgpack/index.ts';
+import type { Version } from '../../versions/index.ts';
+import { inChunks } from './in-chunks.ts';
+import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conflict.ts';
+
+/** A reference to a shorter value would save too little. */
+const LEAST_BYTES = 1025;
+/** MessagePack writes so many bytes before the first field of an object. */
+const OBJECT_BYTES = 3;
+
+type WriteCommand = KvCommand & { readonly type: 'write' };
+type Get = (query: KvQuery & { readonly type: 'get' }) => Promise<Version | undefined>;
+
+/** A long value of a conflict, and where it is in the bytes of the record. */
+interface Placed {
+  readonly side: Version;
+  readonly content: Uint8Array;
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Like `given`, and stores the same bytes. A transaction that is still too long is proposed in
+ * chunks. `reader` looks up what can be referred to.
+ */
+export function byReference(
+  given: KvProposer,
+  reader: Pick<KvProposer, 'read'> = given,
+): KvProposer {
+  const proposer = inChunks(given);
+  return {
+    read: (query, options) => proposer.read(query, options),
+    propose: async (command, wait) => {
+      if (command.type !== 'write' || !command.writes.some(isLongRecord)) {
+        return proposer.propose(command, wait);
+      }
+      const get: Get = async (query) => (await reader.read(query, wait)).versions[0];
+      const short = await shortened(command, get);
+      const proposed = await proposer.propose(short, wait);
+      // Until all members know machine version 6, the command is invalid and changes nothing.
+      const isUnknown = !proposed.result.ok && proposed.result.reason === 'invalid';
+      return isUnknown && short !== command ? proposer.propose(command, wait) : proposed;
+    },
+  };
+}
+
+function isLongRecord({ content, namespace }: Write): boolean {
+  return (content?.length ?? 0) > LEAST_BYTES && namespace.endsWith(conflictsOf(''));
+}
+
+async function shortened(command: WriteCommand, get: Get): Promise<KvCommand> {
+  const writes = [...command.writes];
+  const contents: ComposedContent[] = [];
+  for (const [at, write] of command.writes.entries()) {
+    const { content: record, ...rest } = write;
+    if (record === undefined || !isLongRecord(write)) continue;
+    const parts: ContentPart[] = [];
+    let done = 0;
+    for (const value of valuesIn(record)) {
+      // A record is written right after its key.
+      const part = isSame(writes[at - 1]?.received?.version.content, value)
+        ? { received: at - 1 }
+        : ((await inHistory(value, get)) ?? (await inLastRecord(write, value, get)));
+      if (part === undefined) continue;
+      parts.push(record.subarray(done, value.from), part);
+      done = value.to;
+    }
+    if (done === 0) continue;
+    contents.push({ write: at, parts: [...parts, record.subarray(done)] });
+    writes[at] = rest;
+  }
+  if (contents.length === 0) return command;
+  return { type: 'compose', transaction: { ...command, writes }, contents };
+}
+
+async function inHistory(value: Placed, get: Get): Promise<ContentPart | undefined> {
+  const { key, namespace, version } = value.side;
+  const stored = await get({ type: 'get', namespace, key, version });
+  // The number may be that of another site, and then names another version here.
+  if (stored === undefined || !isSame(stored.content, value)) return undefined;
+  return rangeOf(stored, 0, value.content.length);
+}
+
+async function inLastRecord(
+  { key, namespace }: Write,
+  value: Placed,
+  get: Get,
+): Promise<ContentPart | undefined> {
+  const stored = await get({ type: 'get', namespace, key });
+  if (stored?.content === undefined) return undefined;
+  const there = valuesIn(stored.content).find(({ content }) => isSame(content, value));
+  return there && rangeOf(stored, there.from, there.to);
+}
+
+function rangeOf(stored: Version, from: number, to: number): ContentPart {
+  const { key, namespace, revision, version } = stored;
+  return { namespace, key, version, revision, from, to };
+}
+
+function isSame(bytes: Uint8Array | undefined, { content }: Placed): boolean {
+  return bytes !== undefined && Buffer.compare(bytes, content) === 0;
+}
+
+/** The long values in a record, in the order of its bytes. */
+function valuesIn(record: Uint8Array): readonly Placed[] {
+  const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
+  const values: Placed[] = [];
+  for (const side of sidesIn(record)) {
+    const { content } = side;
+    if (content === undefined || content.length < LEAST_BYTES) continue;
+    // A search for the value itself could take the square of its length.
+    const head = new MsgpackWriter().write({ content }).subarray(OBJECT_BYTES, -content.length);
+    const from = bytes.indexOf(head, values.at(-1)?.to ?? 0) + head.length;
+    const value = { side, content, from, to: from + content.length };
+    if (from >= head.length && isSame(bytes.subarray(from, value.to), value)) values.push(value);
+  }
+  return values;
+}
+
+/** None if the bytes are not a record: the planner of a host may have records of its own. */
+function sidesIn(record: Uint8Array): readonly Version[] {
+  try {
+    const { conflict }: ConflictRecord = conflictRecords().decode(record);
+    const sides: readonly unknown[] = [conflict.source, conflict.target, conflict.base];
+    return Object.values(conflict).filter((field) => field && sides.includes(field));
+  } catch {
+    return [];
+  }
+}

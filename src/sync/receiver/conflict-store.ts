@@ -1,0 +1,332 @@
+// Stores the conflicts about the keys of one namespace, open and resolved, next to the keys.
+//
+// A decision about a conflict is a write like any other. It names the revision that it was made for
+// (`seen`), so it is refused, and made again, if the key was written since. The record of the
+// conflict is part of the same transaction, so a crash cannot leave one without the other.
+import { ConflictDetector, type Decision } from '../../conflicts/index.ts';
+import type { WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { Interruptible } from '../../host/index.ts';
+import {
+  byteValues,
+  type Condition,
+  jsonValues,
+  type KeyCondition,
+  KvClient,
+  type KvClientOptions,
+  type KvVersion,
+  proposeWrites,
+  type ValueCodec,
+  type Write,
+} from '../../kv/index.ts';
+import { BOOLEAN, checkOptions } from '../../lib/check-arguments.ts';
+import { BaseFinder } from './base-finder.ts';
+import { byReference } from './by-reference.ts';
+import { checkClass, checkKey, checkResolve } from './check-calls.ts';
+import { writesOfPerson } from './decided-writes.ts';
+import {
+  type ConflictRecord,
+  conflictIdOf,
+  conflictPrefixesOf,
+  conflictRecords,
+  conflictsOf,
+  isOpenOutcome,
+  readConflict,
+  recordsNear,
+  type StoredConflict,
+} from './stored-conflict.ts';
+
+export interface ConflictStoreOptions<V> extends KvClientOptions<V> {
+  /**
+   * The most conflicts to keep, open and resolved ones together: a count. When there is no room,
+   * the oldest resolved ones are removed. Default 10 000.
+   */
+  readonly maxConflicts?: number;
+}
+
+export interface ResolveOptions extends WaitOptions {
+  /** Why it was decided so, for the history. */
+  readonly reason?: string | undefined;
+}
+
+/** What the history records about a write. */
+export interface ConflictOrigin {
+  readonly by: string;
+  readonly reason: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** A conflict that is not written yet. */
+export interface RecordedConflict {
+  readonly write: Write;
+  /** The record that it replaces is as it was read. */
+  readonly condition: KeyCondition;
+  /** Who decided, and why. It goes with all writes that carry the decision out. */
+  readonly origin: ConflictOrigin;
+}
+
+const DEFAULT_MAX_CONFLICTS = 10_000;
+/** How many conflicts one command removes at most. */
+const MAX_REMOVED = 1000;
+/** Records that would be longer, in bytes, are stored without the common ancestor. */
+const MOST_WITH_BASE = 512 * 1024;
+
+/** The longest text that is written to the history, in characters. */
+const MAX_TEXT = 300;
+
+/** The conflicts about the keys of one namespace. A person decides the open ones with `resolve`. */
+export class ConflictStore<V> {
+  readonly #options: ConflictStoreOptions<V>;
+  readonly #codec: ValueCodec<V>;
+  readonly #namespace: string;
+  readonly #records: KvClient<ConflictRecord>;
+
+  /**
+   * Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. Methods reject with
+   * it.
+   */
+  constructor(options: ConflictStoreOptions<V>) {
+    checkClass('ConflictStore', options);
+    const proposer = byReference(options.proposer);
+    this.#options = { ...options, proposer };
+    this.#codec = options.codec ?? jsonValues<V>();
+    this.#namespace = conflictsOf(options.namespace);
+    const records = { proposer, namespace: this.#namespace, codec: conflictRecords() };
+    this.#records = new KvClient(records);
+  }
+
+  /** Undefined if there is no conflict with this id. */
+  async get(id: string, wait?: WaitOptions): Promise<StoredConflict<V> | undefined> {
+    const stored = await this.#records.get(id, wait);
+    return stored?.content && readConflict(stored, stored.content, this.#codec);
+  }
+
+  /** The conflicts about one key. There is at most one for each site. */
+  async about(key: string): Promise<readonly StoredConflict<V>[]> {
+    checkKey('about', key);
+    const found: StoredConflict<V>[] = [];
+    for await (const stored of recordsNear(this.#records, key)) {
+      if (stored.error !== undefined && isAbout(stored.key, key)) throw stored.error;
+      if (stored.content?.conflict.key !== key) continue;
+      found.push(readConflict(stored, stored.content, this.#codec));
+    }
+    return found;
+  }
+
+  /**
+   * Lists all conflicts, or only the open or the resolved ones. If one cannot be decoded, the list
+   * goes on with the others, and then fails with ERR_VERSION_RECORD.
+   */
+  list(
+    which: { readonly isOpen?: boolean } = {},
+    wait?: WaitOptions,
+  ): AsyncGenerator<StoredConflict<V>, void, undefined> {
+    const records = this.#records.list('', wait);
+    const conflicts = readConflicts(records, this.#codec, which);
+    return new Interruptible(conflicts, () => void records.return());
+  }
+
+  /**
+   * Resolves a conflict. A resolved conflict can be resolved again, with another decision. The
+   * decision is a new write, which is newer than both sides at every site. Rejects with
+   * ERR_CONDITION when the key or the conflict has changed since `stored` was read: read it again,
+   * and decide again.
+   */
+  async resolve(
+    stored: StoredConflict<V>,
+    decision: Decision<V>,
+    options: ResolveOptions = {},
+  ): Promise<void> {
+    checkResolve(stored, decision, options);
+    const { reason, ...wait } = options;
+    const { id, revision } = stored;
+    const { by, type: outcome } = decision;
+    const record = (await this.#records.get(id, wait))?.content;
+    if (record === undefined) throw changed(id);
+    // If it is resolved, the key was written just before the record.
+    const seen = stored.isOpen ? stored.conflict.target.revision : revision - 1;
+    const { source } = record.conflict;
+    const decided = { conflict: stored.conflict, decision, source, seen };
+    const next = { ...record, by, outcome, reason, openedAt: stored.openedAt };
+    const writes = [...writesOfPerson(decided, this.#codec), this.#recordOf(id, next)];
+    const conditions = [{ namespace: this.#namespace, key: id, revision }];
+    try {
+      await this.#write(writes, conditions, originOf(next), wait);
+    } catch (error) {
+      if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
+      await this.renew(id);
+      throw changed(id, error);
+    }
+  }
+
+  /**
+   * Used by `VersionReceiver`. Returns the record of what was decided about a received version, and
+   * writes nothing. The record replaces `known`. Write it right after the key.
+   */
+  record(
+    record: ConflictRecord,
+    known: StoredConflict<V> | undefined,
+    labels: Readonly<Record<string, string>> = {},
+  ): RecordedConflict {
+    const key = conflictIdOf(record.conflict.source);
+    const condition = { namespace: this.#namespace, key, revision: known?.revision ?? 0 };
+    const origin = originOf(record, labels);
+    return { write: this.#recordOf(key, record), condition, origin };
+  }
+
+  /**
+   * Used by `VersionReceiver`. Returns the conditions for writing these records: none has changed
+   * since it was read, and there is room for the new ones. Throws ERR_QUEUE_FULL when more than
+   * `maxConflicts` are new.
+   */
+  conditionsFor(records: readonly RecordedConflict[]): readonly Condition[] {
+    const { maxConflicts = DEFAULT_MAX_CONFLICTS } = this.#options;
+    const same = records.map(({ condition }) => condition);
+    const count = countNew(records);
+    if (count === 0) return same;
+    if (count > maxConflicts) {
+      const message = `${count} new conflicts at once; maxConflicts is ${maxConflicts}`;
+      throw new CoxswainError('ERR_QUEUE_FULL', message, { outcome: 'not-applied' });
+    }
+    // The condition counts the conflicts before the transaction.
+    return [...same, { namespace: this.#namespace, fewerThan: maxConflicts - count + 1 }];
+  }
+
+  /** Compares an open conflict again if its key was written since: that may have resolved it. */
+  async renew(id: string): Promise<void> {
+    const stored = await this.#records.get(id);
+    const record = stored?.content;
+    if (stored === undefined || record === undefined || !isOpenOutcome(record.outcome)) return;
+    const { namespace, proposer } = this.#options;
+    const keys = new KvClient({ proposer, namespace, codec: byteValues() });
+    const { source, target: before } = record.conflict;
+    const [target] = await keys.history(source.key, { limit: 1 });
+    if (target?.revision === before.revision) return;
+    const found = new ConflictDetector().detect(target, source);
+    const openedAt = record.openedAt ?? stored.createdAt;
+    const reason = target === undefined ? 'the key was removed' : 'a later write includes it';
+    const settled = { outcome: 'target', reason } as const;
+    // A person who decides again has to see the present version of the key.
+    const next: ConflictRecord =
+      found === undefined
+        ? { ...record, conflict: { ...record.conflict, target: target ?? before }, ...settled }
+        : { ...record, conflict: await new BaseFinder(this.#options).addTo(found) };
+    try {
+      await this.#records.set(id, { ...next, openedAt }, { ifRevision: stored.revision });
+    } catch (error) {
+      // Another call has written the record meanwhile, and has compared the key, too.
+      if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
+    }
+  }
+
+  async #write(
+    writes: readonly Write[],
+    conditions: readonly Condition[],
+    origin: ConflictOrigin,
+    wait?: WaitOptions,
+  ): Promise<void> {
+    await proposeWrites(this.#options.proposer, { writes, conditions, ...origin }, wait);
+  }
+
+  #recordOf(key: string, record: ConflictRecord): Write {
+    const { contentType = '', encode } = conflictRecords();
+    const whole = encode(record);
+    // The ancestor may be stored nowhere else, and the command has to fit `limits.maxCommandBytes`.
+    const { base, ...sides } = record.conflict;
+    const isLong = base !== undefined && whole.length > MOST_WITH_BASE;
+    const content = isLong ? encode({ ...record, conflict: sides }) : whole;
+    return { namespace: this.#namespace, key, content, contentType };
+  }
+
+  /**
+   * Used by `VersionReceiver`. Makes room for `count` new conflicts: removes the oldest resolved
+   * ones, about a tenth of `maxConflicts`. Returns false if there are none, or if there is room
+   * already: the member may then be at a limit of its own.
+   */
+  async makeRoom(count: number): Promise<boolean> {
+    const { maxConflicts = DEFAULT_MAX_CONFLICTS } = this.#options;
+    let size = 0;
+    const resolved: KeyCondition[] = [];
+    const namespace = this.#namespace;
+    for await (const { content, error, key, revision } of this.#records.list()) {
+      size++;
+      // A conflict that cannot be decoded may be open.
+      const isOpen = error !== undefined || (content && isOpenOutcome(content.outcome));
+      if (!isOpen) resolved.push({ namespace, key, revision });
+    }
+    const missing = size + count - maxConflicts;
+    if (missing <= 0 || resolved.length === 0) return false;
+    resolved.sort((a, b) => Number(a.revision) - Number(b.revision));
+    const wanted = Math.max(missing, Math.ceil(maxConflicts / 10));
+    const oldest = resolved.slice(0, wanted);
+    for (let at = 0; at < oldest.length; at += MAX_REMOVED) {
+      await this.#remove(oldest.slice(at, at + MAX_REMOVED));
+    }
+    return true;
+  }
+
+  /** The conditions keep one that was opened again meanwhile: its source is stored nowhere else. */
+  async #remove(records: readonly KeyCondition[]): Promise<void> {
+    const writes = records.map(({ key, namespace }) => ({ namespace, key, delete: true }));
+    const reason = 'removed to make room for new conflicts';
+    try {
+      await this.#write(writes, records, originOf({ by: this.#options.by ?? '', reason }));
+    } catch (error) {
+      const isLong = error instanceof CoxswainError && error.code === 'ERR_COMMAND_TOO_LARGE';
+      if (!isLong || records.length === 1) throw error;
+      await this.#remove(records.slice(0, records.length >>> 1));
+      await this.#remove(records.slice(records.length >>> 1));
+    }
+  }
+}
+
+/** The number of records that replace no earlier one. */
+export function countNew(records: readonly RecordedConflict[]): number {
+  return records.filter(({ condition }) => condition.revision === 0).length;
+}
+
+function originOf(
+  { by, reason = '' }: Pick<ConflictRecord, 'by' | 'reason'>,
+  labels: Readonly<Record<string, string>> = {},
+): ConflictOrigin {
+  const texts = { by: shortened(by), reason: shortened(reason) };
+  return Object.keys(labels).length === 0 ? texts : { ...texts, labels };
+}
+
+async function* readConflicts<V>(
+  records: AsyncIterable<KvVersion<ConflictRecord>>,
+  codec: ValueCodec<V>,
+  which: { readonly isOpen?: boolean },
+): AsyncGenerator<StoredConflict<V>, void, undefined> {
+  checkOptions('list', which, { isOpen: BOOLEAN });
+  const { isOpen } = which;
+  let failure: unknown;
+  for await (const stored of records) {
+    failure ??= stored.error;
+    if (stored.content === undefined) continue;
+    let conflict: StoredConflict<V>;
+    try {
+      conflict = readConflict(stored, stored.content, codec);
+    } catch (error) {
+      failure ??= error;
+      continue;
+    }
+    if (isOpen === undefined || conflict.isOpen === isOpen) yield conflict;
+  }
+  if (failure !== undefined) throw failure;
+}
+
+/** Tells from the id alone: see `conflictIdOf`. */
+function isAbout(id: string, key: string): boolean {
+  return conflictPrefixesOf(key).includes(id.slice(0, id.lastIndexOf(' ') + 1));
+}
+
+/** Cuts a text, and replaces half a surrogate pair at its end, which no command may contain. */
+function shortened(text: string): string {
+  return Buffer.from(text.slice(0, MAX_TEXT)).toString();
+}
+
+function changed(id: string, cause?: unknown): CoxswainError {
+  const message = `the conflict '${id}' or its key has changed: read it again, and decide again`;
+  return new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied', cause });
+}

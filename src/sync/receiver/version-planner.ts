@@ -1,0 +1,49 @@
+// What a sync engine needs from a receiver. The engine takes whole transactions from another site
+// in one command, so deciding about versions and writing them are two steps.
+import type { Condition, Write } from '../../kv/index.ts';
+import type { Vector, Version } from '../../versions/index.ts';
+
+/** What became of a received version. */
+export type Reception =
+  /** This site already had it, or a newer one. */
+  | { readonly type: 'known' }
+  /** It is the current version of the key. */
+  | { readonly type: 'taken' }
+  /** There was a conflict. `id` is its id in the `ConflictStore`. */
+  | { readonly type: 'resolved' | 'open'; readonly id: string };
+
+/**
+ * The decisions about a batch of versions. To carry them out, propose all writes and conditions in
+ * one command. It is refused with ERR_CONDITION if one of the keys or conflicts has changed since.
+ */
+export interface VersionPlan {
+  /**
+   * Each key occurs once. Empty if this site already knows every version. A decision about a
+   * conflict has its own author and labels, which machine version 3 introduced.
+   */
+  readonly writes: readonly Write[];
+  readonly conditions: readonly Condition[];
+  /** One for each version, in their order. They are true once the plan is written. */
+  readonly receptions: readonly Reception[];
+  /** The ids of open conflicts to `renew` once the plan is written. */
+  readonly open: readonly string[];
+}
+
+/** Decides about versions from other sites. A `VersionReceiver` is one. */
+export interface VersionPlanner {
+  /** The namespace of all keys. */
+  readonly namespace: string;
+  /**
+   * Decides about versions from another site, and writes nothing. Each key may occur once. `known`
+   * covers all writes that this site knows: a version that it includes, for a key that does not
+   * exist here, was deleted and is ignored.
+   */
+  plan(versions: readonly Version[], known: Vector): Promise<VersionPlan>;
+  /** Compares open conflicts with their keys again, which may have resolved them. */
+  renew(ids: readonly string[]): Promise<void>;
+  /**
+   * Removes the oldest resolved conflicts. Call it when a plan was refused with ERR_QUEUE_FULL, and
+   * plan again. False if nothing could be removed.
+   */
+  makeRoom(): Promise<boolean>;
+}

@@ -1,0 +1,189 @@
+// Receives versions that other sites have written: one by one, or planned as a batch that a sync
+// engine writes together.
+import {
+  ConflictDetector,
+  type ConflictResolver,
+  checkResolver,
+  resolvers,
+} from '../../conflicts/index.ts';
+import type { Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { systemClock } from '../../host/index.ts';
+import { DEFAULT_SITE, jsonValues, proposeWrites, type WatchedMachine } from '../../kv/index.ts';
+import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
+import { beginEpochAfter } from './begin-epoch.ts';
+import { byReference } from './by-reference.ts';
+import { checkClass, checkPlan } from './check-calls.ts';
+import { ConflictStore, type ConflictStoreOptions, countNew } from './conflict-store.ts';
+import { decideBatch, mapTogether } from './decide-batch.ts';
+import { OwnKeys } from './own-keys.ts';
+import { type Verdict, VersionDecider } from './version-decider.ts';
+import type { Reception, VersionPlan, VersionPlanner } from './version-planner.ts';
+
+export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
+  /**
+   * Decides conflicts. The side that loses stays in the record of the conflict. Default:
+   * `threeWayJson`, with `lastWriterWins` for parts that both sides have changed, and for values
+   * that `codec` cannot decode. With a resolver of yours, conflicts about such values stay open.
+   */
+  readonly resolver?: ConflictResolver<V>;
+  /**
+   * How long a resolver may take to decide, in ms. After that the conflict stays open. Default
+   * 5000.
+   */
+  readonly resolverTimeoutMs?: number;
+  /** Tells what is a conflict. Default: a `ConflictDetector` without options. */
+  readonly detector?: ConflictDetector;
+  /** The clock that limits the time of resolvers. Default: the system's. */
+  readonly clock?: Pick<Clock, 'after'>;
+  /**
+   * The `KvMachine` of the member that `proposer` is. `plan` then reads it directly, which is much
+   * faster.
+   */
+  readonly machine?: WatchedMachine;
+}
+
+/** How often to decide about a version again because the key was written meanwhile. */
+const MAX_ATTEMPTS = 10;
+
+/** Takes in the versions that other sites have written to the keys of one namespace. */
+export class VersionReceiver<V> implements VersionPlanner {
+  readonly namespace: string;
+  readonly conflicts: ConflictStore<V>;
+  readonly #options: VersionReceiverOptions<V>;
+  readonly #decider: VersionDecider<V>;
+  readonly #own: OwnKeys | undefined;
+  /** Reads from `#own`, if there is one. */
+  readonly #planner: VersionDecider<V>;
+  /** The most new conflicts that a plan has had. */
+  #mostNew = 1;
+
+  /** Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. */
+  constructor(options: VersionReceiverOptions<V>) {
+    checkClass('VersionReceiver', options);
+    if (options.resolver !== undefined) {
+      checkResolver('VersionReceiver: resolver', options.resolver);
+    }
+    const { lastWriterWins, threeWayJson } = resolvers;
+    const { machine, namespace, proposer } = options;
+    const deciding = {
+      proposer,
+      namespace,
+      codec: options.codec ?? jsonValues<V>(),
+      detector: options.detector ?? new ConflictDetector(),
+      resolver:
+        options.resolver ??
+        resolvers.chain<V>(threeWayJson<V>({ onOverlap: lastWriterWins() }), lastWriterWins<V>()),
+      resolverOfBytes: options.resolver === undefined ? lastWriterWins<Uint8Array>() : undefined,
+      resolverTimeoutMs: options.resolverTimeoutMs ?? 5000,
+      clock: options.clock ?? systemClock,
+    };
+    const own = OwnKeys.of(machine, namespace);
+    this.namespace = namespace;
+    this.conflicts = new ConflictStore(options);
+    this.#options = options;
+    this.#decider = new VersionDecider(deciding);
+    this.#own = own;
+    this.#planner =
+      own === undefined
+        ? this.#decider
+        : new VersionDecider({ ...deciding, proposer: own.readsFor(proposer) });
+  }
+
+  /**
+   * Receiving a version again changes nothing. If the version knows a write that this site has
+   * lost, as after a restore from a backup, the site begins a new epoch first. Rejects with
+   * ERR_VERSION_RECORD when the version is malformed, with ERR_CONDITION when the key is written
+   * too often to decide, and with ERR_QUEUE_FULL when too many conflicts are open.
+   */
+  async receive(input: Version): Promise<Reception> {
+    const version = checkVersion(input);
+    this.#checkOrigin(version);
+    let mayBeginEpoch = true;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const verdict = await this.#decider.decide(version, {});
+        if (verdict.writes.length > 0 || verdict.recorded !== undefined) await this.#write(verdict);
+        for (const id of verdict.open) await this.conflicts.renew(id);
+        return verdict.reception;
+      } catch (error) {
+        if (isRefused(error, 'ERR_CONDITION') && attempt < MAX_ATTEMPTS) continue;
+        if (!mayBeginEpoch || !(await beginEpochAfter(error, this.#options.proposer))) throw error;
+        mayBeginEpoch = false;
+      }
+    }
+  }
+
+  /**
+   * See `VersionPlanner`. With the option `machine`, it decides by what this member has applied.
+   * After a refused plan, read linearizably before you plan again, so that the member has applied
+   * what the plan was refused for. Rejects with ERR_VERSION_RECORD when one of the versions cannot
+   * be used, and with ERR_QUEUE_FULL when more than `maxConflicts` conflicts are new. Then plan a
+   * smaller batch.
+   */
+  async plan(versions: readonly Version[], known: Vector): Promise<VersionPlan> {
+    checkPlan(versions, known);
+    for (const version of versions) {
+      this.#checkOrigin(isWhole(version) ? version : checkVersion(version));
+    }
+    const batch = await decideBatch(versions, known, this.#planner, this.#own);
+    const { open, receptions, records, writes } = batch;
+    const conditions = this.conflicts.conditionsFor(records);
+    this.#mostNew = Math.max(this.#mostNew, countNew(records));
+    return { writes, conditions, receptions, open };
+  }
+
+  async renew(ids: readonly string[]): Promise<void> {
+    await mapTogether(ids, (id) => this.conflicts.renew(id));
+  }
+
+  makeRoom(): Promise<boolean> {
+    return this.conflicts.makeRoom(this.#mostNew);
+  }
+
+  /** The command has the author and the labels, which works under every machine version. */
+  async #write({ recorded, writes }: Verdict): Promise<void> {
+    const proposer = byReference(this.#options.proposer);
+    if (recorded === undefined) {
+      await proposeWrites(proposer, { writes });
+      return;
+    }
+    const { origin, write } = recorded;
+    const conditions = this.conflicts.conditionsFor([recorded]);
+    const command = { writes: [...writes, write], conditions, ...origin };
+    try {
+      await proposeWrites(proposer, command);
+    } catch (error) {
+      const isFull = isRefused(error, 'ERR_QUEUE_FULL');
+      if (!isFull || !(await this.conflicts.makeRoom(1))) throw error;
+      await proposeWrites(proposer, command);
+    }
+  }
+
+  #checkOrigin({ namespace, stamp }: Version): void {
+    if (namespace !== this.namespace) {
+      const message = `the version is from namespace '${namespace}', not '${this.namespace}'`;
+      throw new CoxswainError('ERR_VERSION_RECORD', message);
+    }
+    if (stamp.dot.site === DEFAULT_SITE) {
+      const message =
+        "the version is from a site without a name: give the KvMachine there a 'site', as in " +
+        'eu@1. Earlier writes get the name when a SyncEngine starts there';
+      throw new CoxswainError('ERR_VERSION_RECORD', message);
+    }
+  }
+}
+
+/**
+ * Has the version all that a decision needs? The machine checks the rest when it is written, so a
+ * whole check here would only take time.
+ */
+function isWhole(version: Version | undefined): boolean {
+  const { checksum, key, stamp } = version ?? {};
+  const isNamed = typeof key === 'string' && typeof checksum === 'string';
+  return isNamed && typeof stamp?.dot?.site === 'string' && typeof stamp.ctx === 'object';
+}
+
+function isRefused(error: unknown, code: CoxswainError['code']): boolean {
+  return error instanceof CoxswainError && error.code === code;
+}
