@@ -25,6 +25,10 @@ test('npm run check picks all tests of a folder for a file without tests of its 
   );
 });
 
+test('npm run check looks in the folder above for the tests of a room that has none', () => {
+  expect(testsFor(['src/raft/room/log.ts'], FILES)).toEqual(['test/unit/raft/log.test.ts']);
+});
+
 test('npm run check picks a changed test, but not one that was removed', () => {
   const changed = ['test/cluster/reads.test.ts', 'test/cluster/gone.test.ts', 'README.md'];
   expect(testsFor(changed, FILES)).toEqual(['test/cluster/reads.test.ts']);

@@ -12,13 +12,18 @@ export function testsFor(changed: readonly string[], files: readonly string[]): 
   for (const path of changed) {
     const { folder, name } = SOURCE.exec(path)?.groups ?? {};
     if (folder === undefined || name === undefined) continue;
-    const own = `test/unit/${folder}/${name}`;
-    const found = files.filter((file) => isTestOf(file, own));
-    // A file without tests of its own is tested by those of its folder.
-    const inFolder = files.filter((file) => isTestIn(file, `test/unit/${folder}/`));
-    for (const file of found.length > 0 ? found : inFolder) tests.add(file);
+    for (const file of nearestTests(folder, name, files)) tests.add(file);
   }
   return [...tests].filter((path) => files.includes(path)).sort();
+}
+
+/** A file without tests of its own is tested by those of its folder, or of the folder above. */
+function nearestTests(folder: string, name: string, files: readonly string[]): readonly string[] {
+  const own = files.filter((file) => isTestOf(file, `test/unit/${folder}/${name}`));
+  if (own.length > 0) return own;
+  const inFolder = files.filter((file) => isTestIn(file, `test/unit/${folder}/`));
+  if (inFolder.length > 0 || !folder.includes('/')) return inFolder;
+  return nearestTests(folder.slice(0, folder.lastIndexOf('/')), name, files);
 }
 
 function isTestOf(file: string, own: string): boolean {
