@@ -65,22 +65,29 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          ...{ name: 'alone', include: ['test/**/*.test.ts'] },
+          name: 'alone',
+          include: ['test/**/*.test.ts'],
           exclude: [LONG, DATABASES, ...SHARED],
         },
       },
       {
         extends: true,
         test: {
-          ...{ name: 'databases', include: [DATABASES], exclude: [LONG], isolate: false },
+          name: 'databases',
+          include: [DATABASES],
+          exclude: [LONG],
+          isolate: false,
           globalSetup: 'test/databases/server.ts',
         },
       },
       {
         extends: true,
         test: {
-          ...{ name: 'long', include: [LONG, ...RANDOM], env: { LONG: 'yes' } },
-          ...{ testTimeout: 600_000, globalSetup: 'test/databases/server.ts' },
+          name: 'long',
+          include: [LONG, ...RANDOM],
+          env: { LONG: 'yes' },
+          testTimeout: 600_000,
+          globalSetup: 'test/databases/server.ts',
         },
       },
     ],

@@ -26,7 +26,7 @@ const WINDOWS = 3;
 /** With more clients than this, the slowest take half a second for an answer. */
 const FEW_CLIENTS = 1024;
 /** On a busy machine, a leader may lose its leadership. */
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
 export const cluster: Bench = {
   name: 'cluster',
@@ -97,7 +97,7 @@ async function measureAlone(
 }
 
 async function retry<T>({ failures }: ClusterRow, work: () => Promise<T>): Promise<T> {
-  for (let left = MOST_TRIES; ; left--) {
+  for (let left = MAX_TRIES; ; left--) {
     try {
       return await work();
     } catch (error) {

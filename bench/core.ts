@@ -51,8 +51,16 @@ function tableOf(rows: readonly CoreRow[]): Table {
   return {
     title: 'core: the algorithm alone, without a node, disks or a network',
     columns: [
-      ...['layout', 'payload', 'durability', 'batch', 'ns/entry', 'heap B/entry'],
-      ...['heap B/batch', 'B/further entry', 'kept B/entry', 'buffers B/entry'],
+      'layout',
+      'payload',
+      'durability',
+      'batch',
+      'ns/entry',
+      'heap B/entry',
+      'heap B/batch',
+      'B/further entry',
+      'kept B/entry',
+      'buffers B/entry',
     ],
     rows: rows.map((row) => cellsOf(row, rows)),
     notes: [

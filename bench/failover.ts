@@ -71,8 +71,13 @@ function tableOf(rows: readonly Row[], missing: string | undefined): Table {
   return {
     title: 'failover: from the SIGKILL of the leader to the next commit that a client sees',
     columns: [
-      ...['cluster', 'heartbeat ms', 'election ms', 'leaders killed'],
-      ...['p50 ms', 'p99 ms', 'max ms'],
+      'cluster',
+      'heartbeat ms',
+      'election ms',
+      'leaders killed',
+      'p50 ms',
+      'p99 ms',
+      'max ms',
     ],
     rows: rows.map(({ results, system: { name, timing } }) => [
       name,

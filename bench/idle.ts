@@ -36,8 +36,15 @@ function tableOf(rows: readonly IdleRow[]): Table {
   return {
     title: 'idle: a cluster with a leader and nothing to do, heartbeats every 100 ms',
     columns: [
-      ...['layout', 'durability', 'timers/node', 'immediates/node', 'growth B/node/s'],
-      ...['heap kB/node', 'buffers kB/node', 'cpu %', 'entries added'],
+      'layout',
+      'durability',
+      'timers/node',
+      'immediates/node',
+      'growth B/node/s',
+      'heap kB/node',
+      'buffers kB/node',
+      'cpu %',
+      'entries added',
     ],
     rows: rows.map(cellsOf),
     notes: ['to reach: one timer for each node, and no growth'],

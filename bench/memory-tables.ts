@@ -31,8 +31,20 @@ export function closedTable(rows: readonly ClosedRow[], naive: readonly ClosedRo
   return {
     title: `memory, in one process: ${name}; closed loop`,
     columns: [
-      ...['layout', 'payload', 'durability', 'in flight', 'commits/s', '× one', '× before'],
-      ...['× naive', 'cpu µs', 'p50 ms', 'p99 ms', 'max ms', 'gc', 'heap MB'],
+      'layout',
+      'payload',
+      'durability',
+      'in flight',
+      'commits/s',
+      '× one',
+      '× before',
+      '× naive',
+      'cpu µs',
+      'p50 ms',
+      'p99 ms',
+      'max ms',
+      'gc',
+      'heap MB',
     ],
     rows: rows.map((row, at) => closedCells(row, first, rows[at - 1], naive[at])),
     notes: first?.spec.target === 'naive' ? [] : notesOf(first),
@@ -51,8 +63,16 @@ export function openTable({ measured }: OpenRow): Table {
   return {
     title: 'memory: open loop at half the measured peak; latency from when a command was due',
     columns: [
-      ...['layout', 'payload', 'durability', 'arrivals/s', 'kept up', 'p50 ms', 'p99 ms'],
-      ...['max ms', 'refused', 'gc'],
+      'layout',
+      'payload',
+      'durability',
+      'arrivals/s',
+      'kept up',
+      'p50 ms',
+      'p99 ms',
+      'max ms',
+      'refused',
+      'gc',
     ],
     rows: [
       [

@@ -6,7 +6,7 @@ import type { Table } from './report/table.ts';
 import type { MonitorResult, MonitorSpec } from './rows/row-types.ts';
 
 /** The most that monitoring may add to the processor time of a write. */
-const MOST = 0.01;
+const MAX_COST = 0.01;
 
 export const monitor: Bench = {
   name: 'monitor',
@@ -32,7 +32,7 @@ function tableOf(results: readonly MonitorResult[], { inFlight }: MonitorSpec): 
   const off = results.flatMap(({ offUs }) => {
     return offUs.slice(1, -1).map((us, at) => us / mean(offUs[at], offUs[at + 2]));
   });
-  const isCheap = median(on) - 1 <= MOST;
+  const isCheap = median(on) - 1 <= MAX_COST;
   return {
     title: `monitor: 3 nodes in one process, ${inFlight} writers, switched on and off in turn`,
     columns: ['monitoring', 'cpu µs a write', 'added %', 'half are from', 'to', 'windows'],
@@ -53,7 +53,7 @@ function tableOf(results: readonly MonitorResult[], { inFlight }: MonitorSpec): 
       ],
     ],
     notes: [
-      `${isCheap ? 'reached' : 'missed'}: at most ${MOST * 100} % more processor time a write`,
+      `${isCheap ? 'reached' : 'missed'}: at most ${MAX_COST * 100} % more processor time a write`,
       'on: an open page of the inspector, and a scrape every second, 15 times as often as usual',
     ],
   };

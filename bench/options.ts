@@ -23,7 +23,7 @@ export const USAGE =
   '[reconcile] [balancing] [locks] [registry] [databases] [monitor] [cluster] [failover] ' +
   '[--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
 
-const LEAST_KEYS = 10;
+const MIN_KEYS = 10;
 
 /** Reads the command line. Throws for unknown options. */
 export function parseOptions(args: readonly string[]): BenchOptions {
@@ -43,8 +43,8 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     throw new RangeError(`--rounds is ${values.rounds}; accepted: a whole number of at least 1`);
   }
   const keys = values.keys?.split(',').map(Number);
-  if (keys?.every((count) => Number.isInteger(count) && count >= LEAST_KEYS) === false) {
-    const accepted = `whole numbers from ${LEAST_KEYS}, with commas between them`;
+  if (keys?.every((count) => Number.isInteger(count) && count >= MIN_KEYS) === false) {
+    const accepted = `whole numbers from ${MIN_KEYS}, with commas between them`;
     throw new RangeError(`--keys is ${values.keys}; accepted: ${accepted}`);
   }
   const { json, negentropy, smoke } = values;

@@ -68,8 +68,14 @@ function tableOf(rows: readonly Row[], commands: readonly Row[]): Table {
   return {
     title: `reads, in one process: 3 nodes, at a ${target}, ${names[action]}; closed loop`,
     columns: [
-      ...['in flight', 'reads/s', '× before', '× commands', 'cpu µs'],
-      ...['p50 ms', 'p99 ms', 'max ms'],
+      'in flight',
+      'reads/s',
+      '× before',
+      '× commands',
+      'cpu µs',
+      'p50 ms',
+      'p99 ms',
+      'max ms',
     ],
     rows: rows.map((row, at) => cellsOf(row, rows[at - 1], commands[at])),
     notes: [`to reach: never below ${FELL} × the row before (▼)`],

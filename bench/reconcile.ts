@@ -17,7 +17,7 @@ import type {
 const KEYS = [10_000, 100_000, 1_000_000];
 const DIFFERENCES = [0, 1, 100, 10_000];
 /** The most that sketches may add to the processor time of a write. */
-const MOST = 0.05;
+const MAX_COST = 0.05;
 const media: readonly SyncMedium[] = ['memory', 'disk'];
 
 export const reconcile: Bench = {
@@ -84,17 +84,31 @@ function tableOf(
   return {
     title: `reconcile: ${keys} keys`,
     columns: [
-      ...['differences', 'checks', 'bytes', 'p90 bytes', 'headers', 'round trips', '% in ≤ 2'],
-      ...['cpu ms', 'p90 cpu ms', 'ms'],
+      'differences',
+      'checks',
+      'bytes',
+      'p90 bytes',
+      'headers',
+      'round trips',
+      '% in ≤ 2',
+      'cpu ms',
+      'p90 cpu ms',
+      'ms',
     ],
     rows: cases.map((each, at) => {
       const costs = results.flatMap(({ coxswain }) => coxswain[at] ?? []);
       const quick = costs.filter(({ roundTrips }) => roundTrips <= 2);
       return [
-        ...[nameOf(each), String(costs.length)],
-        ...[cellOf(costs, 'bytes'), cellOf(costs, 'bytes', 0.9), cellOf(costs, 'headerBytes')],
-        ...[cellOf(costs, 'roundTrips'), ((100 * quick.length) / costs.length).toFixed(0)],
-        ...[cellOf(costs, 'cpuMs'), cellOf(costs, 'cpuMs', 0.9), cellOf(costs, 'ms')],
+        nameOf(each),
+        String(costs.length),
+        cellOf(costs, 'bytes'),
+        cellOf(costs, 'bytes', 0.9),
+        cellOf(costs, 'headerBytes'),
+        cellOf(costs, 'roundTrips'),
+        ((100 * quick.length) / costs.length).toFixed(0),
+        cellOf(costs, 'cpuMs'),
+        cellOf(costs, 'cpuMs', 0.9),
+        cellOf(costs, 'ms'),
       ];
     }),
     notes: [
@@ -137,7 +151,7 @@ function taxTableOf(taxes: ReadonlyMap<SyncMedium, SketchTaxResult>): Table {
     const added = sketchUs.map((us, at) => us / (writeUs[at] ?? 0));
     return { medium, sketchUs, writeUs, added };
   });
-  const isCheap = rows.every(({ added }) => median(added) <= MOST);
+  const isCheap = rows.every(({ added }) => median(added) <= MAX_COST);
   return {
     title: 'reconcile: what sketches at both sites cost a write that is replicated',
     columns: ['sites', 'cpu µs a write', 'for the sketches', 'added %', 'half are from', 'to'],
@@ -151,7 +165,7 @@ function taxTableOf(taxes: ReadonlyMap<SyncMedium, SketchTaxResult>): Table {
     ]),
     notes: [
       'the sketches are timed by themselves, after every 1,000 writes to random keys',
-      `${isCheap ? 'reached' : 'missed'}: at most ${MOST * 100} % more processor time a write`,
+      `${isCheap ? 'reached' : 'missed'}: at most ${MAX_COST * 100} % more processor time a write`,
     ],
   };
 }

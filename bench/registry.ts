@@ -4,8 +4,8 @@ import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
 import type { RegistryResult, RegistrySpec } from './rows/row-types.ts';
 
-const MOST_SHARE = 5;
-const MOST_MS = 50;
+const MAX_SHARE = 5;
+const MAX_MS = 50;
 
 export const registry: Bench = {
   name: 'registry',
@@ -30,8 +30,8 @@ export const registry: Bench = {
       title: `registry: ${spec.nodes} nodes, each of which renews its lease every 5 s`,
       columns: ['what', 'figure', 'at most'],
       rows: [
-        row('% of a core for each of three members', share, MOST_SHARE),
-        row(`ms from a change until the last of ${spec.views} views has it`, lastMs, MOST_MS),
+        row('% of a core for each of three members', share, MAX_SHARE),
+        row(`ms from a change until the last of ${spec.views} views has it`, lastMs, MAX_MS),
       ],
       notes: ['in one process and in memory; what the nodes send is counted with the members'],
     };

@@ -46,13 +46,19 @@ function tableOf(row: Row): Table {
   return {
     title: `store: ${row.spec.batch} entries a write, one durable write after another`,
     columns: [
-      ...['log', 'payload', 'durability', 'entries/s', '× file', '× chained'],
-      ...['p10 ms', 'p50 ms', 'p99 ms', 'cpu µs', 'read/s'],
+      'log',
+      'payload',
+      'durability',
+      'entries/s',
+      '× file',
+      '× chained',
+      'p10 ms',
+      'p50 ms',
+      'p99 ms',
+      'cpu µs',
+      'read/s',
     ],
-    rows: ways.map(([way, name, durability]) => [
-      ...[name, '100 B', durability],
-      ...cellsOf(way, row),
-    ]),
+    rows: ways.map(([way, name, durability]) => [name, '100 B', durability, ...cellsOf(way, row)]),
     notes: [
       `to reach: ${TO_REACH} × chained (▼). Rates are of writes that little else delayed: p10`,
       `the others keep bodies only; all are on the disk of ${tmpdir()}, TMPDIR names another`,

@@ -23,7 +23,7 @@ const OTHERS = (['push', 'pull'] as const).flatMap((strategies) => {
 const LOAD = { warmWrites: 3000, writes: 6000, singles: 15, idleMs: 1000 };
 const SMOKE_LOAD = { warmWrites: 0, writes: 5, singles: 1, idleMs: 10 };
 /** A row is marked if it sends more than this many times the ideal. */
-const MOST_TO_IDEAL = 1.25;
+const MAX_TO_IDEAL = 1.25;
 
 /** `media` has the words for each medium in a title. */
 export async function syncLayouts(
@@ -48,13 +48,19 @@ export async function syncLayouts(
     (medium): Table => ({
       title: `sync: several sites ${media[medium]}`,
       columns: [
-        ...['layout', 'strategies', 'sent', 'ideal', 'bytes', 'cpu µs'],
-        ...['one change ms', 'idle writes'],
+        'layout',
+        'strategies',
+        'sent',
+        'ideal',
+        'bytes',
+        'cpu µs',
+        'one change ms',
+        'idle writes',
       ],
       rows: rows.filter(({ spec }) => spec.medium === medium).map(cellsOf),
       notes: [
         `the sites take turns to write ${load.writes} keys; they ended equal in every row`,
-        `sent, bytes, cpu: for each write, at all sites. ▼: over ${MOST_TO_IDEAL} × the ideal`,
+        `sent, bytes, cpu: for each write, at all sites. ▼: over ${MAX_TO_IDEAL} × the ideal`,
         `one change: until all sites have it. Idle writes: the most in ${load.idleMs} ms`,
         'push: pushes, and pulls once a second. pull: only pulls, every 100 ms',
         'a ring of 3 has the same links as a mesh of 3',
@@ -71,7 +77,7 @@ function cellsOf({ results, spec: { layout, sites, strategies } }: Row): Table['
   return [
     `${layout} of ${sites}`,
     strategies,
-    sent > (sites - 1) * MOST_TO_IDEAL ? { text: `▼ ${text}`, tone: 'bad' } : text,
+    sent > (sites - 1) * MAX_TO_IDEAL ? { text: `▼ ${text}`, tone: 'bad' } : text,
     String(sites - 1),
     ...(['bytes', 'cpuUs', 'singleMs'] as const).map((name) => formatNumber(middle(name))),
     String(Math.max(...results.map(({ idleWrites }) => idleWrites))),

@@ -18,7 +18,7 @@ interface Row {
 
 const KEYS = [10_000, 100_000];
 /** PouchDB takes minutes for more. */
-const MOST_FOR_POUCHDB = 100_000;
+const MAX_FOR_POUCHDB = 100_000;
 const KEY_AND_VALUE_BYTES = 13 + 100;
 
 const TO_REACH = { pouchdb: 10, sets: 0.5, moreBytes: 30 };
@@ -44,7 +44,7 @@ export const sync: Bench = {
     for (let round = 0; round < rounds; round++) {
       for (const { keys, medium, results } of rows) {
         for (const system of ['coxswain', 'pouchdb'] as const) {
-          const isLeftOut = missing !== undefined || keys > MOST_FOR_POUCHDB;
+          const isLeftOut = missing !== undefined || keys > MAX_FOR_POUCHDB;
           if (system === 'pouchdb' && isLeftOut) continue;
           progress(`sync, round ${round + 1}: ${system}, ${keys} keys ${media[medium]}`);
           const changes = Math.min(load.changes, keys);
@@ -117,13 +117,13 @@ function cellsOf(work: Work, medium: SyncMedium, { coxswain, pouchdb }: Row['res
   const toSets = medianRatio(cpuOf(coxswain, 'sets'), own);
   const toPouchdb = medianRatio(cpuOf(pouchdb, work), own);
   const bytes = median(costsOf(coxswain, work).map((cost) => cost.bytes));
-  const mostBytes = KEY_AND_VALUE_BYTES + TO_REACH.moreBytes;
+  const maxBytes = KEY_AND_VALUE_BYTES + TO_REACH.moreBytes;
   const isCopy = work === 'copy';
   return [
     formatNumber(median(own)),
     judge(formatRatio(toSets), !isCopy || toSets >= TO_REACH.sets),
     formatNumber(median(costsOf(coxswain, work).map(({ ms }) => ms))),
-    judge(formatNumber(bytes), !isCopy || medium === 'disk' || bytes <= mostBytes),
+    judge(formatNumber(bytes), !isCopy || medium === 'disk' || bytes <= maxBytes),
     formatNumber(median(cpuOf(pouchdb, work))),
     formatNumber(median(costsOf(pouchdb, work).map(({ ms }) => ms))),
     judge(formatRatio(toPouchdb), !isCopy || !(toPouchdb < TO_REACH.pouchdb)),

@@ -44,7 +44,9 @@ function ownFollower(
   options: Pick<SyncTablesOptions, 'capture' | 'notify'>,
 ): Follower {
   return {
-    ...{ name, needs, end: () => Promise.resolve() },
+    name,
+    needs,
+    end: () => Promise.resolve(),
     follow: async ({ from, to }) => {
       const databases = { from: fromPg(from), to: fromPg(to) };
       const sync = await syncTables({ ...databases, ...options, tables: ['item'] });
@@ -62,6 +64,7 @@ export const triggers: Follower = ownFollower('syncTables, triggers', 'select', 
 export const notified: Follower = ownFollower('syncTables, notify', 'select', { notify: true });
 
 export const timestamps: Follower = ownFollower(
-  ...(['syncTables, timestamps', 'create index on item (updated_at, id)'] as const),
+  'syncTables, timestamps',
+  'create index on item (updated_at, id)',
   { capture: 'timestamps' },
 );

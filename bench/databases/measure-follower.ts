@@ -26,7 +26,7 @@ export interface FollowerLoad {
 const AT_ONCE = 100;
 const LOOK_MS = 2;
 /** Longer than the pause between two polls, so that commits fall anywhere between them. */
-const MOST_PAUSE_MS = 150;
+const MAX_PAUSE_MS = 150;
 
 /** A row has 110 bytes: 24 in the other columns, and one for the length of the text. */
 export const TABLE = `create table item (id bigint primary key, n int not null,
@@ -72,14 +72,16 @@ export async function measureFollower(
 
 export function inserts(first: number, last: number): string {
   return inTransactions(
-    ...([first, last] as const),
+    first,
+    last,
     `insert into item (id, n, name) select id, 0, ${NAME} from generate_series(low, high) id`,
   );
 }
 
 function updates(last: number): string {
   return inTransactions(
-    ...([1, last] as const),
+    1,
+    last,
     'update item set n = 1, updated_at = now() where id between low and high',
   );
 }
@@ -106,7 +108,7 @@ async function measureDelays(
 ): Promise<readonly number[]> {
   const delaysMs: number[] = [];
   for (let id = last + 1; id <= last + commits; id++) {
-    await setTimeout(Math.random() * MOST_PAUSE_MS);
+    await setTimeout(Math.random() * MAX_PAUSE_MS);
     await from.query("insert into item (id, n, name) values ($1, 0, '')", [id]);
     const committedMs = performance.now();
     await isVisible(to, `id = ${id}`);

@@ -12,8 +12,12 @@ const TICKS_PER_SECOND = 100;
 
 /** The settings that a subscription needs, and those that keep its worker from waiting. */
 const SETTINGS = [
-  ...['wal_level=logical', 'wal_retrieve_retry_interval=1ms', 'shared_buffers=256MB'],
-  ...['max_wal_size=4GB', 'autovacuum=off', 'synchronous_commit=off'],
+  'wal_level=logical',
+  'wal_retrieve_retry_interval=1ms',
+  'shared_buffers=256MB',
+  'max_wal_size=4GB',
+  'autovacuum=off',
+  'synchronous_commit=off',
 ];
 
 export interface DatabasePair {

@@ -8,7 +8,7 @@ import type { Call, FailoverSystem, Member } from './systems.ts';
 const NEXT_TRY_MS = 10;
 const ANSWER_MS = 1000;
 /** No system takes this long. */
-const MOST_MS = 60_000;
+const MAX_MS = 60_000;
 
 export class FailoverCluster {
   readonly #system: FailoverSystem;
@@ -101,7 +101,7 @@ export class FailoverCluster {
 
   #checkTime(what: string, startMs: number): void {
     if (this.#isEnded) throw new Error('the bench was stopped');
-    if (performance.now() - startMs < MOST_MS) return;
+    if (performance.now() - startMs < MAX_MS) return;
     throw new Error(`${this.#system.name} ${what}`);
   }
 }

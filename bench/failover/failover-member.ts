@@ -26,7 +26,11 @@ const command = new Uint8Array(100);
 process.stdin.resume().once('close', () => process.exit());
 
 const node: Node = await openMember({
-  ...{ folder, address, addresses, codec: rawCodec, answer: new Uint8Array(8) },
+  folder,
+  address,
+  addresses,
+  codec: rawCodec,
+  answer: new Uint8Array(8),
   storage: readStorageName(values.storage),
   timing: {
     heartbeatMs: Number(values.heartbeat),

@@ -50,9 +50,17 @@ export function coxswain(storage: StorageName, timing: Timing): FailoverSystem {
       return folders.map((folder, at) => {
         const [address = '', door = ''] = [addresses[at], doors[at]];
         const args = [
-          ...['--storage', storage, '--port', door.split(':')[1] ?? ''],
-          ...['--heartbeat', String(timing.heartbeatMs), '--election', String(timing.electionMs)],
-          ...[folder, address, ...addresses],
+          '--storage',
+          storage,
+          '--port',
+          door.split(':')[1] ?? '',
+          '--heartbeat',
+          String(timing.heartbeatMs),
+          '--election',
+          String(timing.electionMs),
+          folder,
+          address,
+          ...addresses,
         ];
         return {
           address: door,
@@ -76,8 +84,10 @@ export function etcd(timing: Timing): FailoverSystem {
     },
     members: async (folders) => {
       const times = [
-        ...['--heartbeat-interval', String(timing.heartbeatMs)],
-        ...['--election-timeout', String(timing.electionMs)],
+        '--heartbeat-interval',
+        String(timing.heartbeatMs),
+        '--election-timeout',
+        String(timing.electionMs),
       ];
       return (await etcdMembers(folders)).map(({ address, args }) => {
         return { address, start: (group) => group.startGuarded('etcd', [...args, ...times]) };

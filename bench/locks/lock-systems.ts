@@ -71,8 +71,18 @@ export const startRedlock: StartLocks = async (group, folder) => {
   const [address = ''] = await findAddresses(1);
   const port = Number(address.split(':')[1]);
   group.startGuarded('redis-server', [
-    ...['--port', String(port), '--bind', LOOPBACK, '--dir', folder, '--save', ''],
-    ...['--appendonly', 'yes', '--appendfsync', 'always'],
+    '--port',
+    String(port),
+    '--bind',
+    LOOPBACK,
+    '--dir',
+    folder,
+    '--save',
+    '',
+    '--appendonly',
+    'yes',
+    '--appendfsync',
+    'always',
   ]);
   const Client = peers('ioredis') as new (port: number, host: string) => Redis;
   const Redlock = peers('redlock') as new (clients: readonly Redis[], options: object) => Redlock;

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import type { ProcessLoad, ProcessMessage, ProcessResult } from './messages.ts';
 
 /** How many characters of its log are kept, in case it fails. */
-const MOST_KEPT = 2000;
+const MAX_KEPT = 2000;
 
 /**
  * Runs a program, and ends it when its input ends, which is when the bench is gone. The program has
@@ -76,6 +76,6 @@ export class BenchProcess {
   }
 
   #keep(text: string): void {
-    this.#log = (this.#log + text).slice(-MOST_KEPT);
+    this.#log = (this.#log + text).slice(-MAX_KEPT);
   }
 }

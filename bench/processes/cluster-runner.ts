@@ -24,7 +24,7 @@ const TMPFS = 0x01021994;
 /** A single client runs through other code than many, and less often. */
 const WARM_CLIENTS = [256, 1];
 /** The longest wait, as a multiple of the processor time. */
-const MOST_WAITED = 3;
+const MAX_WAITED = 3;
 
 export class ClusterRunner {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'coxswain-cluster-'));
@@ -96,7 +96,7 @@ export class ClusterRunner {
   /** On a busy machine, a fixed time could be too short to have the code optimised. */
   async #warmUp(driver: BenchProcess, group: ProcessGroup): Promise<BenchProcess> {
     const before = group.cpuUs();
-    const endMs = performance.now() + MOST_WAITED * this.#warmMs;
+    const endMs = performance.now() + MAX_WAITED * this.#warmMs;
     const times = { settleMs: 0, windowMs: this.#warmMs / 8 };
     do {
       for (const clients of WARM_CLIENTS) await driver.measure({ clients, ...times });

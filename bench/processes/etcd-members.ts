@@ -18,9 +18,20 @@ export async function etcdMembers(folders: readonly string[]): Promise<readonly 
     const [peerUrl = '', clientUrl = ''] = [urls[at], urls[folders.length + at]];
     return {
       args: [
-        ...['--name', basename(folder), '--data-dir', folder, '--initial-cluster', all],
-        ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
-        ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
+        '--name',
+        basename(folder),
+        '--data-dir',
+        folder,
+        '--initial-cluster',
+        all,
+        '--listen-peer-urls',
+        peerUrl,
+        '--initial-advertise-peer-urls',
+        peerUrl,
+        '--listen-client-urls',
+        clientUrl,
+        '--advertise-client-urls',
+        clientUrl,
       ],
       address: addresses[folders.length + at] ?? '',
     };

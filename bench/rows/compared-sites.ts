@@ -20,7 +20,7 @@ const CONTENT = new Uint8Array(100).fill(120);
 const LOOK_MS = 5;
 const AT_ONCE = 1000;
 /** The default of `maxInconsistencies`. */
-const DEFAULT_MOST = 1000;
+const DEFAULT_MAX_KEYS = 1000;
 /** The first byte of the messages that compare. */
 const COMPARING_FORMAT = 2;
 /** The format and the checksum. */
@@ -66,7 +66,7 @@ export class ComparedSites {
 
   /** Sketches are as large as the options of a checker need, and not made larger in advance. */
   expect(differences: number): void {
-    if (differences <= DEFAULT_MOST) return;
+    if (differences <= DEFAULT_MAX_KEYS) return;
     this.#checker = new ConsistencyChecker({
       engine: this.#target,
       maxInconsistencies: differences,

@@ -5,7 +5,7 @@ import { GcWatch } from './gc-watch.ts';
 import type { CoreResult, CoreSpec } from './row-types.ts';
 
 /** The number of batches that surely fit into the young generation of 256 MB, twice. */
-const MOST_BATCHES = 20_000;
+const MAX_BATCHES = 20_000;
 
 export async function measureCore(spec: CoreSpec): Promise<CoreResult> {
   const batches = Math.ceil(spec.entries / spec.batch);
@@ -26,7 +26,7 @@ type Bytes = Omit<CoreResult, 'nsPerEntry'>;
  */
 async function countBytes(spec: CoreSpec): Promise<Bytes> {
   const gc = new GcWatch();
-  let batches = Math.min(Math.ceil(spec.entries / spec.batch), MOST_BATCHES);
+  let batches = Math.min(Math.ceil(spec.entries / spec.batch), MAX_BATCHES);
   try {
     for (;;) {
       const { startMs, endMs, bytes } = countOnce(start(spec), batches, spec.batch);

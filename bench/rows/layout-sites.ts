@@ -20,7 +20,7 @@ const NAMESPACE = 'bench';
 /** Longer than an engine gathers changes, so that the next change is sent at once. */
 const LOOK_MS = 30;
 /** Sites that pull by interval are never quiet. */
-const MOST_LOOKS = 10;
+const MAX_LOOKS = 10;
 /** Longer than the rest of a stream that has failed, so a busy machine does not fail the row. */
 const STUCK_MS = 120_000;
 /** In base64 and with its field, a value is 100 bytes of JSON. */
@@ -99,7 +99,7 @@ export class LayoutSites {
    * engine may only learn from its next long poll that its peer has everything.
    */
   async settled(): Promise<void> {
-    for (let look = 0; look < MOST_LOOKS; look++) {
+    for (let look = 0; look < MAX_LOOKS; look++) {
       const before = this.sent.messages;
       await sleep(LOOK_MS);
       if (this.sent.messages === before) return;

@@ -10,7 +10,7 @@ import { openService, type Service } from './services.ts';
 
 const WARM_CLIENTS = 256;
 /** The longest wait, as a multiple of the processor time. */
-const MOST_WAITED = 5;
+const MAX_WAITED = 5;
 
 export async function measureLoad(spec: ClosedSpec | OpenSpec): Promise<LoadResult> {
   const service = await openService(spec);
@@ -57,7 +57,7 @@ async function open(spec: OpenSpec, service: Service, gc: GcWatch): Promise<Load
  */
 async function busy(cpuMs: number): Promise<void> {
   const start = process.cpuUsage();
-  const endMs = performance.now() + MOST_WAITED * cpuMs;
+  const endMs = performance.now() + MAX_WAITED * cpuMs;
   while (performance.now() < endMs) {
     await sleep(cpuMs / 20);
     const { user, system } = process.cpuUsage(start);

@@ -8,7 +8,7 @@ import { LEADER_CHANGED, type RowReply, type RowResults, type RowSpec } from './
 /** The young generation is so large that no garbage collection happens during the core bench. */
 const CORE_FLAGS = ['--min-semi-space-size=256', '--max-semi-space-size=256'];
 
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
 export class RowRunner {
   readonly #shared: boolean;
@@ -20,7 +20,7 @@ export class RowRunner {
 
   /** A leader that loses its leadership on a busy machine is measured again. */
   async measure<S extends RowSpec>(spec: S): Promise<RowResults[S['kind']]> {
-    for (let left = MOST_TRIES; ; left--) {
+    for (let left = MAX_TRIES; ; left--) {
       const reply = await this.#ask(spec);
       if ('result' in reply) return reply.result as RowResults[S['kind']];
       const why = `${JSON.stringify(spec)}: ${reply.error}`;

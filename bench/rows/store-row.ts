@@ -10,7 +10,7 @@ import { type BenchLog, openers } from './logs.ts';
 import type { LogResult, LogWay, StoreResult, StoreSpec } from './row-types.ts';
 
 const BODY = new Uint8Array(100).fill(7);
-const MOST_READ = 100_000;
+const MAX_READ = 100_000;
 const READ_ROUNDS = 5;
 
 interface Measured {
@@ -45,7 +45,7 @@ async function measure(all: readonly (readonly [LogWay, Measured])[], spec: Stor
     each.cpuUs = 0;
   }
   const count = await writeFor(logs, 1 + warm, spec.batch, spec.windowMs);
-  await readBack(logs, Math.min(warm + count, MOST_READ));
+  await readBack(logs, Math.min(warm + count, MAX_READ));
   const results = all.map(([way, { cpuUs, reads, writes }]): [LogWay, LogResult] => {
     const times = { p10Ms: writes.at(0.1), p50Ms: writes.at(0.5), p99Ms: writes.at(0.99) };
     const perSecond = (spec.batch / times.p10Ms) * 1000;

@@ -91,7 +91,8 @@ await using cluster: Cluster = await createMemoryCluster({
   electionTimeoutMs: [1000, 2000],
   snapshot: {
     // Far too often, so that what was missed is in no log any more.
-    ...{ everyEntries: 5000, expansionFactor: 0 },
+    everyEntries: 5000,
+    expansionFactor: 0,
     keepEntries: 500,
     chunkBytes: 16 * 1024,
     maxBytesPerSec: 512 * 1024,

@@ -25,11 +25,16 @@ async function openAll(): Promise<Node[]> {
   const network = new MemoryNetwork();
   const opening = members.map(async ({ address, id }) =>
     RaftNode.open({
-      ...{ cluster: 'journal', id, address, bootstrap: members },
+      cluster: 'journal',
+      id,
+      address,
+      bootstrap: members,
       stateMachine: new Journal(),
       storage: await FileStorage.open(join(root, id)),
       transport: network.transport(id),
-      ...{ heartbeatMs: 25, electionTimeoutMs: [150, 300], snapshot: { everyEntries: 500 } },
+      heartbeatMs: 25,
+      electionTimeoutMs: [150, 300],
+      snapshot: { everyEntries: 500 },
     }),
   );
   return Promise.all(opening);

@@ -19,7 +19,10 @@ const { folder, httpHost, httpPort, id, listen, members, trust } = readSettings(
 const address = members.find((member) => member.id === id)?.address ?? '';
 
 const node = await RaftNode.open({
-  ...{ cluster: 'configuration', id, address, bootstrap: members },
+  cluster: 'configuration',
+  id,
+  address,
+  bootstrap: members,
   stateMachine: new ConfigMachine(),
   storage: await FileStorage.open(folder),
   transport: new TcpTransport({ ...trust, ...(listen === undefined ? {} : { listen }) }),

@@ -38,8 +38,13 @@ export function readSettings(env: NodeJS.ProcessEnv): Settings {
       ? { secret: need('SECRET') }
       : { tls: () => readCertificates(certificates) };
   return {
-    ...{ id: need('MEMBER_ID'), members, folder: need('DATA'), trust },
-    ...{ httpPort: Number(need('HTTP_PORT')), httpHost: env['HTTP_HOST'], listen: env['LISTEN'] },
+    id: need('MEMBER_ID'),
+    members,
+    folder: need('DATA'),
+    trust,
+    httpPort: Number(need('HTTP_PORT')),
+    httpHost: env['HTTP_HOST'],
+    listen: env['LISTEN'],
   };
 }
 

@@ -29,7 +29,10 @@ const storages = new Map(members.map(({ id }) => [id, new MemoryStorage()]));
 /** `holder`: whose certificate it has. */
 function open(id: string, holder = id) {
   return RaftNode.open({
-    ...{ cluster: 'tls', id, bootstrap: members, stateMachine: new ConfigMachine() },
+    cluster: 'tls',
+    id,
+    bootstrap: members,
+    stateMachine: new ConfigMachine(),
     address: members.find((member) => member.id === id)?.address ?? '',
     storage: (holder === id ? storages.get(id) : undefined) ?? new MemoryStorage(),
     transport: new TcpTransport({ tls: () => readCertificates(folder, holder), logger }),

@@ -32,7 +32,9 @@ async function answer(
   const key = rest.join('/');
   const by = request.headers['x-user'];
   const client = new KvClient<unknown>({
-    ...{ proposer, machine, namespace },
+    proposer,
+    machine,
+    namespace,
     ...(typeof by === 'string' ? { by } : {}),
   });
   const revision = searchParams.get('ifRevision');

@@ -34,9 +34,17 @@ function write(
   const dot = { site: `${site}@1`, revision };
   const stamps = seen === undefined ? [] : [seen.stamp];
   return {
-    ...{ namespace: 'shop', key: 'opening', version: (seen?.version ?? 0) + 1, revision },
-    ...{ content, deleted: false, kind: 'write', createdAt: atMs, createdBy: site },
-    ...{ checksum: jsonChecksum(content, sha256), checksumAlgorithm: 'sha256' },
+    namespace: 'shop',
+    key: 'opening',
+    version: (seen?.version ?? 0) + 1,
+    revision,
+    content,
+    deleted: false,
+    kind: 'write',
+    createdAt: atMs,
+    createdBy: site,
+    checksum: jsonChecksum(content, sha256),
+    checksumAlgorithm: 'sha256',
     parents: stamps.map((stamp) => stamp.dot),
     stamp: createStamp(dot, nextHybridTime(FIRST_HYBRID_TIME, atMs), stamps),
   };

@@ -23,7 +23,10 @@ const options = { proposer: store, machine, namespace: 'shop', by: site };
 const receiver = new VersionReceiver<unknown>(options);
 const carrier = new HttpCarrier({ secrets: { [peer]: need('SECRET') } });
 const engine = new SyncEngine({
-  ...{ proposer: store, machine, receivers: [receiver], carrier },
+  proposer: store,
+  machine,
+  receivers: [receiver],
+  carrier,
   // Without an address this site waits for the other one to call.
   peers: [{ site: peer, addresses: address === undefined ? [] : [address] }],
 });

@@ -26,7 +26,9 @@ const members = MEMBERS.split(',').map((text) => {
 
 const machine = await KvMachine.create();
 const node = await RaftNode.open({
-  ...{ cluster: 'nightly', id, bootstrap: members },
+  cluster: 'nightly',
+  id,
+  bootstrap: members,
   address: members.find((member) => member.id === id)?.address ?? '',
   stateMachine: machine,
   storage: await FileStorage.open(DATA),

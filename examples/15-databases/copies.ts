@@ -43,7 +43,9 @@ export async function copyWhatIsNew(out: Output, servers: Servers): Promise<void
   await archive.query('alter table orders add updated_at timestamptz');
   const run = async (when: string) => {
     await using sync = await syncTables({
-      ...{ from: fromPg(servers.shop), to: fromPg(archive), tables: ['orders'] },
+      from: fromPg(servers.shop),
+      to: fromPg(archive),
+      tables: ['orders'],
       capture: 'timestamps',
     });
     await sync.caughtUp();

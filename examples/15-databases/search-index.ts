@@ -5,7 +5,10 @@ export class SearchIndex implements ChangeSink {
   readonly #items = new Map<string, string>();
   /** A real index stores it together with the rows, or after them. */
   #position: StreamPosition = {
-    ...{ fencingToken: 0, cursor: undefined, progress: undefined, rejected: 0 },
+    fencingToken: 0,
+    cursor: undefined,
+    progress: undefined,
+    rejected: 0,
   };
 
   find(word: string): readonly string[] {

@@ -53,7 +53,9 @@ const running = (id: string) => cluster.nodes.some((node) => node.id === id);
 await using inspector = createInspector({
   // Members that are started again are new nodes.
   nodes: () => cluster.nodes,
-  ...{ sync, conflicts: sites.eu.receiver.conflicts, alerts },
+  sync,
+  conflicts: sites.eu.receiver.conflicts,
+  alerts,
   // Who may press these buttons may stop your cluster. A page without `actions` only shows it.
   actions: [
     { name: 'Stop', run: (id) => cluster.stop(id) },

@@ -51,7 +51,10 @@ class Site implements AsyncDisposable {
     this.keys = new KvClient(options);
     this.receiver = new VersionReceiver({ ...options, resolver: resolvers.manual() });
     this.engine = new SyncEngine({
-      ...{ proposer, machine, carrier, receivers: [this.receiver] },
+      proposer,
+      machine,
+      carrier,
+      receivers: [this.receiver],
       peers: [{ site, addresses: address === undefined ? [] : [address] }],
     });
     this.server = createServer((request, response) => {

@@ -12,7 +12,7 @@ import { MAX_MESSAGE_BYTES, tooLarge } from './packing.ts';
 import { RequestBudget, type Share } from './request-budget.ts';
 
 /** Each may be 8 MiB long. A site asks two at a time, and those of a leader that was replaced. */
-const MOST_QUESTIONS = 64;
+const MAX_QUESTIONS = 64;
 /** The memory for a part, beside its bytes. */
 const PART_BYTES = 512;
 /** A question of which nothing more arrives for so long is dropped. */
@@ -126,8 +126,8 @@ export class FrameAnswering {
       const text = `'${from}' is no member of another site; accepted: names such as 'us/a'`;
       throw new CoxswainError('ERR_PEER_REFUSED', text);
     }
-    if ((this.#asked.get(from)?.size ?? 0) < MOST_QUESTIONS) return;
-    const text = `${from} has ${MOST_QUESTIONS} questions here already`;
+    if ((this.#asked.get(from)?.size ?? 0) < MAX_QUESTIONS) return;
+    const text = `${from} has ${MAX_QUESTIONS} questions here already`;
     throw new CoxswainError('ERR_QUEUE_FULL', text, { retryable: true, retryAfterMs: 1000 });
   }
 

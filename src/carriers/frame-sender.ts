@@ -5,7 +5,7 @@ import { pause } from '../host/index.ts';
 import { encodeSignal, framesOf, type Message, type Signal } from './frames.ts';
 
 /** `TcpTransport` has no lower limit, so a peer with another setting takes these frames as well. */
-const MOST_FRAME_BYTES = 8192;
+const MAX_FRAME_BYTES = 8192;
 /** The time until a frame is offered again that the transport has no room or connection for. */
 const FIRST_WAIT_MS = 1;
 const LONGEST_WAIT_MS = 64;
@@ -92,7 +92,7 @@ export class FrameSender {
   }
 
   #framesOf(message: Message): Iterable<Uint8Array[]> {
-    return framesOf(message, Math.min(this.#transport.supports.maxFrameBytes, MOST_FRAME_BYTES));
+    return framesOf(message, Math.min(this.#transport.supports.maxFrameBytes, MAX_FRAME_BYTES));
   }
 
   #namePeers(): void {

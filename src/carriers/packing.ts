@@ -11,7 +11,7 @@ import type { Body } from './messages.ts';
 export const MAX_MESSAGE_BYTES: number = 8 * 1024 * 1024;
 
 /** Shorter bodies fit into one packet, packed or not. */
-const LEAST_PACKED = 1024;
+const MIN_PACKED = 1024;
 const CHUNK_BYTES = 64 * 1024;
 
 const compress = promisify(brotliCompress);
@@ -21,7 +21,7 @@ const unzip = promisify(gunzip);
 /** Packs the body if that makes it smaller. */
 export async function pack(bytes: Uint8Array): Promise<Body> {
   const plain = { bytes, encoding: undefined };
-  if (bytes.length <= LEAST_PACKED) return plain;
+  if (bytes.length <= MIN_PACKED) return plain;
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: 1,
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,

@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
 import { decodeUtf8, encodeUtf8 } from '../lib/encodings.ts';
 
 const FORMAT = 1;
-const MOST_NAME_BYTES = 1000;
+const MAX_NAME_BYTES = 1000;
 
 export type PartSnapshot = readonly [name: string, source: SnapshotSource];
 
@@ -49,7 +49,7 @@ export class PartsReader {
   /** The name of the next part. Undefined at the end. */
   async next(): Promise<string | undefined> {
     const length = await this.#u32();
-    if (length > MOST_NAME_BYTES) throw frameError(`the name of a part has ${length} bytes`);
+    if (length > MAX_NAME_BYTES) throw frameError(`the name of a part has ${length} bytes`);
     return length === 0 ? undefined : decodeUtf8(await this.#take(length));
   }
 

@@ -3,8 +3,8 @@
 import type { ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { invalidOption } from '../host/index.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
-import { IncrementalSource } from './postgres/incremental-source.ts';
-import { TriggerTableSource } from './postgres/trigger-table-source.ts';
+import { PostgresTimestampSource } from './postgres/timestamp-source.ts';
+import { PostgresTriggerSource } from './postgres/trigger-source.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import type { TableMapping } from './shared/table-options.ts';
 import { SqliteSource } from './sqlite/sqlite-source.ts';
@@ -30,10 +30,10 @@ export function createSource(
   const database = from;
   if (isMysqlDatabase(database)) return new MysqlSource({ database, tables, clock, logger });
   if (capture === 'timestamps') {
-    return new IncrementalSource({ database, tables, overlapMs, clock, logger });
+    return new PostgresTimestampSource({ database, tables, overlapMs, clock, logger });
   }
   const isPacked = 'connect' in to && !isMysqlDatabase(to);
-  return new TriggerTableSource({ database, tables, install, isPacked, notify, clock, logger });
+  return new PostgresTriggerSource({ database, tables, install, isPacked, notify, clock, logger });
 }
 
 function dialectOf({ from }: SyncTablesOptions): 'postgres' | 'mysql' | 'sqlite' | undefined {

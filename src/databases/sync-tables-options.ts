@@ -129,7 +129,14 @@ function databaseOr(...methods: readonly string[]): Rule {
 
 export const SYNC_TABLES_RULES: Rules = {
   from: databaseOr(
-    ...['describe', 'open', 'read', 'readPage', 'readRows', 'findMissing', 'release', 'forget'],
+    'describe',
+    'open',
+    'read',
+    'readPage',
+    'readRows',
+    'findMissing',
+    'release',
+    'forget',
   ),
   to: databaseOr('prepare', 'open', 'apply', 'readKeys', 'readRejected', 'forget'),
   tables: { accepted: 'a list of tables', accepts: Array.isArray },

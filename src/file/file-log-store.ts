@@ -130,8 +130,13 @@ export class FileLogStore implements LogStore {
     const { checksum: previous, sequence: last } = this.#tail;
     await recordVote(voteFile, hardState);
     const head = {
-      ...{ sequence: last + 1, previous, isJoined: false, hardState },
-      ...{ base: change.base, from: change.from, count: entries.length },
+      sequence: last + 1,
+      previous,
+      isJoined: false,
+      hardState,
+      base: change.base,
+      from: change.from,
+      count: entries.length,
       termBefore: this.#termBefore(change),
     };
     const most = recordBytes(head, { meta, entries: section });

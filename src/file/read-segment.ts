@@ -9,8 +9,8 @@ import type { Place } from './place.ts';
 import { readRecord } from './record.ts';
 
 /** How much is read at first, and the most at a time, unless a record is longer. */
-const LEAST_BYTES = 128 * 1024;
-const MOST_BYTES = 2 * 1024 * 1024;
+const MIN_BYTES = 128 * 1024;
+const MAX_BYTES = 2 * 1024 * 1024;
 
 /**
  * Reads the entries of the span, or as many as fit into `maxBytes` of bodies, but at least one if
@@ -28,7 +28,7 @@ export async function readSegment(
   const entries: LogEntry[] = [];
   let [next, left, at] = [from, maxBytes, place.at];
   try {
-    for (let bytes = LEAST_BYTES; next < until; ) {
+    for (let bytes = MIN_BYTES; next < until; ) {
       const window = await file.read(at, bytes);
       let end = 0;
       while (next < until) {
@@ -46,7 +46,7 @@ export async function readSegment(
         }
         end = record.end;
       }
-      bytes = end === 0 ? 2 * bytes : Math.max(bytes, Math.min(2 * bytes, MOST_BYTES));
+      bytes = end === 0 ? 2 * bytes : Math.max(bytes, Math.min(2 * bytes, MAX_BYTES));
       at += end;
     }
     return { entries, isCut: false };

@@ -151,9 +151,14 @@ function readContent(reader: ByteReader): Omit<LogRecord, 'checksum' | 'end'> {
     throw new CoxswainError('ERR_STORE_FORMAT', message);
   }
   return {
-    ...{ sequence, previous, isJoined: (flags & JOINED) > 0 },
+    sequence,
+    previous,
+    isJoined: (flags & JOINED) > 0,
     hardState: { term, votedFor: vote === '' ? undefined : vote, commit },
-    ...{ base, from, termBefore, count },
+    base,
+    from,
+    termBefore,
+    count,
     meta: (flags & META) > 0 ? meta : undefined,
     entries: reader.bytes(reader.remaining),
   };

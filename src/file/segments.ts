@@ -37,8 +37,8 @@ interface Current extends Known {
 
 const SPARE = 'spare';
 /** The next segment is twice as long as the one that was filled before, within these limits. */
-const LEAST_BYTES = 1024 * 1024;
-const MOST_BYTES = 64 * 1024 * 1024;
+const MIN_BYTES = 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 /** The part of the free space that a segment may take, and its length where there is little. */
 const FREE_PART = 1 / 32;
 const SMALL_BYTES = 64 * 1024;
@@ -56,7 +56,7 @@ export class Segments {
   #before: RecoveredSegment | undefined;
   /** The length of the spare file. Undefined while there is none. */
   #spareBytes: number | undefined;
-  #nextBytes = LEAST_BYTES;
+  #nextBytes = MIN_BYTES;
   /** There was no room for a spare file when the current segment ended here. */
   #failedAt: number | undefined;
   #isDone = false;
@@ -97,10 +97,10 @@ export class Segments {
     if (!isFull && !this.#isDone) return false;
     // Until the next segment is ready, this one grows. So no write ever waits for it.
     if (this.#spareBytes === undefined) {
-      if (end - (this.#failedAt ?? 0) >= LEAST_BYTES) void this.#makeSpare();
+      if (end - (this.#failedAt ?? 0) >= MIN_BYTES) void this.#makeSpare();
       return false;
     }
-    if (isFull) this.#nextBytes = Math.min(MOST_BYTES, 2 * this.#nextBytes);
+    if (isFull) this.#nextBytes = Math.min(MAX_BYTES, 2 * this.#nextBytes);
     return true;
   }
 
@@ -136,7 +136,7 @@ export class Segments {
     const file = await files.open(join(folder, name), 'read');
     try {
       const room = await file.size();
-      if (room > LEAST_BYTES || end + bytes > room) return undefined;
+      if (room > MIN_BYTES || end + bytes > room) return undefined;
       const rest = await file.read(end, room - end);
       return Buffer.alloc(room - end).equals(rest) ? room : undefined;
     } finally {
@@ -192,7 +192,7 @@ export class Segments {
   release(oldest: number | undefined): void {
     const current = this.#open();
     // What was compacted can be removed only with its whole segment, so the next one begins soon.
-    if (current.end > LEAST_BYTES) this.#isDone = true;
+    if (current.end > MIN_BYTES) this.#isDone = true;
     const until = Math.min(oldest ?? current.number, current.number);
     const old = this.#known.filter(({ number }) => number < until);
     if (old.length === 0) return;

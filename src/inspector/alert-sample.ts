@@ -4,10 +4,10 @@ import type { AlertSample, AlertsSample, RuleSample, RuleText } from './messages
 import type { InspectedAlerts } from './options.ts';
 import { partOf, short, shortName } from './part.ts';
 
-const MOST_ACTIVE = 50;
-const MOST_RECENT = 20;
-const MOST_RULES = 50;
-const MOST_READINGS = 4;
+const MAX_ACTIVE = 50;
+const MAX_RECENT = 20;
+const MAX_RULES = 50;
+const MAX_READINGS = 4;
 const URGENCY: readonly RuleText['severity'][] = ['critical', 'warning', 'info'];
 const PHASES: readonly AlertPhase[] = ['firing', 'clearing', 'pending', 'calm'];
 
@@ -16,9 +16,9 @@ export function alertSamples(alerts: InspectedAlerts, nowMs: number): AlertsSamp
   const urgency = ({ rule }: Alert): number => URGENCY.indexOf(rule.severity);
   const active = [...alerts.active()].sort((one, other) => urgency(one) - urgency(other));
   return {
-    active: partOf(active, MOST_ACTIVE, sampleOf),
-    recent: partOf([...alerts.recent()].reverse(), MOST_RECENT, sampleOf),
-    rules: partOf(alerts.rules(), MOST_RULES, ruleOf),
+    active: partOf(active, MAX_ACTIVE, sampleOf),
+    recent: partOf([...alerts.recent()].reverse(), MAX_RECENT, sampleOf),
+    rules: partOf(alerts.rules(), MAX_RULES, ruleOf),
   };
 }
 
@@ -31,7 +31,7 @@ function ruleOf({ readings, rule }: RuleReport): RuleSample {
   const phase = (reading: RuleReading): number => PHASES.indexOf(reading.phase);
   const sorted = [...readings].sort((one, other) => phase(one) - phase(other));
   const toSample = ({ of, value }: RuleReading) => ({ of: of && shortName(of), value });
-  return { ...textOf(rule), readings: partOf(sorted, MOST_READINGS, toSample) };
+  return { ...textOf(rule), readings: partOf(sorted, MAX_READINGS, toSample) };
 }
 
 function textOf({ advice, metric, name, severity, threshold, when }: AlertRule): RuleText {

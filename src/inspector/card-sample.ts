@@ -6,11 +6,16 @@ import { partOf, short, shortName } from './part.ts';
 
 type Words = Pick<CardSample, 'level' | 'title' | 'text' | 'todo'>;
 
-const MOST_CARDS = 20;
-const MOST_ENDED = 3;
+const MAX_CARDS = 20;
+const MAX_ENDED = 3;
 const LEVELS: Readonly<Record<EngineTaskReport['state'], CardSample['level']>> = {
-  ...{ pending: 'good', running: 'good', completed: 'good', retrying: 'warn', failed: 'bad' },
-  ...{ paused: 'unknown', cancelled: 'unknown' },
+  pending: 'good',
+  running: 'good',
+  completed: 'good',
+  retrying: 'warn',
+  failed: 'bad',
+  paused: 'unknown',
+  cancelled: 'unknown',
 };
 const RANKS = { bad: 0, warn: 1, good: 2, unknown: 2 };
 
@@ -22,12 +27,12 @@ export function cardSamples(
 ): Part<CardSample> | undefined {
   const latest = [...tasks].reverse().sort((one, other) => other.updatedAt - one.updatedAt);
   const open = latest.filter((task) => !hasEnded(task));
-  const ended = latest.filter(hasEnded).slice(0, MOST_ENDED);
+  const ended = latest.filter(hasEnded).slice(0, MAX_ENDED);
   const cards = [
     ...checks.map((check) => checkCard(check, wallMs)),
     ...[...open, ...ended].map((task) => taskCard(task, wallMs)),
   ].sort((one, other) => RANKS[one.level] - RANKS[other.level]);
-  return cards.length === 0 ? undefined : partOf(cards, MOST_CARDS, (card) => card);
+  return cards.length === 0 ? undefined : partOf(cards, MAX_CARDS, (card) => card);
 }
 
 function hasEnded({ state }: EngineTaskReport): boolean {

@@ -7,7 +7,7 @@ import type { ConflictSample, Part } from './messages.ts';
 import type { InspectedConflicts } from './options.ts';
 import { messageOf } from './part.ts';
 
-const MOST_CONFLICTS = 20;
+const MAX_CONFLICTS = 20;
 const PAUSE_MS = 2000;
 /** The pause, as a multiple of the time that the last reading took. */
 const PAUSE_TIMES = 50;
@@ -71,7 +71,7 @@ export class ConflictReader {
         for await (const stored of store.list({ isOpen: true }, wait)) {
           found++;
           const sorted = [...latest, stored].sort((one, other) => other.openedAt - one.openedAt);
-          latest = sorted.slice(0, MOST_CONFLICTS);
+          latest = sorted.slice(0, MAX_CONFLICTS);
         }
       } catch (error) {
         // A conflict that cannot be decoded ends the list, after all others.

@@ -4,7 +4,7 @@ import type { StoredConflict } from '../sync/index.ts';
 import type { ConflictSample } from './messages.ts';
 import { short, shortName } from './part.ts';
 
-const MOST_TEXT = 300;
+const MAX_TEXT = 300;
 
 type Side = Pick<StoredConflict<unknown>['conflict']['source'], 'content' | 'deleted'>;
 
@@ -38,13 +38,13 @@ function textsOf(sides: readonly Side[]): readonly string[] {
   const isWhole = [0, names?.size].includes(differing.length);
   return sides.map(({ content, deleted }) => {
     if (deleted) return 'deleted';
-    if (isWhole || !isPlainObject(content)) return short(textOf(content), MOST_TEXT);
+    if (isWhole || !isPlainObject(content)) return short(textOf(content), MAX_TEXT);
     const parts = differing.flatMap((name) => {
       return Object.hasOwn(content, name)
         ? [`${JSON.stringify(name)}:${textOf(content[name])}`]
         : [];
     });
-    return short(`{${[...parts, '…'].join(', ')}}`, MOST_TEXT);
+    return short(`{${[...parts, '…'].join(', ')}}`, MAX_TEXT);
   });
 }
 

@@ -56,7 +56,10 @@ export function createInspector(options: InspectorOptions): Inspector {
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const observer = new Observer(find, clock, (event, message) => streams.send(event, message));
   const reporter = new Reporter({
-    ...{ alerts, conflicts, sync, clock },
+    alerts,
+    conflicts,
+    sync,
+    clock,
     isWatched: () => !streams.isEmpty,
     publish: (report) => streams.send('report', report),
   });

@@ -80,7 +80,14 @@ export interface InspectorOptions {
 }
 
 const NAMES: readonly string[] = [
-  ...['nodes', 'access', 'members', 'sync', 'conflicts', 'alerts', 'actions', 'clock'],
+  'nodes',
+  'access',
+  'members',
+  'sync',
+  'conflicts',
+  'alerts',
+  'actions',
+  'clock',
 ];
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
 const MAX_TEXT = 1024;

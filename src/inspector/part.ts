@@ -1,8 +1,8 @@
 // Keeps messages short, however much there is to tell.
 import type { Part } from './messages.ts';
 
-const MOST_NAME = 80;
-const MOST_TEXT = 200;
+const MAX_NAME = 80;
+const MAX_TEXT = 200;
 /** JSON writes six bytes for each of them, and no page can show them. */
 const UNSEEN = /[\p{Cc}\p{Surrogate}]/gu;
 
@@ -11,14 +11,14 @@ export function partOf<T, S>(all: readonly T[], most: number, toSample: (one: T)
 }
 
 /** Cuts a text, and leaves out what is no character. */
-export function short(text: string, most: number = MOST_TEXT): string {
+export function short(text: string, most: number = MAX_TEXT): string {
   const isCut = text.length > most;
   return `${text.slice(0, most).replace(UNSEEN, ' ').trimEnd()}${isCut ? '…' : ''}`;
 }
 
 /** A name may be as long as a database or a host allows. */
 export function shortName(name: string): string {
-  return short(name, MOST_NAME);
+  return short(name, MAX_NAME);
 }
 
 export function messageOf(error: unknown): string {

@@ -3,11 +3,16 @@ import type { StreamReport } from '../monitor/index.ts';
 import type { Part, StreamSample } from './messages.ts';
 import { partOf, short, shortName } from './part.ts';
 
-const MOST_STREAMS = 40;
-const MOST_ERRORS = 3;
+const MAX_STREAMS = 40;
+const MAX_ERRORS = 3;
 /** What a person should see first. */
 const ORDER: readonly StreamSample['state'][] = [
-  ...(['stopped', 'failing', 'copying', 'syncing', 'current', 'paused'] as const),
+  'stopped',
+  'failing',
+  'copying',
+  'syncing',
+  'current',
+  'paused',
 ];
 
 /** Undefined if none is of that kind. */
@@ -20,11 +25,11 @@ export function streamSamples(
   };
   const own = streams.filter(({ kind }) => kind === wanted);
   const sorted = own.sort((one, other) => rank(one) - rank(other));
-  return own.length === 0 ? undefined : partOf(sorted, MOST_STREAMS, sampleOf);
+  return own.length === 0 ? undefined : partOf(sorted, MAX_STREAMS, sampleOf);
 }
 
 function sampleOf({ kind: _, peer, reason, recentErrors, ...known }: StreamReport): StreamSample {
-  const latest = recentErrors.slice(-MOST_ERRORS).reverse();
+  const latest = recentErrors.slice(-MAX_ERRORS).reverse();
   return {
     ...known,
     peer: shortName(peer),

@@ -29,7 +29,7 @@ export interface Unfinished {
 
 /** The fields of a change. Fields that are not listed here contain one number. */
 const [COMPARATOR, JOURNAL, NEXT, SEQUENCE, COMPACTED, REMOVED, ADDED, OLDER] = [
-  ...[1, 2, 3, 4, 5, 6, 7, 9],
+  1, 2, 3, 4, 5, 6, 7, 9,
 ];
 
 /** Returns an empty manifest if LevelDB will create the database or refuse the folder. */

@@ -146,12 +146,12 @@ export class ByteReader {
   }
 
   /**
-   * The number of items that follow, as a u32. Each takes at least `leastBytes`, so a number for
+   * The number of items that follow, as a u32. Each takes at least `minBytes`, so a number for
    * which too few bytes are left is refused.
    */
-  count(leastBytes: number): number {
+  count(minBytes: number): number {
     const count = this.u32();
-    if (count * leastBytes > this.remaining) throw frameError(`${count} items cannot follow`);
+    if (count * minBytes > this.remaining) throw frameError(`${count} items cannot follow`);
     return count;
   }
 

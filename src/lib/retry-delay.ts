@@ -5,14 +5,14 @@ export interface RetryDelays {
   /** The longest delay after the first failure, in ms. */
   readonly firstMs: number;
   /** No delay is longer, in ms. */
-  readonly mostMs: number;
+  readonly maxMs: number;
 }
 
 /** `failures` counts from 1. `random` is from 0 to 1. */
 export function retryDelayMs(
   failures: number,
-  { firstMs, mostMs }: RetryDelays,
+  { firstMs, maxMs }: RetryDelays,
   random: number,
 ): number {
-  return Math.ceil(random * Math.min(mostMs, firstMs * 2 ** Math.min(failures - 1, 30)));
+  return Math.ceil(random * Math.min(maxMs, firstMs * 2 ** Math.min(failures - 1, 30)));
 }

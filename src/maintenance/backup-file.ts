@@ -60,12 +60,17 @@ function storageOf(path: string, head: BackupHead, contentAt: number, bytes: num
   const log: LogStore = {
     supports: { durable: true, repair: false },
     load: async () => stored,
-    ...{ write: refuse, read: refuse, close },
+    write: refuse,
+    read: refuse,
+    close,
   };
   const snapshots: SnapshotStore = {
     latest: async () => ({ id, index, term, header, bytes }),
     read: (_id, fromByte = 0) => readFrom(path, contentAt + fromByte),
-    ...{ save: refuse, receive: refuse, prune: refuse, close },
+    save: refuse,
+    receive: refuse,
+    prune: refuse,
+    close,
   };
   return { log, snapshots, close };
 }

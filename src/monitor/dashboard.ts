@@ -49,13 +49,22 @@ const [WIDTH, HEIGHT, COLUMNS] = [6, 7, 4];
  */
 export function grafanaDashboard(): string {
   const dashboard = {
-    ...{ uid: 'coxswain', title: 'coxswain', tags: ['coxswain'], schemaVersion: 39 },
-    ...{ refresh: '10s', time: { from: 'now-1h', to: 'now' }, editable: true },
+    uid: 'coxswain',
+    title: 'coxswain',
+    tags: ['coxswain'],
+    schemaVersion: 39,
+    refresh: '10s',
+    time: { from: 'now-1h', to: 'now' },
+    editable: true,
     templating: {
       list: [
         { name: 'datasource', label: 'Prometheus', type: 'datasource', query: 'prometheus' },
         {
-          ...{ name: 'cluster', label: 'Cluster', type: 'query', datasource: SOURCE, refresh: 2 },
+          name: 'cluster',
+          label: 'Cluster',
+          type: 'query',
+          datasource: SOURCE,
+          refresh: 2,
           query: { query: 'label_values(coxswain_term, cluster_name)', refId: 'cluster' },
         },
       ],
@@ -79,7 +88,11 @@ function panel(
 function leaderPanel(): object {
   const expr = 'max by (member) (coxswain_role{cluster_name="$cluster", role="leader"}) == 1';
   return {
-    ...{ id: 1, type: 'stat', title: 'Leader', datasource: SOURCE, gridPos: placeOf(0) },
+    id: 1,
+    type: 'stat',
+    title: 'Leader',
+    datasource: SOURCE,
+    gridPos: placeOf(0),
     description: 'The member that leads. During an election there is none.',
     options: { textMode: 'name', colorMode: 'none', reduceOptions: { calcs: ['lastNotNull'] } },
     fieldConfig: { defaults: { noValue: 'none' }, overrides: [] },
@@ -94,7 +107,11 @@ function graph(panel: Panel, at: number): object {
     return targetOf(expr, [legend, name].join(' ').trim(), 'AB'[number] ?? 'C');
   });
   return {
-    ...{ id: at + 1, type: 'timeseries', title, datasource: SOURCE, gridPos: placeOf(at) },
+    id: at + 1,
+    type: 'timeseries',
+    title,
+    datasource: SOURCE,
+    gridPos: placeOf(at),
     description: helpOf(`coxswain_${metric}`),
     // A gap is a gap: 0 would mean something else.
     fieldConfig: {

@@ -32,7 +32,9 @@ function metricsOf(snapshot: MetricsSnapshot): readonly Metric[] {
     snapshot;
   const labels = { cluster_name: cluster, member };
   const each = (name: string, help: string, all: readonly string[], now: string): Metric => ({
-    ...{ name: `coxswain_${name}`, type: 'gauge' as const, help },
+    name: `coxswain_${name}`,
+    type: 'gauge' as const,
+    help,
     samples: all.map((value) => {
       return { labels: { ...labels, [name]: value }, value: Number(value === now) };
     }),

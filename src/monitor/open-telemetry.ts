@@ -134,7 +134,10 @@ function histogramOf(value: HistogramSnapshot, divisor: number): HistogramValue 
   // Here, each bucket has only its own samples, and the last one all above the last bound.
   const own = [...counts, count].map((each, at) => each - (counts[at - 1] ?? 0));
   return {
-    ...{ count, sum: sum / divisor, min: min / divisor, max: max / divisor },
+    count,
+    sum: sum / divisor,
+    min: min / divisor,
+    max: max / divisor,
     buckets: { boundaries: [...bounds], counts: own },
   };
 }

@@ -16,7 +16,7 @@ const SHORT_UNITS = 24;
 /** Longer text is not written before its bytes are counted. */
 const GUESSED_UNITS = 1024;
 /** The most bytes that UTF-8 takes for one unit of a string. */
-const MOST_UNIT_BYTES = 3;
+const MAX_UNIT_BYTES = 3;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export class MsgpackWriter {
@@ -161,7 +161,7 @@ export class MsgpackWriter {
    * nothing and returns false if that is wrong.
    */
   #ascii(text: string): boolean {
-    this.#need(MOST_UNIT_BYTES * text.length + SMALL_BYTES);
+    this.#need(MAX_UNIT_BYTES * text.length + SMALL_BYTES);
     const before = this.#at;
     this.#textHead(text.length);
     const written = this.#target.write(text, this.#at);

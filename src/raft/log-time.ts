@@ -43,6 +43,6 @@ function correctionAt({ clocks }: RaftState, time: LogTime, nowMs: number): numb
   const { beganAtMs, beganMs, correctedAtMs, correctionMs } = time;
   if (clocks === undefined) return correctionMs;
   const behindMs = wallAt(clocks, nowMs) - (beganMs + (nowMs - beganAtMs) + correctionMs);
-  const mostMs = (nowMs - correctedAtMs) * MAX_CORRECTION;
-  return correctionMs + Math.min(Math.max(behindMs, -mostMs), mostMs);
+  const maxMs = (nowMs - correctedAtMs) * MAX_CORRECTION;
+  return correctionMs + Math.min(Math.max(behindMs, -maxMs), maxMs);
 }

@@ -34,7 +34,7 @@ export type SketchDifference =
   | { readonly ok: false };
 
 const DEFAULT_SIZE = 4096;
-const MOST_SIZE = 2 ** 20;
+const MAX_SIZE = 2 ** 20;
 
 const HASH: Rule = {
   accepted: 'a bigint from 0 to 2^64 - 1',
@@ -44,7 +44,7 @@ const SKETCH: Rule = {
   accepted: 'a RatelessSketch',
   accepts: (value) => value instanceof RatelessSketch,
 };
-const RULES = { seed: HASH, size: wholeNumber(1, MOST_SIZE) };
+const RULES = { seed: HASH, size: wholeNumber(1, MAX_SIZE) };
 
 export class RatelessSketch {
   readonly size: number;

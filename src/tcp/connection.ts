@@ -62,7 +62,7 @@ export class Connection {
   #state: State = 'handshake';
   /** Empty until its hello has arrived. */
   #peer: MemberId = '';
-  #mostBytes = 0;
+  #maxBytes = 0;
   #heardMs: number;
   #cancelLook: Cancel;
   #reason: string | undefined;
@@ -102,7 +102,7 @@ export class Connection {
   send(parts: readonly Uint8Array[], lane: Lane): boolean {
     let bytes = 0;
     for (const part of parts) bytes += part.length;
-    if (this.#state !== 'open' || bytes > this.#mostBytes) return false;
+    if (this.#state !== 'open' || bytes > this.#maxBytes) return false;
     return this.#writer.send(lane, { parts, bytes });
   }
 
@@ -158,7 +158,7 @@ export class Connection {
     const refusal = this.#hooks.refuse(hello);
     if (refusal !== undefined) return this.#refuse(refusal);
     this.#peer = hello.from;
-    this.#mostBytes = Math.min(self.maxFrameBytes, hello.maxFrameBytes);
+    this.#maxBytes = Math.min(self.maxFrameBytes, hello.maxFrameBytes);
     if (this.#dialled === undefined) this.#sendHello(hello.from);
     this.#state = 'choosing';
     if (self.from > hello.from) return;

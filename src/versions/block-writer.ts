@@ -4,7 +4,7 @@ import { writeUtf8 } from '../lib/encodings.ts';
 
 const FIRST_BYTES = 2048;
 /** A writer that has written more than this gives the memory back. */
-const MOST_KEPT_BYTES = 1024 * 1024;
+const MAX_KEPT_BYTES = 1024 * 1024;
 /** Of the longest number. */
 const NUMBER_BYTES = 8;
 const HALF_PAIR = /\p{Surrogate}/u;
@@ -25,7 +25,7 @@ export class BlockWriter {
    * collect garbage much more often.
    */
   begin(room: number): void {
-    if (this.#target.length > MOST_KEPT_BYTES) this.#target = new Uint8Array(FIRST_BYTES);
+    if (this.#target.length > MAX_KEPT_BYTES) this.#target = new Uint8Array(FIRST_BYTES);
     this.#at = room;
     this.#known.clear();
   }

@@ -9,10 +9,19 @@ type Name = keyof ChannelMessages;
 type Heard = { [N in Name]?: ChannelMessages[N][] };
 
 const names = Object.keys({
-  ...{ 'coxswain:role': 0, 'coxswain:leader': 0, 'coxswain:members': 0, 'coxswain:commit': 0 },
-  ...{ 'coxswain:fault': 0, 'coxswain:closed': 0, 'coxswain:apply': 0 },
-  ...{ 'coxswain:snapshot': 0, 'coxswain:stall': 0, 'coxswain:divergence': 0 },
-  ...{ 'coxswain:store-write': 0, 'coxswain:send': 0, 'coxswain:receive': 0 },
+  'coxswain:role': 0,
+  'coxswain:leader': 0,
+  'coxswain:members': 0,
+  'coxswain:commit': 0,
+  'coxswain:fault': 0,
+  'coxswain:closed': 0,
+  'coxswain:apply': 0,
+  'coxswain:snapshot': 0,
+  'coxswain:stall': 0,
+  'coxswain:divergence': 0,
+  'coxswain:store-write': 0,
+  'coxswain:send': 0,
+  'coxswain:receive': 0,
 } satisfies Record<Name, 0>) as Name[];
 
 const undo: (() => void)[] = [];
@@ -62,7 +71,10 @@ describe('the diagnostics channels', () => {
     expect(heard['coxswain:store-write']?.some(({ entries }) => entries > 0)).toBe(true);
     expect(heard['coxswain:send']).toContainEqual({
       ...from,
-      ...{ to: 'b', lane: 'control', bytes, accepted: true },
+      to: 'b',
+      lane: 'control',
+      bytes,
+      accepted: true,
     });
     expect(heard['coxswain:receive']).toContainEqual({ ...from, from: 'b', bytes });
     const sent = heard['coxswain:send']?.filter(({ accepted }) => accepted);

@@ -65,7 +65,9 @@ describe('a part that a later release adds', () => {
     await world.clock.until(() => world.node('b').status().leader !== undefined);
     const early = world.value(office.propose({ id: '1' }));
     await expect(early).rejects.toMatchObject({
-      ...{ code: 'ERR_VERSION_UNSUPPORTED', outcome: 'not-applied', retryable: true },
+      code: 'ERR_VERSION_UNSUPPORTED',
+      outcome: 'not-applied',
+      retryable: true,
     });
     for (const id of 'ca') await run(id, later());
     const versions = () => [...'abc'].map((id) => world.node(id).status().machineVersion);

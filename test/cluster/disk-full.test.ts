@@ -44,8 +44,11 @@ describe('a leader whose disk is almost full', () => {
     );
     const begunMs = world.clock.now();
     const calls = [
-      ...[leader.propose('x'), other.propose('x'), session.propose('x')],
-      ...[leader.openSession(), other.openSession()],
+      leader.propose('x'),
+      other.propose('x'),
+      session.propose('x'),
+      leader.openSession(),
+      other.openSession(),
     ];
     const results = await Promise.all(calls.map((call) => world.settled<unknown>(call)));
     for (const result of results) expect(result).toMatchObject({ reason: { ...refused, message } });

@@ -165,7 +165,9 @@ describe('the network', () => {
     const warned: string[] = [];
     const quiet = () => undefined;
     const logger = {
-      ...{ debug: quiet, info: quiet, error: quiet },
+      debug: quiet,
+      info: quiet,
+      error: quiet,
       warn: (_fields: object, message: string) => void warned.push(message),
     };
     const { cluster, clock, leader, value } = await start({ logger });

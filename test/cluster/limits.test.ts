@@ -83,8 +83,16 @@ describe('refusals', () => {
   test('an unknown consistency is refused, and the error lists those that exist', async () => {
     const { cluster } = await start();
     const refused = [
-      ...['sometimes', 3, null, {}, { maxStalenessMs: 1, atLeastIndex: 1 }, { maxStalenessMs: -1 }],
-      ...[{ maxStalenessMs: 1.5 }, { atLeastIndex: '3' }, { atMostIndex: 3 }, []],
+      'sometimes',
+      3,
+      null,
+      {},
+      { maxStalenessMs: 1, atLeastIndex: 1 },
+      { maxStalenessMs: -1 },
+      { maxStalenessMs: 1.5 },
+      { atLeastIndex: '3' },
+      { atMostIndex: 3 },
+      [],
     ];
     for (const consistency of refused) {
       const read = cluster.node('a').read(undefined, { consistency: consistency as never });

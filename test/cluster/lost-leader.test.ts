@@ -12,7 +12,9 @@ async function replaceLeader(seed: number, isClosed: boolean): Promise<number> {
     const inner = world.network.transport(id);
     const reachability = () =>
       [...'abc'].map((peer) => ({
-        ...{ id: peer, address: peer, fault: undefined },
+        id: peer,
+        address: peer,
+        fault: undefined,
         connected: !(isClosed && gone.has(peer)),
       }));
     const transport = {

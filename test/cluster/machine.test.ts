@@ -71,8 +71,12 @@ describe('an asynchronous state machine', () => {
     const { clock } = world;
     const machine = Object.assign(new Recorder(), { apply: () => new Promise<number>(() => {}) });
     const limits = {
-      ...{ maxQueuedProposals: 100, maxQueuedBytes: 100_000, maxUncommittedBytes: 100_000 },
-      ...{ memoryWindowBytes: 100_000, maxCommandBytes: 10_000, maxApplyLagBytes: 100_000 },
+      maxQueuedProposals: 100,
+      maxQueuedBytes: 100_000,
+      maxUncommittedBytes: 100_000,
+      memoryWindowBytes: 100_000,
+      maxCommandBytes: 10_000,
+      maxApplyLagBytes: 100_000,
     };
     const node = await world.open('a', { stateMachine: machine, limits, requestTimeoutMs: 100 });
     await world.elect('a');

@@ -81,7 +81,10 @@ describe('elections', () => {
   test('of a single voter are counted as a pre-vote and an election', async () => {
     await start('a');
     expect(metrics('a').counters).toMatchObject({
-      ...{ preVotesBegun: 1, electionsBegun: 1, electionsWon: 1, electionsLost: 0 },
+      preVotesBegun: 1,
+      electionsBegun: 1,
+      electionsWon: 1,
+      electionsLost: 0,
     });
   });
 
@@ -138,7 +141,8 @@ describe('entries', () => {
     const calls = ['x'.repeat(200), 'one', 'two'].map((command) => leader.propose(command));
     await world.settled(Promise.allSettled(calls));
     expect(metrics('a').counters).toMatchObject({
-      ...{ proposalsBegun: 3, proposalsAnswered: 1 },
+      proposalsBegun: 3,
+      proposalsAnswered: 1,
       proposalsFailed: { ERR_COMMAND_TOO_LARGE: 1, ERR_QUEUE_FULL: 1 },
     });
   });
@@ -232,7 +236,11 @@ describe('latencies', () => {
     await world.settled(leader.read(undefined, late));
     const { counters, histograms } = leader.metrics();
     expect(counters.readsBegun).toEqual({
-      ...{ linearizable: 1, lease: 1, local: 1, maxStalenessMs: 1, atLeastIndex: 2 },
+      linearizable: 1,
+      lease: 1,
+      local: 1,
+      maxStalenessMs: 1,
+      atLeastIndex: 2,
     });
     expect(counters.readsAnswered).toEqual({ index: 1, lease: 1, fresh: 1, awaited: 1, local: 1 });
     expect(counters.readsFailed).toEqual({ ERR_TIMEOUT: 1 });
@@ -270,14 +278,20 @@ describe('health', () => {
     await world.clock.advance(200);
     const { health, resources } = metrics('a');
     expect(health).toEqual({
-      ...{ node: 'ok', reasons: [] },
+      node: 'ok',
+      reasons: [],
       cluster: {
-        ...{ hasLeader: true, voters: 5, votersHeard: 5, votersInSync: 5 },
-        ...{ canCommit: true, faultTolerance: 2 },
+        hasLeader: true,
+        voters: 5,
+        votersHeard: 5,
+        votersInSync: 5,
+        canCommit: true,
+        faultTolerance: 2,
       },
     });
     expect(metrics('b').health).toMatchObject({
-      ...{ node: 'ok', reasons: [] },
+      node: 'ok',
+      reasons: [],
       cluster: { hasLeader: true, canCommit: true, votersHeard: undefined },
     });
     expect(resources.residentBytes).toBeGreaterThan(resources.heapUsedBytes);
@@ -291,7 +305,8 @@ describe('health', () => {
     const { health, role } = metrics('a');
     expect(role).toBe('leader');
     expect(health).toMatchObject({
-      ...{ node: 'degraded', reasons: ['quorum-silent'] },
+      node: 'degraded',
+      reasons: ['quorum-silent'],
       cluster: { hasLeader: true, canCommit: false, votersHeard: 1, faultTolerance: 0 },
     });
     await world.clock.advance(1000);
@@ -300,7 +315,8 @@ describe('health', () => {
     });
     const next = ['b', 'c'].map(metrics).find(({ role: each }) => each === 'leader');
     expect(next?.health).toMatchObject({
-      ...{ node: 'ok', cluster: { votersHeard: 2, faultTolerance: 0, canCommit: true } },
+      node: 'ok',
+      cluster: { votersHeard: 2, faultTolerance: 0, canCommit: true },
     });
   });
 

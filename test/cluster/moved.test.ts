@@ -19,7 +19,9 @@ const wanted = new Map<string, readonly string[]>();
 function listening(id: string): Transport {
   const inner = world.network.transport(id);
   return {
-    ...{ supports: inner.supports, open: inner.open.bind(inner), send: inner.send.bind(inner) },
+    supports: inner.supports,
+    open: inner.open.bind(inner),
+    send: inner.send.bind(inner),
     close: () => inner.close(),
     setPeers: (peers) => {
       const c = peers.find((peer) => peer.id === 'c');
@@ -33,7 +35,9 @@ async function open(id: string, place: string, named = place): Promise<Node> {
   const storage = storages.get(id) ?? new MemoryStorage();
   storages.set(id, storage);
   return world.open(id, {
-    ...{ address: `${id}${place}`, bootstrap: places('abc', named), storage },
+    address: `${id}${place}`,
+    bootstrap: places('abc', named),
+    storage,
     transport: listening(id),
   });
 }

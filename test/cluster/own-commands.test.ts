@@ -23,7 +23,9 @@ async function restartWith(
   const machines = left.slice(3);
   const cluster = await createMemoryCluster({
     stateMachine: () => left.shift() as KvMachine,
-    ...{ clock, verifyEveryEntries: 10, snapshot: { keepEntries: 0 } },
+    clock,
+    verifyEveryEntries: 10,
+    snapshot: { keepEntries: 0 },
   });
   close = async () => {
     const closed = cluster.close();

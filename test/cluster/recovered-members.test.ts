@@ -13,7 +13,9 @@ afterEach(async () => {
 
 /** These tests take long, and need few heartbeats. */
 const SLOW = {
-  ...{ heartbeatMs: 200, electionTimeoutMs: [1000, 1500], checkInvariants: false },
+  heartbeatMs: 200,
+  electionTimeoutMs: [1000, 1500],
+  checkInvariants: false,
 } as const;
 const TWENTY = Array.from({ length: 20 }, (_, at) => `${at}`);
 const at = (id: string) => ({ id, address: id });

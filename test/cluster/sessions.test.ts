@@ -124,7 +124,7 @@ describe('a command of a session', () => {
   test('that arrives after its session has expired is not applied', async () => {
     let delayMs = 0;
     await start((id) => ({
-      ...{ sessions: { idleMs: 500 } },
+      sessions: { idleMs: 500 },
       transport: slowEntries(world.network.transport(id), world.clock, (to) =>
         id === 'c' && to === 'a' ? delayMs : 0,
       ),

@@ -16,8 +16,12 @@ async function play(storm: Storm): Promise<void> {
   expect(wrong).toBeUndefined();
   const some = expect.any(Number);
   expect(storm.events).toMatchObject({
-    ...{ restore: 1, 'eu: kill the leader': some, 'us: kill the leader': some, pause: some },
-    ...{ 'cut between the sites': some, 'cut inside of a site': some },
+    restore: 1,
+    'eu: kill the leader': some,
+    'us: kill the leader': some,
+    pause: some,
+    'cut between the sites': some,
+    'cut inside of a site': some,
   });
   expect(storm.ledger.conflicts, 'writes that were in a conflict').toBeGreaterThan(10);
   expect(storm.checks, 'comparisons of the sites').toBeGreaterThan(10);

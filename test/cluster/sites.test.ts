@@ -131,8 +131,13 @@ test('a site and an observer leave a member that answers but has lost its cluste
   const asked = lines.asked.filter(({ to }) => to === 'eu').at(-1)?.address ?? '';
   const [lost = '', other = ''] = [asked.slice(-1), eu.ids.find((id) => !asked.endsWith(id))];
   const observer = new SyncObserver({
-    ...{ name: 'edge', source: 'eu', addresses: [asked, `eu/${other}`], namespace: 'shop' },
-    ...{ carrier: lines.carrier('edge'), clock, random: () => 0.5 },
+    name: 'edge',
+    source: 'eu',
+    addresses: [asked, `eu/${other}`],
+    namespace: 'shop',
+    carrier: lines.carrier('edge'),
+    clock,
+    random: () => 0.5,
   });
   await value(observer.start());
   eu.isolate(lost);

@@ -36,20 +36,35 @@ describe('the trace of a cluster', () => {
     const lines = await lively();
     expect(named(lines, 'InitState').map(({ nid }) => nid)).toEqual(['a', 'b', 'c']);
     expect(lines[0]).toEqual({
-      ...{ name: 'InitState', nid: 'a', role: 'StateFollower', log: 1 },
+      name: 'InitState',
+      nid: 'a',
+      role: 'StateFollower',
+      log: 1,
       state: { term: 1, vote: '0', commit: 1 },
       conf: [['a', 'b', 'c'], []],
     });
     const seen = new Set(lines.map(({ name }) => name));
     const expected: TraceName[] = [
-      ...(['BecomeFollower', 'BecomePreCandidate', 'BecomeCandidate', 'BecomeLeader'] as const),
-      ...(['Replicate', 'Commit', 'ChangeConf', 'ApplyConfChange'] as const),
-      ...(['SendAppendEntriesRequest', 'ReceiveAppendEntriesRequest'] as const),
-      ...(['SendAppendEntriesResponse', 'ReceiveAppendEntriesResponse'] as const),
-      ...(['SendRequestVoteRequest', 'ReceiveRequestVoteRequest'] as const),
-      ...(['SendRequestVoteResponse', 'ReceiveRequestVoteResponse'] as const),
-      ...(['SendPreVoteRequest', 'ReceivePreVoteResponse'] as const),
-      ...(['PersistStart', 'PersistDone'] as const),
+      'BecomeFollower',
+      'BecomePreCandidate',
+      'BecomeCandidate',
+      'BecomeLeader',
+      'Replicate',
+      'Commit',
+      'ChangeConf',
+      'ApplyConfChange',
+      'SendAppendEntriesRequest',
+      'ReceiveAppendEntriesRequest',
+      'SendAppendEntriesResponse',
+      'ReceiveAppendEntriesResponse',
+      'SendRequestVoteRequest',
+      'ReceiveRequestVoteRequest',
+      'SendRequestVoteResponse',
+      'ReceiveRequestVoteResponse',
+      'SendPreVoteRequest',
+      'ReceivePreVoteResponse',
+      'PersistStart',
+      'PersistDone',
     ];
     expect(expected.filter((name) => !seen.has(name))).toEqual([]);
   });
@@ -138,7 +153,9 @@ test('a trace function that throws is logged once, and does no harm', async () =
   const logged: object[] = [];
   const silent = () => undefined;
   const logger = {
-    ...{ debug: silent, info: silent, warn: silent },
+    debug: silent,
+    info: silent,
+    warn: silent,
     error: (fields: object) => void logged.push(fields),
   };
   const broken = new Error('full');

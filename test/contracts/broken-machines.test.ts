@@ -64,7 +64,8 @@ class Stock implements StateMachine<Delivery, number | string, string, number> {
 const articles = ['oar', 'käse', 'rope'];
 const samples = {
   commands: Array.from({ length: 12 }, (_, at) => ({
-    ...{ article: articles[at % 3] ?? '', count: at + 1 },
+    article: articles[at % 3] ?? '',
+    count: at + 1,
     ...(at % 4 === 0 && { keepMs: 500 * at }),
   })),
   queries: articles,

@@ -56,7 +56,9 @@ describe.skipIf(server === undefined)('a DualWriter', () => {
     const sync = await pair.sync(['c']);
     const differences: ReadDifference[] = [];
     const writer = new DualWriter({
-      ...{ ...databases, sync, mode: 'shadow' },
+      ...databases,
+      sync,
+      mode: 'shadow',
       onDifference: (difference) => differences.push(difference),
     });
     await writer.write(add('c'));

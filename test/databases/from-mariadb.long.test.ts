@@ -46,7 +46,7 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables from 
       delete from users where id between 20 and 998; update users set name = null where id = 999`);
     await sync.caughtUp();
     const expected = await shop.query({
-      ...{ sql: "select concat('(', id, ',', part, ',', ifnull(name, ''), ')') from users" },
+      sql: "select concat('(', id, ',', part, ',', ifnull(name, ''), ')') from users",
       rowsAsArray: true,
     });
     expect(await rows('select * from users')).toHaveLength(21);
@@ -113,9 +113,16 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables from 
       await pair.to.query({ text, rowMode: 'array', types: { getTypeParser: () => String } })
     ).rows;
     expect(row).toEqual([
-      ...['18446744073709551615', '123456789012345678901234567890.0123456789', '0.1'],
-      ...['1.7976931348623157e+308', '00ff5c27', '2024-02-29 23:59:59.999999'],
-      ...['2024-03-01 00:00:00.123', '12345678901234567890', 'y', '😀 \\ \' "'],
+      '18446744073709551615',
+      '123456789012345678901234567890.0123456789',
+      '0.1',
+      '1.7976931348623157e+308',
+      '00ff5c27',
+      '2024-02-29 23:59:59.999999',
+      '2024-03-01 00:00:00.123',
+      '12345678901234567890',
+      'y',
+      '😀 \\ \' "',
     ]);
   });
 

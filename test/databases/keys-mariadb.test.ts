@@ -22,10 +22,17 @@ test.skipIf(mariadb === undefined)(
       (1, 1, '2024-01-01 10:00:00.120000', x'00ff', 0.1, 12345678901234567890.5, 'é');
     insert into u values ('2024-01-01 10:00:00.100000', 'a/b'), ('2024-01-01 10:00:00', '')`);
     const t = tableMap({
-      ...{ table: 't', namespace: 't', key: ['id'] },
+      table: 't',
+      namespace: 't',
+      key: ['id'],
       columns: {
-        ...{ id: 'int(11)', b: 'tinyint(1)', d: 'datetime(6)', x: 'varbinary(10)', f: 'double' },
-        ...{ n: 'decimal(30,10)', j: 'longtext' },
+        id: 'int(11)',
+        b: 'tinyint(1)',
+        d: 'datetime(6)',
+        x: 'varbinary(10)',
+        f: 'double',
+        n: 'decimal(30,10)',
+        j: 'longtext',
       },
     });
     const columns = { at: 'timestamptz', c: 'varchar(10)' };

@@ -155,7 +155,9 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     await client.set('4', { n: 4 });
     await sync.caughtUp();
     expect(await readRows(pair.to, 'typos', 'id::text', VALUE)).toEqual([
-      ...['1 {"n":1}', '2 {"n":2}', '4 {"n":4}'],
+      '1 {"n":1}',
+      '2 {"n":2}',
+      '4 {"n":4}',
     ]);
     expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 3 });
     const expected = ['no row has the key: "01"', 'no JSON object', 'invalid input syntax'];
@@ -176,9 +178,21 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
 
   test('brings values of every kind back to another database as they were', async () => {
     const columns = {
-      ...{ a: 'text', b: 'numeric', big: 'bigint', price: 'numeric', ratio: 'double precision' },
-      ...{ open: 'boolean', photo: 'bytea', at: 'timestamptz', data: 'jsonb', day: 'date' },
-      ...{ words: 'text[]', code: 'uuid', span: 'interval', small: 'real', count: 'smallint' },
+      a: 'text',
+      b: 'numeric',
+      big: 'bigint',
+      price: 'numeric',
+      ratio: 'double precision',
+      open: 'boolean',
+      photo: 'bytea',
+      at: 'timestamptz',
+      data: 'jsonb',
+      day: 'date',
+      words: 'text[]',
+      code: 'uuid',
+      span: 'interval',
+      small: 'real',
+      count: 'smallint',
     };
     const declared = Object.entries(columns).map(([name, type]) => `${name} ${type}`);
     await pair.both(`create table round (${declared}, primary key (a, b))`);

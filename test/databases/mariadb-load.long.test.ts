@@ -16,7 +16,10 @@ test.skipIf(server === undefined || mariadb === undefined)(
     const first = Array.from({ length: ROWS }, (_, at) => [at + 1, 0]);
     await pool.query('insert into counts values ?', [first]);
     const sync = await syncTables({
-      ...{ from: fromMysql2(pool), to: fromPg(pair.to), tables: ['counts'], pollMs: 1 },
+      from: fromMysql2(pool),
+      to: fromPg(pair.to),
+      tables: ['counts'],
+      pollMs: 1,
     });
     const write = async () => {
       const connection = await pool.getConnection();

@@ -7,7 +7,10 @@ import { openPair, type Pair, server } from '../support/databases/pair.ts';
 class WordIndex implements ChangeSink {
   readonly #titles = new Map<string, string>();
   #position: StreamPosition = {
-    ...{ fencingToken: 0, cursor: undefined, progress: undefined, rejected: 0 },
+    fencingToken: 0,
+    cursor: undefined,
+    progress: undefined,
+    rejected: 0,
   };
 
   find(word: string): readonly string[] {

@@ -113,7 +113,9 @@ describe.skipIf(programs === undefined)('a ReadWriteRouter with a standby', () =
     await first.stop();
     expect(await router.read(countRows, { token })).toBe(count);
     await expect(router.write(addRow)).rejects.toMatchObject({
-      ...{ code: 'ERR_DATABASE', outcome: 'not-applied', retryable: true },
+      code: 'ERR_DATABASE',
+      outcome: 'not-applied',
+      retryable: true,
       message: expect.stringContaining(`127.0.0.1:${second.port}: it is a standby`),
     });
     await other.query('select pg_promote()');

@@ -41,8 +41,11 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ open }) => {
       },
     });
     const sync = await syncTables({
-      ...{ from: faulty(fromSqlite(from)), to: faulty(fromSqlite(to)), tables: ['busy'] },
-      ...{ pollMs: 1, clock: hasty },
+      from: faulty(fromSqlite(from)),
+      to: faulty(fromSqlite(to)),
+      tables: ['busy'],
+      pollMs: 1,
+      clock: hasty,
     });
     rate = 0.05;
     const move = from.prepare('update or replace busy set id = ?, u = ? where id = ?');

@@ -38,8 +38,11 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ name, open }) =
       from.exec('create table busy (id integer primary key, u int unique, v int)');
       to.exec('create table busy (id integer primary key, u int, v int)');
       const sync = await syncTables({
-        ...{ from: fromSqlite(from), to: fromSqlite(to), tables: ['busy'] },
-        ...{ name: 'busy', pollMs: 1 },
+        from: fromSqlite(from),
+        to: fromSqlite(to),
+        tables: ['busy'],
+        name: 'busy',
+        pollMs: 1,
       });
       const cwd = fileURLToPath(new URL('.', import.meta.url));
       const env = { ...process.env, DRIVER: name, FILE: folder.path('from.db') };

@@ -61,8 +61,15 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     const text = "select id, n, d, r, t, encode(b, 'hex'), at, x, o from sq_kinds order by id desc";
     expect(await postgresRows(text)).toEqual([
       [
-        ...['9223372036854775807', '-9007199254740993', '12.5', '0.30000000000000004', '\\x41'],
-        ...['00ff5c27', '2024-02-29 23:59:59', '5', 't'],
+        '9223372036854775807',
+        '-9007199254740993',
+        '12.5',
+        '0.30000000000000004',
+        '\\x41',
+        '00ff5c27',
+        '2024-02-29 23:59:59',
+        '5',
+        't',
       ],
       ['3', '3', ...Array(7).fill(null)],
       ['1', null, '7', '1.7976931348623157e+308', '007', '615c62', '1999', 'five', 'f'],
@@ -96,9 +103,16 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     const texts = columns.map((column) => `quote(${column}) as ${column}`).join();
     expect(all(`select ${texts}, strftime('%s', at) as s from pg_kinds order by id desc`)).toEqual([
       [
-        ...['9223372036854775807', "'123456789012345678901234567890.0100'"],
-        ...[expect.any(String), "X'00FF5C27'", "'2024-02-29 23:59:59.123456+00:00'"],
-        ...['1', `'{"a": 12345678901234567890}'`, "'\\x41'", "'{a,NULL}'", '1709251199'],
+        '9223372036854775807',
+        "'123456789012345678901234567890.0100'",
+        expect.any(String),
+        "X'00FF5C27'",
+        "'2024-02-29 23:59:59.123456+00:00'",
+        '1',
+        `'{"a": 12345678901234567890}'`,
+        "'\\x41'",
+        "'{a,NULL}'",
+        '1709251199',
       ],
       ['1', "'NaN'", "'NaN'", "X''", "'infinity'", 'NULL', "'null'", "''", "'{}'", null],
     ]);

@@ -60,9 +60,19 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
 
   test('writes values of every kind as JSON', async () => {
     const columns = {
-      ...{ a: 'text', b: 'numeric', big: 'bigint', price: 'numeric', ratio: 'double precision' },
-      ...{ open: 'boolean', photo: 'bytea', at: 'timestamptz', data: 'jsonb', day: 'date' },
-      ...{ words: 'text[]', code: 'uuid', span: 'interval' },
+      a: 'text',
+      b: 'numeric',
+      big: 'bigint',
+      price: 'numeric',
+      ratio: 'double precision',
+      open: 'boolean',
+      photo: 'bytea',
+      at: 'timestamptz',
+      data: 'jsonb',
+      day: 'date',
+      words: 'text[]',
+      code: 'uuid',
+      span: 'interval',
     };
     const declared = Object.entries(columns).map(([name, type]) => `${name} ${type}`);
     await pair.from.query(`create table kinds (${declared}, primary key (a, b))`);
@@ -83,19 +93,43 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     for await (const { content, key } of client.list()) found.set(key, content);
     expect(Object.fromEntries(found)).toEqual({
       '/1.5': {
-        ...{ big: '9223372036854775807', open: true, photo: 'AP8n', ratio: 0.1 },
-        ...{ price: '1234567890123456789012345678901234567890.000100', day: '2024-02-29' },
-        ...{ at: '2024-02-29 23:59:59.999999+00', data: { a: 'é', b: [1, null] } },
-        ...{ words: '{a,NULL,"x,y"}', code: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' },
+        big: '9223372036854775807',
+        open: true,
+        photo: 'AP8n',
+        ratio: 0.1,
+        price: '1234567890123456789012345678901234567890.000100',
+        day: '2024-02-29',
+        at: '2024-02-29 23:59:59.999999+00',
+        data: { a: 'é', b: [1, null] },
+        words: '{a,NULL,"x,y"}',
+        code: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11',
         span: '1 mon 2 days',
       },
       'a%2Fb%25/-2': {
-        ...{ big: null, price: 'NaN', ratio: '-Infinity', open: null, photo: null, at: 'infinity' },
-        ...{ data: null, day: null, words: null, code: null, span: null },
+        big: null,
+        price: 'NaN',
+        ratio: '-Infinity',
+        open: null,
+        photo: null,
+        at: 'infinity',
+        data: null,
+        day: null,
+        words: null,
+        code: null,
+        span: null,
       },
       '日本%2F/0': {
-        ...{ big: '1', price: '1.0', ratio: 1e300, open: false, photo: '', data: 5, words: '{}' },
-        ...{ at: '0044-03-15 00:00:00+00 BC', day: '-infinity', code: null, span: null },
+        big: '1',
+        price: '1.0',
+        ratio: 1e300,
+        open: false,
+        photo: '',
+        data: 5,
+        words: '{}',
+        at: '0044-03-15 00:00:00+00 BC',
+        day: '-infinity',
+        code: null,
+        span: null,
       },
     });
     // The same row, although its key is written in another way.

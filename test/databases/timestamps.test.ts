@@ -2,7 +2,7 @@
 import { fromPg, type SqlDatabase } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { IncrementalSource } from '../../src/databases/postgres/incremental-source.ts';
+import { PostgresTimestampSource } from '../../src/databases/postgres/timestamp-source.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
@@ -64,7 +64,12 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
       },
     };
     const tables = readTableOptions(['long_round']);
-    const source = new IncrementalSource({ database, tables, overlapMs: 0, logger: silentLogger });
+    const source = new PostgresTimestampSource({
+      database,
+      tables,
+      overlapMs: 0,
+      logger: silentLogger,
+    });
     const { signal } = new AbortController();
     await source.describe(signal);
     await source.open(undefined, 'test', signal);

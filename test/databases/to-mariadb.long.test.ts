@@ -44,11 +44,9 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     await sync.caughtUp();
     const left = "select id, concat(part, '.'), name from users order by id, name";
     expect(await rows(left)).toEqual([
-      ...[
-        [0, 'a .', null],
-        [0, 'a.', 'n0'],
-        [0, 'A.', 'other'],
-      ],
+      [0, 'a .', null],
+      [0, 'a.', 'n0'],
+      [0, 'A.', 'other'],
       [5009, 'a.', 'n9'],
     ]);
     await pair.from.query("truncate users; insert into users values (7, 'x', 'new')");
@@ -77,12 +75,10 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
       update mail set email = case id when 1 then 'b' else 'a' end where id < 3`);
     await sync.caughtUp();
     expect(await rows('select * from mail order by id')).toEqual([
-      ...[
-        [1, 'b'],
-        [2, 'a'],
-        [3, 'c'],
-        [4, 'd'],
-      ],
+      [1, 'b'],
+      [2, 'a'],
+      [3, 'c'],
+      [4, 'd'],
     ]);
     expect(sync.status()).toMatchObject({ rejected: 0, errorCount: 0 });
   });
@@ -103,10 +99,18 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     const texts = columns.map((column) => `cast(${column} as char)`).join();
     expect(await rows(`select ${texts}, length(c) from kinds`)).toEqual([
       [
-        ...['18446744073709551615', '123456789012345678901234567890.0123456789', '0.1'],
-        ...['1.7976931348623157e308', '00FF5C27', '2024-02-29 23:59:59.999999', '1'],
-        ...['{"a": 12345678901234567890}', '😀 \\ \x01 \' " x'],
-        ...['00000000-0000-0000-0000-00000000000a', '{a,NULL}', 70_013],
+        '18446744073709551615',
+        '123456789012345678901234567890.0123456789',
+        '0.1',
+        '1.7976931348623157e308',
+        '00FF5C27',
+        '2024-02-29 23:59:59.999999',
+        '1',
+        '{"a": 12345678901234567890}',
+        '😀 \\ \x01 \' " x',
+        '00000000-0000-0000-0000-00000000000a',
+        '{a,NULL}',
+        70_013,
       ],
     ]);
   });

@@ -52,8 +52,10 @@ test('the table of readings has all of them', async () => {
   const business = new BusinessMonitor({ clock, machine: { revision: 1 } });
   await business.measure('one', () => 1);
   const sources: Readonly<Record<string, Readings>> = {
-    ...{ nodeReadings: nodeReadings(node), SyncMonitor: sync },
-    ...{ SystemMonitor: system, BusinessMonitor: business },
+    nodeReadings: nodeReadings(node),
+    SyncMonitor: sync,
+    SystemMonitor: system,
+    BusinessMonitor: business,
   };
   for (const [name, source] of Object.entries(sources)) {
     const [, list = ''] = new RegExp(`^\\| \`${name}\` +\\| (.*?) +\\|$`, 'm').exec(alerts) ?? [];

@@ -18,15 +18,24 @@ const numbered = (letter: string, count: number) =>
 
 test('the checklist has a row for everything that is known, in order', () => {
   const ids = [
-    ...[...numbered('E', 12), ...numbered('M', 14), ...numbered('X', 6), ...numbered('D', 8)],
-    ...['R8', 'R9', 'R10', 'C3', 'C4', 'C5', 'C6', 'C7', ...numbered('S', 10)],
-    ...[
-      ...numbered('F', 17),
-      ...numbered('B', 5),
-      ...numbered('T', 11),
-      ...numbered('K', 4),
-      ...numbered('O', 8),
-    ],
+    ...numbered('E', 12),
+    ...numbered('M', 14),
+    ...numbered('X', 6),
+    ...numbered('D', 8),
+    'R8',
+    'R9',
+    'R10',
+    'C3',
+    'C4',
+    'C5',
+    'C6',
+    'C7',
+    ...numbered('S', 10),
+    ...numbered('F', 17),
+    ...numbered('B', 5),
+    ...numbered('T', 11),
+    ...numbered('K', 4),
+    ...numbered('O', 8),
   ];
   expect(rows.map(({ id }) => id)).toEqual(ids);
 });

@@ -24,7 +24,10 @@ async function startMembers(storage: typeof FileStorage | typeof LevelStorage) {
   return Promise.all(
     MEMBERS.map(async (member) =>
       RaftNode.open({
-        ...{ cluster: 'members', ...member, bootstrap: MEMBERS, clock },
+        cluster: 'members',
+        ...member,
+        bootstrap: MEMBERS,
+        clock,
         stateMachine: await KvMachine.create({ site: SITE }),
         storage: await storage.open(join(root, member.id)),
         transport: network.transport(member.id),
@@ -39,16 +42,25 @@ async function write(proposer: KvProposer, text: string): Promise<void> {
 
 const kinds = [
   {
-    ...{ title: 'folders of release 0.1.0', archive: '0.1.0', isConverted: false },
-    ...{ storage: LevelStorage, versionStore: LevelVersionStore },
+    title: 'folders of release 0.1.0',
+    archive: '0.1.0',
+    isConverted: false,
+    storage: LevelStorage,
+    versionStore: LevelVersionStore,
   },
   {
-    ...{ title: 'folders of FileStorage with format 1', archive: 'file-1', isConverted: false },
-    ...{ storage: FileStorage, versionStore: FileVersionStore },
+    title: 'folders of FileStorage with format 1',
+    archive: 'file-1',
+    isConverted: false,
+    storage: FileStorage,
+    versionStore: FileVersionStore,
   },
   {
-    ...{ title: 'folders of release 0.1.0 that were converted', archive: '0.1.0' },
-    ...{ isConverted: true, storage: FileStorage, versionStore: FileVersionStore },
+    title: 'folders of release 0.1.0 that were converted',
+    archive: '0.1.0',
+    isConverted: true,
+    storage: FileStorage,
+    versionStore: FileVersionStore,
   },
 ] as const;
 

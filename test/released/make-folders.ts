@@ -77,7 +77,10 @@ const clock = { ...systemClock, wallMs: () => MADE_MS + systemClock.now() };
 
 async function open(member: (typeof MEMBERS)[number]) {
   return RaftNode.open({
-    ...{ cluster: 'members', ...member, bootstrap: MEMBERS, clock },
+    cluster: 'members',
+    ...member,
+    bootstrap: MEMBERS,
+    clock,
     stateMachine: await KvMachine.create({ site: SITE }),
     storage: await storage.open(join(root, member.id)),
     transport: network.transport(member.id),

@@ -15,9 +15,17 @@ export async function bundle(sources: readonly string[], from = REPOSITORY): Pro
   afterAll(() => rmSync(outdir, { recursive: true }));
   symlinkSync(join(REPOSITORY, 'node_modules'), join(outdir, 'node_modules'));
   await build({
-    ...{ entryPoints: sources.map((source) => join(from, source)), outbase: from, outdir },
-    ...{ bundle: true, splitting: true, outExtension: { '.js': '.mjs' }, logLevel: 'error' },
-    ...{ format: 'esm', packages: 'external', platform: 'node', target: 'node20' },
+    entryPoints: sources.map((source) => join(from, source)),
+    outbase: from,
+    outdir,
+    bundle: true,
+    splitting: true,
+    outExtension: { '.js': '.mjs' },
+    logLevel: 'error',
+    format: 'esm',
+    packages: 'external',
+    platform: 'node',
+    target: 'node20',
     tsconfig: join(REPOSITORY, 'tsconfig.dev.json'),
   });
   return outdir;

@@ -9,7 +9,7 @@ export interface Taken {
 }
 
 /** With fewer looks, nothing is reported: a process grows until it is warm. */
-const LEAST_LOOKS = 12;
+const MIN_LOOKS = 12;
 const MAY_GROW: Taken = { memoryMib: 100, files: 20 };
 
 export class Footprint {
@@ -25,7 +25,7 @@ export class Footprint {
 
   /** For each process that has lived long enough: what it took when it was warm, and at the end. */
   compare(): readonly (readonly [warm: Taken, end: Taken])[] {
-    const long = [...this.#taken.values()].filter(({ length }) => length >= LEAST_LOOKS);
+    const long = [...this.#taken.values()].filter(({ length }) => length >= MIN_LOOKS);
     return long.map((looks) => {
       const quarter = Math.floor(looks.length / 4);
       return [median(looks.slice(quarter, 2 * quarter)), median(looks.slice(-quarter))];

@@ -3,8 +3,22 @@
 import { nextInteger, type Prng } from '../../src/lib/prng.ts';
 
 const EDGES: readonly number[] = [
-  ...[0, 1, 2, 3, 127, 128, 255, 1024, 1025, 65_536, 0x1f_ffff, 0x20_0000],
-  ...[2 ** 31 - 1, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1],
+  0,
+  1,
+  2,
+  3,
+  127,
+  128,
+  255,
+  1024,
+  1025,
+  65_536,
+  0x1f_ffff,
+  0x20_0000,
+  2 ** 31 - 1,
+  2 ** 31,
+  2 ** 32 - 2,
+  2 ** 32 - 1,
 ];
 
 /** Pieces can come from `others`. The first `kept` bytes stay as they are. */

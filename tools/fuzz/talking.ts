@@ -9,7 +9,7 @@ import { mutate } from './mutate.ts';
 
 const CLUSTER = '00112233445566ff';
 const MAX_FRAME_BYTES = 8192;
-const MOST_MESSAGES = 20;
+const MAX_MESSAGES = 20;
 
 /** Nothing here waits. */
 const STILL: Clock = {
@@ -29,7 +29,9 @@ const MESSAGES: readonly Uint8Array[] = [
   ...(['keep', 'ping', 'pong', 'frame', 'frame', 'frame'] satisfies Kind[]).map((kind, at) =>
     messageOf(kind, new Uint8Array(at < 3 ? 0 : 10 ** (at - 2))),
   ),
-  ...[hello('a'), hello('z'), messageOf('refusal', Buffer.from('no'))],
+  hello('a'),
+  hello('z'),
+  messageOf('refusal', Buffer.from('no')),
 ];
 
 /** Has conversations with `count` messages or a few more. Throws what must not happen. */
@@ -70,7 +72,7 @@ function converse(prng: Prng, tally: Tally): number {
   if (start.length > 0 && peer < 'm') start.push(messageOf('keep'));
   for (const message of start) socket.emit('data', message);
   let said = start.length;
-  for (const most = nextInteger(prng, 1, MOST_MESSAGES); said < most && closed === 0; said++) {
+  for (const most = nextInteger(prng, 1, MAX_MESSAGES); said < most && closed === 0; said++) {
     if (nextInteger(prng, 0, 40) === 0) connection.end();
     hear(prng, socket);
   }

@@ -8,8 +8,16 @@ import { edited, type Mutant } from './mutant.ts';
 const REPOSITORY: string = fileURLToPath(new URL('../..', import.meta.url));
 
 const COPIED = [
-  ...['src', 'test', 'tools', 'examples', 'package.json', 'vitest.config.ts'],
-  ...['tsconfig.json', 'tsconfig.dev.json', 'tsconfig.build.json', 'tsconfig.pure.json'],
+  'src',
+  'test',
+  'tools',
+  'examples',
+  'package.json',
+  'vitest.config.ts',
+  'tsconfig.json',
+  'tsconfig.dev.json',
+  'tsconfig.build.json',
+  'tsconfig.pure.json',
 ];
 
 export class Copy {

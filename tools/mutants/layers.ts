@@ -158,10 +158,16 @@ async function runTests(
   const report = join(root, 'report.json');
   rmSync(report, { force: true });
   const args = [
-    ...['node_modules/vitest/vitest.mjs', 'run', ...paths, '--bail=1', '--no-cache'],
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    ...paths,
+    '--bail=1',
+    '--no-cache',
     ...(isLong ? ['--project=long'] : ['--project=!long', `--testTimeout=${testSeconds * 1000}`]),
     ...without.map((file) => `--exclude=${relative(root, file)}`),
-    ...['--passWithNoTests', '--reporter=json', `--outputFile=${report}`],
+    '--passWithNoTests',
+    '--reporter=json',
+    `--outputFile=${report}`,
   ];
   const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
   const failed = failedTest(report);

@@ -68,12 +68,18 @@ export class SimMember implements SyncProposer {
     );
     const { batchSize } = world.plan;
     const peers = site.peers.map((peer) => ({
-      ...{ site: peer, addresses: ['a', 'b'] },
+      site: peer,
+      addresses: ['a', 'b'],
       strategies: [new PushStrategy({ batchSize }), new PullStrategy({ batchSize })],
     }));
     const { carrier } = this;
     this.engine = new SyncEngine({
-      ...{ proposer: this, machine, receivers: [receiver], carrier, peers, clock },
+      proposer: this,
+      machine,
+      receivers: [receiver],
+      carrier,
+      peers,
+      clock,
       random: world.random,
     });
     this.engine.on('epoch', ({ reason, since }) => {

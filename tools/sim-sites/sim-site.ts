@@ -2,7 +2,7 @@
 import type { Clock } from '../../src/contracts/index.ts';
 import { DEFAULT_SITE, type KvCommand, type KvResult } from '../../src/kv/index.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
-import { Books } from '../../src/sync/stream/index.ts';
+import { SyncMetadata } from '../../src/sync/stream/index.ts';
 import type { Vector, Version } from '../../src/versions/index.ts';
 import { eventsIn } from './events-in.ts';
 import type { JudgedSite, Ledger } from './ledger.ts';
@@ -156,7 +156,7 @@ export class SimSite implements SharedLog, JudgedSite {
 
   knownWrites(): Vector {
     const log = this.leader?.machine.siteLog;
-    return log === undefined ? {} : new Books(log, [NAMESPACE]).known();
+    return log === undefined ? {} : new SyncMetadata(log, [NAMESPACE]).known();
   }
 
   /** A user writes a text that nobody else writes to some keys at once, or deletes them. */

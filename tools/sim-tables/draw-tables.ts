@@ -18,7 +18,17 @@ const ODD_NAMES = ['order', 'User', 'two words', 'a"b', 'a`b', "it's", '$capture
 const ODD_TABLES = [...ODD_NAMES, 'a%b', 'a?b', 'a\\b', 'new', '$1', 'x'.repeat(60), 't', 'change'];
 const ODD_COLUMNS = [
   ...ODD_NAMES,
-  ...['__proto__', 'constructor', 'key', 'a.b', '1', 'a?b', 'a\\b', 'old', 'value', 'id', 't'],
+  '__proto__',
+  'constructor',
+  'key',
+  'a.b',
+  '1',
+  'a?b',
+  'a\\b',
+  'old',
+  'value',
+  'id',
+  't',
   'y'.repeat(63),
 ];
 const ACTIONS = [

@@ -7,6 +7,7 @@ import { checkFrontDoors } from './front-doors.ts';
 import { checkImports } from './import-rules.ts';
 import { checkLengths } from './lengths.ts';
 import { checkPurity } from './purity.ts';
+import { checkSpreads } from './spreads.ts';
 import type { Tree } from './tree.ts';
 import { checkWords } from './words.ts';
 
@@ -18,6 +19,7 @@ export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
     ...checkCycles(tree),
     ...checkPurity(tree),
     ...checkLengths(tree),
+    ...checkSpreads(tree),
     ...checkWords(tree),
     ...checkDocs(tree),
   ]);

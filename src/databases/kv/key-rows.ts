@@ -6,7 +6,7 @@ import type { SiteLog, Version } from '../../versions/index.ts';
 import type { TableMap } from './table-map.ts';
 
 /** More keys that are no rows stop the stream: then not the keys are wrong, but the map. */
-const MOST_REFUSED = 100;
+const MAX_REFUSED = 100;
 /** How many keys are checked before others have their turn. */
 const CHECKED_AT_ONCE = 1000;
 
@@ -91,10 +91,10 @@ export class KeyRows {
 
   #refuse(namespace: string, key: string, row: RejectedRow): void {
     this.#refused?.set(`${namespace}/${key}`, row);
-    if ((this.#refused?.size ?? 0) <= MOST_REFUSED) return;
+    if ((this.#refused?.size ?? 0) <= MAX_REFUSED) return;
     // The next attempt checks all keys again, as somebody may have corrected them.
     this.#refused = undefined;
-    const message = `keys: more than ${MOST_REFUSED} keys are no rows, for example`;
+    const message = `keys: more than ${MAX_REFUSED} keys are no rows, for example`;
     throw new CoxswainError('ERR_DATABASE', `${message} ${namespace}/${key}: ${row.message}`);
   }
 }

@@ -42,7 +42,7 @@ const MACHINE: Rule = {
 const RULES: Rules = { proposer: PROPOSER, machine: MACHINE, tables: TABLE_MAPS };
 
 /** How many transactions and changed keys are read at once. */
-const [MOST_TRANSACTIONS, MOST_KEYS] = [10_000, 2000];
+const [MAX_TRANSACTIONS, MAX_KEYS] = [10_000, 2000];
 
 interface Cursor {
   /** The last revision that was read. */
@@ -78,7 +78,9 @@ export class KvSource implements ChangeSource {
   /** @internal */
   async describe(): Promise<SourceDescription> {
     const tables = this.#options.tables.map(({ columns, key, namespace, table }) => ({
-      ...{ name: table, fullName: namespace, key },
+      name: table,
+      fullName: namespace,
+      key,
       columns: [...columns].map(([name, type]) => {
         return { name, type, isNullable: !key.includes(name) };
       }),
@@ -151,7 +153,7 @@ export class KvSource implements ChangeSource {
   #readLog(since: number): { readonly revision: number; readonly versions: readonly Version[] } {
     const changed = new Map<string, Version>();
     let revision = since;
-    for (let count = 0; count < MOST_TRANSACTIONS && changed.size < MOST_KEYS; count++) {
+    for (let count = 0; count < MAX_TRANSACTIONS && changed.size < MAX_KEYS; count++) {
       const next = this.#log.after(revision);
       if (next === undefined) break;
       revision = next.revision;

@@ -26,7 +26,7 @@ export interface KeyPlan {
 }
 
 /** The limit of a `KvMachine`. */
-const MOST_BYTES = 4 * 1024 * 1024;
+const MAX_BYTES = 4 * 1024 * 1024;
 
 export function planWrites(tables: readonly TableMap[], changes: readonly Change[]): KeyPlan {
   const emptied: TableMap[] = [];
@@ -65,10 +65,10 @@ function planWrite(
     const { namespace } = table;
     const key = table.keyOf(change.key);
     const content = change.type === 'put' ? table.contentOf(change.row) : undefined;
-    if (content === undefined || content.length <= MOST_BYTES) {
+    if (content === undefined || content.length <= MAX_BYTES) {
       return { row, namespace, key, content };
     }
-    const message = `${change.table}: a value has at most ${MOST_BYTES} bytes, not`;
+    const message = `${change.table}: a value has at most ${MAX_BYTES} bytes, not`;
     return { ...row, code: 'ERR_COMMAND_TOO_LARGE', message: `${message} ${content.length}` };
   } catch (error) {
     if (!(error instanceof CoxswainError)) throw error;

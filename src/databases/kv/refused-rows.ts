@@ -8,7 +8,7 @@ import type { RefusedRow } from './plan-writes.ts';
 import type { StreamNotes } from './stream-notes.ts';
 
 /** More refused rows than this stop the stream: then not the rows are wrong, but the table. */
-const MOST = 100;
+const MAX_REFUSED_ROWS = 100;
 const PREFIX = 'refused/';
 
 export async function readRefused(
@@ -56,8 +56,8 @@ export class RefusedRows {
     }
     // The time of the first refusal stays.
     for (const row of refused) rows.set(rowName(row), { ...before.get(rowName(row)), ...row });
-    if (rows.size > MOST) {
-      const message = `keys: more than ${MOST} rows are refused, for example`;
+    if (rows.size > MAX_REFUSED_ROWS) {
+      const message = `keys: more than ${MAX_REFUSED_ROWS} rows are refused, for example`;
       throw new CoxswainError('ERR_DATABASE', `${message}: ${refused[0]?.message}`);
     }
     this.#rows = rows;

@@ -6,7 +6,7 @@ import { hashText } from '../shared/sql-text.ts';
 
 /** No `SyncEngine` is told to replicate it, so each site has its own. */
 const NAMESPACE = '.tables';
-const MOST_READ = 10_000;
+const MAX_READ = 10_000;
 const VALUES = jsonValues<unknown>();
 
 export interface Note<T> {
@@ -41,7 +41,7 @@ export class StreamNotes {
   /** All notes whose names begin with `prefix`. */
   async list<T>(prefix: string, signal: AbortSignal): Promise<readonly Note<T>[]> {
     const { key, namespace } = this.#key(prefix);
-    const query = { type: 'list', namespace, prefix: key, limit: MOST_READ } as const;
+    const query = { type: 'list', namespace, prefix: key, limit: MAX_READ } as const;
     const { versions } = await this.#proposer.read(query, { signal });
     return versions.map(({ content, createdAt, revision }) => {
       const value = content === undefined ? undefined : (VALUES.decode(content) as T);

@@ -42,7 +42,7 @@ const TYPES: Rule = {
   accepts: (value) => isPlainObject(value) && Object.values(value).every(TEXT.accepts),
 };
 const RULES: Rules = { table: TEXT, namespace: TEXT, key: LIST, columns: TYPES };
-const MOST_KEY_BYTES = 1024;
+const MAX_KEY_BYTES = 1024;
 /** It has no UTF-8, so two different ones would become the same bytes. */
 const HALF_PAIR = /\p{Surrogate}/u;
 
@@ -75,8 +75,8 @@ export class TableMap {
     });
     const key = joinKey(parts);
     if (HALF_PAIR.test(key)) throw this.#refuse('a key cannot have half a character', key);
-    if (Buffer.byteLength(key) <= MOST_KEY_BYTES) return key;
-    throw this.#refuse(`a key has at most ${MOST_KEY_BYTES} bytes, which is too few for`, key);
+    if (Buffer.byteLength(key) <= MAX_KEY_BYTES) return key;
+    throw this.#refuse(`a key has at most ${MAX_KEY_BYTES} bytes, which is too few for`, key);
   }
 
   /** The values of the columns of a key. Throws ERR_SCHEMA if no row can have this key. */
@@ -93,7 +93,7 @@ export class TableMap {
       const [type = '', part = ''] = [this.columns.get(name), parts?.[at]];
       return parts !== undefined && keyPartOf(type, part) === part;
     });
-    if (!isKey || HALF_PAIR.test(key) || Buffer.byteLength(key) > MOST_KEY_BYTES) return undefined;
+    if (!isKey || HALF_PAIR.test(key) || Buffer.byteLength(key) > MAX_KEY_BYTES) return undefined;
     return Object.fromEntries(this.key.map((name, at) => [name, parts?.[at] ?? null]));
   }
 

@@ -181,7 +181,7 @@ export class MysqlInstaller {
         return await withConnection(database, signal, work);
       } catch (error) {
         if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT || tries >= maxTries) throw error;
-        const delayMs = retryDelayMs(tries, { firstMs: 200, mostMs: 2000 }, Math.random());
+        const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
         await new Pause(clock).wait(delayMs, signal);
       }
     }

@@ -17,7 +17,7 @@ export interface CascadeVictims {
 /** Keys of rows, by their table. */
 type Keys = Map<string, Row[]>;
 
-const MOST_ROWS = 50_000;
+const MAX_ROWS = 50_000;
 const READ_AT_ONCE = 1000;
 
 export async function findVictims(
@@ -56,14 +56,14 @@ async function readReached(
     for (const cascade of cascades) {
       const parents = keys.get(cascade.parent);
       if (parents === undefined) continue;
-      const children = await cascade.readChildren(parents, MOST_ROWS + 1, signal);
+      const children = await cascade.readChildren(parents, MAX_ROWS + 1, signal);
       for (const key of children) {
         const row = { table: cascade.child, key };
         const id = idOf(row);
         if (!seen.has(id)) reached.push(row);
         seen.add(id);
       }
-      if (Math.max(children.length, reached.length) > MOST_ROWS) return undefined;
+      if (Math.max(children.length, reached.length) > MAX_ROWS) return undefined;
     }
     level = reached.slice(before);
   }

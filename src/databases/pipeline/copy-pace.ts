@@ -47,7 +47,7 @@ export class CopyPace {
   }
 
   /** A page has no more rows than a second allows, so that the load is even. */
-  get mostRows(): number {
+  get maxRows(): number {
     return this.#options.maxRowsPerSecond ?? Number.POSITIVE_INFINITY;
   }
 
@@ -68,6 +68,6 @@ export class CopyPace {
   }
 
   count(rows: number): void {
-    this.#nextAt = this.#clock.now() + (rows * 1000) / this.mostRows;
+    this.#nextAt = this.#clock.now() + (rows * 1000) / this.maxRows;
   }
 }

@@ -84,7 +84,7 @@ export type ChangeObserver = (
 /** How often the source hears how far the sink has come. */
 const RELEASE_MS = 10_000;
 /** After so many batches, requests and copies have their turn. */
-const MOST_BATCHES = 32;
+const MAX_BATCHES = 32;
 /** For how long changes may wait for a copy. */
 const COPY_MS = 500;
 
@@ -118,7 +118,7 @@ export class StreamSession {
   #rejected: number;
   readonly #size = new PageSize();
   /** Nobody looks at such rows, so there may be more of them. */
-  readonly #copiedSize = new PageSize({ mostRows: 50_000, mostBytes: 4 * 1024 * 1024 });
+  readonly #copiedSize = new PageSize({ maxRows: 50_000, maxBytes: 4 * 1024 * 1024 });
   /** The table that both are about. */
   #copied = '';
   #releaseAt: number;
@@ -195,7 +195,7 @@ export class StreamSession {
    */
   async #follow(signal: AbortSignal): Promise<boolean> {
     const { clock, source, status } = this.#parts;
-    const mostBatches = source.readsAhead === true && !this.#isCopying() ? MOST_BATCHES : 1;
+    const maxBatches = source.readsAhead === true && !this.#isCopying() ? MAX_BATCHES : 1;
     let read: ChangedRows & PackedBatch = await source.read(signal);
     for (let batches = 1; ; batches++) {
       const count = read.changes.length + countPacked(read);
@@ -209,7 +209,7 @@ export class StreamSession {
       if (count === 0 && !isMoved) return read.isComplete;
       if (count > 0) await this.#showObservers(read, signal);
       const writing = this.#apply(read, read.to, this.#progress, signal);
-      if (read.isComplete || isReleaseDue || batches >= mostBatches) {
+      if (read.isComplete || isReleaseDue || batches >= maxBatches) {
         await writing;
         return read.isComplete;
       }
@@ -333,7 +333,7 @@ export class StreamSession {
   async #readPage({ after, phase, table }: CopyStep, signal: AbortSignal): Promise<Page> {
     const { copies, pace, sink, source } = this.#parts;
     if (phase !== 'rows') {
-      const limit = Math.min(SWEPT_AT_ONCE, pace.mostRows);
+      const limit = Math.min(SWEPT_AT_ONCE, pace.maxRows);
       const keys = await sink.readKeys({ table, after, limit }, signal);
       const rows = keys.map((key): RowKey => ({ table, key }));
       const changes = rows.length === 0 ? [] : await source.findMissing(rows, signal);
@@ -341,7 +341,7 @@ export class StreamSession {
     }
     if (table !== this.#copied) for (const size of [this.#size, this.#copiedSize]) size.reset();
     this.#copied = table;
-    const limit = Math.min(this.#copiedSize.rows, pace.mostRows);
+    const limit = Math.min(this.#copiedSize.rows, pace.maxRows);
     const reader = this.converter.has(table) ? undefined : copies;
     const page = await reader?.readCopied({ table, after, limit }, signal);
     if (page !== undefined) {
@@ -350,7 +350,7 @@ export class StreamSession {
       const copied = rows.count === 0 ? undefined : rows;
       return { rows: { changes: [], copied }, count: rows.count, last };
     }
-    const query = { table, after, limit: Math.min(this.#size.rows, pace.mostRows) };
+    const query = { table, after, limit: Math.min(this.#size.rows, pace.maxRows) };
     const changes = await source.readPage(query, signal);
     this.#size.learn(changes);
     return { rows: { changes }, count: changes.length, last: keyOf(changes.at(-1)) };

@@ -61,7 +61,7 @@ export function explainWait({ reason, state }: SyncStatus): string | undefined {
   return reason ?? WAITS[state];
 }
 
-const MOST_ERRORS = 10;
+const MAX_ERRORS = 10;
 const ACTIVE: readonly SyncState[] = ['starting', 'copying', 'running'];
 
 export class StatusKeeper {
@@ -140,7 +140,7 @@ export class StatusKeeper {
   addError(code: string, message: string): void {
     this.#errorCount++;
     const error = { time: new Date(this.#clock.wallMs()), code, message };
-    this.#recentErrors = [...this.#recentErrors, error].slice(-MOST_ERRORS);
+    this.#recentErrors = [...this.#recentErrors, error].slice(-MAX_ERRORS);
   }
 
   read(): SyncStatus {

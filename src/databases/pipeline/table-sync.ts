@@ -48,7 +48,7 @@ export interface TableSyncParts extends Omit<OpenParts, 'observers' | 'status'> 
 
 /** When the noted changes take this much room in the source, somebody should know. */
 const MUCH_BYTES = 1024 ** 3;
-const RETRY = { firstMs: 200, mostMs: 30_000 };
+const RETRY = { firstMs: 200, maxMs: 30_000 };
 /** Any long time would do: `resume` ends the wait. */
 const PAUSED_MS = 3_600_000;
 /** Other errors may go away, even if a person has to do something first. */

@@ -248,7 +248,7 @@ export class CaptureInstaller {
         return;
       } catch (error) {
         if (!isLockTimeout(error) || tries >= maxTries) throw error;
-        const delayMs = retryDelayMs(tries, { firstMs: 200, mostMs: 2000 }, Math.random());
+        const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
         await new Pause(clock).wait(delayMs, signal);
       }
     }

@@ -110,7 +110,10 @@ export async function readTable(
     sql: `${quoteName(schema ?? '')}.${quoteName(table ?? '')}`,
     schema: schema ?? '',
     name: table ?? '',
-    ...{ isOwned: is(0), canTrigger: is(1), canDelete: is(2), isReferenced: is(3) },
+    isOwned: is(0),
+    canTrigger: is(1),
+    canDelete: is(2),
+    isReferenced: is(3),
     ...(await readColumns(connection, oid ?? '')),
   };
 }
@@ -140,8 +143,16 @@ function columnOf(row: readonly ColumnValue[]): CatalogColumn {
   const [name = '', type = '', fullType = ''] = row.slice(0, 3).map(String);
   const is = (at: number) => isTrue(row[at]);
   return {
-    ...{ name, type, fullType, isNullable: is(3), hasDefault: is(4), isGenerated: is(5) },
-    ...{ isAlwaysIdentity: is(6), canRead: is(7), canWrite: is(8), version: String(row[9]) },
+    name,
+    type,
+    fullType,
+    isNullable: is(3),
+    hasDefault: is(4),
+    isGenerated: is(5),
+    isAlwaysIdentity: is(6),
+    canRead: is(7),
+    canWrite: is(8),
+    version: String(row[9]),
     isLoose: is(10) || type.endsWith('.citext'),
   };
 }

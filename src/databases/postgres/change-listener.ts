@@ -16,7 +16,7 @@ export interface ChangeListenerParts {
   readonly logger: Logger;
 }
 
-const RETRY = { firstMs: 1000, mostMs: 60_000 };
+const RETRY = { firstMs: 1000, maxMs: 60_000 };
 
 export class ChangeListener {
   readonly #parts: ChangeListenerParts;

@@ -102,7 +102,7 @@ export class ChangeRecords {
    * How many rows one query returns. Longer lists cost both servers twice as much for each row,
    * because they need memory that a process gives back after each query.
    */
-  readonly #size = new PageSize({ mostRows: 2000, mostBytes: 256 * 1024 });
+  readonly #size = new PageSize({ maxRows: 2000, maxBytes: 256 * 1024 });
 
   constructor(unreadable: UnreadableRows) {
     this.#unreadable = unreadable;

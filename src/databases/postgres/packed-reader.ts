@@ -14,7 +14,7 @@ import type { SourceTable } from './source-table.ts';
  */
 const LISTED = 50;
 /** Longer lists are not sent, and rows of a page after that are dropped: they are read again. */
-const MOST_BYTES = 16 * 1024 * 1024;
+const MAX_BYTES = 16 * 1024 * 1024;
 /** `copy` writes all other types in another way than a cast to text, such as t for true. */
 const SAME_AS_TEXT =
   /^(smallint|integer|bigint|numeric|text|character varying|uuid|date|timestamp.*|jsonb?|bytea)$/;
@@ -37,11 +37,16 @@ export async function readPacked(
     Array.from({ length: count }, (_, at) => joinTexts(rows.map((row) => row[from + at] ?? null)));
   const parts: PackedRows[] = [
     {
-      ...{ table: shape.name, type: 'delete', count: deletes, names: shape.key },
+      table: shape.name,
+      type: 'delete',
+      count: deletes,
+      names: shape.key,
       columns: lists(FIRST_LIST, key.length),
     },
     {
-      ...{ table: shape.name, type: 'put', count: puts },
+      table: shape.name,
+      type: 'put',
+      count: puts,
       names: columns.map(({ name }) => name),
       columns: lists(FIRST_LIST + key.length, columns.length),
     },
@@ -95,7 +100,7 @@ function packedText({ columns, key, rows }: SourceTable): string {
   const bytes = list(lists, (name) => `coalesce(octet_length(${name}), 0)`, ' + ');
   const sent = list(lists, (name) => `case when is_sent then ${name} end`);
   return `select bytes, deletes, puts, is_sent, ${sent} from (
-    select *, bytes <= ${MOST_BYTES} or deletes + puts = 1 as is_sent from (
+    select *, bytes <= ${MAX_BYTES} or deletes + puts = 1 as is_sent from (
       select *, ${bytes} as bytes from (
         select count(*) filter (where gone) as deletes, count(*) filter (where not gone) as puts,
           ${aggregates} from (${found}) f group by part) a) b) c`;
@@ -123,7 +128,7 @@ export async function readCopiedPage(
   });
   const text = `copy (select ${values} from ${rows} t where ${start}
     order by ${names} limit ${limit}) to stdout`;
-  const { count, last, lines } = await copy.read(text, MOST_BYTES);
+  const { count, last, lines } = await copy.read(text, MAX_BYTES);
   const sources = columns.map(({ name }) => name);
   const end = last === undefined ? undefined : parseLine(Buffer.from(last).toString());
   const row = shape.key.map((name) => [name, end?.[sources.indexOf(name)] ?? null]);

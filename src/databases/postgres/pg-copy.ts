@@ -27,7 +27,7 @@ export function copyOf(client: object): SqlCopy | undefined {
     return copy.result;
   };
   return {
-    read: (text, mostBytes) => run(new CopyOutQuery(text, mostBytes)),
+    read: (text, maxBytes) => run(new CopyOutQuery(text, maxBytes)),
     write: (text, lines) => run(new CopyInQuery(text, lines)),
   };
 }
@@ -74,22 +74,22 @@ abstract class CopyQuery<Result> {
 
 /** Keeps rows up to a number of bytes, and always the first one; those after them are dropped. */
 class CopyOutQuery extends CopyQuery<CopiedLines> {
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   #buffer = Buffer.allocUnsafe(FIRST_BYTES);
   #bytes = 0;
   #lastAt = 0;
   #count = 0;
   #isFull = false;
 
-  constructor(text: string, mostBytes: number) {
+  constructor(text: string, maxBytes: number) {
     super(text);
-    this.#mostBytes = mostBytes;
+    this.#maxBytes = maxBytes;
   }
 
   /** The server sends one message for each row. The chunk is only valid during the call. */
   handleCopyData({ chunk }: { readonly chunk: Uint8Array }): void {
     const bytes = this.#bytes + chunk.length;
-    this.#isFull ||= this.#count > 0 && bytes > this.#mostBytes;
+    this.#isFull ||= this.#count > 0 && bytes > this.#maxBytes;
     if (this.#isFull) return;
     if (bytes > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(Math.max(bytes, 2 * this.#buffer.length));

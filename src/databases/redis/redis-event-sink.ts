@@ -113,8 +113,10 @@ export class RedisEventSink implements ChangeSink {
     this.#fence = String(fence);
     this.#starting = startingOf(progress ?? undefined);
     return {
-      ...{ fencingToken: Number(fence), rejected: 0 },
-      ...{ cursor: cursor ?? undefined, progress: progress ?? undefined },
+      fencingToken: Number(fence),
+      rejected: 0,
+      cursor: cursor ?? undefined,
+      progress: progress ?? undefined,
     };
   }
 

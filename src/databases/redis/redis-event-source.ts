@@ -44,7 +44,9 @@ export interface RedisEvents {
 }
 
 const RULES: Rules = {
-  ...{ redis: withMethods('call'), stream: STREAM, pollMs: wholeNumber(1) },
+  redis: withMethods('call'),
+  stream: STREAM,
+  pollMs: wholeNumber(1),
   clock: CLOCK,
 };
 const POSITION: Rule = {

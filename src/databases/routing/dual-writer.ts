@@ -72,14 +72,18 @@ export interface ShadowReads {
 const POOL = withMethods('connect', 'on', 'listenerCount');
 const SYNC = withMethods('caughtUp', 'status');
 const RULES: Rules = {
-  ...{ primary: POOL, secondary: POOL, sync: SYNC },
-  ...{ mode: oneOf('async', 'strict', 'shadow'), timeoutMs: wholeNumber(0) },
-  ...{ onDifference: FUNCTION, clock: CLOCK },
+  primary: POOL,
+  secondary: POOL,
+  sync: SYNC,
+  mode: oneOf('async', 'strict', 'shadow'),
+  timeoutMs: wholeNumber(0),
+  onDifference: FUNCTION,
+  clock: CLOCK,
 };
 const ANSWER_MS = 5000;
 const ATTEMPTS = 3;
 /** Each keeps an answer in memory for as long as a slow secondary takes. */
-const MOST_COMPARISONS = 1000;
+const MAX_COMPARISONS = 1000;
 
 type Answer = { readonly value: unknown } | { readonly error: Error };
 type Verdict = keyof ShadowReads;
@@ -154,7 +158,7 @@ export class DualWriter<Client extends PgClient> {
     const count = (verdict: Verdict) => {
       this.#reads = { ...this.#reads, [verdict]: this.#reads[verdict] + 1 };
     };
-    if (this.#comparisons.size >= MOST_COMPARISONS) {
+    if (this.#comparisons.size >= MAX_COMPARISONS) {
       count('undecided');
       return;
     }

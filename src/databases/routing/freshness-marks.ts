@@ -9,7 +9,7 @@ interface Mark {
 }
 
 const SPACING_MS = 50;
-const MOST_MARKS = 200;
+const MAX_MARKS = 200;
 
 export class FreshnessMarks {
   #marks: readonly Mark[] = [];
@@ -22,7 +22,7 @@ export class FreshnessMarks {
       if (position.timeline > last.position.timeline) this.#marks = [];
       else if (timeMs < last.timeMs + SPACING_MS || isLater(last.position, position)) return;
     }
-    this.#marks = [...this.#marks, { timeMs, position }].slice(-MOST_MARKS);
+    this.#marks = [...this.#marks, { timeMs, position }].slice(-MAX_MARKS);
   }
 
   /** The oldest place that a server must have replayed to be as new as `timeMs`. */

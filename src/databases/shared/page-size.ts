@@ -6,21 +6,21 @@ const FIRST = 50;
 
 export interface PageLimits {
   /** Default 5000. */
-  readonly mostRows?: number;
+  readonly maxRows?: number;
   /** Default 2 MiB. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
 }
 
 export class PageSize {
-  readonly #mostRows: number;
-  readonly #mostBytes: number;
+  readonly #maxRows: number;
+  readonly #maxBytes: number;
   #rows = FIRST;
   /** For how many rows it does not grow. */
   #carefulFor = 0;
 
-  constructor({ mostBytes = 2 * 1024 * 1024, mostRows = 5000 }: PageLimits = {}) {
-    this.#mostRows = mostRows;
-    this.#mostBytes = mostBytes;
+  constructor({ maxBytes = 2 * 1024 * 1024, maxRows = 5000 }: PageLimits = {}) {
+    this.#maxRows = maxRows;
+    this.#maxBytes = maxBytes;
   }
 
   get rows(): number {
@@ -45,11 +45,11 @@ export class PageSize {
 
   learnBytes(rows: number, bytes: number): void {
     if (rows === 0) return;
-    const fitting = Math.floor((this.#mostBytes * rows) / Math.max(1, bytes));
+    const fitting = Math.floor((this.#maxBytes * rows) / Math.max(1, bytes));
     this.#carefulFor -= rows;
     // It grows slowly, because the next rows may be longer.
     const growth = this.#carefulFor > 0 ? 1 : 5;
-    this.#rows = Math.max(1, Math.min(this.#mostRows, fitting, this.#rows * growth));
+    this.#rows = Math.max(1, Math.min(this.#maxRows, fitting, this.#rows * growth));
   }
 }
 

@@ -20,8 +20,11 @@ export function rejectedRows(
     if (table === undefined) return [];
     return [
       {
-        ...{ table: table.name, key: keyRow(table, JSON.parse(String(key))) },
-        ...{ code: String(code), message: String(message), sinceMs: Math.round(Number(since)) },
+        table: table.name,
+        key: keyRow(table, JSON.parse(String(key))),
+        code: String(code),
+        message: String(message),
+        sinceMs: Math.round(Number(since)),
       },
     ];
   });

@@ -15,8 +15,8 @@ export type SqlParameter = ColumnValue | readonly ColumnValue[];
 
 /** PostgreSQL's statement `copy`. */
 export interface SqlCopy {
-  /** `text` ends with `to stdout`. Rows after `mostBytes` are dropped, but never the first one. */
-  read(text: string, mostBytes: number): Promise<CopiedLines>;
+  /** `text` ends with `to stdout`. Rows after `maxBytes` are dropped, but never the first one. */
+  read(text: string, maxBytes: number): Promise<CopiedLines>;
   /** `text` ends with `from stdin`. */
   write(text: string, lines: Uint8Array): Promise<void>;
 }

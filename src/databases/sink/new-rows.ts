@@ -1,6 +1,6 @@
 // Guesses whether the next page of a copied table has only rows that the target lacks. Such rows
 // can be written much faster, but one that exists spoils the whole page.
-const MOST_PAGES = 64;
+const MAX_PAGES = 64;
 
 export class NewRows {
   /** For tables that had a row already: after how many pages it is worth another attempt. */
@@ -16,7 +16,7 @@ export class NewRows {
 
   /** The attempt has succeeded, or has failed. */
   learn(table: string, wereNew: boolean): void {
-    const pages = Math.min(MOST_PAGES, 2 * (this.#pauses.get(table)?.pages ?? 0.5));
+    const pages = Math.min(MAX_PAGES, 2 * (this.#pauses.get(table)?.pages ?? 0.5));
     if (wereNew) this.#pauses.delete(table);
     else this.#pauses.set(table, { pages, left: pages });
   }

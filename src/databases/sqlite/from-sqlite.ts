@@ -52,7 +52,8 @@ export function fromSqlite(database: SqliteDriver): SqliteDatabase {
   // Two databases in memory are not the same one.
   const label = String(main?.[0] || `memory ${randomBytes(4).toString('hex')}`);
   return {
-    ...{ dialect: 'sqlite', label },
+    dialect: 'sqlite',
+    label,
     transact: (mode, work) => transact(connection, mode, work),
   };
 }
@@ -85,7 +86,7 @@ function transact<T>(
 }
 
 /** More statements are not kept prepared. */
-const MOST_PREPARED = 100;
+const MAX_PREPARED = 100;
 
 export class SqliteConnection {
   readonly #database: SqliteDriver;
@@ -137,7 +138,7 @@ export class SqliteConnection {
   #prepare(sql: string): SqliteStatement {
     const known = this.#prepared.get(sql);
     if (known !== undefined) return known;
-    if (this.#prepared.size >= MOST_PREPARED) this.#prepared.clear();
+    if (this.#prepared.size >= MAX_PREPARED) this.#prepared.clear();
     const statement = this.#database.prepare(sql);
     this.#prepared.set(sql, statement);
     return statement;

@@ -64,8 +64,11 @@ export function readSqliteTable(
   const rows = connection.select(COLUMNS, [actual]);
   const columns = rows.map(
     ([column, type, isRequired, hasDefault, hidden]): SqliteColumn => ({
-      ...{ name: String(column), type: String(type), affinity: affinityOf(String(type)) },
-      ...{ isNullable: isRequired === 0n, hasDefault: hasDefault === 1n },
+      name: String(column),
+      type: String(type),
+      affinity: affinityOf(String(type)),
+      isNullable: isRequired === 0n,
+      hasDefault: hasDefault === 1n,
       isGenerated: hidden !== 0n,
     }),
   );
@@ -75,7 +78,10 @@ export function readSqliteTable(
     .flatMap(({ column }) => column ?? []);
   const encoding = connection.select('pragma encoding')[0]?.[0];
   return {
-    ...{ name: actual, sql: quoteName(actual), columns, key },
+    name: actual,
+    sql: quoteName(actual),
+    columns,
+    key,
     hasPrimaryKey: key.length > 0,
     uniques: readIndexes(connection, actual),
     isUtf8: encoding === 'UTF-8',

@@ -8,11 +8,24 @@ import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 
 /** Result codes, which `node:sqlite` reports as numbers. https://sqlite.org/rescode.html */
 const CODES: Readonly<Record<number, string>> = {
-  ...{ 1: 'ERROR', 5: 'BUSY', 6: 'LOCKED', 8: 'READONLY', 11: 'CORRUPT', 14: 'CANTOPEN' },
-  ...{ 18: 'TOOBIG', 19: 'CONSTRAINT', 20: 'MISMATCH', 26: 'NOTADB' },
-  ...{ 275: 'CONSTRAINT_CHECK', 787: 'CONSTRAINT_FOREIGNKEY', 1299: 'CONSTRAINT_NOTNULL' },
-  ...{ 1555: 'CONSTRAINT_PRIMARYKEY', 1811: 'CONSTRAINT_TRIGGER', 2067: 'CONSTRAINT_UNIQUE' },
-  ...{ 2579: 'CONSTRAINT_ROWID', 3091: 'CONSTRAINT_DATATYPE' },
+  1: 'ERROR',
+  5: 'BUSY',
+  6: 'LOCKED',
+  8: 'READONLY',
+  11: 'CORRUPT',
+  14: 'CANTOPEN',
+  18: 'TOOBIG',
+  19: 'CONSTRAINT',
+  20: 'MISMATCH',
+  26: 'NOTADB',
+  275: 'CONSTRAINT_CHECK',
+  787: 'CONSTRAINT_FOREIGNKEY',
+  1299: 'CONSTRAINT_NOTNULL',
+  1555: 'CONSTRAINT_PRIMARYKEY',
+  1811: 'CONSTRAINT_TRIGGER',
+  2067: 'CONSTRAINT_UNIQUE',
+  2579: 'CONSTRAINT_ROWID',
+  3091: 'CONSTRAINT_DATATYPE',
 };
 
 /** The name of the result code; undefined if the error is not from SQLite. */
@@ -50,7 +63,7 @@ export async function inSqlite<T>(
     } catch (error) {
       if (!isBusy(error) || tries === TRIES) throw sqliteError(database, error);
     }
-    const delayMs = retryDelayMs(tries, { firstMs: 5, mostMs: 400 }, Math.random());
+    const delayMs = retryDelayMs(tries, { firstMs: 5, maxMs: 400 }, Math.random());
     await new Pause(clock).wait(delayMs, signal);
   }
 }

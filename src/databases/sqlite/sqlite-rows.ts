@@ -67,7 +67,9 @@ export function readSourceTable(
     chosen === undefined || chosen.has(column.name) || key.includes(column);
   const used = catalog.columns.filter(isUsed);
   const shape: TableShape = {
-    ...{ name, fullName: `${database}.${catalog.name}`, key: key.map((each) => each.name) },
+    name,
+    fullName: `${database}.${catalog.name}`,
+    key: key.map((each) => each.name),
     columns: used.map((column) => ({
       name: column.name,
       type: isExact ? exactType(catalog, column) : postgresType(column),

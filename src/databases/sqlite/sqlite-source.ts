@@ -312,8 +312,11 @@ export class SqliteSource implements ChangeSource {
       changes.push(...this.#readOvertaking(connection, new Set(notes.map(([, tab]) => tab))));
     }
     return {
-      ...{ changes, version, cursor: { ...cursor, ...newest, note } },
-      ...{ isComplete: note === newest.newest, ageMs: Math.max(0, Number(first?.[2] ?? 0)) },
+      changes,
+      version,
+      cursor: { ...cursor, ...newest, note },
+      isComplete: note === newest.newest,
+      ageMs: Math.max(0, Number(first?.[2] ?? 0)),
     };
   }
 

@@ -67,7 +67,7 @@ const SNAPSHOTS = { everyBytes: 4 * 1024 * 1024, expansionFactor: 1, keepEntries
  * snapshots, and in the log, which needs room to be merged.
  */
 const HISTORY_PART = 1 / 8;
-const MOST_HISTORY_BYTES = 1024 ** 3;
+const MAX_HISTORY_BYTES = 1024 ** 3;
 
 const ID = 'local';
 const CLUSTER = 'versions';
@@ -209,6 +209,6 @@ async function newMachine(
 ): Promise<KvMachine> {
   const room = await files.freeBytes(folder).catch(() => Number.POSITIVE_INFINITY);
   const part = Math.max(1, Math.floor(room * HISTORY_PART));
-  const { keepBytes = Math.min(part, MOST_HISTORY_BYTES) } = settings;
+  const { keepBytes = Math.min(part, MAX_HISTORY_BYTES) } = settings;
   return KvMachine.create({ ...settings, keepBytes });
 }

@@ -4,7 +4,7 @@ import type { KvCommand, KvResult } from '../commands/commands.ts';
 import { type KvProposer, refusalError } from './propose-writes.ts';
 
 /** The most that one command renews. */
-const MOST_LEASES = 1024;
+const MAX_LEASES = 1024;
 
 /** Returns the id of the new lease. Rejects with ERR_QUEUE_FULL when there are too many leases. */
 export async function grantLease(
@@ -27,8 +27,8 @@ export async function renewLeases(
   wait: WaitOptions = {},
 ): Promise<readonly number[]> {
   const ended: Promise<readonly number[]>[] = [];
-  for (let at = 0; at < leases.length; at += MOST_LEASES) {
-    ended.push(renewSome(proposer, leases.slice(at, at + MOST_LEASES), wait));
+  for (let at = 0; at < leases.length; at += MAX_LEASES) {
+    ended.push(renewSome(proposer, leases.slice(at, at + MAX_LEASES), wait));
   }
   return (await Promise.all(ended)).flat();
 }

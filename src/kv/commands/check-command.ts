@@ -83,7 +83,7 @@ function faultOfParts(
   machineVersion: number,
 ): string | undefined {
   const { conditions = [], writes } = command;
-  const most = mostWrites(writes, machineVersion);
+  const most = maxWrites(writes, machineVersion);
   for (const [at, write] of isList(writes, 1, most) ? writes.entries() : []) {
     const unnamed = faultOfName(write);
     if (unnamed !== undefined) return `writes[${at}]: ${unnamed}`;
@@ -222,7 +222,7 @@ function faultOfWrites(
   { conditions = [], writes }: KvCommand & { type: 'write' },
   machineVersion: number,
 ): string | undefined {
-  const most = mostWrites(writes, machineVersion);
+  const most = maxWrites(writes, machineVersion);
   if (!isList(writes, 1, most) || !isList(conditions, 0, most)) return `1 to ${most} writes`;
   for (const write of writes) {
     const fault = faultOfName(write) ?? faultOfWrite(write, machineVersion);
@@ -237,7 +237,7 @@ function faultOfWrites(
 }
 
 /** The most writes, and the most conditions. */
-function mostWrites(writes: readonly Write[], machineVersion: number): number {
+function maxWrites(writes: readonly Write[], machineVersion: number): number {
   const isSync =
     machineVersion >= 3 &&
     isList(writes, 1, MAX_SYNC_WRITES) &&

@@ -71,7 +71,9 @@ export class LockTable {
   add(claim: Claim, limit: number): void {
     const known = this.#locks.get(claim.lock);
     const lock = known ?? {
-      ...{ limit, claims: new Map(), holders: new Map() },
+      limit,
+      claims: new Map(),
+      holders: new Map(),
       waiting: new Line(),
     };
     if (known === undefined) {

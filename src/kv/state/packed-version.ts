@@ -8,10 +8,10 @@ import type { Mutable } from '../../lib/short-lived.ts';
 import type { Dot, Stamp, Version } from '../../versions/index.ts';
 
 /** Longer contents are not packed: each read would copy them once more, to save little. */
-const MOST_CONTENT_BYTES = 1024;
+const MAX_CONTENT_BYTES = 1024;
 /** A row: three numbers of 8 bytes · the hybrid time · the checksum · the content. */
 const [NUMBER_AT, DOT_AT, CREATED_AT, TIME_AT, CHECKSUM_AT] = [0, 8, 16, 24, 40];
-const MOST_CHECKSUM_BYTES = 64;
+const MAX_CHECKSUM_BYTES = 64;
 /** Rows are unpacked into blocks of this length. */
 const BLOCK_BYTES = 8 * 1024;
 /** The number of recent traits that a version is compared with. */
@@ -55,13 +55,13 @@ export function unpacked(kept: KeptVersion): Version {
 
 /** For a content that goes back into the state: as it was unpacked, it would keep a whole block. */
 export function ownContent({ content }: Version): Uint8Array | undefined {
-  const isShared = content !== undefined && content.length <= MOST_CONTENT_BYTES;
+  const isShared = content !== undefined && content.length <= MAX_CONTENT_BYTES;
   // The method of a Buffer would copy nothing.
   return isShared ? Uint8Array.prototype.slice.call(content) : content;
 }
 
 export class VersionPacker {
-  readonly #row = Buffer.alloc(CHECKSUM_AT + MOST_CHECKSUM_BYTES + MOST_CONTENT_BYTES);
+  readonly #row = Buffer.alloc(CHECKSUM_AT + MAX_CHECKSUM_BYTES + MAX_CONTENT_BYTES);
   readonly #rowNumbers = new DataView(this.#row.buffer, this.#row.byteOffset);
   readonly #recent: Traits[] = [];
   #memory = new ArrayBuffer(0);
@@ -72,7 +72,7 @@ export class VersionPacker {
   /** Returns the version itself if it is a deletion, or long. It must have been checked. */
   pack(version: Version): KeptVersion {
     const { checksum, content, stamp } = version;
-    if (content === undefined || content.length > MOST_CONTENT_BYTES) return version;
+    if (content === undefined || content.length > MAX_CONTENT_BYTES) return version;
     const traits = this.#traitsOf(version);
     const row = this.#row;
     this.#rowNumbers.setFloat64(NUMBER_AT, version.version);

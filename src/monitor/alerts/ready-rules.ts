@@ -53,21 +53,26 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
   const { electionTimeoutMs = [1000, 2000], minFreeBytes = 64 * 1024 * 1024 } = options;
   const [timeoutMs] = electionTimeoutMs;
   return [
-    ...clusterRules(timeoutMs),
+    ...quorumRules(timeoutMs),
+    ...replicationRules(),
     ...memberRules(timeoutMs, minFreeBytes),
     ...SYNC_RULES,
     ...presenceRules(options.maxSilenceMs ?? 5 * MINUTE_MS),
   ].map((row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }));
 }
 
-function clusterRules(timeoutMs: number): readonly ReadyRule[] {
+function quorumRules(timeoutMs: number): readonly ReadyRule[] {
   const canCommit = 'max by (cluster_name) (coxswain_cluster_can_commit)';
   const before = `last_over_time(coxswain_cluster_can_commit[${REMEMBERED}])`;
   const members = 'group by (cluster_name, member) (coxswain_voters)';
   return [
     {
       rule: {
-        ...{ name: 'no-leader', metric: 'can_commit', when: '<', threshold: 1, holdMs: 30_000 },
+        name: 'no-leader',
+        metric: 'can_commit',
+        when: '<',
+        threshold: 1,
+        holdMs: 30_000,
         severity: 'critical',
         advice: 'Writes wait: start the members that are down, and see if they reach each other.',
       },
@@ -76,8 +81,12 @@ function clusterRules(timeoutMs: number): readonly ReadyRule[] {
     },
     {
       rule: {
-        ...{ name: 'member-down', metric: 'peer_silent_ms', when: '>', threshold: timeoutMs },
-        ...{ holdMs: MINUTE_MS, severity: 'warning' },
+        name: 'member-down',
+        metric: 'peer_silent_ms',
+        when: '>',
+        threshold: timeoutMs,
+        holdMs: MINUTE_MS,
+        severity: 'warning',
         advice: 'Start the member again, or replace it if its machine is lost.',
       },
       query: 'max by (cluster_name, peer) (coxswain_peer_silent_seconds)',
@@ -89,18 +98,31 @@ function clusterRules(timeoutMs: number): readonly ReadyRule[] {
     },
     {
       rule: {
-        ...{ name: 'no-spare-voter', metric: 'spare_voters', when: '<', threshold: 1 },
-        ...{ holdMs: 5 * MINUTE_MS, severity: 'warning' },
+        name: 'no-spare-voter',
+        metric: 'spare_voters',
+        when: '<',
+        threshold: 1,
+        holdMs: 5 * MINUTE_MS,
+        severity: 'warning',
         advice: 'The next failure stops all writes: bring back the voter that is missing.',
       },
       query:
         'max by (cluster_name) (coxswain_cluster_fault_tolerance' +
         ` and coxswain_cluster_voters >= ${SPARE_FROM})`,
     },
+  ];
+}
+
+function replicationRules(): readonly ReadyRule[] {
+  return [
     {
       rule: {
-        ...{ name: 'leader-changes', metric: 'leader_changes_per_voter', when: '>', threshold: 1 },
-        ...{ over: { ms: CHANGES_MS, as: 'increase' }, severity: 'warning' },
+        name: 'leader-changes',
+        metric: 'leader_changes_per_voter',
+        when: '>',
+        threshold: 1,
+        over: { ms: CHANGES_MS, as: 'increase' },
+        severity: 'warning',
         advice: 'Something interrupts the leaders: look for a slow disk or a blocked event loop.',
       },
       // `increase` extrapolates, so it is not a whole number.
@@ -110,8 +132,13 @@ function clusterRules(timeoutMs: number): readonly ReadyRule[] {
     },
     {
       rule: {
-        ...{ name: 'peer-behind', metric: 'peer_lag_entries', when: '>', threshold: 10_000 },
-        ...{ clear: 1000, holdMs: 5 * MINUTE_MS, severity: 'warning' },
+        name: 'peer-behind',
+        metric: 'peer_lag_entries',
+        when: '>',
+        threshold: 10_000,
+        clear: 1000,
+        holdMs: 5 * MINUTE_MS,
+        severity: 'warning',
         advice: 'The follower does not keep up: compare its disk and network with the others.',
       },
       query: 'max by (cluster_name, peer) (coxswain_peer_lag_entries)',
@@ -124,13 +151,19 @@ function clusterRules(timeoutMs: number): readonly ReadyRule[] {
 
 function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRule[] {
   const slow: Pick<AlertRule, 'when' | 'threshold' | 'clear' | 'holdMs' | 'severity'> = {
-    ...{ when: '>', threshold: timeoutMs / 4, clear: timeoutMs / 10 },
-    ...{ holdMs: 10 * MINUTE_MS, severity: 'warning' },
+    when: '>',
+    threshold: timeoutMs / 4,
+    clear: timeoutMs / 10,
+    holdMs: 10 * MINUTE_MS,
+    severity: 'warning',
   };
   return [
     {
       rule: {
-        ...{ name: 'member-stopped', metric: 'has_failed', when: '>', threshold: 0 },
+        name: 'member-stopped',
+        metric: 'has_failed',
+        when: '>',
+        threshold: 0,
         severity: 'critical',
         advice: 'The member has stopped by itself: its log or the event fault names the error.',
       },
@@ -140,7 +173,10 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
     },
     {
       rule: {
-        ...{ name: 'machine-differs', metric: 'machine_differs', when: '>', threshold: 0 },
+        name: 'machine-differs',
+        metric: 'machine_differs',
+        when: '>',
+        threshold: 0,
         severity: 'critical',
         advice: 'It is repaired by itself; find out why the state machine gave another result.',
       },
@@ -148,22 +184,31 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
     },
     {
       rule: {
-        ...{ name: 'store-slow', metric: 'store_write_p99_ms', ...slow },
+        name: 'store-slow',
+        metric: 'store_write_p99_ms',
+        ...slow,
         advice: 'Writes to the log take so long that elections may follow: give it a faster disk.',
       },
       query: p99('coxswain_store_write_seconds'),
     },
     {
       rule: {
-        ...{ name: 'loop-late', metric: 'loop_lateness_p99_ms', ...slow },
+        name: 'loop-late',
+        metric: 'loop_lateness_p99_ms',
+        ...slow,
         advice: 'Something blocks the event loop: move long computations to a worker.',
       },
       query: p99('coxswain_turn_lateness_seconds'),
     },
     {
       rule: {
-        ...{ name: 'disk-low', metric: 'free_bytes', when: '<', threshold: 2 * minFreeBytes },
-        ...{ clear: 3 * minFreeBytes, holdMs: MINUTE_MS, severity: 'critical' },
+        name: 'disk-low',
+        metric: 'free_bytes',
+        when: '<',
+        threshold: 2 * minFreeBytes,
+        clear: 3 * minFreeBytes,
+        holdMs: MINUTE_MS,
+        severity: 'critical',
         advice: 'Free some space, or the leader soon refuses commands.',
       },
       query: 'min by (cluster_name, member) (coxswain_free_bytes)',
@@ -174,24 +219,37 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
 const SYNC_RULES: readonly ReadyRule[] = [
   {
     rule: {
-      ...{ name: 'sync-lag', metric: 'sync_lag_ms', when: '>', threshold: 60_000 },
-      ...{ holdMs: 5 * MINUTE_MS, severity: 'warning' },
+      name: 'sync-lag',
+      metric: 'sync_lag_ms',
+      when: '>',
+      threshold: 60_000,
+      holdMs: 5 * MINUTE_MS,
+      severity: 'warning',
       advice: 'Changes arrive late: see whether the peer can be reached, and how fast it writes.',
     },
     query: 'max by (cluster_name, peer) (coxswain_sync_lag_seconds)',
   },
   {
     rule: {
-      ...{ name: 'sync-stalled', metric: 'sync_stalled', when: '>', threshold: 0 },
-      ...{ holdMs: 5 * MINUTE_MS, severity: 'warning' },
+      name: 'sync-stalled',
+      metric: 'sync_stalled',
+      when: '>',
+      threshold: 0,
+      holdMs: 5 * MINUTE_MS,
+      severity: 'warning',
       advice: 'Nothing is replicated although there is something to do: read the last errors.',
     },
     query: 'max by (cluster_name, peer) (coxswain_sync_stalled)',
   },
   {
     rule: {
-      ...{ name: 'sync-failing', metric: 'sync_success_rate', when: '<', threshold: 0.95 },
-      ...{ clear: 0.99, holdMs: 5 * MINUTE_MS, severity: 'warning' },
+      name: 'sync-failing',
+      metric: 'sync_success_rate',
+      when: '<',
+      threshold: 0.95,
+      clear: 0.99,
+      holdMs: 5 * MINUTE_MS,
+      severity: 'warning',
       advice: 'Records are refused or fail: the last errors name them.',
     },
     query: 'min by (cluster_name, peer) (coxswain_sync_success_ratio)',
@@ -199,7 +257,10 @@ const SYNC_RULES: readonly ReadyRule[] = [
   {
     // A check ignores changes that are on their way, so waiting would make it no more certain.
     rule: {
-      ...{ name: 'sync-differs', metric: 'sync_differs', when: '>', threshold: 0 },
+      name: 'sync-differs',
+      metric: 'sync_differs',
+      when: '>',
+      threshold: 0,
       severity: 'warning',
       advice: 'Two sites differ: decide open conflicts, and let a checker repair the other keys.',
     },

@@ -62,7 +62,7 @@ interface Requests {
   errors: number;
 }
 
-const MOST_NAMES = 100;
+const MAX_NAMES = 100;
 const OTHERS = 'other';
 /** Somebody asked for something and got an answer, though not the one that was hoped for. */
 const ANSWERS: readonly unknown[] = ['ERR_CONDITION', 'ERR_ABORTED', 'ERR_LOCK_HELD'];
@@ -155,7 +155,7 @@ export class BusinessMonitor implements MetricSource, Readings {
 
   #requestsOf(name: string): Requests {
     const isNew = !this.#requests.has(name);
-    const counted = isNew && this.#requests.size >= MOST_NAMES ? OTHERS : name;
+    const counted = isNew && this.#requests.size >= MAX_NAMES ? OTHERS : name;
     const requests = this.#requests.get(counted) ?? noRequests();
     this.#requests.set(counted, requests);
     return requests;

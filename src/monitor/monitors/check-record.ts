@@ -52,14 +52,19 @@ export interface CheckReport {
   readonly failure: Pick<SyncError, 'at' | 'code' | 'message'> | undefined;
 }
 
-const MOST_KEYS = 3;
+const MAX_KEYS = 3;
 const KEYS: Rule = {
   accepted: 'a list of { namespace, key }',
   accepts: (value) => Array.isArray(value) && value.every(isObject),
 };
 const FIELDS: Rules = {
-  ...{ site: TEXT, equal: BOOLEAN, isTruncated: BOOLEAN, repaired: wholeNumber(0) },
-  ...{ missing: KEYS, mismatch: KEYS, extra: KEYS },
+  site: TEXT,
+  equal: BOOLEAN,
+  isTruncated: BOOLEAN,
+  repaired: wholeNumber(0),
+  missing: KEYS,
+  mismatch: KEYS,
+  extra: KEYS,
 };
 
 /** Throws ERR_INVALID_OPTION. */
@@ -80,10 +85,15 @@ export class CheckRecord {
 
   complete(report: FollowedCheck, { nowMs, wallMs }: Moment): void {
     const { equal, extra, isTruncated, mismatch, missing, repaired } = report;
-    const some = [...missing, ...mismatch, ...extra].slice(0, MOST_KEYS);
+    const some = [...missing, ...mismatch, ...extra].slice(0, MAX_KEYS);
     this.last = {
-      ...{ at: wallMs, equal, isTruncated, repaired },
-      ...{ missing: missing.length, mismatch: mismatch.length, extra: extra.length },
+      at: wallMs,
+      equal,
+      isTruncated,
+      repaired,
+      missing: missing.length,
+      mismatch: mismatch.length,
+      extra: extra.length,
       keys: some.map(({ key, namespace }) => `${namespace}/${key}`),
     };
     this.failure = undefined;

@@ -30,7 +30,9 @@ export const SYNC: readonly MonitorRow[] = [
     divisor: 1000,
   },
   row(
-    ...(['sync_success_rate', 'sync_success_ratio', 'gauge'] as const),
+    'sync_success_rate',
+    'sync_success_ratio',
+    'gauge',
     'Records that succeeded, of those tried in the last minutes',
   ),
   row(
@@ -96,12 +98,16 @@ export const SYNC: readonly MonitorRow[] = [
 export const SYSTEM: readonly MonitorRow[] = [
   row('cpu_usage', 'system_cpu_ratio', 'gauge', 'CPU time of the process; 1 is one core'),
   row(
-    ...(['memory_usage', 'system_memory_ratio', 'gauge'] as const),
+    'memory_usage',
+    'system_memory_ratio',
+    'gauge',
     "Resident memory, of the container's limit or else of the machine's memory",
   ),
   row('disk_usage', 'system_disk_ratio', 'gauge', 'Used part of the disk that holds the folder'),
   row(
-    ...(['network_traffic', 'system_network_bytes_per_second', 'gauge'] as const),
+    'network_traffic',
+    'system_network_bytes_per_second',
+    'gauge',
     'What the member sends and receives',
   ),
   row('loop_utilization', 'system_loop_ratio', 'gauge', 'Part of the time the event loop is busy'),
@@ -123,7 +129,9 @@ export const BUSINESS: readonly MonitorRow[] = [
 export const ALERTS: readonly MonitorRow[] = [
   row('active', 'alerts_active', 'gauge', 'Alerts that fire now, by their rule'),
   row(
-    ...(['failures', 'alert_notices_failed_total', 'counter'] as const),
+    'failures',
+    'alert_notices_failed_total',
+    'counter',
     'Notices about alerts that could not be delivered',
   ),
 ];

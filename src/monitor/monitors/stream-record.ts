@@ -46,11 +46,16 @@ export interface StreamReport extends Required<SyncTaskAbout> {
   readonly recentErrors: readonly SyncError[];
 }
 
-const MOST_ERRORS = 10;
+const MAX_ERRORS = 10;
 const PACE_MS = 30_000;
 const UNKNOWN = {
-  ...{ reason: undefined, isStalled: false, lag: undefined, lagMs: undefined },
-  ...{ done: undefined, etaMs: undefined, refused: 0 },
+  reason: undefined,
+  isStalled: false,
+  lag: undefined,
+  lagMs: undefined,
+  done: undefined,
+  etaMs: undefined,
+  refused: 0,
 };
 
 export class StreamRecord {
@@ -78,7 +83,7 @@ export class StreamRecord {
   }
 
   fail(error: SyncError): void {
-    this.#errors = [...this.#errors, error].slice(-MOST_ERRORS);
+    this.#errors = [...this.#errors, error].slice(-MAX_ERRORS);
   }
 
   /** The last run that was still going on has ended. */
@@ -93,7 +98,12 @@ export class StreamRecord {
     const written = this.#pace.parts(moment.nowMs).reduce((sum, part) => sum + part.records, 0);
     const overMs = Math.min(PACE_MS, Math.max(1000, moment.nowMs - this.#startedMs));
     const known = {
-      ...{ peer, kind, direction, state, records: this.#records, recentErrors: this.#errors },
+      peer,
+      kind,
+      direction,
+      state,
+      records: this.#records,
+      recentErrors: this.#errors,
       perSecond: (written / overMs) * 1000,
     };
     // Nobody here knows how far the peer is meanwhile.

@@ -60,8 +60,8 @@ export interface SyncMonitorStatus {
   readonly peers: Readonly<Record<string, PeerReport>>;
 }
 
-const MOST_ERRORS = 10;
-const MOST_TEXT = 200;
+const MAX_ERRORS = 10;
+const MAX_TEXT = 200;
 const CHANGE: Rule = { accepted: '1 or -1', accepts: (value) => value === 1 || value === -1 };
 const TIME: Rule = { accepted: 'a time in ms since 1970', accepts: Number.isFinite };
 const OUTCOME = oneOf('completed', 'failed', 'cancelled');
@@ -142,7 +142,7 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#peer(run.about.peer).fail(this.#clock.now());
     const { code, message } = textOf(error);
     const known = { task, recordId, code, message, at: this.#clock.wallMs() };
-    this.#errors = [...this.#errors, known].slice(-MOST_ERRORS);
+    this.#errors = [...this.#errors, known].slice(-MAX_ERRORS);
     this.#streams.get(nameOf(run.about))?.fail(known);
   }
 
@@ -303,7 +303,8 @@ export class SyncMonitor implements MetricSource, Readings {
         : undefined;
       const values = {
         ...PeerRecord.metrics([record], moment),
-        ...{ error_count: record.failed, sync_stalled: isStalled },
+        error_count: record.failed,
+        sync_stalled: isStalled,
       };
       // A current peer may stay idle for good, without a success rate that could end an alert.
       const isOver = !record.isKnown || record.state === 'current';
@@ -350,5 +351,5 @@ function textOf(error: unknown): Pick<SyncError, 'code' | 'message'> {
   const { code = 'unknown', message = String(error) } = isObject
     ? (error as Partial<SyncError>)
     : {};
-  return { code: String(code), message: printable(String(message).slice(0, MOST_TEXT)) };
+  return { code: String(code), message: printable(String(message).slice(0, MAX_TEXT)) };
 }

@@ -54,7 +54,7 @@ interface Mark {
 
 const PACE_MS = 30_000;
 const SLOWEST_PER_SECOND = 1;
-const MOST_MARKS = 64;
+const MAX_MARKS = 64;
 
 const OBJECT: Rule = { accepted: 'an object', accepts: isObject };
 const NUMBER: Rule = { accepted: 'a number', accepts: Number.isFinite };
@@ -169,7 +169,13 @@ export class SyncTask {
     const perSecond = (distance / overMs) * 1000;
     const isSteady = target !== undefined && perSecond >= SLOWEST_PER_SECOND;
     return {
-      ...{ task: this.id, ...this.about, cursor, target, records: this.records, bytes, perSecond },
+      task: this.id,
+      ...this.about,
+      cursor,
+      target,
+      records: this.records,
+      bytes,
+      perSecond,
       etaMs: isSteady ? (Math.max(0, target - cursor) / perSecond) * 1000 : undefined,
       stalledForMs: this.stalledForMs(moment),
     };
@@ -178,7 +184,7 @@ export class SyncTask {
 
 /** Joins neighbours. Then the age of a change may be too high for a while, but never too low. */
 function thin(marks: readonly Mark[]): readonly Mark[] {
-  if (marks.length <= MOST_MARKS) return marks;
+  if (marks.length <= MAX_MARKS) return marks;
   return marks.flatMap(({ revision }, at) => {
     const first = marks[at - 1];
     if (at % 2 === 0) return at === marks.length - 1 ? [marks[at] as Mark] : [];

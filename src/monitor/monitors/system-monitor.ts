@@ -85,7 +85,9 @@ export class SystemMonitor implements MetricSource, Readings {
     const { cpuMs, loop, networkBytes } = before.value;
     const traffic = ((now.networkBytes - networkBytes) / passedMs) * 1000;
     return {
-      ...{ cpu_usage: (now.cpuMs - cpuMs) / passedMs, ...memory, ...disk },
+      cpu_usage: (now.cpuMs - cpuMs) / passedMs,
+      ...memory,
+      ...disk,
       network_traffic: this.#node === undefined ? undefined : traffic,
       loop_utilization: performance.eventLoopUtilization(now.loop, loop).utilization,
     };

@@ -15,12 +15,12 @@ const GRAIN_MS = 10;
 /** Empty queues are kept up to this number: most calls have one of a few timeouts. */
 const KEPT_QUEUES = 16;
 /** Shorter queues are not worth a sweep: a count. */
-const LEAST_SWEEP = 4096;
+const MIN_SWEEP = 4096;
 
 export class Deadlines {
   readonly #queues = new Map<number, Deque<Expiring>>();
   /** At this length settled items are removed: one that waits long would keep all behind it. */
-  #sweepAt = LEAST_SWEEP;
+  #sweepAt = MIN_SWEEP;
 
   /** `item` expires `timeoutMs` after `nowMs`, or a little later. */
   add(item: Expiring, nowMs: number, timeoutMs: number): void {
@@ -53,7 +53,7 @@ export class Deadlines {
       for (const item of queue.clear()) if (!item.settled) queue.push(item);
       longest = Math.max(longest, queue.length);
     }
-    this.#sweepAt = Math.max(LEAST_SWEEP, 2 * longest);
+    this.#sweepAt = Math.max(MIN_SWEEP, 2 * longest);
   }
 
   /** When the next item may expire; Infinity for never. */

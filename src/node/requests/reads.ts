@@ -37,7 +37,7 @@ export interface ReadsParts<Q, A> {
 }
 
 /** Fewer settled reads are not worth a sweep of the queues: a count. */
-const LEAST_SWEEP = 1024;
+const MIN_SWEEP = 1024;
 
 export class Reads<Q, A> {
   readonly #parts: ReadsParts<Q, A>;
@@ -138,7 +138,7 @@ export class Reads<Q, A> {
     call.number = this.#issue();
     this.#asked.push(call);
     const dead = this.queued - this.#open.size;
-    if (dead <= LEAST_SWEEP || dead <= this.#open.size) return;
+    if (dead <= MIN_SWEEP || dead <= this.#open.size) return;
     this.#asked = withoutSettled(this.#asked);
     this.#granted = withoutSettled(this.#granted);
   }

@@ -21,7 +21,7 @@ export interface LostLeaderParts {
  * The shortest and the longest wait after `electionMinMs`, in heartbeats. The shortest one leaves
  * time for the others, which may have heard from the leader a moment later.
  */
-const [LEAST_HEARTBEATS, MOST_HEARTBEATS] = [0.25, 1.25];
+const [MIN_HEARTBEATS, MAX_HEARTBEATS] = [0.25, 1.25];
 
 export class LostLeader {
   readonly #parts: LostLeaderParts;
@@ -57,6 +57,6 @@ export class LostLeader {
   }
 
   #draw(): number {
-    return LEAST_HEARTBEATS + nextFloat(this.#prng) * (MOST_HEARTBEATS - LEAST_HEARTBEATS);
+    return MIN_HEARTBEATS + nextFloat(this.#prng) * (MAX_HEARTBEATS - MIN_HEARTBEATS);
   }
 }

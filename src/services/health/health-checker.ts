@@ -116,7 +116,12 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
     const { checkIntervalMs = 5000, timeoutMs = 1000 } = options;
     const { failureThreshold = 3, successThreshold = 2 } = options;
     this.#options = {
-      ...{ checkIntervalMs, concurrency, failureThreshold, probe, random, successThreshold },
+      checkIntervalMs,
+      concurrency,
+      failureThreshold,
+      probe,
+      random,
+      successThreshold,
       timeoutMs,
     };
     this.#limits = {

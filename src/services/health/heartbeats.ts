@@ -13,7 +13,7 @@ export interface HeartbeatSettings {
 
 /** The expected interval until the first ones are known. */
 const FIRST_INTERVAL_MS = 10_000;
-const LEAST_SAMPLES = 3;
+const MIN_SAMPLES = 3;
 /**
  * Messages in a burst count as one heartbeat: otherwise the next silence would look like a failure.
  */
@@ -51,7 +51,7 @@ export class Heartbeats {
   phi(nowMs: number, sinceMs: number = this.#lastMs): number {
     const { minDeviationMs, pauseMs } = this.#settings;
     const count = this.#intervals.length;
-    const isKnown = count >= LEAST_SAMPLES;
+    const isKnown = count >= MIN_SAMPLES;
     const mean = isKnown ? this.#sum / count : FIRST_INTERVAL_MS;
     const variance = isKnown ? this.#sumOfSquares / count - mean ** 2 : (mean / 4) ** 2;
     const deviation = Math.max(minDeviationMs, Math.sqrt(Math.max(0, variance)));

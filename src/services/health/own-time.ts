@@ -1,25 +1,25 @@
 // The time during which this process was able to hear others. After a pause of its own, everybody
 // seems to have been silent, although their heartbeats are waiting to be read. So no more than
-// `mostMs` counts between two ticks, however late the second one is.
+// `maxMs` counts between two ticks, however late the second one is.
 
 export class OwnTime {
   readonly #now: () => number;
-  readonly #mostMs: number;
+  readonly #maxMs: number;
   #countedMs = 0;
   #tickedAtMs: number;
 
-  constructor(now: () => number, mostMs: number) {
+  constructor(now: () => number, maxMs: number) {
     this.#now = now;
-    this.#mostMs = mostMs;
+    this.#maxMs = maxMs;
     this.#tickedAtMs = now();
   }
 
   /** In ms. It stands still while the process does. */
   now(): number {
-    return this.#countedMs + Math.min(this.#mostMs, this.#now() - this.#tickedAtMs);
+    return this.#countedMs + Math.min(this.#maxMs, this.#now() - this.#tickedAtMs);
   }
 
-  /** Call it regularly, in less than `mostMs`. */
+  /** Call it regularly, in less than `maxMs`. */
   tick(): void {
     this.#countedMs = this.now();
     this.#tickedAtMs = this.#now();

@@ -61,7 +61,7 @@ const AGO: Rule = {
 };
 const TICK_MS = 100;
 /** How long a node is only suspect because most others are silent as well. */
-const MOST_DOUBT_MS = 60_000;
+const MAX_DOUBT_MS = 60_000;
 /** Two readings of one moment differ a little. */
 const ROUNDING_MS = 1;
 /** The silence after which a failed node is forgotten. */
@@ -177,7 +177,7 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
       heard.suspectMs = now;
       this.#change(id, heard, 'suspect');
     }
-    const isOver = now - heard.suspectMs >= MOST_DOUBT_MS;
+    const isOver = now - heard.suspectMs >= MAX_DOUBT_MS;
     // We may be cut off ourselves until half of the others were heard since this node is suspect.
     // After that, the node has the usual time to be heard as well.
     const isProven = othersMs >= heard.suspectMs && beats.phi(now, this.#deafMs) >= this.#threshold;

@@ -26,7 +26,7 @@ export async function probeOnce(
   clock: Clock,
   probe: Probe,
   node: NodeInfo,
-  { latencyMs: mostMs, timeoutMs }: ProbeLimits,
+  { latencyMs: maxMs, timeoutMs }: ProbeLimits,
 ): Promise<ProbeResult> {
   const [atMs, sinceMs] = [clock.wallMs(), clock.now()];
   const late = () => {
@@ -38,7 +38,7 @@ export async function probeOnce(
       readAnswer(node.id, await probe(node, signal)),
     );
     const latencyMs = clock.now() - sinceMs;
-    const slow = latencyMs > mostMs ? `it took ${Math.round(latencyMs)} ms to answer` : undefined;
+    const slow = latencyMs > maxMs ? `it took ${Math.round(latencyMs)} ms to answer` : undefined;
     const degraded = reason ?? slow;
     const result = { atMs, latencyMs, isHealthy: true };
     return degraded === undefined ? result : { ...result, degraded };

@@ -6,8 +6,8 @@ import { backgroundClock, pause, systemClock } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 
 /** More than so many are left to end by themselves. */
-const MOST = 1000;
-const DELAYS = { firstMs: 20, mostMs: 10_000 };
+const MAX_PENDING = 1000;
+const DELAYS = { firstMs: 20, maxMs: 10_000 };
 const ATTEMPT_MS = 10_000;
 
 export class Finisher {
@@ -28,7 +28,7 @@ export class Finisher {
    */
   async finish(work: (wait: WaitOptions) => Promise<unknown>, patienceMs: number): Promise<void> {
     if (await this.#attempt(work)) return;
-    if (this.#pending >= MOST) return;
+    if (this.#pending >= MAX_PENDING) return;
     await new Promise<void>((resolve) => {
       const cancel = this.#clock.after(patienceMs, resolve);
       void this.#repeat(work).then(() => {

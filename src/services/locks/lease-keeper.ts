@@ -130,7 +130,7 @@ export class LeaseKeeper {
       const now = this.#clock.now();
       const draw = spread(this.#failures + (ids[0] ?? 0));
       for (const each of holdings) {
-        const delays = { firstMs: FIRST_RETRY_MS, mostMs: each.ttlMs / 6 };
+        const delays = { firstMs: FIRST_RETRY_MS, maxMs: each.ttlMs / 6 };
         const delayMs = retryDelayMs(this.#failures, delays, draw);
         each.askAgain(Math.min(each.dueMs, now + Math.max(1, delayMs)));
       }

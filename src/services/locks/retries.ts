@@ -4,7 +4,7 @@ import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { isHopeless, spread } from './finisher.ts';
 
-const DELAYS = { firstMs: 20, mostMs: 2000 };
+const DELAYS = { firstMs: 20, maxMs: 2000 };
 
 export class Retries {
   readonly #clock: Clock;

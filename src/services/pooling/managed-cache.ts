@@ -65,7 +65,7 @@ const RULES: Rules = {
   clock: TIMER_CLOCK,
 };
 /** The most loads for one call, if the key changes during each of them. */
-const MOST_LOADS = 3;
+const MAX_LOADS = 3;
 
 interface Entry<V> {
   readonly value: V;
@@ -167,7 +167,7 @@ export class ManagedCache<V> {
   async #loadNew(key: string, signal: AbortSignal): Promise<V | undefined> {
     for (let loads = 1; ; loads++) {
       const { isOutdated, value } = await this.#loads.join(key, signal);
-      if (!isOutdated || loads === MOST_LOADS) return value;
+      if (!isOutdated || loads === MAX_LOADS) return value;
       const known = this.#fresh(key, this.#cache.get(key));
       if (known !== undefined) return known.value;
     }

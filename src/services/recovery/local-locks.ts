@@ -2,7 +2,7 @@
 import { ConcurrencyLimit } from '../resilience/concurrency-limit.ts';
 import type { RecoveryLocks } from './recovery-options.ts';
 
-const MOST_WAITING = 1000;
+const MAX_WAITING = 1000;
 
 export class LocalLocks implements RecoveryLocks {
   readonly #places = new Map<string, ConcurrencyLimit>();
@@ -13,7 +13,7 @@ export class LocalLocks implements RecoveryLocks {
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<T> {
     const place =
-      this.#places.get(name) ?? new ConcurrencyLimit({ max: 1, queue: MOST_WAITING, name });
+      this.#places.get(name) ?? new ConcurrencyLimit({ max: 1, queue: MAX_WAITING, name });
     this.#places.set(name, place);
     try {
       return await place.execute(work, options.signal);

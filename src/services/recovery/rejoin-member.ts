@@ -77,7 +77,9 @@ export async function rejoinMember(
     if (signal?.aborted !== true) throw error;
     const message = `'${member.id}' did not rejoin before the caller gave up`;
     throw new CoxswainError('ERR_ABORTED', message, {
-      ...{ cause: signal.reason, outcome: 'unknown', retryable: true },
+      cause: signal.reason,
+      outcome: 'unknown',
+      retryable: true,
     });
   });
 }
@@ -116,7 +118,8 @@ function needOf(leader: MembersNode, id: string, recentMs: number): Need {
   if (role !== 'leader') {
     const message = `rejoinMember: '${leader.id}' is not the leader`;
     throw new CoxswainError('ERR_NOT_LEADER', message, {
-      ...{ outcome: 'not-applied', retryable: true },
+      outcome: 'not-applied',
+      retryable: true,
       ...(other === undefined ? undefined : { leader: other }),
     });
   }

@@ -51,7 +51,7 @@ interface Waiting {
 
 /** How long a caller waits for the cluster by default. */
 const TIMEOUT_MS = 10_000;
-const RETRIES = { firstMs: 50, mostMs: 5000 };
+const RETRIES = { firstMs: 50, maxMs: 5000 };
 
 /**
  * A node that is registered. `register` of a `ServiceRegistry` returns it. It stays registered

@@ -59,7 +59,10 @@ export class ServiceRegistry implements AsyncDisposable {
     checkArgument('ServiceRegistry: proposer', proposer, PROPOSER);
     const own = machine === undefined ? {} : { machine };
     this.#parts = {
-      ...{ proposer, ttlMs, given: clock, canWatch: machine !== undefined },
+      proposer,
+      ttlMs,
+      given: clock,
+      canWatch: machine !== undefined,
       kv: new KvClient<NodeRecord>({ proposer, namespace: NAMESPACE, ...own }),
       background: clock ?? backgroundClock,
       clock: clock ?? systemClock,

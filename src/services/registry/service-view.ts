@@ -31,7 +31,7 @@ export interface ViewParts {
   readonly closing: AbortSignal;
 }
 
-const RETRIES = { firstMs: 50, mostMs: 2000 };
+const RETRIES = { firstMs: 50, maxMs: 2000 };
 /** What `KvMachine` notes when it deletes the keys of a lease that nobody has renewed. */
 const EXPIRED = 'the lease is over';
 

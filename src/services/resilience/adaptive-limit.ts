@@ -30,7 +30,7 @@ const TOLERANCE = 1.5;
 const SMOOTHING = 0.2;
 const SMALLEST_RISE = 4;
 /** With samples of 100 ms, the usual latency is measured once a minute. */
-const MOST_AGE = 600;
+const MAX_AGE = 600;
 /** The first sample has calls that began before. */
 const MEASURING_SAMPLES = 2;
 
@@ -48,7 +48,7 @@ export function adapt(
     return { limit: measuring.limit, usualMs: present, age: 0 };
   }
   const { usualMs: known = present } = state;
-  if (age >= MOST_AGE) {
+  if (age >= MAX_AGE) {
     const low = Math.max(range.min, limit / 4);
     return { limit: low, usualMs: known, age, measuring: { limit, samples: MEASURING_SAMPLES } };
   }

@@ -15,7 +15,7 @@ export interface RetryBudgetOptions {
 }
 
 /** What can be saved up for a moment at which many calls fail together. */
-const MOST = 100;
+const MAX_SAVED_RETRIES = 100;
 const AT_FIRST = 10;
 
 /** Shared by all policies that are to have one limit for their retries together. */
@@ -53,7 +53,7 @@ export class RetryBudget {
   }
 
   #add(retries: number): void {
-    this.#retries = Math.min(MOST, this.#retries + retries);
+    this.#retries = Math.min(MAX_SAVED_RETRIES, this.#retries + retries);
   }
 }
 

@@ -116,11 +116,11 @@ export function retryOrFailOver(
 /** How long to wait after an error; undefined if it is not retried. */
 function delays(options: RetryOptions): (error: unknown, failures: number) => number | undefined {
   const { baseMs = 50, maxMs = 2000, random = Math.random, retryIf = isRetryable } = options;
-  const range = { firstMs: baseMs, mostMs: maxMs };
+  const range = { firstMs: baseMs, maxMs };
   return (error, failures) => {
-    const leastMs = retryAfterOf(error);
-    if (leastMs > maxMs || !retryIf(error)) return undefined;
-    return leastMs + retryDelayMs(failures, range, random());
+    const minMs = retryAfterOf(error);
+    if (minMs > maxMs || !retryIf(error)) return undefined;
+    return minMs + retryDelayMs(failures, range, random());
   };
 }
 

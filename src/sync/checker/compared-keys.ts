@@ -5,12 +5,12 @@ import { readVersions } from '../../versions/index.ts';
 import type { OwnSite } from '../engine/site/own-site.ts';
 import type { Peer } from '../engine/site/peer.ts';
 import {
-  type Answer,
   type KeyView,
   type Reach,
   revisionAfter,
   type Scan,
-  type Standing,
+  type SiteHeader,
+  type SyncResponse,
 } from '../stream/index.ts';
 
 export interface KeyName {
@@ -32,7 +32,7 @@ interface Sites {
 /** Returns both sides of the keys in `names` and in the block `found`. Throws ERR_FRAME. */
 export function comparedKeys(
   sites: Sites,
-  standing: Standing,
+  standing: SiteHeader,
   found: Uint8Array,
   names: readonly KeyName[],
 ): readonly ComparedKey[] {
@@ -56,7 +56,7 @@ export function comparedKeys(
 export function ownKeysIn(
   { log }: OwnSite,
   { behind, namespace }: Scan,
-  { same = [], upTo }: Answer,
+  { same = [], upTo }: SyncResponse,
 ): readonly KeyName[] {
   const names: KeyName[] = [];
   for (const { deleted, key } of log.behind(namespace, behind)) {
@@ -68,7 +68,7 @@ export function ownKeysIn(
 }
 
 /** Counts the changes that are on their way. None are on their way to a site that takes nothing. */
-export function lagBetween(sites: Sites, standing: Standing): number {
+export function lagBetween(sites: Sites, standing: SiteHeader): number {
   const { site } = sites;
   const lagOf = ({ held, revision }: Reach, last: number) =>
     held === undefined ? 0 : last - revision;
@@ -76,7 +76,7 @@ export function lagBetween(sites: Sites, standing: Standing): number {
   return toHere + lagOf(reachThere(site, standing), site.log.revision);
 }
 
-function reachHere({ peer, site }: Sites, standing: Standing): Reach {
+function reachHere({ peer, site }: Sites, standing: SiteHeader): Reach {
   const { books } = site;
   const held = site.appliedPlaceIn(peer);
   const isWhole = held?.scan === undefined && held?.cursor.site === standing.site;
@@ -88,7 +88,7 @@ function reachHere({ peer, site }: Sites, standing: Standing): Reach {
   };
 }
 
-function reachThere({ books, log }: OwnSite, { held, known, namespaces }: Standing): Reach {
+function reachThere({ books, log }: OwnSite, { held, known, namespaces }: SiteHeader): Reach {
   const revision = held?.scan === undefined ? (revisionAfter(log, held) ?? 0) : 0;
   return { known, isSameSet: books.isSameSet(namespaces), held, revision };
 }

@@ -9,18 +9,18 @@ import {
   type SketchDifference,
   SUMMARY_BYTES,
 } from '../../reconcile/index.ts';
-import type { Tally } from '../engine/client/caller.ts';
+import type { Tally } from '../engine/client/sync-client.ts';
 import type { TakenSketch } from '../engine/site/sketches.ts';
 import type { ComparisonParts } from '../engine/sync-engine.ts';
 import {
-  type Answer,
-  type Comparing,
+  type CompareRequest,
   decodePlan,
   digestsBehind,
   encodePlan,
   type Find,
   type Scan,
-  type Standing,
+  type SiteHeader,
+  type SyncResponse,
 } from '../stream/index.ts';
 import {
   type ComparedKey,
@@ -111,7 +111,8 @@ export class Comparison {
       return keys.length === 0 ? [] : [[namespace, keys] as const];
     });
     const question: Find = {
-      ...{ type: 'find', hashes: writer.block() },
+      type: 'find',
+      hashes: writer.block(),
       ...(hashes.length === 0 || planId === undefined ? {} : { planId }),
       ...(grouped.length === 0 ? {} : { names: grouped }),
       ...(isWhole ? { isWhole } : {}),
@@ -163,7 +164,7 @@ export class Comparison {
   /** `changed`: the other side no longer has the sketch from which the first cells were. */
   async #decode(
     { planId, sketch: own }: TakenSketch,
-    first: Answer,
+    first: SyncResponse,
   ): Promise<Suspects | 'changed' | undefined> {
     if (first.cells === undefined || first.sketch === undefined) return 'changed';
     let cells = this.#checkedCells(first.cells, 1, own.size);
@@ -191,7 +192,7 @@ export class Comparison {
    * During a first copy, nothing tells what is missing from what is on its way. One of the sites
    * may never take anything from the other.
    */
-  #checkCopied({ held }: Standing): void {
+  #checkCopied({ held }: SiteHeader): void {
     const { peer, site } = this.#parts;
     const places = [site.placeIn(peer).place, held].filter((place) => place !== undefined);
     if (places.length > 0 && places.every(({ scan }) => scan === undefined)) return;
@@ -200,7 +201,7 @@ export class Comparison {
   }
 
   /** Many changes that are on their way look like many differences. */
-  #tooMany(standing: Standing, size: number): undefined {
+  #tooMany(standing: SiteHeader, size: number): undefined {
     const { peer, site } = this.#parts;
     const lag = lagBetween(this.#parts, standing);
     if (lag < size / 4) return undefined;
@@ -221,7 +222,7 @@ export class Comparison {
     return { names, hashes: [...changed, ...remoteOnly], planId };
   }
 
-  async #ask(question: Comparing): Promise<Answer> {
+  async #ask(question: CompareRequest): Promise<SyncResponse> {
     const { ask, peer } = this.#parts;
     const { bytes, roundTrips } = this.tally;
     try {

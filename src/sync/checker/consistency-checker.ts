@@ -62,7 +62,7 @@ export interface ConsistencyEvents {
 
 /** The most hashes, and the most names, that a peer accepts in one question. */
 const KEYS_AT_ONCE = 1000;
-const MOST = 80_000;
+const MAX_INCONSISTENCIES = 80_000;
 /** Cells for each key: 1.5 to find it, and as many for a change that is on its way. */
 const CELLS = 3;
 
@@ -73,7 +73,7 @@ const ENGINE: Rule = {
 const OPTIONS = {
   engine: ENGINE,
   checkIntervalMs: MILLISECONDS,
-  maxInconsistencies: wholeNumber(1, MOST),
+  maxInconsistencies: wholeNumber(1, MAX_INCONSISTENCIES),
   repair: oneOf('report', 'resolve'),
   maxBytesPerSec: wholeNumber(1),
   clock: TIMER_CLOCK,

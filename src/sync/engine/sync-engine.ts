@@ -16,8 +16,7 @@ import { loadChecksum } from '../../lib/checksum.ts';
 import { checkAddresses } from '../line/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
-import { type Answer, BOOKS, type Comparing } from '../stream/index.ts';
-import type { Tally } from './client/caller.ts';
+import { type CompareRequest, METADATA_NAMESPACE, type SyncResponse } from '../stream/index.ts';
 import {
   type LinkParts,
   noAddress,
@@ -27,11 +26,13 @@ import {
 } from './client/peer-link.ts';
 import { PeerReports } from './client/peer-reports.ts';
 import { PullStrategy, PushStrategy } from './client/strategies.ts';
+import type { Tally } from './client/sync-client.ts';
 import { SyncTasks } from './client/sync-tasks.ts';
 import type { SyncTask } from './client/task-run.ts';
-import { Answerer } from './server/answerer.ts';
 import { CompareAnswers } from './server/compare-answers.ts';
-import { Bell } from './site/bell.ts';
+import { SyncServer } from './server/sync-server.ts';
+import { BatchApplier } from './site/batch-applier.ts';
+import { ChangeNotifier } from './site/change-notifier.ts';
 import { DeadLetters } from './site/dead-letters.ts';
 import {
   checkEngine,
@@ -46,7 +47,6 @@ import { type EpochEvent, OwnSite } from './site/own-site.ts';
 import type { Peer } from './site/peer.ts';
 import { expectedNameOf, prepareSite } from './site/prepare-site.ts';
 import { Sketches } from './site/sketches.ts';
-import { Taker } from './site/taker.ts';
 import { Upkeep } from './site/upkeep.ts';
 
 export interface SyncEvents {
@@ -78,7 +78,7 @@ export interface SyncPreviewOptions {
 /** What exists once the engine has started. */
 interface Running {
   readonly site: OwnSite;
-  readonly taker: Taker;
+  readonly taker: BatchApplier;
   readonly parts: LinkParts;
   readonly upkeep: Upkeep;
   readonly sketches: Sketches;
@@ -90,12 +90,16 @@ export interface ComparisonParts {
   readonly site: OwnSite;
   readonly sketches: Sketches;
   readonly peer: Peer;
-  readonly ask: (question: Comparing, tally: Tally, signal: AbortSignal) => Promise<Answer>;
+  readonly ask: (
+    question: CompareRequest,
+    tally: Tally,
+    signal: AbortSignal,
+  ) => Promise<SyncResponse>;
 }
 
 /** What a `ConsistencyChecker` works with. */
 export interface CheckedLink extends ComparisonParts {
-  readonly taker: Taker;
+  readonly taker: BatchApplier;
   /** Is aborted when the engine is closed. */
   readonly signal: AbortSignal;
 }
@@ -293,7 +297,11 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     if (!link.hasAddress) throw noAddress(call, site);
     const { sketches, site: own, taker } = engine.#ready(call);
     return {
-      ...{ site: own, sketches, taker, peer: link.peer, signal: engine.#closing.signal },
+      site: own,
+      sketches,
+      taker,
+      peer: link.peer,
+      signal: engine.#closing.signal,
       ask: (question, tally, signal) => link.compare(question, tally, signal),
     };
   }
@@ -306,7 +314,13 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     const { signal } = this.#closing;
     if (signal.aborted) throw closed();
     const site = new OwnSite({
-      ...{ machine, proposer, planners: receivers, checksum, random, logger, signal },
+      machine,
+      proposer,
+      planners: receivers,
+      checksum,
+      random,
+      logger,
+      signal,
       limits: limitsOf(this.#options),
       clock: this.#clock,
       cluster: () => proposer.status?.().cluster ?? ONLY_CLUSTER,
@@ -316,10 +330,15 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     if (this.#closing.signal.aborted) throw closed();
     checkNotPeer(site.name, this.#peers);
     const codec = new MessageCodec(checksum);
-    const [taker, bell] = [new Taker(site), new Bell(machine, site.books.namespaces, this.#clock)];
+    const taker = new BatchApplier(site);
+    const bell = new ChangeNotifier(machine, site.books.namespaces, this.#clock);
     const reports = new PeerReports(logger, (event, status) => void this.emit(event, status));
     const parts: LinkParts = {
-      ...{ site, taker, carrier, codec, random },
+      site,
+      taker,
+      carrier,
+      codec,
+      random,
       members: () => membersOf(proposer),
       defaults: () => [new PushStrategy(), new PullStrategy()],
       onChange: (link) => {
@@ -330,8 +349,12 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     const pause = bell.pause.bind(bell);
     const sketches = new Sketches(site.log, this.#clock, random, pause);
     const comparing = new CompareAnswers(site, sketches);
-    const answerer = new Answerer({
-      ...{ site, taker, codec, bell, comparing },
+    const answerer = new SyncServer({
+      site,
+      taker,
+      codec,
+      bell,
+      comparing,
       peerOf: (name) => this.#links.get(name)?.peer,
       onCall: ({ site }) => {
         const link = this.#links.get(site);
@@ -346,6 +369,11 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     const silence = this.#listen(bell, sketches);
     this.#running = { site, taker, parts, upkeep, sketches, silence };
     for (const peer of this.#peers.values()) this.#link(peer, parts);
+    await this.#serve(answerer, this.#running);
+    this.#asking = this.#askWhileLeader(proposer);
+  }
+
+  async #serve(answerer: SyncServer, { silence, site }: Running): Promise<void> {
     const answer: SyncAnswer = async (from, question, signal) => {
       this.#links.get(from)?.heard();
       try {
@@ -356,7 +384,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       }
     };
     try {
-      await carrier.open(site.name, answer);
+      await this.#options.carrier.open(site.name, answer);
     } catch (error) {
       // The port of the carrier may be taken. `start` can be called again when it is free.
       silence();
@@ -365,16 +393,15 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       this.#running = undefined;
       throw error;
     }
-    this.#asking = this.#askWhileLeader(proposer);
   }
 
-  #listen(bell: Bell, sketches: Sketches): Cancel {
+  #listen(bell: ChangeNotifier, sketches: Sketches): Cancel {
     const silence = bell.listen(() => {
       sketches.follow();
       if (this.#isAsking) for (const link of this.#links.values()) link.changed();
     });
     // What another member has taken is known from the books.
-    const books = new Bell(this.#options.machine, [BOOKS], this.#clock);
+    const books = new ChangeNotifier(this.#options.machine, [METADATA_NAMESPACE], this.#clock);
     const leave = books.listen(() => this.#waits.look());
     return () => {
       silence();

@@ -58,7 +58,7 @@ interface Copy {
 
 /** The time between two requests while no more of them may wait at the source. */
 const POLL_MS = 1000;
-const RETRY = { firstMs: 200, mostMs: 30_000 };
+const RETRY = { firstMs: 200, maxMs: 30_000 };
 
 /**
  * Follows the keys of another site, for programs that read and never write. It keeps them in

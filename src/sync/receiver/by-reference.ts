@@ -15,7 +15,7 @@ import { inChunks } from './in-chunks.ts';
 import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conflict.ts';
 
 /** A reference to a shorter value would save too little. */
-const LEAST_BYTES = 1025;
+const MIN_BYTES = 1025;
 /** MessagePack writes so many bytes before the first field of an object. */
 const OBJECT_BYTES = 3;
 
@@ -56,7 +56,7 @@ export function byReference(
 }
 
 function isLongRecord({ content, namespace }: Write): boolean {
-  return (content?.length ?? 0) > LEAST_BYTES && namespace.endsWith(conflictsOf(''));
+  return (content?.length ?? 0) > MIN_BYTES && namespace.endsWith(conflictsOf(''));
 }
 
 async function shortened(command: WriteCommand, get: Get): Promise<KvCommand> {
@@ -118,7 +118,7 @@ function valuesIn(record: Uint8Array): readonly Placed[] {
   const values: Placed[] = [];
   for (const side of sidesIn(record)) {
     const { content } = side;
-    if (content === undefined || content.length < LEAST_BYTES) continue;
+    if (content === undefined || content.length < MIN_BYTES) continue;
     // A search for the value itself could take the square of its length.
     const head = new MsgpackWriter().write({ content }).subarray(OBJECT_BYTES, -content.length);
     const from = bytes.indexOf(head, values.at(-1)?.to ?? 0) + head.length;

@@ -69,7 +69,7 @@ const DEFAULT_MAX_CONFLICTS = 10_000;
 /** How many conflicts one command removes at most. */
 const MAX_REMOVED = 1000;
 /** Records that would be longer, in bytes, are stored without the common ancestor. */
-const MOST_WITH_BASE = 512 * 1024;
+const MAX_WITH_BASE = 512 * 1024;
 
 /** The longest text that is written to the history, in characters. */
 const MAX_TEXT = 300;
@@ -233,7 +233,7 @@ export class ConflictStore<V> {
     const whole = encode(record);
     // The ancestor may be stored nowhere else, and the command has to fit `limits.maxCommandBytes`.
     const { base, ...sides } = record.conflict;
-    const isLong = base !== undefined && whole.length > MOST_WITH_BASE;
+    const isLong = base !== undefined && whole.length > MAX_WITH_BASE;
     const content = isLong ? encode({ ...record, conflict: sides }) : whole;
     return { namespace: this.#namespace, key, content, contentType };
   }

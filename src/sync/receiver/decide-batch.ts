@@ -9,7 +9,7 @@ import { type Verdict, type VersionDecider, writeOfReceived } from './version-de
 import type { Reception } from './version-planner.ts';
 
 /** How many versions are compared, and how many resolvers asked, at the same time. */
-const MOST_AT_ONCE = 100;
+const MAX_AT_ONCE = 100;
 
 export interface Batch {
   /** In the order of the versions. Each key occurs once. */
@@ -107,6 +107,6 @@ export async function mapTogether<T, R>(
   const work = async () => {
     for (const [at, item] of left) results[at] = await run(item);
   };
-  await Promise.all(Array.from({ length: Math.min(MOST_AT_ONCE, items.length) }, work));
+  await Promise.all(Array.from({ length: Math.min(MAX_AT_ONCE, items.length) }, work));
   return results;
 }

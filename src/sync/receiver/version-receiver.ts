@@ -56,7 +56,7 @@ export class VersionReceiver<V> implements VersionPlanner {
   /** Reads from `#own`, if there is one. */
   readonly #planner: VersionDecider<V>;
   /** The most new conflicts that a plan has had. */
-  #mostNew = 1;
+  #maxNew = 1;
 
   /** Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. */
   constructor(options: VersionReceiverOptions<V>) {
@@ -129,7 +129,7 @@ export class VersionReceiver<V> implements VersionPlanner {
     const batch = await decideBatch(versions, known, this.#planner, this.#own);
     const { open, receptions, records, writes } = batch;
     const conditions = this.conflicts.conditionsFor(records);
-    this.#mostNew = Math.max(this.#mostNew, countNew(records));
+    this.#maxNew = Math.max(this.#maxNew, countNew(records));
     return { writes, conditions, receptions, open };
   }
 
@@ -138,7 +138,7 @@ export class VersionReceiver<V> implements VersionPlanner {
   }
 
   makeRoom(): Promise<boolean> {
-    return this.conflicts.makeRoom(this.#mostNew);
+    return this.conflicts.makeRoom(this.#maxNew);
   }
 
   /** The command has the author and the labels, which works under every machine version. */

@@ -7,7 +7,7 @@ import {
   type SiteLog,
   type Version,
 } from '../../versions/index.ts';
-import type { Batch, Page } from './messages.ts';
+import type { ScanPage, VersionBatch } from './messages.ts';
 
 /** The XXH64 checksum of no bytes. */
 const NO_CONTENT = 'ef46db3751d8e999';
@@ -16,7 +16,7 @@ const NO_CONTENT = 'ef46db3751d8e999';
  * Returns a deletion for each key of this site that the page lacks, if the sender knows every write
  * that the key stands for.
  */
-export function absentIn({ next, page, versions }: Batch, log: SiteLog): readonly Version[] {
+export function absentIn({ next, page, versions }: VersionBatch, log: SiteLog): readonly Version[] {
   if (page === undefined) return [];
   const { behind, namespace, same, upTo } = page;
   /** A site that is new has no keys here, so it does not need them. */
@@ -42,14 +42,22 @@ function keysIn(namespace: string, versions: readonly Version[]): ReadonlySet<st
  * The deletion has a time just after the deleted version. With the time of now it would also win
  * against a key that was created again elsewhere.
  */
-function deletionOf(local: Version, { revision }: Page, site: string): Version {
+function deletionOf(local: Version, { revision }: ScanPage, site: string): Version {
   const { createdAt, key, namespace, stamp, version } = local;
   const dot = { site, revision };
   return {
-    ...{ key, namespace, version, revision: local.revision },
-    ...{ content: undefined, deleted: true, kind: 'delete' },
-    ...{ checksum: NO_CONTENT, checksumAlgorithm: 'xxh64' },
-    ...{ parents: [stamp.dot], createdAt, createdBy: '' },
+    key,
+    namespace,
+    version,
+    revision: local.revision,
+    content: undefined,
+    deleted: true,
+    kind: 'delete',
+    checksum: NO_CONTENT,
+    checksumAlgorithm: 'xxh64',
+    parents: [stamp.dot],
+    createdAt,
+    createdBy: '',
     stamp: {
       dot,
       ctx: joinVectors(stamp.ctx, { [site]: revision }),

@@ -1,11 +1,11 @@
 // Builds the next batch for a peer, from this site's log and from what the peer has said about
 // itself.
 import { covers, type SiteLog, type Vector, type Version } from '../../versions/index.ts';
-import type { Books } from './books.ts';
-import type { Batch, BatchLimits, Page, Standing } from './messages.ts';
-import type { Cursor, Place, Scan } from './places.ts';
+import type { Checkpoint, Cursor, Scan } from './checkpoint.ts';
+import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from './messages.ts';
 import { readPage } from './read-page.ts';
 import { fitOneMessage, Room } from './room.ts';
+import type { SyncMetadata } from './sync-metadata.ts';
 
 /** The most revisions to look through for one batch, however few of them the peer lacks. */
 const MAX_REVISIONS = 10_000;
@@ -15,10 +15,10 @@ const MAX_REVISIONS = 10_000;
  * before.
  */
 export function collect(
-  books: Books,
-  { digests, held, known, namespaces }: Standing,
+  books: SyncMetadata,
+  { digests, held, known, namespaces }: SiteHeader,
   limits: BatchLimits,
-): Batch {
+): VersionBatch {
   const { log } = books;
   const shared = books.sharedOf(namespaces);
   const isSameSet = books.isSameSet(namespaces);
@@ -50,7 +50,7 @@ export function collect(
     return { after: held, next, versions, ...count, ...vector, isMore, floor };
   }
   const { upTo, same, versions } = readPage(log, held.scan, limits, digests);
-  const page: Page = {
+  const page: ScanPage = {
     ...held.scan,
     upTo,
     same,
@@ -64,22 +64,23 @@ export function collect(
   }
   const vector = isSameSet && scan === undefined ? books.knowledge(tail.wholeRevision) : {};
   return {
-    ...{
-      after: held,
-      next: { cursor, scan, namespaces: shared },
-      versions: [...tail.versions.values(), ...versions],
-    },
-    ...{ page, isMore: isBehind || scan !== undefined, floor, ...vector },
+    after: held,
+    next: { cursor, scan, namespaces: shared },
+    versions: [...tail.versions.values(), ...versions],
+    page,
+    isMore: isBehind || scan !== undefined,
+    floor,
+    ...vector,
   };
 }
 
 /** A batch without versions still moves the peer on, if more follows it. */
-export function isNothing({ isMore, next, page, versions }: Batch): boolean {
+export function isNothing({ isMore, next, page, versions }: VersionBatch): boolean {
   return !isMore && versions.length === 0 && page === undefined && next.scan === undefined;
 }
 
 /** Is there anything to send to a peer with this standing? */
-export function hasNews(books: Books, standing: Standing): boolean {
+export function hasChanges(books: SyncMetadata, standing: SiteHeader): boolean {
   return !isNothing(collect(books, standing, { maxKeys: 1, maxBytes: 1 }));
 }
 
@@ -90,7 +91,7 @@ function cursorAt(log: SiteLog, revision: number): Cursor {
 /** The revision from which to go on. Undefined if everything has to be sent. */
 export function revisionAfter(
   { closed, site }: SiteLog,
-  held: Place | undefined,
+  held: Checkpoint | undefined,
 ): number | undefined {
   if (held === undefined) return undefined;
   const { cursor } = held;

@@ -1,13 +1,13 @@
 // Tells questions about differences from others, and checks their form.
 import { SUMMARY_BYTES } from '../../reconcile/index.ts';
-import type { Compare, Comparing, Find, Question } from './messages.ts';
+import type { Compare, CompareRequest, Find, SyncRequest } from './messages.ts';
 
 const PLAN_ID_BYTES = 4;
 const HASH_BYTES = 8;
 /** The most hashes, and the most names, in a question. They limit the work for an answer. */
-const MOST_KEYS = 1000;
+const MAX_KEYS = 1000;
 
-export function isComparing(question: Question): question is Question & Comparing {
+export function isComparing(question: SyncRequest): question is SyncRequest & CompareRequest {
   const { type } = question;
   return type === 'compare' || type === 'cells' || type === 'find' || type === 'range';
 }
@@ -19,5 +19,5 @@ export function isWholeComparing(question: Compare | Find): boolean {
   const hashed = hashes.length / HASH_BYTES;
   if (!Number.isInteger(hashed) || (hashed > 0 && planId === undefined)) return false;
   const named = names.reduce((sum, [, keys]) => sum + keys.length, 0);
-  return isWhole === true ? hashed + named <= 1 : Math.max(hashed, named) <= MOST_KEYS;
+  return isWhole === true ? hashed + named <= 1 : Math.max(hashed, named) <= MAX_KEYS;
 }

@@ -3,8 +3,8 @@
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
 import { dotText, type SiteLog, type Version } from '../../versions/index.ts';
+import type { Scan } from './checkpoint.ts';
 import type { Digests, RangeDigest } from './messages.ts';
-import type { Scan } from './places.ts';
 
 /** The number of keys behind one digest. */
 export const RUN_KEYS = 64;

@@ -29,7 +29,7 @@ export interface Step {
 const REST_MS = 60_000;
 /** A wrong `retry-after` from a proxy must not stop replication for days. */
 export const MAX_RETRY_AFTER_MS: number = 10 * 60_000;
-const RETRY = { firstMs: 200, mostMs: 30_000 };
+const RETRY = { firstMs: 200, maxMs: 30_000 };
 
 export function createStream(strategy: SyncStrategy): Stream {
   return { phase: 'paused', strategy, failures: 0, isRetry: false };

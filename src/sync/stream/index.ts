@@ -1,6 +1,6 @@
 export { absentIn } from './absent.ts';
-export { Books } from './books.ts';
-export { collect, hasNews, isNothing, revisionAfter } from './collect.ts';
+export { type Checkpoint, isSameCheckpoint, type Scan } from './checkpoint.ts';
+export { collect, hasChanges, isNothing, revisionAfter } from './collect.ts';
 export { isComparing } from './comparing.ts';
 export {
   contextOf,
@@ -17,6 +17,7 @@ export {
 export { digestsBehind } from './digests.ts';
 export type { StreamEffect, StreamEvent } from './events.ts';
 export { createStream, MAX_RETRY_AFTER_MS, type Phase, type Stream, step } from './flow.ts';
+export { isOvertaken, withLaterKnowledge } from './header-order.ts';
 export {
   type Deletion,
   judgeKey,
@@ -26,24 +27,29 @@ export {
 } from './judge-key.ts';
 export { joinKnowledge, type Knowledge } from './knowledge.ts';
 export type {
-  Answer,
-  Asked,
-  Batch,
   BatchLimits,
   Compare,
-  Compared,
-  Comparing,
+  CompareRequest,
+  CompareResult,
   Digests,
   Find,
-  Meet,
+  Handshake,
   MoreCells,
-  Question,
-  Standing,
+  RequestBody,
+  SiteHeader,
+  SyncRequest,
+  SyncResponse,
+  VersionBatch,
 } from './messages.ts';
-export { addMark, BOOKS, encodeRecord, keyOfPeer, type PeerRecord } from './peer-record.ts';
-export { isSamePlace, type Place, type Scan } from './places.ts';
+export {
+  addMark,
+  encodeRecord,
+  keyOfPeer,
+  METADATA_NAMESPACE,
+  type PeerRecord,
+} from './peer-record.ts';
 export { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from './prefixes.ts';
-export { readAnswer, readQuestion } from './read-message.ts';
+export { readRequest, readResponse } from './read-message.ts';
 export { readPage } from './read-page.ts';
 export { isFromLostHistory, recognise, restoredAt } from './recognise.ts';
 export { MAX_BATCH_VERSIONS } from './room.ts';
@@ -55,8 +61,8 @@ export {
   type SketchPlan,
 } from './sketch-plan.ts';
 export { SketchedKeys } from './sketched-keys.ts';
-export { isOvertaken, withLaterKnowledge } from './standings.ts';
 export type { Lag, SyncStrategy } from './strategy.ts';
+export { SyncMetadata } from './sync-metadata.ts';
 export {
   isEnded,
   type SyncTaskState,

@@ -1,7 +1,7 @@
 // Tells a real difference of a key from one that is on its way. Two sites that write are never
 // quite equal, and a check that reports their lag is of no use.
 import { covers, type Vector, type Version } from '../../versions/index.ts';
-import type { Place } from './places.ts';
+import type { Checkpoint } from './checkpoint.ts';
 
 /** What a site has had of the other one's writes, at the moment when its key was read. */
 export interface Reach {
@@ -10,7 +10,7 @@ export interface Reach {
   /** False if the sites replicate different namespaces: then `known` proves no arrival. */
   readonly isSameSet: boolean;
   /** Its place in the log of the other site. */
-  readonly held: Place | undefined;
+  readonly held: Checkpoint | undefined;
   /** Up to this revision of that log it has taken everything. */
   readonly revision: number;
 }

@@ -12,7 +12,7 @@ import {
   keyOfPart,
   type LetterHead,
 } from './dead-letter.ts';
-import { BOOKS } from './peer-record.ts';
+import { METADATA_NAMESPACE } from './peer-record.ts';
 
 interface Entry extends LetterHead {
   /** Of the stored content. */
@@ -72,7 +72,7 @@ export class LetterIndex {
   read(id: string): DeadLetter | undefined {
     this.#follow();
     const { parts } = this.#entries.get(id) ?? {};
-    const contentOf = (key: string) => this.#log.latest(BOOKS, key)?.content;
+    const contentOf = (key: string) => this.#log.latest(METADATA_NAMESPACE, key)?.content;
     const stored = this.#entries.has(id) ? contentOf(id) : undefined;
     if (stored === undefined || parts === undefined) return stored && decodeLetter(id, stored);
     const all = Array.from({ length: parts.count }, (_, at) => contentOf(keyOfPart(parts.id, at)));
@@ -102,7 +102,7 @@ export class LetterIndex {
     const log = this.#log;
     for (let next = log.after(this.#revision); next; next = log.after(next.revision)) {
       for (const version of next.versions) {
-        if (version.namespace !== BOOKS || !isLetterKey(version.key)) continue;
+        if (version.namespace !== METADATA_NAMESPACE || !isLetterKey(version.key)) continue;
         if (version.version === 1) this.#keys++;
         this.#remove(version);
         this.#add(version, undefined);
@@ -157,14 +157,15 @@ export class LetterIndex {
   *#lettersAt(revision: number): Generator<LetterHead, void, undefined> {
     for (const latest of this.#stored()) {
       const { key } = latest;
-      const then = latest.revision <= revision ? latest : this.#log.latest(BOOKS, key, revision);
+      const then =
+        latest.revision <= revision ? latest : this.#log.latest(METADATA_NAMESPACE, key, revision);
       const entry = then && entryOf(then, this.#entries.get(key));
       if (entry !== undefined) yield entry;
     }
   }
 
   *#stored(): Generator<Version, void, undefined> {
-    for (const version of this.#log.behind(BOOKS, FIRST_LETTER_KEY)) {
+    for (const version of this.#log.behind(METADATA_NAMESPACE, FIRST_LETTER_KEY)) {
       if (!isLetterKey(version.key)) return;
       yield version;
     }

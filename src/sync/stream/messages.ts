@@ -1,11 +1,11 @@
 // What two sites say to each other. Each message begins with the standing of its sender, from which
 // the other side can work out what the sender lacks.
 import type { SiteId, Vector, Version } from '../../versions/index.ts';
+import type { Checkpoint, Cursor, Scan } from './checkpoint.ts';
 import type { Knowledge } from './knowledge.ts';
-import type { Cursor, Place, Scan } from './places.ts';
 
 /** How a site stands towards the one that it talks to. */
-export interface Standing extends Knowledge {
+export interface SiteHeader extends Knowledge {
   /** The sender, with its epoch. */
   readonly site: SiteId;
   /**
@@ -14,7 +14,7 @@ export interface Standing extends Knowledge {
    */
   readonly run?: number | undefined;
   /** The sender's place in the log of the receiver. Undefined if it has taken nothing. */
-  readonly held: Place | undefined;
+  readonly held: Checkpoint | undefined;
   /** In a scan: the keys that the sender has behind its place. */
   readonly digests?: Digests | undefined;
   /** The namespaces that the sender replicates. */
@@ -46,7 +46,7 @@ export interface BatchLimits {
 }
 
 /** A part of the key space, as it is at the sender. */
-export interface Page extends Scan {
+export interface ScanPage extends Scan {
   /** The last key of the page. Undefined if the namespace ends with it. */
   readonly upTo: string | undefined;
   /** Runs of keys that are the same on both sides. Their versions are not sent. */
@@ -60,10 +60,10 @@ export interface Page extends Scan {
  * All transactions between two places in a log: each key once, as it is at the second place. It
  * ends inside a transaction only if that is too long for one message.
  */
-export interface Batch {
+export interface VersionBatch {
   /** The batch follows this place. It is out of date if the receiver is at another one. */
-  readonly after: Place | undefined;
-  readonly next: Place;
+  readonly after: Checkpoint | undefined;
+  readonly next: Checkpoint;
   readonly versions: readonly Version[];
   /** The number of transactions that several versions are from. Earlier releases do not say. */
   readonly transactions?: number | undefined;
@@ -73,14 +73,14 @@ export interface Batch {
   readonly known?: Vector | undefined;
   /** See `Knowledge`. */
   readonly tips?: Vector | undefined;
-  readonly page?: Page | undefined;
+  readonly page?: ScanPage | undefined;
   /** True if more follows at once. */
   readonly isMore: boolean;
   /** The sender's log begins after this revision. */
   readonly floor: number;
 }
 
-export interface Meet {
+export interface Handshake {
   readonly type: 'meet';
   /**
    * The answer waits for up to `waitMs`, until the receiver's log has a revision above this one.
@@ -99,7 +99,7 @@ export interface Pull {
 
 export interface Push {
   readonly type: 'push';
-  readonly batch: Batch;
+  readonly batch: VersionBatch;
   /**
    * The `run` of the standing by which the batch leaves out what the receiver has. It must not be
    * taken in any other run.
@@ -143,17 +143,17 @@ interface Range extends Scan {
 }
 
 /** Earlier releases do not know these questions. */
-export type Comparing = Compare | MoreCells | Find | Range;
+export type CompareRequest = Compare | MoreCells | Find | Range;
 
-export type Asked = Meet | Pull | Push | Comparing;
+export type RequestBody = Handshake | Pull | Push | CompareRequest;
 
-export type Question = Asked & {
-  readonly standing: Standing;
+export type SyncRequest = RequestBody & {
+  readonly standing: SiteHeader;
   readonly wantsMarks?: boolean | undefined;
 };
 
 /** What answers to `Comparing` have. Nothing if something has to be settled first. */
-export interface Compared {
+export interface CompareResult {
   readonly isEqual?: true;
   /** The sender still reads its keys for the first time. Then the question has to be repeated. */
   readonly isReading?: true;
@@ -165,14 +165,14 @@ export interface Compared {
   /** A block of versions: the latest one of each key, which may be a deletion. */
   readonly found?: Uint8Array;
   /** An answer to `Range` has these two fields of a `Page`. */
-  readonly same?: Page['same'];
-  readonly upTo?: Page['upTo'];
+  readonly same?: ScanPage['same'];
+  readonly upTo?: ScanPage['upTo'];
 }
 
-export interface Answer extends Compared {
-  readonly standing: Standing;
+export interface SyncResponse extends CompareResult {
+  readonly standing: SiteHeader;
   /** The answer to a pull. Undefined if something has to be settled first. */
-  readonly batch?: Batch | undefined;
+  readonly batch?: VersionBatch | undefined;
   /** The sender does not recognise the other side's place, and has to see earlier ones. */
   readonly wantsMarks?: boolean | undefined;
 }

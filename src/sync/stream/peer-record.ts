@@ -3,16 +3,16 @@
 // what was known at an earlier revision.
 import { decodeUtf8 } from '../../lib/encodings.ts';
 import { canonicalBytes, type JsonValue } from '../../versions/index.ts';
+import { type Checkpoint, type Cursor, isSameCursor } from './checkpoint.ts';
 import type { Knowledge } from './knowledge.ts';
-import { type Cursor, isSameCursor, type Place } from './places.ts';
 
 /** The namespace of all bookkeeping. It is never replicated. */
-export const BOOKS = '.sync';
+export const METADATA_NAMESPACE = '.sync';
 const PEER = 'from ';
 const MAX_MARKS = 64;
 
 export interface PeerRecord extends Knowledge {
-  readonly place: Place;
+  readonly place: Checkpoint;
   /** Vectors only mean something between sites that replicate the same namespaces. */
   readonly namespaces: readonly string[];
   /** Earlier cursors, the latest first. The further back, the fewer there are. */

@@ -3,6 +3,7 @@
 // version must not keep the others back.
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { isSiteId, type Vector, type Version } from '../../versions/index.ts';
+import type { Checkpoint, Cursor, Scan } from './checkpoint.ts';
 import { isWholeComparing } from './comparing.ts';
 import {
   checked,
@@ -14,19 +15,18 @@ import {
   pairOf,
 } from './field-readers.ts';
 import type {
-  Answer,
-  Asked,
-  Batch,
   BatchLimits,
   Compare,
   Digests,
   Find,
-  Page,
-  Question,
   RangeDigest,
-  Standing,
+  RequestBody,
+  ScanPage,
+  SiteHeader,
+  SyncRequest,
+  SyncResponse,
+  VersionBatch,
 } from './messages.ts';
-import type { Cursor, Place, Scan } from './places.ts';
 
 /** In UTF-16 units. A key or a namespace has at most 1,400 bytes. */
 const MAX_NAME = 2048;
@@ -67,7 +67,7 @@ const KNOWN = vectorOf(isCount);
 const TIPS = optional(vectorOf(Number.isSafeInteger));
 const CURSOR = objectOf<Cursor>({ site: SITE, revision: COUNT, mark: WHOLE });
 const SCAN: FieldReaders<Scan> = { namespace: NAME, behind: NAME };
-const PLACE = objectOf<Place>({
+const PLACE = objectOf<Checkpoint>({
   cursor: CURSOR,
   scan: optional(objectOf(SCAN)),
   namespaces: NAMESPACES,
@@ -77,7 +77,7 @@ const DIGESTS = objectOf<Digests>({
   isAll: BOOLEAN,
 });
 
-const STANDING = objectOf<Standing>({
+const STANDING = objectOf<SiteHeader>({
   site: SITE,
   run: optional(COUNT),
   held: optional(PLACE),
@@ -90,13 +90,19 @@ const STANDING = objectOf<Standing>({
   marks: optional(listOf(CURSOR, MAX_MARKS)),
 });
 
-const PACKED_BATCH = objectOf<Omit<Batch, 'block' | 'versions'> & { versions: Uint8Array }>({
+const PACKED_BATCH = objectOf<Omit<VersionBatch, 'block' | 'versions'> & { versions: Uint8Array }>({
   after: optional(PLACE),
   next: PLACE,
   known: optional(KNOWN),
   tips: TIPS,
   page: optional(
-    objectOf<Page>({ ...SCAN, upTo: optional(NAME), same: SAME, known: KNOWN, revision: COUNT }),
+    objectOf<ScanPage>({
+      ...SCAN,
+      upTo: optional(NAME),
+      same: SAME,
+      known: KNOWN,
+      revision: COUNT,
+    }),
   ),
   isMore: BOOLEAN,
   floor: COUNT,
@@ -106,9 +112,9 @@ const PACKED_BATCH = objectOf<Omit<Batch, 'block' | 'versions'> & { versions: Ui
 
 const HEADER = { standing: STANDING, wantsMarks: optional(BOOLEAN) };
 
-type Fields<Type> = FieldReaders<Omit<Extract<Asked, { type: Type }>, 'batch' | 'type'>>;
+type Fields<Type> = FieldReaders<Omit<Extract<RequestBody, { type: Type }>, 'batch' | 'type'>>;
 
-const QUESTIONS: { readonly [Type in Asked['type']]: Fields<Type> } = {
+const QUESTIONS: { readonly [Type in RequestBody['type']]: Fields<Type> } = {
   meet: { waitMs: optional(NUMBER), above: optional(COUNT) },
   pull: { limits: objectOf<BatchLimits>({ maxKeys: COUNT, maxBytes: COUNT }), waitMs: NUMBER },
   push: { to: optional(COUNT) },
@@ -122,11 +128,14 @@ const QUESTIONS: { readonly [Type in Asked['type']]: Fields<Type> } = {
   },
   range: { ...SCAN, digests: DIGESTS },
 };
-const TYPE = checked<Asked['type']>(`one of ${Object.keys(QUESTIONS).join(', ')}`, (value) => {
-  return typeof value === 'string' && Object.hasOwn(QUESTIONS, value);
-});
+const TYPE = checked<RequestBody['type']>(
+  `one of ${Object.keys(QUESTIONS).join(', ')}`,
+  (value) => {
+    return typeof value === 'string' && Object.hasOwn(QUESTIONS, value);
+  },
+);
 const TYPED = objectOf({ type: TYPE });
-const COMPARING = checked<Question>(`a summary, or at most ${MAX_KEYS} keys`, (question) =>
+const COMPARING = checked<SyncRequest>(`a summary, or at most ${MAX_KEYS} keys`, (question) =>
   isWholeComparing(question as Compare | Find),
 );
 
@@ -134,17 +143,17 @@ const COMPARING = checked<Question>(`a summary, or at most ${MAX_KEYS} keys`, (q
 export type ReadBlock = (block: Uint8Array) => readonly Version[];
 
 /** Throws ERR_FRAME, which names the field. */
-export function readQuestion(message: unknown, readBlock: ReadBlock): Question {
+export function readRequest(message: unknown, readBlock: ReadBlock): SyncRequest {
   const { type } = TYPED(message, QUESTION);
   const batch = type === 'push' ? { batch: batchReader(readBlock) } : {};
   const readers = { type: TYPE, ...HEADER, ...QUESTIONS[type], ...batch };
-  const question = objectOf<object>(readers)(message, QUESTION) as Question;
+  const question = objectOf<object>(readers)(message, QUESTION) as SyncRequest;
   return type === 'compare' || type === 'find' ? COMPARING(question, QUESTION) : question;
 }
 
 /** Throws ERR_FRAME, which names the field. */
-export function readAnswer(message: unknown, readBlock: ReadBlock): Answer {
-  const answer = objectOf<Answer>({
+export function readResponse(message: unknown, readBlock: ReadBlock): SyncResponse {
+  const answer = objectOf<SyncResponse>({
     ...HEADER,
     batch: optional(batchReader(readBlock)),
     isEqual: FLAG,
@@ -160,7 +169,7 @@ export function readAnswer(message: unknown, readBlock: ReadBlock): Answer {
   return answer;
 }
 
-function batchReader(readBlock: ReadBlock): FieldReader<Batch> {
+function batchReader(readBlock: ReadBlock): FieldReader<VersionBatch> {
   return (value, path) => {
     const { versions: block, ...batch } = PACKED_BATCH(value, path);
     return { ...batch, versions: readBlock(block), block };

@@ -1,14 +1,14 @@
 // Reads the next keys for a site that walks through all of them. Runs of keys that are the same on
 // both sides are left out.
 import type { SiteLog, Version } from '../../versions/index.ts';
+import type { Scan } from './checkpoint.ts';
 import { digestOf, RUN_KEYS } from './digests.ts';
-import type { BatchLimits, Digests, Page, RangeDigest } from './messages.ts';
-import type { Scan } from './places.ts';
+import type { BatchLimits, Digests, RangeDigest, ScanPage } from './messages.ts';
 import { Room } from './room.ts';
 
 const NOTHING: Digests = { runs: [], isAll: true };
 
-export interface ReadPage extends Pick<Page, 'same' | 'upTo'> {
+export interface ReadPage extends Pick<ScanPage, 'same' | 'upTo'> {
   readonly versions: readonly Version[];
 }
 

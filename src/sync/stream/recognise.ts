@@ -2,9 +2,9 @@
 // a site is put back to a backup, and nobody tells it. New writes would get numbers that lost ones
 // had, and every peer would believe that it knows them.
 import type { SiteLog, Vector, Version } from '../../versions/index.ts';
+import { type Cursor, isSameName } from './checkpoint.ts';
 import type { Knowledge } from './knowledge.ts';
-import type { Standing } from './messages.ts';
-import { type Cursor, isSameName } from './places.ts';
+import type { SiteHeader } from './messages.ts';
 
 export type Recognition =
   | { readonly type: 'recognised' }
@@ -19,7 +19,7 @@ const RECOGNISED: Recognition = { type: 'recognised' };
  * A member that lags behind its own cluster seems restored as well. So the caller has to make sure
  * that its state is fresh, and ask again, before it acts on anything but `recognised`.
  */
-export function recognise(log: SiteLog, standing: Standing): Recognition {
+export function recognise(log: SiteLog, standing: SiteHeader): Recognition {
   const { held, marks } = standing;
   if (hasHeardOfLost(log, standing)) return restoredAt(log, standing);
   if (held === undefined || isHere(log, held.cursor)) return RECOGNISED;
@@ -39,7 +39,7 @@ export function recognise(log: SiteLog, standing: Standing): Recognition {
  * history, and this site recognises them, too. So a place counts only if the peer was at a lost
  * one later.
  */
-export function restoredAt(log: SiteLog, { held, marks }: Standing): Recognition {
+export function restoredAt(log: SiteLog, { held, marks }: SiteHeader): Recognition {
   if (marks === undefined) return { type: 'unclear' };
   const places = held === undefined ? marks : [held.cursor, ...marks];
   const lost = places.findIndex((place) => isSameName(place.site, log.site) && !isHere(log, place));

@@ -56,13 +56,24 @@ const WRITE_MS = 60;
 
 /** A hundred times slower than in production, so that people can follow. */
 export const OPTIONS: RaftOptions = {
-  ...{ heartbeatMs: 1000, electionMinMs: 3000, electionMaxMs: 6000 },
-  ...{ maxClockDrift: 0.05, maxClockOffsetMs: 60_000 },
-  ...{ maxAppendBytes: MEBIBYTE, maxInflightAppends: 8, maxInflightBytes: MEBIBYTE },
-  ...{ maxUncommittedBytes: MEBIBYTE, maxApplyLagBytes: MEBIBYTE },
+  heartbeatMs: 1000,
+  electionMinMs: 3000,
+  electionMaxMs: 6000,
+  maxClockDrift: 0.05,
+  maxClockOffsetMs: 60_000,
+  maxAppendBytes: MEBIBYTE,
+  maxInflightAppends: 8,
+  maxInflightBytes: MEBIBYTE,
+  maxUncommittedBytes: MEBIBYTE,
+  maxApplyLagBytes: MEBIBYTE,
   snapshot: {
-    ...{ everyEntries: NEVER, everyBytes: NEVER, expansionFactor: 0, keepEntries: 0 },
-    ...{ maxHeldBytes: NEVER, chunkBytes: MEBIBYTE, maxInflightChunks: 4 },
+    everyEntries: NEVER,
+    everyBytes: NEVER,
+    expansionFactor: 0,
+    keepEntries: 0,
+    maxHeldBytes: NEVER,
+    chunkBytes: MEBIBYTE,
+    maxInflightChunks: 4,
     maxBytesPerSec: Number.POSITIVE_INFINITY,
   },
 };
@@ -266,14 +277,27 @@ export class World {
     const hasLeader = role === 'leader' || isLed;
     const canCommit = role === 'leader' ? heard >= need && isEstablished(member.state) : isLed;
     return {
-      ...{ member: member.id, atMs: this.nowMs, cluster: 'playground', isRunning: true },
-      ...{ role, term, leader, base: log.base.index, last: log.last, durable: log.durable },
-      ...{ commit, applied, terms: log.runs.map(({ from, term }) => ({ from, term })) },
-      ...{ voters: config.voters, learners: config.learners, electionTimeoutMs: electionMinMs },
+      member: member.id,
+      atMs: this.nowMs,
+      cluster: 'playground',
+      isRunning: true,
+      role,
+      term,
+      leader,
+      base: log.base.index,
+      last: log.last,
+      durable: log.durable,
+      commit,
+      applied,
+      terms: log.runs.map(({ from, term }) => ({ from, term })),
+      voters: config.voters,
+      learners: config.learners,
+      electionTimeoutMs: electionMinMs,
       uptimeMs: this.nowMs - (this.#startedMs.get(member) ?? 0),
       health: {
         reasons: hasLeader ? [] : ['no-leader'],
-        ...{ hasLeader, canCommit },
+        hasLeader,
+        canCommit,
         ...(role === 'leader'
           ? { votersHeard: heard, faultTolerance: Math.max(0, heard - need) }
           : {}),

@@ -28,7 +28,9 @@ const SOURCE: SourceDescription = {
   database: 'suite',
   tables: [
     {
-      ...{ name: 'items', fullName: 'suite.items', key: ['id'] },
+      name: 'items',
+      fullName: 'suite.items',
+      key: ['id'],
       columns: [
         { name: 'id', type: 'bigint', isNullable: false },
         { name: 'name', type: 'text', isNullable: true },
@@ -57,7 +59,8 @@ export function changeSinkSuite(make: () => Promise<ChangeSinkUnderTest>): reado
         return sink;
       };
       const trial: Trial = {
-        ...{ sink: under.sink, hasRows: under.rows !== undefined },
+        sink: under.sink,
+        hasRows: under.rows !== undefined,
         next: async () => prepared(await under.reopen()),
         expectRows: async (rows, message) => {
           if (under.rows === undefined) return;

@@ -50,9 +50,15 @@ export class Browser implements AsyncDisposable {
   constructor(path: string) {
     this.#folder = mkdtempSync(join(tmpdir(), 'coxswain-browser-'));
     const args = [
-      ...['--headless', '--no-sandbox', '--disable-gpu', '--remote-debugging-pipe'],
-      ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
-      ...['--no-first-run', `--user-data-dir=${this.#folder}`],
+      '--headless',
+      '--no-sandbox',
+      '--disable-gpu',
+      '--remote-debugging-pipe',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+      '--no-first-run',
+      `--user-data-dir=${this.#folder}`,
     ];
     const stdio = ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'] as const;
     this.#child = spawn(path, args, { stdio: [...stdio] });

@@ -42,11 +42,17 @@ export class World {
 
   async #open(id: string, more: Partial<Options>): Promise<Node> {
     const node = await RaftNode.open<string, number, void, readonly string[]>({
-      ...{ cluster: 'world', id, address: id, clock: this.clock, checkInvariants: true },
+      cluster: 'world',
+      id,
+      address: id,
+      clock: this.clock,
+      checkInvariants: true,
       stateMachine: new Recorder(),
       storage: new MemoryStorage(),
       transport: this.network.transport(id),
-      ...{ heartbeatMs: 20, electionTimeoutMs: [150, 300], seed: id.charCodeAt(0) },
+      heartbeatMs: 20,
+      electionTimeoutMs: [150, 300],
+      seed: id.charCodeAt(0),
       ...more,
     });
     node.on('fault', (fault) => void this.faults.push(fault));

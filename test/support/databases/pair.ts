@@ -53,7 +53,8 @@ export async function openPair(name = process.env['VITEST_POOL_ID']): Promise<Pa
   const rows = async (pool: pg.Pool, query: string) =>
     (await pool.query({ text: `select r::text from (${query}) r`, rowMode: 'array' })).rows.flat();
   return {
-    ...{ from, to },
+    from,
+    to,
     both: async (statements) => {
       await Promise.all([from.query(statements), to.query(statements)]);
     },

@@ -16,9 +16,9 @@ import type mysql from 'mysql2/promise';
 import type pg from 'pg';
 import { mysqlDialect } from '../../../src/databases/mysql/mysql-dialect.ts';
 import { MysqlSource } from '../../../src/databases/mysql/mysql-source.ts';
-import { IncrementalSource } from '../../../src/databases/postgres/incremental-source.ts';
 import { postgresDialect } from '../../../src/databases/postgres/postgres-dialect.ts';
-import { TriggerTableSource } from '../../../src/databases/postgres/trigger-table-source.ts';
+import { PostgresTimestampSource } from '../../../src/databases/postgres/timestamp-source.ts';
+import { PostgresTriggerSource } from '../../../src/databases/postgres/trigger-source.ts';
 import { readTableOptions } from '../../../src/databases/shared/table-options.ts';
 import { SqlSink } from '../../../src/databases/sink/sql-sink.ts';
 import { sqliteDialect } from '../../../src/databases/sqlite/sqlite-dialect.ts';
@@ -42,15 +42,22 @@ export async function postgresSource(
   const database = fromPg(pool);
   const make = () =>
     isTimed
-      ? new IncrementalSource({ database, tables, overlapMs: 60_000, logger })
-      : new TriggerTableSource({
-          ...{ database, tables, install, clock, logger },
-          ...{ isPacked: false, notify: false },
+      ? new PostgresTimestampSource({ database, tables, overlapMs: 60_000, logger })
+      : new PostgresTriggerSource({
+          database,
+          tables,
+          install,
+          clock,
+          logger,
+          isPacked: false,
+          notify: false,
         });
   const text = `insert into items values ($1, $2) on conflict (id) do update
     set name = excluded.name, updated_at = clock_timestamp()`;
   return {
-    ...{ source: make(), reopen: async () => make(), reportsDeletes: !isTimed },
+    source: make(),
+    reopen: async () => make(),
+    reportsDeletes: !isTimed,
     put: async (key, value) => void (await pool.query(text, [key, value])),
     remove: async (key) => void (await pool.query('delete from items where id = $1', [key])),
     putSlowly: async (key, value) => {
@@ -73,7 +80,8 @@ export async function postgresSink(pool: pg.Pool): Promise<ChangeSinkUnderTest> 
   const make = () => new SqlSink(postgresDialect(fromPg(pool)), sinkOptions);
   const query = { text: 'select id::text, name from items', rowMode: 'array' } as const;
   return {
-    ...{ sink: make(), reopen: async () => make() },
+    sink: make(),
+    reopen: async () => make(),
     rows: async () => new Map((await pool.query<[string, string | null]>(query)).rows),
     dispose: async () => {
       await make().forget('suite', new AbortController().signal);
@@ -90,7 +98,8 @@ export async function mariadbSource(pool: mysql.Pool): Promise<ChangeSourceUnder
   const make = () => new MysqlSource({ database: fromMysql2(pool), tables, clock });
   const text = 'insert into items values (?, ?) on duplicate key update name = values(name)';
   return {
-    ...{ source: make(), reopen: async () => make() },
+    source: make(),
+    reopen: async () => make(),
     put: async (key, value) => void (await pool.query(text, [key, value])),
     remove: async (key) => void (await pool.query('delete from items where id = ?', [key])),
     putSlowly: async (key, value) => {
@@ -112,7 +121,8 @@ export async function mariadbSink(pool: mysql.Pool): Promise<ChangeSinkUnderTest
   const make = () => new SqlSink(mysqlDialect(database), sinkOptions);
   const query = { sql: 'select cast(id as char), name from items', rowsAsArray: true };
   return {
-    ...{ sink: make(), reopen: async () => make() },
+    sink: make(),
+    reopen: async () => make(),
     rows: async () => new Map((await pool.query(query))[0] as [string, string | null][]),
     dispose: async () => {
       await make().forget('suite', new AbortController().signal);
@@ -136,7 +146,8 @@ export async function sqliteSource(
   const put = file.prepare('insert or replace into items values (?, ?)');
   const remove = file.prepare('delete from items where id = ?');
   return {
-    ...{ source: make(), reopen: async () => make() },
+    source: make(),
+    reopen: async () => make(),
     put: async (key, value) => void put.run(key, value),
     remove: async (key) => void remove.run(key),
     dispose: async () => {
@@ -158,7 +169,8 @@ export async function sqliteSink(
   const make = () =>
     new SqlSink(sqliteDialect(fromSqlite(file), clock), { ...sinkOptions, source });
   return {
-    ...{ sink: make(), reopen: async () => make() },
+    sink: make(),
+    reopen: async () => make(),
     rows: async () => {
       const rows = file.prepare('select cast(id as text) as id, name from items').all();
       return new Map(rows.map((row) => Object.values(row as object) as [string, string | null]));
@@ -172,7 +184,9 @@ export async function sqliteSink(
 }
 
 const map = tableMap({
-  ...{ table: 'items', namespace: 'items', key: ['id'] },
+  table: 'items',
+  namespace: 'items',
+  key: ['id'],
   columns: { id: 'bigint', name: 'text' },
 });
 
@@ -184,7 +198,8 @@ export async function keySource(): Promise<ChangeSourceUnderTest> {
   await client.delete('0');
   const make = () => new KvSource({ proposer, machine, tables: [map] });
   return {
-    ...{ source: make(), reopen: async () => make() },
+    source: make(),
+    reopen: async () => make(),
     put: async (key, name) => void (await client.set(String(key), { name })),
     remove: async (key) => void (await client.delete(String(key))),
     dispose: async () => void (await close()),
@@ -195,7 +210,8 @@ export async function keySink(): Promise<ChangeSinkUnderTest> {
   const { close, machine, proposer } = await openKeys();
   const make = () => new KvSink({ proposer, tables: [map] });
   return {
-    ...{ sink: make(), reopen: async () => make() },
+    sink: make(),
+    reopen: async () => make(),
     rows: async () => {
       const entries = readKeys(machine, map).map((each) => {
         const [key = ''] = each.split(' ', 1);

@@ -17,7 +17,9 @@ import { createConfiguration, type Message, type SnapshotChunk } from '../../../
 import { ownEntry } from './own-entry.ts';
 
 export const origin: CodecIdentity = {
-  ...{ clusterId: '00ff10203040a0b1', incarnation: 0x1a_bbcc_ddee_ff01, boot: 2 ** 40 + 3 },
+  clusterId: '00ff10203040a0b1',
+  incarnation: 0x1a_bbcc_ddee_ff01,
+  boot: 2 ** 40 + 3,
 };
 
 /** Of a member that knows its cluster: it joins none. */
@@ -82,8 +84,14 @@ export const messages: readonly Exclude<PlainMessage, { type: 'append' }>[] = [
 ];
 
 export const append: Extract<Message, { type: 'append' }> = {
-  ...{ type: 'append', term: 7, stream: 2, prevIndex: 10, prevTerm: 5 },
-  ...{ from: 11, until: 16, commit: 9 },
+  type: 'append',
+  term: 7,
+  stream: 2,
+  prevIndex: 10,
+  prevTerm: 5,
+  from: 11,
+  until: 16,
+  commit: 9,
 };
 
 export const entries: readonly SizedEntry[] = [
@@ -100,7 +108,9 @@ export const members: MembersEntry = {
     { id: 'b', address: 'b:1' },
   ],
   config: createConfiguration({
-    ...{ voters: ['a'], learners: ['b'], joining: [{ id: 'b', replaces: 'a' }] },
+    voters: ['a'],
+    learners: ['b'],
+    joining: [{ id: 'b', replaces: 'a' }],
     incarnations: new Map([['a', 2 ** 53 - 1]]),
   }),
 };
@@ -112,12 +122,20 @@ export function membersEntry(index: number, body = encodeMembers(members)): Size
 
 /** What a snapshot of these members says of itself. */
 export const snapshotHeader: Uint8Array = encodeSnapshotHeader({
-  ...{ timeMs: 2 ** 41, machineVersion: 3, configIndex: 4, members },
+  timeMs: 2 ** 41,
+  machineVersion: 3,
+  configIndex: 4,
+  members,
 });
 
 /** A piece of a snapshot of entry 9, with bytes of its own. */
 export const chunk: SnapshotChunk = {
-  ...{ type: 'snapshot-chunk', term: 7, stream: 2, ask: 0, from: 1000, until: 1005 },
+  type: 'snapshot-chunk',
+  term: 7,
+  stream: 2,
+  ask: 0,
+  from: 1000,
+  until: 1005,
   head: headOf({ id: '9-5-0f-1', index: 9, term: 5, header: snapshotHeader, bytes: 2 ** 40 }),
 };
 export const piece: Uint8Array = Uint8Array.of(1, 2, 3, 4, 5);
@@ -133,7 +151,8 @@ export const sessionBodies: readonly (readonly [ForwardedKind, Uint8Array])[] = 
 ];
 
 export const forward: Extract<Frame, { type: 'forward' }> = {
-  ...{ type: 'forward', term: 7 },
+  type: 'forward',
+  term: 7,
   requests: [
     { request: 1, kind: 'command', body: Uint8Array.of(1, 2, 3) },
     { request: 2 ** 40, kind: 'session-close', body: encodeSessionClose(9) },
@@ -142,19 +161,29 @@ export const forward: Extract<Frame, { type: 'forward' }> = {
 };
 
 export const forwardReply: Extract<Frame, { type: 'forward-reply' }> = {
-  ...{ type: 'forward-reply', incarnation: 2 ** 52 + 1, boot: 3 },
+  type: 'forward-reply',
+  incarnation: 2 ** 52 + 1,
+  boot: 3,
   applied: [
     { request: 1, index: 5, term: 7, result: Uint8Array.of(4, 5) },
     { request: 2, index: 6, term: 7, result: new Uint8Array(0) },
   ],
   failed: [
     {
-      ...{ request: 3, code: 'ERR_QUEUE_FULL', message: 'fülled', index: 0 },
-      ...{ outcome: 'not-applied', retryable: true },
+      request: 3,
+      code: 'ERR_QUEUE_FULL',
+      message: 'fülled',
+      index: 0,
+      outcome: 'not-applied',
+      retryable: true,
     },
     {
-      ...{ request: 4, code: 'ERR_TIMEOUT', message: '', index: 9 },
-      ...{ outcome: 'unknown', retryable: false },
+      request: 4,
+      code: 'ERR_TIMEOUT',
+      message: '',
+      index: 9,
+      outcome: 'unknown',
+      retryable: false,
     },
   ],
 };
@@ -168,11 +197,16 @@ export const digestReport: Extract<Frame, { type: 'digest-report' }> = {
 };
 
 const addressReport: Extract<Frame, { type: 'address-report' }> = {
-  ...{ type: 'address-report', isSure: true, id: 'c', address: '10.0.0.7:7401' },
+  type: 'address-report',
+  isSure: true,
+  id: 'c',
+  address: '10.0.0.7:7401',
 };
 
 export const capabilities: Extract<Frame, { type: 'capabilities' }> = {
-  ...{ type: 'capabilities', features: 1, machineVersion: 2 ** 32 - 1 },
+  type: 'capabilities',
+  features: 1,
+  machineVersion: 2 ** 32 - 1,
 };
 
 export function join(...parts: readonly Uint8Array[]): Uint8Array {

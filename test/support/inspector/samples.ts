@@ -6,13 +6,26 @@ import type { Heard } from '../../../src/inspector/page/view.ts';
 export const NOW_MS = 1_000_000;
 
 export const follower = (member: string, more: Partial<MemberSample> = {}): MemberSample => ({
-  ...{ member, atMs: NOW_MS, cluster: 'orders', isRunning: true, role: 'follower', term: 3 },
-  ...{ leader: 'a', base: 0, last: 100, durable: 100, commit: 100, applied: 100 },
+  member,
+  atMs: NOW_MS,
+  cluster: 'orders',
+  isRunning: true,
+  role: 'follower',
+  term: 3,
+  leader: 'a',
+  base: 0,
+  last: 100,
+  durable: 100,
+  commit: 100,
+  applied: 100,
   terms: [
     { from: 1, term: 1 },
     { from: 50, term: 3 },
   ],
-  ...{ voters: ['a', 'b', 'c'], learners: [], electionTimeoutMs: 1000, uptimeMs: 5000 },
+  voters: ['a', 'b', 'c'],
+  learners: [],
+  electionTimeoutMs: 1000,
+  uptimeMs: 5000,
   health: { reasons: [], hasLeader: true, canCommit: true },
   peers: [],
   ...more,
@@ -30,8 +43,10 @@ export const leader = (silent = '', more: Partial<MemberSample> = {}): MemberSam
       .map((id) => ({ id, match: 100, silentMs: silent.includes(id) ? 5000 : 40 })),
     health: {
       reasons: spare < 0 ? ['quorum-silent'] : [],
-      ...{ hasLeader: true, canCommit: spare >= 0 },
-      ...{ votersHeard: heard, faultTolerance: Math.max(0, spare) },
+      hasLeader: true,
+      canCommit: spare >= 0,
+      votersHeard: heard,
+      faultTolerance: Math.max(0, spare),
     },
     ...more,
   });

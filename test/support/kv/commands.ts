@@ -44,8 +44,11 @@ const vector = fc.record({ 'us@1': fc.nat(60), 'us@2': fc.nat(60), 'eu@1': fc.na
 
 const lock = fc.constantFrom('l', 'm');
 const acquire = fc.record({
-  ...{ lock, claim: fc.constantFrom('1', '2', '3', '4', '5'), ttlMs: smallNumber },
-  ...{ limit: fc.integer({ min: 1, max: 2 }), wait: fc.boolean() },
+  lock,
+  claim: fc.constantFrom('1', '2', '3', '4', '5'),
+  ttlMs: smallNumber,
+  limit: fc.integer({ min: 1, max: 2 }),
+  wait: fc.boolean(),
 });
 
 export const anyCommand: fc.Arbitrary<KvCommand> = fc.oneof(

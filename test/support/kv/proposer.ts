@@ -31,7 +31,9 @@ export async function setUp<V = unknown>(
 ): Promise<SetUp<V>> {
   const kv = await TestMachine.create(settings);
   const client = new KvClient<V>({
-    ...{ proposer: proposerOf(kv), machine: kv.machine, namespace: 'n' },
+    proposer: proposerOf(kv),
+    machine: kv.machine,
+    namespace: 'n',
     ...options,
   });
   return { kv, client };

@@ -53,7 +53,10 @@ export async function withSnapshot(
   change: (content: Uint8Array) => Uint8Array = (content) => content,
 ): Promise<MemoryStorage> {
   const header = encodeSnapshotHeader({
-    ...{ timeMs: TIME_MS + 3, machineVersion: 1, configIndex: 1, members: firstMembers(members) },
+    timeMs: TIME_MS + 3,
+    machineVersion: 1,
+    configIndex: 1,
+    members: firstMembers(members),
   });
   const id = '5-2-0f-1';
   const content = change(await contentOf(id, 'what the machine was'));

@@ -52,7 +52,9 @@ export class ApplierBench {
       store: this.store,
       limits: { maxApplyBatch, maxAppendBytes: 1000, maxQueuedReads: 100 },
       clock: {
-        ...{ now: () => this.nowMs, wallMs: never, after: never },
+        now: () => this.nowMs,
+        wallMs: never,
+        after: never,
         soon: (callback) => void this.soon.push(callback),
       },
       sessions: { apply: () => undefined, applyKept: never, judge: never, keep: never },

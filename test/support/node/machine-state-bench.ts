@@ -61,7 +61,9 @@ export class MachineBench {
       limits: { maxApplyBatch, maxAppendBytes: 1000, maxQueuedReads: 100 },
       sessions: this.sessions,
       clock: {
-        ...{ now: () => this.nowMs, wallMs: never, after: never },
+        now: () => this.nowMs,
+        wallMs: never,
+        after: never,
         soon: (callback) => void this.soon.push(callback),
       },
       point: new AppliedPoint(BEGINNING),

@@ -10,7 +10,9 @@ export const members = ['c', 'a', 'b'].map((id) => ({ id, address: `${id}:1` }))
 export const joins = { bootstrap: undefined, join: true };
 
 const stateMachine = {
-  ...{ apply: () => 0, snapshot: () => new Uint8Array(0), restore: () => undefined },
+  apply: () => 0,
+  snapshot: () => new Uint8Array(0),
+  restore: () => undefined,
 };
 
 export function start(storage: MemoryStorage, changes: object = {}): Promise<Startup> {

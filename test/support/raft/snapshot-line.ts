@@ -48,11 +48,11 @@ export class SnapshotLine {
   }
 
   /**
-   * Runs until the follower has the snapshot, but at most for `mostMs`. Returns how long it took.
+   * Runs until the follower has the snapshot, but at most for `maxMs`. Returns how long it took.
    */
-  run(mostMs: number): number {
+  run(maxMs: number): number {
     const startMs = this.#nowMs;
-    while (this.#nowMs < startMs + mostMs && !this.isDone) {
+    while (this.#nowMs < startMs + maxMs && !this.isDone) {
       const deadlines = [this.#leader, this.#follower].map(({ state }) => nextDeadline(state));
       const nextMs = Math.min(...deadlines, ...this.#due.map(({ atMs }) => atMs));
       this.#nowMs = Math.max(this.#nowMs, nextMs);

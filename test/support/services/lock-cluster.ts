@@ -13,7 +13,10 @@ export class LockCluster {
   static async open(): Promise<LockCluster> {
     const clock = new ManualClock();
     const opening: Promise<Cluster> = createMemoryCluster({
-      ...{ clock, checkInvariants: true, heartbeatMs: 100, electionTimeoutMs: [500, 800] },
+      clock,
+      checkInvariants: true,
+      heartbeatMs: 100,
+      electionTimeoutMs: [500, 800],
       stateMachine: () => KvMachine.create(),
     });
     return new LockCluster(clock, await opening);

@@ -3,8 +3,13 @@ import type { Judge, NodeInfo } from 'coxswain/services';
 
 export function node(id: string, changes: Partial<NodeInfo> = {}): NodeInfo {
   return {
-    ...{ service: 'stock', id, address: `http://${id}.test`, incarnation: 1, state: 'up' },
-    ...{ weight: 100, metadata: {} },
+    service: 'stock',
+    id,
+    address: `http://${id}.test`,
+    incarnation: 1,
+    state: 'up',
+    weight: 100,
+    metadata: {},
     ...changes,
   };
 }

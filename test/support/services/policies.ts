@@ -14,7 +14,8 @@ export function deferred<T = string>() {
 
 export function failure(details = {}) {
   return new CoxswainError('ERR_NO_LEADER', 'no leader', {
-    ...{ outcome: 'not-applied', retryable: true },
+    outcome: 'not-applied',
+    retryable: true,
     ...details,
   });
 }

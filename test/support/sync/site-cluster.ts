@@ -77,7 +77,11 @@ export class SiteCluster {
     const addresses = ['a', 'b', 'c'].map((member) => `${peer}/${member}`);
     const carrier = lines.carrier(`${this.name}/${id}`);
     const engine = new SyncEngine({
-      ...{ proposer: node, machine, receivers: [receiver], carrier, clock },
+      proposer: node,
+      machine,
+      receivers: [receiver],
+      carrier,
+      clock,
       peers: [{ site: peer, addresses }],
       random: () => 0.5,
     });

@@ -20,7 +20,7 @@ import { rejoinMember } from 'coxswain/services';
 import { ConsistencyChecker, SyncEngine, VersionReceiver } from 'coxswain/sync';
 import { Random } from 'coxswain/testkit';
 import { dotText, type Vector, type Version } from 'coxswain/versions';
-import { Books } from '../../../src/sync/stream/index.ts';
+import { SyncMetadata } from '../../../src/sync/stream/index.ts';
 import type { JudgedSite, Ledger } from '../../../tools/sim-sites/ledger.ts';
 import { CommandOpener } from '../../../tools/sim-sites/opened-commands.ts';
 import { NAMESPACE } from '../../../tools/sim-sites/plan.ts';
@@ -122,18 +122,26 @@ export class StormSite implements JudgedSite {
     this.#watch(machine);
     const bootstrap = this.#first.map((first) => ({ id: first, address: first }));
     const node: Node = await RaftNode.open<KvCommand, KvResult, KvQuery, KvAnswer>({
-      ...{ cluster: clusterOf(this.name, this.#cluster), id, address: id, storage },
+      cluster: clusterOf(this.name, this.#cluster),
+      id,
+      address: id,
+      storage,
       ...(this.#first.includes(id) ? { bootstrap } : { join: true }),
-      ...{ stateMachine: machine, clock: process.clock, checkInvariants: true },
+      stateMachine: machine,
+      clock: process.clock,
+      checkInvariants: true,
       transport: process.transport(this.network.transport(id)),
-      ...{ heartbeatMs: 50, electionTimeoutMs: [250, 500], requestTimeoutMs: 5000 },
+      heartbeatMs: 50,
+      electionTimeoutMs: [250, 500],
+      requestTimeoutMs: 5000,
       seed: random.integer(0, 2 ** 32 - 1),
     });
     const shared = { proposer: node, machine, clock: process.clock };
     const receiver = new VersionReceiver({ ...shared, namespace: NAMESPACE });
     const transport = process.transport(wan.transport(`${this.name}/${id}`, process.clock));
     const engine = new SyncEngine({
-      ...{ ...shared, receivers: [receiver] },
+      ...shared,
+      receivers: [receiver],
       carrier: new TransportCarrier(transport, { address: `${id}@wan`, clock: process.clock }),
       peers: [{ site: this.#peer, addresses: ADDRESSES }],
       // Each epoch needs a name of its own.
@@ -283,5 +291,5 @@ function clusterOf(site: string, number: 1 | 2): string {
 }
 
 function knownBy(machine: KvMachine): Vector {
-  return new Books(machine.siteLog, [NAMESPACE]).known();
+  return new SyncMetadata(machine.siteLog, [NAMESPACE]).known();
 }

@@ -81,8 +81,13 @@ export class Storm implements StormWorld {
       clock,
     });
     const observer = new SyncObserver<string>({
-      ...{ name: 'edge', source: name, addresses: ADDRESSES, namespace: NAMESPACE },
-      ...{ carrier, clock, random: () => 0.5 },
+      name: 'edge',
+      source: name,
+      addresses: ADDRESSES,
+      namespace: NAMESPACE,
+      carrier,
+      clock,
+      random: () => 0.5,
     });
     await this.#value(observer.start());
     return observer;

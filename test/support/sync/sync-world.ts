@@ -110,7 +110,9 @@ export class EngineSite {
       return new VersionReceiver<unknown>({ ...shared, namespace, ...receiver });
     });
     this.engine = new SyncEngine({
-      ...{ ...shared, receivers: this.receivers, carrier: world.lines.carrier(name) },
+      ...shared,
+      receivers: this.receivers,
+      carrier: world.lines.carrier(name),
       peers: peers.map((peer) => {
         return typeof peer === 'string' ? { site: peer, addresses: [peer] } : peer;
       }),

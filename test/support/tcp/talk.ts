@@ -35,7 +35,9 @@ export class Talk {
     this.connection = new Connection(
       this.socket.asSocket,
       {
-        ...{ clock: this.clock, maxQueuedBytes: 10_000, silenceMs: SILENCE_MS },
+        clock: this.clock,
+        maxQueuedBytes: 10_000,
+        silenceMs: SILENCE_MS,
         self: { clusterId, from, maxFrameBytes: MAX_FRAME_BYTES },
       },
       {

@@ -63,7 +63,9 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     const { retryAfterMs } = error;
     const received = { code: error.code, message: error.message, retryable: error.retryable };
     expect({ ...received, retryAfterMs }).toEqual({
-      ...{ code, message, retryable },
+      code,
+      message,
+      retryable,
       retryAfterMs: wait,
     });
   });

@@ -99,22 +99,48 @@ describe('the key of a row', () => {
 
 describe('the value of a row', () => {
   const columns = {
-    ...{ id: 'integer', count: 'int', big: 'bigint', price: 'numeric(30,20)', ratio: 'float8' },
-    ...{ isOpen: 'boolean', photo: 'bytea', at: 'timestamp with time zone', data: 'jsonb' },
-    ...{ note: 'varchar(20)', __proto__x: 'text', tags: 'text[]' },
+    id: 'integer',
+    count: 'int',
+    big: 'bigint',
+    price: 'numeric(30,20)',
+    ratio: 'float8',
+    isOpen: 'boolean',
+    photo: 'bytea',
+    at: 'timestamp with time zone',
+    data: 'jsonb',
+    note: 'varchar(20)',
+    __proto__x: 'text',
+    tags: 'text[]',
   };
   const map = mapOf(columns);
   const row = {
-    ...{ id: '7', count: '-3', big: '9007199254740993', price: '0.10000000000000000001' },
-    ...{ ratio: '0.1', isOpen: 'true', photo: '\\x00ff27', at: '2024-02-29 23:59:59.999999+00' },
-    ...{ data: '{"b": [1.5, null, "é"], "a": {}}', note: '', __proto__x: null, tags: '{a,b}' },
+    id: '7',
+    count: '-3',
+    big: '9007199254740993',
+    price: '0.10000000000000000001',
+    ratio: '0.1',
+    isOpen: 'true',
+    photo: '\\x00ff27',
+    at: '2024-02-29 23:59:59.999999+00',
+    data: '{"b": [1.5, null, "é"], "a": {}}',
+    note: '',
+    __proto__x: null,
+    tags: '{a,b}',
   };
 
   test('is JSON: what a number cannot hold is text, and bytes are base64', () => {
     expect(JSON.parse(read(map.contentOf(row)))).toEqual({
-      ...{ count: -3, big: '9007199254740993', price: '0.10000000000000000001', ratio: 0.1 },
-      ...{ isOpen: true, photo: 'AP8n', at: '2024-02-29 23:59:59.999999+00' },
-      ...{ data: { a: {}, b: [1.5, null, 'é'] }, note: '', __proto__x: null, tags: '{a,b}' },
+      count: -3,
+      big: '9007199254740993',
+      price: '0.10000000000000000001',
+      ratio: 0.1,
+      isOpen: true,
+      photo: 'AP8n',
+      at: '2024-02-29 23:59:59.999999+00',
+      data: { a: {}, b: [1.5, null, 'é'] },
+      note: '',
+      __proto__x: null,
+      tags: '{a,b}',
     });
   });
 

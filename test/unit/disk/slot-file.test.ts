@@ -20,7 +20,8 @@ test('a file in another format is refused, and does not stay open', async () => 
   await written.write({ byte: 7 });
   await written.close();
   await expect(SlotFile.open(place, format(2))).rejects.toMatchObject({
-    ...{ code: 'ERR_STORE_FORMAT', message: expect.stringContaining('it has format 1') },
+    code: 'ERR_STORE_FORMAT',
+    message: expect.stringContaining('it has format 1'),
   });
   expect(files.openFiles).toBe(0);
   expect((await SlotFile.open(place, format(1))).record).toEqual({ byte: 7 });

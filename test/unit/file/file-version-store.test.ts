@@ -56,7 +56,8 @@ test('a folder of LevelVersionStore is refused, with what to do', async () => {
   const other = await LevelVersionStore.open('/data', {}, { system: disk.system });
   await other.close();
   await expect(open()).rejects.toMatchObject({
-    ...{ code: 'ERR_STORE_FORMAT', message: expect.stringContaining('coxswain log convert') },
+    code: 'ERR_STORE_FORMAT',
+    message: expect.stringContaining('coxswain log convert'),
   });
 });
 

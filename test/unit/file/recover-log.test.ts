@@ -63,9 +63,14 @@ class Writer {
     });
     const content = { meta: undefined, entries: sectionOf(entries) };
     const head = {
-      ...{ sequence, previous, isJoined: false, base: { index: 0, term: 0 } },
+      sequence,
+      previous,
+      isJoined: false,
+      base: { index: 0, term: 0 },
       hardState: { term: 1, votedFor: 'a', commit: 0 },
-      ...{ from: sequence * 10, termBefore: 1, count },
+      from: sequence * 10,
+      termBefore: 1,
+      count,
     };
     const bytes = new Uint8Array(recordBytes(head, content));
     this.last = { sequence, checksum: writeRecord(bytes, head, content, this.#seed, checksum) };

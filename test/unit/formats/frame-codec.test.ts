@@ -42,7 +42,9 @@ describe('a frame', () => {
   it('brings back an append without entries', () => {
     const message = { ...append, until: append.from };
     expect(decodeFrame(join(codec.encodeMessage(message)))).toEqual({
-      ...{ type: 'message', message, entries: [] },
+      type: 'message',
+      message,
+      entries: [],
     });
   });
 
@@ -55,8 +57,16 @@ describe('a frame', () => {
 
   it('brings back entries of every kind', () => {
     const kinds: readonly EntryKind[] = [
-      ...(['command', 'noop', 'members', 'session-open', 'session-close'] as const),
-      ...(['fence', 'verify', 'tick', 'version', 'session-command'] as const),
+      'command',
+      'noop',
+      'members',
+      'session-open',
+      'session-close',
+      'fence',
+      'verify',
+      'tick',
+      'version',
+      'session-command',
     ];
     const some = kinds.map((kind, at) => {
       const session = sessionBodies.find(([each]) => each === kind)?.[1] ?? Uint8Array.of(at);

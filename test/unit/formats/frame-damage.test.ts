@@ -187,7 +187,8 @@ describe('an append that contradicts itself', () => {
         appendFrame({ ...append, until: 12 }, [ownEntry(11, { term: 7, timeMs: 5, kind }, some)]);
       const forwardOf = (some: Uint8Array) =>
         codec.encodeForward({
-          ...{ type: 'forward', term: 7 },
+          type: 'forward',
+          term: 7,
           requests: [{ request: 1, kind, body: some }],
         });
       expect(decode(frameOf(body))).toBeDefined();

@@ -8,8 +8,13 @@ import {
 } from '../../../src/formats/identity.ts';
 
 const identity: StoreIdentity = {
-  ...{ clusterId: '00ff10203040a0b1', id: 'a', incarnation: 0x1a_bbcc_ddee_ff01 },
-  ...{ boot: 2 ** 40 + 3, patienceMs: 1000, repairFrom: 7, admitted: true },
+  clusterId: '00ff10203040a0b1',
+  id: 'a',
+  incarnation: 0x1a_bbcc_ddee_ff01,
+  boot: 2 ** 40 + 3,
+  patienceMs: 1000,
+  repairFrom: 7,
+  admitted: true,
   pins: new Map([
     ['b', 2 ** 53 - 1],
     ['é', 1],

@@ -16,8 +16,12 @@ import {
 const name = origin.clusterId.slice(0, 8);
 const heartbeat = { type: 'heartbeat', term: 1, stream: 2, round: 3, commit: 4, sent: 5 } as const;
 const speaks: readonly string[] = [
-  ...['append', 'empty append', 'members append', 'heartbeat'],
-  ...['snapshot-chunk', 'empty snapshot-chunk'],
+  'append',
+  'empty append',
+  'members append',
+  'heartbeat',
+  'snapshot-chunk',
+  'empty snapshot-chunk',
 ];
 
 class Joiner {
@@ -46,7 +50,8 @@ describe('a member that is to join', () => {
     (_, bytes) => {
       const { codec, joined } = new Joiner();
       expect(codec.decode(bytes)).toMatchObject({
-        ...{ incarnation: origin.incarnation, boot: origin.boot },
+        incarnation: origin.incarnation,
+        boot: origin.boot,
         frame: { type: 'message' },
       });
       expect(joined).toEqual([origin.clusterId]);

@@ -22,7 +22,9 @@ const result = fc.oneof(
   fc.integer({ min: 16_000, max: 140_000 }).map((length) => new Uint8Array(length).fill(length)),
 );
 const applied: fc.Arbitrary<Kept> = fc.record({
-  ...{ index: whole, term: whole, checksum: whole },
+  index: whole,
+  term: whole,
+  checksum: whole,
   result,
 });
 const kept = fc.oneof(
@@ -31,7 +33,9 @@ const kept = fc.oneof(
 );
 const record: fc.Arbitrary<SessionRecord> = fc
   .record({
-    ...{ idleMs: whole, lastTimeMs: whole, floor: fc.nat(2 ** 52) },
+    idleMs: whole,
+    lastTimeMs: whole,
+    floor: fc.nat(2 ** 52),
     kept: fc.array(fc.tuple(fc.integer({ min: 1, max: SESSION_WINDOW }), kept), { maxLength: 8 }),
   })
   .map(({ floor, kept: list, ...rest }) => ({

@@ -47,8 +47,13 @@ describe('a piece of a snapshot', () => {
   it('is read as it was sent, whatever is in it', () => {
     const count = fc.nat({ max: 2 ** 40 });
     const chunks = fc.record({
-      ...{ stream: count, from: count, behind: count, index: fc.integer({ min: 1, max: 2 ** 40 }) },
-      ...{ lastTerm: count, later: count, timeMs: count },
+      stream: count,
+      from: count,
+      behind: count,
+      index: fc.integer({ min: 1, max: 2 ** 40 }),
+      lastTerm: count,
+      later: count,
+      timeMs: count,
       id: fc.stringMatching(/^[a-z0-9-]{1,120}$/),
       bytes: fc.uint8Array({ maxLength: 300 }),
     });
@@ -56,11 +61,19 @@ describe('a piece of a snapshot', () => {
       fc.property(chunks, (made) => {
         const { behind, bytes, from, id, index, lastTerm, later, stream, timeMs } = made;
         const header = encodeSnapshotHeader({
-          ...{ timeMs, machineVersion: 1, configIndex: Math.ceil(index / 2), members },
+          timeMs,
+          machineVersion: 1,
+          configIndex: Math.ceil(index / 2),
+          members,
         });
         const until = from + bytes.length;
         const sent: SnapshotChunk = {
-          ...{ type: 'snapshot-chunk', term: lastTerm + later, stream, ask: 0, from, until },
+          type: 'snapshot-chunk',
+          term: lastTerm + later,
+          stream,
+          ask: 0,
+          from,
+          until,
           head: headOf({ id, index, term: lastTerm, header, bytes: until + behind }),
         };
         expect(read(chunkFrame(sent, bytes, header))).toEqual({ ...sent, header, bytes });

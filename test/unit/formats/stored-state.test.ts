@@ -10,8 +10,13 @@ function logOf(terms: readonly number[], changes: Partial<StoredLog> = {}): Stor
   const base = changes.base ?? { index: 0, term: 0 };
   const last = { index: base.index + terms.length, term: terms.at(-1) ?? base.term };
   return {
-    ...{ meta: Uint8Array.of(1), base, last, sizes: terms.map(() => 8), configIndexes: [] },
-    ...{ runs: terms.map((term, at) => ({ from: base.index + 1 + at, term })), lastTimeMs: 70 },
+    meta: Uint8Array.of(1),
+    base,
+    last,
+    sizes: terms.map(() => 8),
+    configIndexes: [],
+    runs: terms.map((term, at) => ({ from: base.index + 1 + at, term })),
+    lastTimeMs: 70,
     hardState: { term: last.term, votedFor: 'b', commit: base.index },
     ...changes,
   };
@@ -70,8 +75,14 @@ describe('a log and a snapshot', () => {
     expect(correction).toEqual({ reset: at, hardState });
     expect(snapshot).toEqual(snapshotAt(at));
     expect(found).toEqual({
-      ...{ meta: log.meta, hardState, base: at, last: at },
-      ...{ runs: [], sizes: [], configIndexes: [], lastTimeMs: 0 },
+      meta: log.meta,
+      hardState,
+      base: at,
+      last: at,
+      runs: [],
+      sizes: [],
+      configIndexes: [],
+      lastTimeMs: 0,
     });
   });
 
@@ -135,7 +146,8 @@ describe('a log and a snapshot', () => {
     ],
   ])('are refused when %s', async (_, log, at, message) => {
     await expect(load(log, at)).rejects.toMatchObject({
-      ...{ code: 'ERR_STORE_CORRUPT', message: expect.stringMatching(message) },
+      code: 'ERR_STORE_CORRUPT',
+      message: expect.stringMatching(message),
     });
   });
 
@@ -145,7 +157,8 @@ describe('a log and a snapshot', () => {
     await expect(loadState(logOf([1]), store)).rejects.toMatchObject({ code: 'ERR_STORE_FORMAT' });
     store.latest = () => Promise.reject(new Error('EIO'));
     await expect(loadState(logOf([1]), store)).rejects.toMatchObject({
-      ...{ code: 'ERR_STORE_FAILED', message: expect.stringContaining('EIO') },
+      code: 'ERR_STORE_FAILED',
+      message: expect.stringContaining('EIO'),
     });
   });
 });

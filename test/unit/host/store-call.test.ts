@@ -21,7 +21,10 @@ describe('a call of the store', () => {
     ['a text', 'EIO'],
   ])('takes %s for a failure of the store, and says of what', async (_, cause) => {
     const failed = expect.objectContaining({
-      ...{ code: 'ERR_STORE_FAILED', outcome: 'unknown', retryable: false, cause },
+      code: 'ERR_STORE_FAILED',
+      outcome: 'unknown',
+      retryable: false,
+      cause,
       message: expect.stringMatching(/failed to read: EIO/),
     });
     await expect(storeCall('read', () => Promise.reject(cause))).rejects.toEqual(failed);

@@ -91,8 +91,11 @@ describe('the page of the inspector', () => {
     const node = await cluster.leader();
     const named = (status: NodeStatus) => ({ ...status, id: MARKUP, voters: [MARKUP, 'x'] });
     const marked: InspectedNode = {
-      ...{ id: MARKUP, status: () => named(node.status()), metrics: () => node.metrics() },
-      ...{ on: node.on.bind(node), off: node.off.bind(node) },
+      id: MARKUP,
+      status: () => named(node.status()),
+      metrics: () => node.metrics(),
+      on: node.on.bind(node),
+      off: node.off.bind(node),
     };
     const tab = await browser.open(`${await serve({ nodes: [marked] })}/`, DESK);
     await tab.until(`document.querySelector('.lanes b')?.textContent === '${MARKUP}'`);
@@ -139,8 +142,11 @@ describe('the page of the inspector', () => {
     const node = await cluster.leader();
     const status = { ...node.status(), id: 'removed', running: false };
     const removed: InspectedNode = {
-      ...{ id: 'removed', status: () => status, metrics: () => node.metrics() },
-      ...{ on: node.on.bind(node), off: node.off.bind(node) },
+      id: 'removed',
+      status: () => status,
+      metrics: () => node.metrics(),
+      on: node.on.bind(node),
+      off: node.off.bind(node),
     };
     await Promise.all(Array.from({ length: 400 }, () => node.propose('more')));
     for (const each of cluster.nodes) await each.read(undefined);
@@ -181,10 +187,8 @@ describe('the page of the inspector', () => {
     const pairs = [
       ...texts.map((text) => [text, 'card']),
       ...['good', 'warn', 'bad'].map((tone) => [tone, `${tone}-page`]),
-      ...[
-        ['soft', 'page'],
-        ['soft', 'faint'],
-      ],
+      ['soft', 'page'],
+      ['soft', 'faint'],
     ];
     const ratios: Readonly<Record<string, number>> = await tab.read(`(${contrasts})(
       ${JSON.stringify(pairs)})`);

@@ -35,8 +35,12 @@ function watch(sources: Partial<ReporterParts>): Reporter {
 }
 
 const rule: AlertRule = {
-  ...{ name: 'late', metric: 'lateness', when: '>', threshold: 10 },
-  ...{ severity: 'warning', advice: 'Hurry.' },
+  name: 'late',
+  metric: 'lateness',
+  when: '>',
+  threshold: 10,
+  severity: 'warning',
+  advice: 'Hurry.',
 };
 
 describe('a report for the page', () => {
@@ -62,8 +66,11 @@ describe('a report for the page', () => {
       conflicts: {
         shown: [
           {
-            ...{ key: 'tea', site: 'us', base: '{"price":4, "stock":10, …}' },
-            ...{ here: '{"price":5, "stock":10, …}', there: '{"price":4, "stock":7, …}' },
+            key: 'tea',
+            site: 'us',
+            base: '{"price":4, "stock":10, …}',
+            here: '{"price":5, "stock":10, …}',
+            there: '{"price":4, "stock":7, …}',
           },
         ],
       },
@@ -173,7 +180,8 @@ describe('a report for the page', () => {
     await clock.advance(2000);
     const error = 'the engine is gone';
     expect(reports.at(-1)).toMatchObject({
-      ...{ sites: { shown: [], error }, conflicts: { shown: [], error } },
+      sites: { shown: [], error },
+      conflicts: { shown: [], error },
       alerts: { rules: { shown: [{ name: 'late', readings: { shown: [] } }] } },
     });
   });

@@ -15,7 +15,10 @@ const [version] = other.machine.query({ type: 'get', namespace: 'n', key: 'a' })
 const name = { namespace: 'n', key: 'a' };
 const commands: readonly object[] = [
   {
-    ...{ type: 'write', by: 'b', reason: 'r', labels: { l: 'm' } },
+    type: 'write',
+    by: 'b',
+    reason: 'r',
+    labels: { l: 'm' },
     writes: [{ ...name, content: bytes, contentType: 't', lease: 1 }],
     conditions: [
       { ...name, revision: 2 },
@@ -48,8 +51,13 @@ const commands: readonly object[] = [
   { type: 'unpin', ...name, version: 1 },
   { type: 'renew', leases: [1, 2] },
   {
-    ...{ type: 'acquire', lock: 'l', claim: 'c', ttlMs: 5 },
-    ...{ limit: 2, wait: true, about: 'a' },
+    type: 'acquire',
+    lock: 'l',
+    claim: 'c',
+    ttlMs: 5,
+    limit: 2,
+    wait: true,
+    about: 'a',
   },
   {
     type: 'write',
@@ -61,10 +69,36 @@ const commands: readonly object[] = [
 
 /** All that the codec lets through, and that is not what it seems. */
 const hostile: readonly unknown[] = [
-  ...[undefined, null, true, 0, -1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 1, 2, 2 ** 53],
-  ...['', 'a', 'constructor', 'toString', '__proto__', 'us@1', '__proto__@1', 'x'.repeat(5000)],
-  ...[[], {}, [null], [[]], bytes, new Date(Number.NaN), { length: 1 }, { 'us@1': 9e9 }],
-  ...[{ length: { valueOf: 1, toString: 1 } }, { valueOf: 1, toString: 1 }, { toString: null }],
+  undefined,
+  null,
+  true,
+  0,
+  -1,
+  0.5,
+  Number.NaN,
+  Number.POSITIVE_INFINITY,
+  1,
+  2,
+  2 ** 53,
+  '',
+  'a',
+  'constructor',
+  'toString',
+  '__proto__',
+  'us@1',
+  '__proto__@1',
+  'x'.repeat(5000),
+  [],
+  {},
+  [null],
+  [[]],
+  bytes,
+  new Date(Number.NaN),
+  { length: 1 },
+  { 'us@1': 9e9 },
+  { length: { valueOf: 1, toString: 1 } },
+  { valueOf: 1, toString: 1 },
+  { toString: null },
 ];
 
 type Path = readonly string[];

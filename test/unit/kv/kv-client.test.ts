@@ -21,7 +21,8 @@ test('one of two writers with the same revision wins, and the other is told', as
   await expect(client.update('none', 1)).rejects.toEqual(conditional);
   await expect(client.delete('none')).rejects.toEqual(conditional);
   await expect(client.set('key', 'x'.repeat(5_000_000))).rejects.toMatchObject({
-    ...{ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' },
+    code: 'ERR_INVALID_OPTION',
+    outcome: 'not-applied',
   });
   expect((await client.get('key'))?.content).toBe(2);
 });

@@ -16,7 +16,9 @@ test('a transaction happens completely or not at all', async () => {
   expect(kv.write(writes)).toMatchObject({ ok: false, reason: 'missing', key: 'missing' });
   expect(kv.list()).toEqual(['a=one@1']);
   expect(kv.write([{ key: 'a' }, { key: 'b', content: Buffer.from('two') }])).toMatchObject({
-    ...{ ok: true, revision: 3, versions: [2, 1] },
+    ok: true,
+    revision: 3,
+    versions: [2, 1],
   });
   expect(kv.list()).toEqual(['b=two@1']);
 });

@@ -64,7 +64,8 @@ test('before machine version 4, locks are as unknown as they always were', async
     { type: 'acquire', lock: 'job', claim: 'one', ttlMs: 100 },
     { type: 'renew', leases: [1] },
     {
-      ...{ type: 'write', writes: [{ ...nameOf('a'), content }] },
+      type: 'write',
+      writes: [{ ...nameOf('a'), content }],
       conditions: [{ lock: 'job', token: 1 }],
     },
   ] as const;

@@ -32,9 +32,19 @@ const change = fc.oneof(
 );
 
 const PLAIN = {
-  ...{ key: 'a', namespace: 'n', version: 1, revision: 1, deleted: false, kind: 'write' },
-  ...{ content: Uint8Array.of(0, 0x80, 0xff), contentType: undefined, parents: [] },
-  ...{ checksum: '0123456789abcdef', checksumAlgorithm: 'xxh64', createdAt: 1, createdBy: '' },
+  key: 'a',
+  namespace: 'n',
+  version: 1,
+  revision: 1,
+  deleted: false,
+  kind: 'write',
+  content: Uint8Array.of(0, 0x80, 0xff),
+  contentType: undefined,
+  parents: [],
+  checksum: '0123456789abcdef',
+  checksumAlgorithm: 'xxh64',
+  createdAt: 1,
+  createdBy: '',
   stamp: { dot: { site: 'eu@1', revision: 1 }, ctx: { 'eu@1': 1 }, hlc: 'fedcba9876543210' },
 };
 

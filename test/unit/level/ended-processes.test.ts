@@ -57,7 +57,8 @@ async function findAfter({ after, before, call, path }: Mishap): Promise<Set<str
 
 test('a vote that was read is made durable before it counts', async () => {
   const found = await findAfter({
-    ...{ call: 'sync', path: '/data/vote' },
+    call: 'sync',
+    path: '/data/vote',
     before: (storage) => storage.log.write(voteOf(2)),
     after: (storage) => storage.log.write(voteOf(2)),
   });
@@ -66,7 +67,8 @@ test('a vote that was read is made durable before it counts', async () => {
 
 test('a vote file whose creation was interrupted survives a power cut', async () => {
   const found = await findAfter({
-    ...{ call: 'write', path: '/data/vote' },
+    call: 'write',
+    path: '/data/vote',
     after: (storage) => storage.log.write(voteOf(2)),
   });
   expect([...found]).toEqual(['term 2, snapshot undefined']);
@@ -75,7 +77,8 @@ test('a vote file whose creation was interrupted survives a power cut', async ()
 test('a snapshot that was found at the start survives a power cut', async () => {
   const info = { id: 'one', index: 7, term: 1, header: Uint8Array.of(1) };
   const found = await findAfter({
-    ...{ call: 'syncFolder', path: '/data/snapshots' },
+    call: 'syncFolder',
+    path: '/data/snapshots',
     before: (storage) => storage.snapshots.save(info, inOne(), SIGNAL),
     after: async (storage) => {
       expect((await storage.snapshots.latest())?.index).toBe(7);

@@ -64,7 +64,8 @@ test('a folder is converted once, and loses its old log when it is told to', asy
   expect(readFileSync(join(folder, 'vote'))).toEqual(vote);
   expect(readdirSync(folder)).not.toContain('log');
   await expect(LevelStorage.open(folder)).rejects.toMatchObject({
-    ...{ code: 'ERR_STORE_FORMAT', message: expect.stringContaining('FileStorage wrote this') },
+    code: 'ERR_STORE_FORMAT',
+    message: expect.stringContaining('FileStorage wrote this'),
   });
   expect((await verify(folder)).findings).toEqual([]);
 });
@@ -86,7 +87,8 @@ test('a folder in which nothing can be converted is refused, with the reason', a
   await using cluster = await createMemoryCluster({ size: 1, stateMachine: () => machine });
   await (await cluster.leader()).backup(createWriteStream(backupFile));
   await expect(convert(backupFile)).rejects.toMatchObject({
-    ...{ code: 'ERR_INVALID_OPTION', message: expect.stringContaining('a backup in one file') },
+    code: 'ERR_INVALID_OPTION',
+    message: expect.stringContaining('a backup in one file'),
   });
   await expect(convert(member, { remove: 1 } as never)).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',

@@ -89,7 +89,8 @@ test('a converted folder has the same log, vote, identity and snapshot', async (
   expect(storage).toBeInstanceOf(FileStorage);
   expect(await contentOf(storage)).toEqual(stored);
   await expect(LevelStorage.open(FOLDER, { system: disk.system })).rejects.toMatchObject({
-    ...{ code: 'ERR_STORE_FORMAT', message: expect.stringContaining('FileStorage wrote') },
+    code: 'ERR_STORE_FORMAT',
+    message: expect.stringContaining('FileStorage wrote'),
   });
 });
 

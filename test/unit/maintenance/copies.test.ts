@@ -55,8 +55,11 @@ describe('a recovered store', () => {
     const before = await contents(storage);
     const made = new MemoryStorage();
     expect(await recover(opening(storage), opening(made), begin)).toEqual({
-      ...{ from: 'a', last: { index: LAST, term: 2 }, lastTimeMs: TIME_MS + 9 },
-      ...{ committed: LAST - 1, isDiverged: false },
+      from: 'a',
+      last: { index: LAST, term: 2 },
+      lastTimeMs: TIME_MS + 9,
+      committed: LAST - 1,
+      isDiverged: false,
     });
     expect(await contents(storage)).toEqual(before);
     const { cluster, ...member } = begin;
@@ -64,10 +67,8 @@ describe('a recovered store', () => {
     expect(identity).toMatchObject({ id: 'd', boot: 1, admitted: true, pins: new Map() });
     expect(identity.incarnation % 2).toBe(0);
     expect(roster.map(({ index, members }) => [index, members])).toEqual([
-      ...[
-        [1, [member]],
-        [LAST, [member]],
-      ],
+      [1, [member]],
+      [LAST, [member]],
     ]);
     await made.close();
     const text = JSON.stringify(await contents(made));
@@ -95,7 +96,8 @@ describe.each(Object.entries(tools))('%s', (_, copy) => {
     const to = () => Promise.reject(new Error('it was opened'));
     for (const __ of [1, 2]) {
       await expect(copy(opening(storage), to)).rejects.toMatchObject({
-        ...{ code: 'ERR_STORE_CORRUPT', message: expect.stringMatching(/^the store is damaged: /) },
+        code: 'ERR_STORE_CORRUPT',
+        message: expect.stringMatching(/^the store is damaged: /),
       });
     }
   });
@@ -104,7 +106,8 @@ describe.each(Object.entries(tools))('%s', (_, copy) => {
     const waiting = await storedBy({ bootstrap: undefined, join: true });
     for (const empty of [new MemoryStorage(), waiting]) {
       await expect(copy(opening(empty), opening(new MemoryStorage()))).rejects.toMatchObject({
-        ...{ code: 'ERR_INVALID_OPTION', message: expect.stringContaining('the store is empty') },
+        code: 'ERR_INVALID_OPTION',
+        message: expect.stringContaining('the store is empty'),
       });
     }
   });
@@ -113,10 +116,8 @@ describe.each(Object.entries(tools))('%s', (_, copy) => {
     const used = await stoppedMember();
     const before = await contents(used);
     await expect(copy(opening(await stoppedMember()), opening(used))).rejects.toMatchObject({
-      ...{
-        code: 'ERR_INVALID_OPTION',
-        message: expect.stringContaining('the new store is not empty'),
-      },
+      code: 'ERR_INVALID_OPTION',
+      message: expect.stringContaining('the new store is not empty'),
     });
     expect(await contents(used)).toEqual(before);
   });

@@ -24,12 +24,19 @@ describe('dump', () => {
       Array.from({ length: LAST }, (_, at) => at + 1),
     );
     expect(entries[2]).toEqual({
-      ...{ index: 3, term: 2, timeMs: TIME_MS + 1, kind: 'command', bytes: expect.any(Number) },
+      index: 3,
+      term: 2,
+      timeMs: TIME_MS + 1,
+      kind: 'command',
+      bytes: expect.any(Number),
       body: command,
     });
     const bodies = Object.fromEntries(entries.map(({ body, kind }) => [kind, body]));
     expect(bodies).toEqual({
-      ...{ noop: undefined, tick: undefined, verify: undefined, command },
+      noop: undefined,
+      tick: undefined,
+      verify: undefined,
+      command,
       'session-open': { idleMs: 1000, max: 5 },
       'session-command': { session: 4, sequence: 1, floor: 0, command },
       fence: { session: 4, sequence: 2, floor: 0 },

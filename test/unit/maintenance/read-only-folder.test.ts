@@ -110,7 +110,8 @@ test('a folder that an earlier release has open is refused', async () => {
   try {
     await once(other, 'message');
     await expect(verify(member)).rejects.toMatchObject({
-      ...{ code: 'ERR_STORE_LOCKED', message: expect.stringContaining(join(member, 'log')) },
+      code: 'ERR_STORE_LOCKED',
+      message: expect.stringContaining(join(member, 'log')),
     });
   } finally {
     other.send('end');

@@ -31,10 +31,16 @@ class Lines implements StateMachine<string, number, void, string> {
 
 async function openNode(cluster: string, id: string, path: string) {
   return RaftNode.open({
-    ...{ cluster, id, address: id, bootstrap: [{ id, address: id }], stateMachine: new Lines() },
+    cluster,
+    id,
+    address: id,
+    bootstrap: [{ id, address: id }],
+    stateMachine: new Lines(),
     storage: await FileStorage.open(path),
     transport: new MemoryNetwork().transport(id),
-    ...{ heartbeatMs: 5, electionTimeoutMs: [15, 30] as const, minFreeBytes: 0 },
+    heartbeatMs: 5,
+    electionTimeoutMs: [15, 30] as const,
+    minFreeBytes: 0,
   });
 }
 

@@ -19,18 +19,27 @@ describe('stat', () => {
     const bytes = expect.any(Number);
     expect(summary).toEqual({
       owner: {
-        ...{ id: 'a', boots: 1, isDiverged: false },
+        id: 'a',
+        boots: 1,
+        isDiverged: false,
         clusterId: expect.stringMatching(/^[0-9a-f]{16}$/),
         incarnation: expect.stringMatching(/^[0-9a-f]{14}$/),
       },
       hardState: { term: 3, votedFor: 'b', commit: LAST - 1 },
-      ...{ base: { index: 0, term: 0 }, last: { index: LAST, term: 2 }, lastTimeMs: TIME_MS + 9 },
+      base: { index: 0, term: 0 },
+      last: { index: LAST, term: 2 },
+      lastTimeMs: TIME_MS + 9,
       entries: {
-        ...{ noop: { count: 1, bytes: 0 }, tick: { count: 1, bytes: 0 } },
-        ...{ command: { count: 1, bytes }, members: { count: 2, bytes } },
-        ...{ 'session-open': { count: 1, bytes }, 'session-command': { count: 1, bytes } },
-        ...{ fence: { count: 1, bytes: 24 }, 'session-close': { count: 1, bytes: 8 } },
-        ...{ verify: { count: 1, bytes }, version: { count: 1, bytes: 8 } },
+        noop: { count: 1, bytes: 0 },
+        tick: { count: 1, bytes: 0 },
+        command: { count: 1, bytes },
+        members: { count: 2, bytes },
+        'session-open': { count: 1, bytes },
+        'session-command': { count: 1, bytes },
+        fence: { count: 1, bytes: 24 },
+        'session-close': { count: 1, bytes: 8 },
+        verify: { count: 1, bytes },
+        version: { count: 1, bytes: 8 },
       },
       members: {
         committed: { version: 1, voters, outgoing: [], learners: [], joining: [] },
@@ -38,7 +47,12 @@ describe('stat', () => {
         version: LAST,
       },
       snapshot: {
-        ...{ id: '5-2-0f-1', index: 5, term: 2, bytes, timeMs: TIME_MS + 3, machineVersion: 1 },
+        id: '5-2-0f-1',
+        index: 5,
+        term: 2,
+        bytes,
+        timeMs: TIME_MS + 3,
+        machineVersion: 1,
       },
     });
   });
@@ -50,7 +64,9 @@ describe('stat', () => {
     await storage.close();
     const { entries, last, lastTimeMs } = await stat(opening(storage));
     expect({ entries, last, lastTimeMs }).toEqual({
-      ...{ entries: {}, last: { index: 5, term: 2 }, lastTimeMs: TIME_MS + 3 },
+      entries: {},
+      last: { index: 5, term: 2 },
+      lastTimeMs: TIME_MS + 3,
     });
   });
 

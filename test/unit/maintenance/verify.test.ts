@@ -27,7 +27,11 @@ function flip(content: Uint8Array): Uint8Array {
 }
 
 const next: LogEntry = {
-  ...{ index: LAST + 1, term: 3, timeMs: TIME_MS + 99, kind: 'command', body: Uint8Array.of(1) },
+  index: LAST + 1,
+  term: 3,
+  timeMs: TIME_MS + 99,
+  kind: 'command',
+  body: Uint8Array.of(1),
 };
 
 describe('verify', () => {
@@ -49,7 +53,9 @@ describe('verify', () => {
     const { entries, findings } = await verify(opening(storage, unreadable(storage, 4, 7, 8)));
     expect(findings.map(({ problem }) => problem)).toEqual([
       expect.stringMatching(/^snapshot 5-2-0f-1 is damaged at byte /),
-      ...['entry 4 is damaged', 'entry 7 is damaged', 'entry 8 is damaged'],
+      'entry 4 is damaged',
+      'entry 7 is damaged',
+      'entry 8 is damaged',
       `the version entry at index ${next.index} of the store is damaged`,
     ]);
     expect(entries).toBe(next.index - 3);

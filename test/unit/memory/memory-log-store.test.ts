@@ -30,9 +30,14 @@ describe('a memory log store', () => {
 
   it('is empty at first', async () => {
     expect(await new MemoryLogStore().load()).toEqual({
-      ...{ meta: undefined, hardState: { term: 0, votedFor: undefined, commit: 0 } },
-      ...{ base: { index: 0, term: 0 }, last: { index: 0, term: 0 } },
-      ...{ runs: [], sizes: [], configIndexes: [], lastTimeMs: 0 },
+      meta: undefined,
+      hardState: { term: 0, votedFor: undefined, commit: 0 },
+      base: { index: 0, term: 0 },
+      last: { index: 0, term: 0 },
+      runs: [],
+      sizes: [],
+      configIndexes: [],
+      lastTimeMs: 0,
     });
   });
 
@@ -44,13 +49,17 @@ describe('a memory log store', () => {
     await store.write({ meta, hardState });
     await store.close();
     expect(await store.load()).toEqual({
-      ...{ meta, hardState },
-      ...{ base: { index: 0, term: 0 }, last: { index: 3, term: 4 } },
+      meta,
+      hardState,
+      base: { index: 0, term: 0 },
+      last: { index: 3, term: 4 },
       runs: [
         { from: 1, term: 1 },
         { from: 3, term: 4 },
       ],
-      ...{ sizes: [3, 0, 5], configIndexes: [1, 3], lastTimeMs: 30 },
+      sizes: [3, 0, 5],
+      configIndexes: [1, 3],
+      lastTimeMs: 30,
     });
     expect(await store.read(1, 4, ALL)).toEqual(entries);
   });

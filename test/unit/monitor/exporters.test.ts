@@ -109,8 +109,11 @@ test('OpenTelemetry gets no unit for a count, so that nobody renames it to a rat
   const metrics = (await producer.collect()).resourceMetrics.scopeMetrics[0]?.metrics ?? [];
   const units = Object.fromEntries(metrics.map(({ descriptor: { name, unit } }) => [name, unit]));
   expect(units).toMatchObject({
-    ...{ coxswain_term: '', coxswain_turns_total: '', coxswain_commit_seconds: 's' },
-    ...{ coxswain_sent_bytes_total: 'By', coxswain_snapshot_bytes: 'By' },
+    coxswain_term: '',
+    coxswain_turns_total: '',
+    coxswain_commit_seconds: 's',
+    coxswain_sent_bytes_total: 'By',
+    coxswain_snapshot_bytes: 'By',
   });
 });
 

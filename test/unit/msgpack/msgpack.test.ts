@@ -86,7 +86,9 @@ describe('MessagePack', () => {
     const text = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 80 }), fc.string());
     const values = [text, number, fc.boolean(), fc.constantFrom(null, undefined), fc.date()];
     const plain = fc.anything({
-      ...{ values, maxDepth: 4, withNullPrototype: true },
+      values,
+      maxDepth: 4,
+      withNullPrototype: true,
       key: text.filter((key) => key !== '__proto__' && key !== 'toJSON' && key !== 'constructor'),
     });
     fc.assert(

@@ -62,7 +62,10 @@ class Bench {
     makeLeader(this.leader);
     const { leader, roster, store, window } = this;
     const transport: Transport = {
-      ...{ open: never, setPeers: never, close: never, supports: { maxFrameBytes: 1 << 20 } },
+      open: never,
+      setPeers: never,
+      close: never,
+      supports: { maxFrameBytes: 1 << 20 },
       send: (_, parts) => {
         const frame = decodeFrame(join(...parts));
         if (frame.type === 'message') this.terms.push(frame.entries.map(({ term }) => term));
@@ -110,8 +113,14 @@ class Bench {
 }
 
 const message: Append = {
-  ...{ type: 'append', term: 2, stream: 1, prevIndex: 1, prevTerm: 1 },
-  ...{ from: 2, until: 4, commit: 0 },
+  type: 'append',
+  term: 2,
+  stream: 1,
+  prevIndex: 1,
+  prevTerm: 1,
+  from: 2,
+  until: 4,
+  commit: 0,
 };
 
 describe('entries that take the place of others', () => {
@@ -166,9 +175,15 @@ describe('a configuration', () => {
 
 describe('a log that begins after a snapshot', () => {
   const write: Write = {
-    ...({ type: 'write', write: 1 } as const),
-    ...{ known: undefined, truncateFrom: 0, compactTo: 0 },
-    ...{ from: 8, until: 8, lastIndex: 7, lastTerm: 2 },
+    type: 'write',
+    write: 1,
+    known: undefined,
+    truncateFrom: 0,
+    compactTo: 0,
+    from: 8,
+    until: 8,
+    lastIndex: 7,
+    lastTerm: 2,
     hardState: { term: 2, votedFor: undefined, commit: 7 },
     reset: { index: 7, term: 2 },
   };
@@ -195,8 +210,14 @@ describe('a log that begins after a snapshot', () => {
     const { proposals, runner } = new Bench();
     const fates: unknown[] = [];
     const ticket: Ticket = {
-      ...{ kind: 'command', body: new Uint8Array(1), place: 'queued', settled: false },
-      ...{ index: 0, term: 0, request: 0, applied: never },
+      kind: 'command',
+      body: new Uint8Array(1),
+      place: 'queued',
+      settled: false,
+      index: 0,
+      term: 0,
+      request: 0,
+      applied: never,
       fail: (error) => void fates.push(error),
     };
     proposals.enqueue(ticket);
@@ -230,8 +251,13 @@ describe('effects on snapshots', () => {
       { type: 'timeout' },
     );
     expect(asked).toEqual([
-      ...[`receive ${head.id} ${snapshotHeader.length}`, 'store 1 2 3 4 5', 'take', 'keep'],
-      ...['prune all but x y', `restore ${head.id} true`, 'advance 4'],
+      `receive ${head.id} ${snapshotHeader.length}`,
+      'store 1 2 3 4 5',
+      'take',
+      'keep',
+      'prune all but x y',
+      `restore ${head.id} true`,
+      'advance 4',
     ]);
   });
 });

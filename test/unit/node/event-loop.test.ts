@@ -30,20 +30,18 @@ class Bench {
     const known = { admitted: true, pins: new Map() };
     const configs = [{ index: 0, config: configOf({}) }];
     this.state = createState({
-      ...{
-        id: 'a',
-        incarnation: incarnationOf('a'),
-        known,
-        configs,
-        options: testOptions,
-        applied: 0,
-        snapshot: undefined,
-        repairFrom: 0,
-        boot: 1,
-        silentMs: 0,
-        seed: 3,
-        now: 0,
-      },
+      id: 'a',
+      incarnation: incarnationOf('a'),
+      known,
+      configs,
+      options: testOptions,
+      applied: 0,
+      snapshot: undefined,
+      repairFrom: 0,
+      boot: 1,
+      silentMs: 0,
+      seed: 3,
+      now: 0,
       hardState: { term: 1, votedFor: undefined, commit: 0 },
       positions: { base: { index: 0, term: 0 }, runs: [], sizes: [], lastTimeMs: 0 },
     });

@@ -19,8 +19,16 @@ let numbers = 0;
 
 function writeOf({ compactTo = 0, from, reset, truncateFrom = 0, until }: Change): Write {
   return {
-    ...{ type: 'write', write: ++numbers, truncateFrom, reset, compactTo, from, until },
-    ...{ lastIndex: until - 1, lastTerm: 1, known: undefined },
+    type: 'write',
+    write: ++numbers,
+    truncateFrom,
+    reset,
+    compactTo,
+    from,
+    until,
+    lastIndex: until - 1,
+    lastTerm: 1,
+    known: undefined,
     hardState: { term: 1, votedFor: undefined, commit: 0 },
   };
 }
@@ -153,7 +161,8 @@ function batchOf(write: Write, entryAt: (index: number) => LogEntry | undefined)
     entries.push(entry);
   }
   return {
-    ...{ hardState, entries },
+    hardState,
+    entries,
     ...(reset === undefined ? {} : { reset }),
     ...(truncateFrom === 0 ? {} : { truncateFrom }),
     ...(compactTo === 0 ? {} : { compactTo }),

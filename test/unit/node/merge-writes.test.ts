@@ -13,11 +13,17 @@ let numbers = 0;
 
 function writeOf({ truncateFrom = 0, from, until }: Range, term = 1): Write {
   return {
-    ...{ type: 'write', write: ++numbers, truncateFrom, from, until },
-    ...{ lastIndex: until - 1, lastTerm: term },
+    type: 'write',
+    write: ++numbers,
+    truncateFrom,
+    from,
+    until,
+    lastIndex: until - 1,
+    lastTerm: term,
     hardState: { term, votedFor: undefined, commit: 0 },
     known: undefined,
-    ...{ reset: undefined, compactTo: 0 },
+    reset: undefined,
+    compactTo: 0,
   };
 }
 

@@ -23,7 +23,9 @@ describe('options that change while a member runs', () => {
     const { electionMaxMs, electionMinMs } = testOptions;
     expect(member.state.options).toEqual({
       ...testOptions,
-      ...{ electionMaxMs, electionMinMs, heartbeatMs: 20 },
+      electionMaxMs,
+      electionMinMs,
+      heartbeatMs: 20,
     });
   });
 

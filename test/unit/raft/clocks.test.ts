@@ -315,7 +315,11 @@ describe('a wall clock that jumps by years, again and again', () => {
       jump(member, at);
       member.step({ type: 'timeout' });
       member.receive('c', {
-        ...{ type: 'pre-vote-request', term: 1, campaign: 2, lastIndex: 9, lastTerm: 9 },
+        type: 'pre-vote-request',
+        term: 1,
+        campaign: 2,
+        lastIndex: 9,
+        lastTerm: 9,
         wallMs: 0,
       });
       expect(member.only('pre-vote-reply').message.granted).toBe(false);

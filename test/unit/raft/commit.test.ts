@@ -94,7 +94,9 @@ describe('a leader', () => {
     expect(member.now).toBe(now);
     expect(member.effects).toEqual([
       {
-        ...{ type: 'send', to: 'b', after: 0 },
+        type: 'send',
+        to: 'b',
+        after: 0,
         message: { type: 'commit-notice', term: 1, commit: 1 },
       },
     ]);

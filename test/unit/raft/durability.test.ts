@@ -163,8 +163,16 @@ describe('a follower', () => {
     member.receive('b', ...appendOf({ term: 2, prev: [1, 1], commit: 2 }, [2, 2]));
     expect(member.waiting).toEqual([
       {
-        ...{ type: 'write', write: 1, truncateFrom: 2, from: 2, until: 4 },
-        ...{ lastIndex: 3, lastTerm: 2, known: undefined, reset: undefined, compactTo: 0 },
+        type: 'write',
+        write: 1,
+        truncateFrom: 2,
+        from: 2,
+        until: 4,
+        lastIndex: 3,
+        lastTerm: 2,
+        known: undefined,
+        reset: undefined,
+        compactTo: 0,
         hardState: { term: 2, votedFor: undefined, commit: 2 },
       },
     ]);

@@ -86,8 +86,13 @@ describe('the progress of a follower', () => {
     progress.sentAtHeartbeat = 6;
     restartStream(progress, 5);
     expect(progress).toMatchObject({
-      ...{ mode: 'probe', match: 3, next: 5, stream: 2 },
-      ...{ sent: 0, sentAtHeartbeat: 0, inflight: [] },
+      mode: 'probe',
+      match: 3,
+      next: 5,
+      stream: 2,
+      sent: 0,
+      sentAtHeartbeat: 0,
+      inflight: [],
     });
   });
 
@@ -102,8 +107,13 @@ describe('the progress of a follower', () => {
     progress.sentAtHeartbeat = 6;
     resend(progress, 5);
     expect(progress).toMatchObject({
-      ...{ mode: 'probe', match: 3, next: 5, stream: 1 },
-      ...{ sent: 0, sentAtHeartbeat: 0, inflight: [] },
+      mode: 'probe',
+      match: 3,
+      next: 5,
+      stream: 1,
+      sent: 0,
+      sentAtHeartbeat: 0,
+      inflight: [],
     });
     expect(recordMatch(progress, 6)).toBe(true);
     expect(progress).toMatchObject({ mode: 'replicate', match: 6, next: 7 });

@@ -21,8 +21,14 @@ describe('a new leader', () => {
     for (const to of ['b', 'c', 'l']) {
       expect(member.sentTo(to)).toEqual([
         {
-          ...{ type: 'append', term: 2, stream: 1, commit: 0 },
-          ...{ prevIndex: 2, prevTerm: 1, from: 3, until: 4 },
+          type: 'append',
+          term: 2,
+          stream: 1,
+          commit: 0,
+          prevIndex: 2,
+          prevTerm: 1,
+          from: 3,
+          until: 4,
         },
         { type: 'heartbeat', term: 2, stream: 1, round: 1, commit: 0, sent: 0 },
       ]);
@@ -60,8 +66,14 @@ describe('an answer to a leader', () => {
     member.receive('b', { type: 'append-reject', ...old, ...hint });
     member.receive('b', { type: 'append-ack', ...old, match: 2 });
     member.receive('b', {
-      ...{ type: 'heartbeat-ack', patienceMs: 100, wallMs: 0, ...old, round: 1 },
-      ...{ sent: 2, received: 2, match: 2 },
+      type: 'heartbeat-ack',
+      patienceMs: 100,
+      wallMs: 0,
+      ...old,
+      round: 1,
+      sent: 2,
+      received: 2,
+      match: 2,
     });
     expect(progress(member, 'b')).toMatchObject({ stream: 2, mode: 'probe', match: 1, next: 2 });
     expect(member.sent('append')).toEqual([]);

@@ -14,8 +14,12 @@ describe('proposals', () => {
     const member = settledLeader();
     member.step({ type: 'propose', bodies: bodies(1, 2, 3), wallMs: 77 });
     expect(member.effects[0]).toEqual({
-      ...{ type: 'append', kind: 'proposed', from: 2, until: 5 },
-      ...{ term: 1, timeMs: 77 },
+      type: 'append',
+      kind: 'proposed',
+      from: 2,
+      until: 5,
+      term: 1,
+      timeMs: 77,
     });
     expect(member.state.log.last).toBe(4);
   });

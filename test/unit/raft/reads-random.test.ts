@@ -30,7 +30,12 @@ interface Counts {
 
 class Run {
   readonly counts: Counts = {
-    ...{ reads: 0, granted: 0, leases: 0, fresh: 0, leaderships: 0, changes: 0 },
+    reads: 0,
+    granted: 0,
+    leases: 0,
+    fresh: 0,
+    leaderships: 0,
+    changes: 0,
   };
   readonly #members: readonly TestMember[];
   readonly #random: () => number;
@@ -56,7 +61,7 @@ class Run {
     const learners = ids.slice(voters.length);
     this.#members = ids.map((id, at) => {
       const known = { terms: [1], term: 1, commit: 1, applied: 1 };
-      return new TestMember({ ...{ id, voters, learners, seed: seed * 5 + at }, ...known });
+      return new TestMember({ id, voters, learners, seed: seed * 5 + at, ...known });
     });
   }
 

@@ -41,9 +41,14 @@ class Run {
     const learners = ids.slice(3);
     const everyEntries = 2 + this.#pick(20);
     const snapshot = {
-      ...{ everyEntries, everyBytes: 1000, expansionFactor: 0, keepEntries: this.#pick(6) },
-      ...{ maxHeldBytes: this.#pick(600), chunkBytes: 60 + this.#pick(200) },
-      ...{ maxInflightChunks: 1 + this.#pick(4), maxBytesPerSec: 100_000 },
+      everyEntries,
+      everyBytes: 1000,
+      expansionFactor: 0,
+      keepEntries: this.#pick(6),
+      maxHeldBytes: this.#pick(600),
+      chunkBytes: 60 + this.#pick(200),
+      maxInflightChunks: 1 + this.#pick(4),
+      maxBytesPerSec: 100_000,
     };
     const contents = new Map<string, Content>();
     this.hosts = ids.map((id, at) => {
@@ -51,7 +56,8 @@ class Run {
       return new SnapshotHost(
         { ...init, terms: [1], size: 10, term: 1, commit: 1, applied: 1, seed: seed * 5 + at },
         {
-          ...{ contents, random: this.#random },
+          contents,
+          random: this.#random,
           post: (letter) => this.#post(letter),
           applied: (index, term) => this.#check(index, term),
         },

@@ -39,7 +39,9 @@ describe('a follower that needs entries which are no longer in the log', () => {
   it('is asked first how much of the latest snapshot it has', () => {
     const leader = sendingLeader();
     expect(leader.only('snapshot-chunk').message).toMatchObject({
-      ...{ stream: progress(leader, 'b').stream, from: 0, until: 0 },
+      stream: progress(leader, 'b').stream,
+      from: 0,
+      until: 0,
       head: { id: 's10' },
     });
     expect(progress(leader, 'b')).toMatchObject({ mode: 'snapshot', heldFrom: 10 });

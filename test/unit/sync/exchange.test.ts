@@ -23,7 +23,9 @@ const site = fc.nat(2);
 const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({
     type: fc.constant('write' as const),
-    ...{ site, field: fc.constantFrom('a', 'b'), value: fc.nat(3) },
+    site,
+    field: fc.constantFrom('a', 'b'),
+    value: fc.nat(3),
   }),
   fc.record({ type: fc.constantFrom('delete' as const, 'send' as const), site }),
   fc.record({

@@ -18,8 +18,14 @@ afterEach(async () => {
 
 function observe(options: Partial<SyncObserverOptions<unknown>> = {}) {
   const observer = new SyncObserver({
-    ...{ name: 'edge', source: 'eu', addresses: ['eu'], namespace: 'shop', random: () => 0.5 },
-    ...{ carrier: world.lines.carrier('edge'), clock: world.clock, ...options },
+    name: 'edge',
+    source: 'eu',
+    addresses: ['eu'],
+    namespace: 'shop',
+    random: () => 0.5,
+    carrier: world.lines.carrier('edge'),
+    clock: world.clock,
+    ...options,
   });
   observers.push(observer);
   const seen: string[] = [];

@@ -17,7 +17,11 @@ interface Question {
 const distinct = (numbers: readonly number[]) => new Set(numbers).size === numbers.length;
 const BOTH = ['one', 'two'] as const;
 const row = (change: Partial<Row>): Row => ({
-  ...{ key: 'k', version: 1, text: '1', checksum: 'a', by: 'ann' },
+  key: 'k',
+  version: 1,
+  text: '1',
+  checksum: 'a',
+  by: 'ann',
   ...change,
 });
 

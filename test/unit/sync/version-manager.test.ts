@@ -19,7 +19,8 @@ async function openCluster(size: number): Promise<Opened> {
   if (machine === undefined) throw new Error('a cluster has members');
   const left = [...machines];
   const cluster = await createMemoryCluster({
-    ...{ size, stateMachine: () => left.shift() ?? machine },
+    size,
+    stateMachine: () => left.shift() ?? machine,
     // The first leader stays, though this machine may have much else to do.
     electionTimeoutMs: [800, 1000],
   });

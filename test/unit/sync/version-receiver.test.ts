@@ -170,7 +170,8 @@ describe('ConflictStore', () => {
     const receiver = us.receiver({ resolver: lastWriterWins() });
     await receiver.receive(eu.latest());
     const transaction = us.machine.changeAfter(us.machine.revision - 1, {
-      ...{ name: 'n', isPrefix: true },
+      name: 'n',
+      isPrefix: true,
     });
     expect(transaction?.versions.map(({ namespace }) => namespace)).toEqual(['n', 'n.conflicts']);
   });

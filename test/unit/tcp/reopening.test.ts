@@ -23,7 +23,10 @@ test.each<[string, () => Promise<Storage>]>([
     const old = await openParty('old');
     const self = { id: 'a', address: old.address };
     const options = {
-      ...{ cluster: 'shop', ...self, bootstrap: [self], storage: await open() },
+      cluster: 'shop',
+      ...self,
+      bootstrap: [self],
+      storage: await open(),
       transport: new TcpTransport(),
       stateMachine: { apply: () => 1, snapshot: () => new Uint8Array(0), restore: () => undefined },
     };

@@ -208,8 +208,8 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/raft/log-time.ts',
-        find: 'const mostMs = (nowMs - correctedAtMs) * MAX_CORRECTION;',
-        replace: 'const mostMs = Number.POSITIVE_INFINITY;',
+        find: 'const maxMs = (nowMs - correctedAtMs) * MAX_CORRECTION;',
+        replace: 'const maxMs = Number.POSITIVE_INFINITY;',
       },
     ],
   },

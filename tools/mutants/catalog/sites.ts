@@ -2,9 +2,9 @@
 // come back, sites that never go idle.
 import type { Mutant } from '../mutant.ts';
 
-const TAKER = 'src/sync/engine/site/taker.ts';
+const TAKER = 'src/sync/engine/site/batch-applier.ts';
 const COLLECT = 'src/sync/stream/collect.ts';
-const BOOKS = 'src/sync/stream/books.ts';
+const BOOKS = 'src/sync/stream/sync-metadata.ts';
 
 export const SITES: readonly Mutant[] = [
   {
@@ -112,12 +112,12 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: TAKER,
-        find: 'if (!isSamePlace(batch.after, this.#site.placeIn(peer).place)) return false;',
+        find: 'if (!isSameCheckpoint(batch.after, this.#site.placeIn(peer).place)) return false;',
         replace: '',
       },
       {
         file: TAKER,
-        find: 'if (run !== site.run || !isSamePlace(batch.after, place)) return false;',
+        find: 'if (run !== site.run || !isSameCheckpoint(batch.after, place)) return false;',
         replace: 'if (run !== site.run) return false;',
       },
     ],

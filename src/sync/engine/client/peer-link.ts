@@ -3,27 +3,27 @@ import type { SyncCarrier } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { Contact, Line } from '../../line/index.ts';
 import {
-  type Answer,
   type BatchLimits,
-  type Comparing,
-  hasNews,
+  type Checkpoint,
+  type CompareRequest,
+  hasChanges,
   type Lag,
-  type Place,
   recognise,
   revisionAfter,
   type StreamEvent,
+  type SyncResponse,
   type SyncStrategy,
 } from '../../stream/index.ts';
+import type { BatchApplier, PlannedVersion } from '../site/batch-applier.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
 import { ExpectedCalls } from '../site/expected-calls.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
 import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from '../site/namespace-gap.ts';
 import type { OwnSite } from '../site/own-site.ts';
 import { Peer } from '../site/peer.ts';
-import type { PlannedVersion, Taker } from '../site/taker.ts';
-import { Caller, type Exchanged, type Tally } from './caller.ts';
 import { Pace } from './pace.ts';
 import { StreamDriver } from './stream-driver.ts';
+import { type Exchanged, SyncClient, type Tally } from './sync-client.ts';
 
 /**
  * - `syncing`: changes are on their way, or may be because the peer is lost. `current`: as far as
@@ -79,7 +79,7 @@ export interface SyncPreview {
 
 export interface LinkParts {
   readonly site: OwnSite;
-  readonly taker: Taker;
+  readonly taker: BatchApplier;
   readonly carrier: SyncCarrier;
   readonly codec: MessageCodec;
   readonly random: () => number;
@@ -101,9 +101,9 @@ export class PeerLink {
   /** This site can ask the peer. */
   readonly hasAddress: boolean;
   readonly #site: OwnSite;
-  readonly #caller: Caller;
+  readonly #caller: SyncClient;
   readonly #pace: Pace | undefined;
-  readonly #taker: Taker;
+  readonly #taker: BatchApplier;
   readonly #drivers: readonly StreamDriver[];
   /** They learn how far this site lags, for the strategies that have a `maxLag`. */
   readonly #watchers: readonly StreamDriver[];
@@ -136,7 +136,7 @@ export class PeerLink {
       },
     };
     const line = new Line({ carrier, clock, site, addresses, contact });
-    this.#caller = new Caller(parts, peer, line, this.#pace);
+    this.#caller = new SyncClient(parts, peer, line, this.#pace);
     const onChange = () => {
       parts.onChange(this);
       this.#followPeer();
@@ -183,7 +183,7 @@ export class PeerLink {
   }
 
   /** Asks about the differences between the keys here and there. */
-  compare(question: Comparing, tally: Tally, signal: AbortSignal): Promise<Answer> {
+  compare(question: CompareRequest, tally: Tally, signal: AbortSignal): Promise<SyncResponse> {
     return this.#caller.compare(question, tally, signal);
   }
 
@@ -231,7 +231,7 @@ export class PeerLink {
     const held = revisionAfter(log, standing.held) ?? 0;
     if (this.#isCopied(standing.held) && held >= revision) return true;
     // The peer may have it from others.
-    return !hasNews(this.#site.books, standing);
+    return !hasChanges(this.#site.books, standing);
   }
 
   /** Like `hasAll`, but by whichever route, and false while a namespace keeps keys from it. */
@@ -374,7 +374,7 @@ export class PeerLink {
     // Another member of this site may have taken the rest.
     if (hasMore && !this.hasAll('pull', standing.revision)) return 'syncing';
     // Many revisions of this site mean nothing to the peer: it has them from elsewhere.
-    return hasNews(this.#site.books, standing) ? 'syncing' : 'current';
+    return hasChanges(this.#site.books, standing) ? 'syncing' : 'current';
   }
 
   #taken(): { readonly revision: number; readonly isWhole: boolean } {
@@ -383,7 +383,7 @@ export class PeerLink {
   }
 
   /** False during a first copy, and before that of a namespace that one of the sites has added. */
-  #isCopied(place: Place | undefined): boolean {
+  #isCopied(place: Checkpoint | undefined): boolean {
     if (place === undefined || place.scan) return false;
     const shared = this.#site.books.sharedOf(this.peer.standing?.namespaces ?? []);
     return shared.every((namespace) => place.namespaces.includes(namespace));

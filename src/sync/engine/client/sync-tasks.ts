@@ -35,9 +35,15 @@ export interface SyncTasksParts {
 }
 
 /** Tasks that have ended are remembered until there are so many. */
-const MOST_TASKS = 1000;
+const MAX_TASKS = 1000;
 const STATES = [
-  ...['pending', 'running', 'retrying', 'completed', 'failed', 'paused', 'cancelled'],
+  'pending',
+  'running',
+  'retrying',
+  'completed',
+  'failed',
+  'paused',
+  'cancelled',
 ] as const;
 
 /**
@@ -151,12 +157,12 @@ export class SyncTasks {
   }
 
   #makeRoom(): void {
-    if (this.#runs.size < MOST_TASKS) return;
+    if (this.#runs.size < MAX_TASKS) return;
     const oldest = [...this.#runs.values()].find(
       ({ state }) => isEnded(state) || state === 'failed',
     );
     if (oldest === undefined) {
-      const message = `tasks.start: ${MOST_TASKS} tasks have not ended`;
+      const message = `tasks.start: ${MAX_TASKS} tasks have not ended`;
       throw new CoxswainError('ERR_QUEUE_FULL', message, {
         outcome: 'not-applied',
         retryable: true,

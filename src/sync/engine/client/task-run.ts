@@ -10,9 +10,9 @@ import {
   taskAfterCall,
   taskAfterNews,
 } from '../../stream/index.ts';
-import type { Exchanged } from './caller.ts';
 import type { PeerLink } from './peer-link.ts';
 import { StreamDriver, type StreamWork } from './stream-driver.ts';
+import type { Exchanged } from './sync-client.ts';
 
 export interface SyncTask {
   readonly id: string;

@@ -4,15 +4,15 @@ import { RatelessSketch } from '../../../reconcile/index.ts';
 import { encodeVersions, type Version } from '../../../versions/index.ts';
 import {
   type Compare,
-  type Compared,
+  type CompareResult,
   type Digests,
   decodePlan,
   encodePlan,
   type Find,
   type MoreCells,
-  type Question,
   readPage,
   type Scan,
+  type SyncRequest,
 } from '../../stream/index.ts';
 import type { OwnSite } from '../site/own-site.ts';
 import type { Peer } from '../site/peer.ts';
@@ -26,7 +26,7 @@ interface Given {
 
 const ID_BYTES = 4;
 /** A proxy may not wait much longer. */
-const MOST_MS = 20_000;
+const MAX_MS = 20_000;
 /** Contents are not sent, so their bytes do not count. */
 const RANGE_LIMITS = { maxKeys: 1024, maxBytes: Number.POSITIVE_INFINITY };
 const NO_CONTENT = new Uint8Array(0);
@@ -46,13 +46,17 @@ export class CompareAnswers {
    * Returns a function that makes the answer at once. So the versions in it, and what this site
    * says that it knows, are from the same moment.
    */
-  async answer(peer: Peer, question: Question, signal: AbortSignal): Promise<() => Compared> {
+  async answer(
+    peer: Peer,
+    question: SyncRequest,
+    signal: AbortSignal,
+  ): Promise<() => CompareResult> {
     if (question.type === 'find') {
       const { planId } = question;
       if (planId === undefined) return () => ({ found: this.#find(question) });
       // Another member may have answered before. This one finds hashes only once it has a sketch.
       const shared = this.#site.books.sharedOf(question.standing.namespaces);
-      const isCurrent = await this.#sketches.catchUp(shared, MOST_MS, signal);
+      const isCurrent = await this.#sketches.catchUp(shared, MAX_MS, signal);
       return () => {
         const knowsHashes = isCurrent === true && this.#sketches.planId === planId;
         return knowsHashes ? { found: this.#find(question) } : {};
@@ -67,15 +71,15 @@ export class CompareAnswers {
 
   async #compare(
     peer: Peer,
-    { plan, standing, summary }: Question & Compare,
+    { plan, standing, summary }: SyncRequest & Compare,
     signal: AbortSignal,
-  ): Promise<Compared> {
+  ): Promise<CompareResult> {
     const sketches = this.#sketches;
     if (plan !== undefined) sketches.agreeOn(decodePlan(plan));
     const planId = new ByteReader(summary).u32();
     if (planId !== sketches.planId) return { plan: encodePlan(sketches.plan) };
     const shared = this.#site.books.sharedOf(standing.namespaces);
-    const taken = await sketches.take(shared, MOST_MS, signal);
+    const taken = await sketches.take(shared, MAX_MS, signal);
     if (taken === undefined) return { isReading: true };
     // Another site may have brought another plan meanwhile.
     if (taken.planId !== planId) return { plan: encodePlan(sketches.plan) };
@@ -87,7 +91,7 @@ export class CompareAnswers {
     return { cells: sketch.cells(0, cellsFor(differing, sketch)), sketch: given.id };
   }
 
-  #range(scan: Scan, digests: Digests): Compared {
+  #range(scan: Scan, digests: Digests): CompareResult {
     const { checksum, log, planners } = this.#site;
     if (!planners.has(scan.namespace)) return {};
     const { same, upTo, versions } = readPage(log, scan, RANGE_LIMITS, digests);
@@ -95,7 +99,7 @@ export class CompareAnswers {
   }
 
   /** Without cells, the peer has to begin again: another member may have answered it before. */
-  #more(peer: Peer, { from, sketch: id, to }: MoreCells): Compared {
+  #more(peer: Peer, { from, sketch: id, to }: MoreCells): CompareResult {
     const given = this.#given.get(peer);
     if (given?.id !== id || from > to || to > given.sketch.size) return {};
     return { cells: given.sketch.cells(from, to), sketch: id };

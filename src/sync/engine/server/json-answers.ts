@@ -19,18 +19,18 @@ import {
   matcherOf,
   readPage,
 } from '../../stream/index.ts';
-import type { Bell } from '../site/bell.ts';
+import type { BatchApplier } from '../site/batch-applier.ts';
+import type { ChangeNotifier } from '../site/change-notifier.ts';
 import type { OwnSite } from '../site/own-site.ts';
 import { parseJson } from '../site/parse-json.ts';
 import type { Peer } from '../site/peer.ts';
-import type { Taker } from '../site/taker.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
 const BRACE = 0x7b;
 const MAX_BYTES = 4 * 1024 * 1024;
 const MAX_KEYS = 10_000;
 /** In seconds. */
-const MOST_WAIT = 25;
+const MAX_WAIT = 25;
 
 export function isJson(bytes: Uint8Array): boolean {
   return bytes[0] === BRACE;
@@ -38,8 +38,8 @@ export function isJson(bytes: Uint8Array): boolean {
 
 export interface JsonParts {
   readonly site: OwnSite;
-  readonly taker: Taker;
-  readonly bell: Bell;
+  readonly taker: BatchApplier;
+  readonly bell: ChangeNotifier;
   readonly peerOf: (name: string) => Peer | undefined;
 }
 
@@ -112,7 +112,7 @@ async function nextChanges(
   { room, signal }: JsonRequest,
 ): Promise<object> {
   const { clock } = site;
-  const waitMs = 1000 * countOf(question, 'wait', 0, MOST_WAIT);
+  const waitMs = 1000 * countOf(question, 'wait', 0, MAX_WAIT);
   const untilMs = clock.now() + waitMs;
   const isWanted = wantedBy(question);
   // An observer names its namespace, so that it hears when the site stops replicating it.
@@ -178,12 +178,17 @@ function changesAfter(
   const { namespaces } = books;
   const cursor = { site: log.site, revision: Math.min(after, log.revision), mark: 0 };
   const everything = {
-    ...{ site: log.site, held: { cursor, namespaces }, known: {}, namespaces },
-    ...{ revision: 0, wallMs: 0 },
+    site: log.site,
+    held: { cursor, namespaces },
+    known: {},
+    namespaces,
+    revision: 0,
+    wallMs: 0,
   };
   const { isMore, next, versions } = collect(books, everything, limitsOf(question));
   return {
-    ...{ ...placeAt(log, next.cursor.revision), isMore },
+    ...placeAt(log, next.cursor.revision),
+    isMore,
     versions: versions.filter(isWanted).map(versionToJson),
   };
 }
@@ -202,7 +207,9 @@ function presentKeys({ books, log }: OwnSite, question: Readonly<Record<string, 
   const isWanted = wantedBy(question);
   const present = versions.filter((version) => !version.deleted && isWanted(version));
   return {
-    ...{ ...placeAt(log, log.revision), isMore: upTo !== undefined, behind: upTo },
+    ...placeAt(log, log.revision),
+    isMore: upTo !== undefined,
+    behind: upTo,
     versions: present.map(versionToJson),
   };
 }

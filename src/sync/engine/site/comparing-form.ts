@@ -3,11 +3,13 @@
 // of what two equal sites send beyond the header.
 import { frameError } from '../../../lib/bytes.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
-import type { Answer, Comparing, Question } from '../../stream/index.ts';
+import type { CompareRequest, SyncRequest, SyncResponse } from '../../stream/index.ts';
 
 interface Form {
   /** The field that all messages of this kind have, with the same value. It is not sent. */
-  readonly fixed?: readonly ['type', Comparing['type']] | readonly ['isEqual' | 'isReading', true];
+  readonly fixed?:
+    | readonly ['type', CompareRequest['type']]
+    | readonly ['isEqual' | 'isReading', true];
   readonly fields: readonly string[];
 }
 
@@ -25,7 +27,9 @@ const FORMS: readonly Form[] = [
 ];
 
 /** Returns undefined for a message that compares nothing. */
-export function toComparingForm(message: Question | Answer): readonly unknown[] | undefined {
+export function toComparingForm(
+  message: SyncRequest | SyncResponse,
+): readonly unknown[] | undefined {
   const kind = FORMS.findIndex(({ fields: [first = ''], fixed }) => {
     if (fixed === undefined) return Reflect.get(message, first) !== undefined;
     return Reflect.get(message, fixed[0]) === fixed[1];

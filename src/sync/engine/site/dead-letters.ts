@@ -5,10 +5,10 @@ import { contentChecksum, type Received, type Write } from '../../../kv/index.ts
 import { checkArgument, checkOptions, TEXT } from '../../../lib/check-arguments.ts';
 import { checkVersion, type Version, versionFromJson } from '../../../versions/index.ts';
 import type { Reception } from '../../receiver/version-planner.ts';
-import { BOOKS, type DeadLetter } from '../../stream/index.ts';
+import { type DeadLetter, METADATA_NAMESPACE } from '../../stream/index.ts';
+import type { BatchApplier } from './batch-applier.ts';
 import type { OwnSite } from './own-site.ts';
 import { faultOf } from './sort-out.ts';
-import type { Taker } from './taker.ts';
 
 const MAX_ATTEMPTS = 10;
 
@@ -20,7 +20,7 @@ export interface DropOptions {
 
 export interface DeadLettersParts {
   readonly site: OwnSite;
-  readonly taker: Taker;
+  readonly taker: BatchApplier;
 }
 
 /** The versions from other sites that this site could not take: `engine.deadLetters`. */
@@ -94,7 +94,7 @@ export class DeadLetters {
 }
 
 function removal(id: string, origin: DropOptions): Write {
-  return { namespace: BOOKS, key: id, delete: true, ...origin };
+  return { namespace: METADATA_NAMESPACE, key: id, delete: true, ...origin };
 }
 
 /**

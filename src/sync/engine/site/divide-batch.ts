@@ -3,7 +3,7 @@
 // until each part fits or is one version, which then waits as a dead letter.
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
 import type { Version } from '../../../versions/index.ts';
-import { type Batch, isSamePlace, MAX_BATCH_VERSIONS } from '../../stream/index.ts';
+import { isSameCheckpoint, MAX_BATCH_VERSIONS, type VersionBatch } from '../../stream/index.ts';
 import type { Peer } from './peer.ts';
 import type { Fault } from './sort-out.ts';
 
@@ -25,14 +25,17 @@ export function isAboutVersions(error: unknown): error is CoxswainError {
 }
 
 /** Counts a refusal. Returns false if the peer can be expected to send a smaller batch. */
-export function mayDivide(peer: Peer, { after, page, transactions, versions }: Batch): boolean {
+export function mayDivide(
+  peer: Peer,
+  { after, page, transactions, versions }: VersionBatch,
+): boolean {
   // During a first copy, transactions may be seen in part anyway.
   if (page !== undefined || versions.length <= 1) return true;
   if (transactions !== undefined) return transactions <= 1;
   const time = versions[0]?.stamp?.hlc;
   if (versions.length > MAX_BATCH_VERSIONS) return true;
   if (versions.every(({ stamp }) => stamp?.hlc === time)) return true;
-  const count = isSamePlace(peer.refusals.after, after) ? peer.refusals.count + 1 : 1;
+  const count = isSameCheckpoint(peer.refusals.after, after) ? peer.refusals.count + 1 : 1;
   peer.refusals = { after, count };
   return count >= MAX_REFUSALS;
 }

@@ -2,11 +2,11 @@
 import type { CoxswainError } from '../../../errors.ts';
 import { versionFromJson } from '../../../versions/index.ts';
 import type { LetterHead } from '../../stream/index.ts';
+import type { BatchApplier } from './batch-applier.ts';
 import { isAboutVersions } from './divide-batch.ts';
 import type { OwnSite } from './own-site.ts';
-import type { Taker } from './taker.ts';
 
-const MOST_AT_ONCE = 500;
+const MAX_AT_ONCE = 500;
 /** Each attempt costs an entry in the log, so a letter that was refused waits for a while. */
 const RETRY_MS = 60_000;
 
@@ -15,14 +15,14 @@ type Group = Map<string, LetterHead>;
 
 export class DueLetters {
   readonly #site: OwnSite;
-  readonly #taker: Taker;
+  readonly #taker: BatchApplier;
   readonly #onError: (error: unknown) => void;
   /** When letters that were refused are tried again, by the time of day. */
   #retries = new Map<string, number>();
   /** No letter is due before this time, unless the letters or the machine's version change. */
   #idle = { untilMs: 0, additions: -1, version: 0 };
 
-  constructor(site: OwnSite, taker: Taker, onError: (error: unknown) => void) {
+  constructor(site: OwnSite, taker: BatchApplier, onError: (error: unknown) => void) {
     this.#site = site;
     this.#taker = taker;
     this.#onError = onError;
@@ -96,7 +96,7 @@ function groupsOf(letters: readonly LetterHead[]): ReadonlyMap<string, readonly 
   for (const letter of letters) {
     const name = `${letter.namespace}/${letter.key}`;
     const groups = byPeer.get(letter.from) ?? [];
-    const group = groups.find((each) => each.size < MOST_AT_ONCE && !each.has(name));
+    const group = groups.find((each) => each.size < MAX_AT_ONCE && !each.has(name));
     if (group === undefined) groups.push(new Map([[name, letter]]));
     else group.set(name, letter);
     byPeer.set(letter.from, groups);

@@ -15,7 +15,7 @@ import {
   withMethods,
 } from '../../../lib/check-arguments.ts';
 import type { VersionPlanner } from '../../receiver/version-planner.ts';
-import { BOOKS, type SyncStrategy } from '../../stream/index.ts';
+import { METADATA_NAMESPACE, type SyncStrategy } from '../../stream/index.ts';
 
 /** Another site to exchange versions with. */
 export interface SyncPeer {
@@ -118,7 +118,8 @@ const STRATEGIES: Rule = {
 /** Each site has its own notes about peers and conflicts. */
 const NAMESPACE: Rule = {
   accepted: "a name other than '.sync' and those that end with '.conflicts'",
-  accepts: (value) => typeof value === 'string' && value !== BOOKS && !value.endsWith('.conflicts'),
+  accepts: (value) =>
+    typeof value === 'string' && value !== METADATA_NAMESPACE && !value.endsWith('.conflicts'),
 };
 
 const OPTIONS: Rules = {

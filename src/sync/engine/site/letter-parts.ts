@@ -3,7 +3,13 @@
 import { randomUUID } from 'node:crypto';
 import type { Write } from '../../../kv/index.ts';
 import { sendInSlices } from '../../receiver/in-chunks.ts';
-import { BOOKS, encodeHead, FIRST_PART_KEY, idOfPart, keyOfPart } from '../../stream/index.ts';
+import {
+  encodeHead,
+  FIRST_PART_KEY,
+  idOfPart,
+  keyOfPart,
+  METADATA_NAMESPACE,
+} from '../../stream/index.ts';
 import type { OwnSite } from './own-site.ts';
 
 /** Until a part is this old, the letter that will name it may be on its way. */
@@ -18,7 +24,7 @@ export async function storeParts(site: OwnSite, letter: Write): Promise<Write> {
   const id = randomUUID();
   let count = 0;
   await sendInSlices(whole, 0, async (content) => {
-    const part = { namespace: BOOKS, key: keyOfPart(id, count), content };
+    const part = { namespace: METADATA_NAMESPACE, key: keyOfPart(id, count), content };
     await site.propose({ type: 'write', writes: [part] });
     count++;
     return true;
@@ -29,7 +35,7 @@ export async function storeParts(site: OwnSite, letter: Write): Promise<Write> {
 export async function removeUnusedParts(site: OwnSite): Promise<void> {
   const beforeMs = site.clock.wallMs() - GRACE_MS;
   const old: string[] = [];
-  for (const { createdAt, deleted, key } of site.log.behind(BOOKS, FIRST_PART_KEY)) {
+  for (const { createdAt, deleted, key } of site.log.behind(METADATA_NAMESPACE, FIRST_PART_KEY)) {
     if (idOfPart(key) === undefined) break;
     if (!deleted && createdAt < beforeMs) old.push(key);
   }
@@ -38,7 +44,7 @@ export async function removeUnusedParts(site: OwnSite): Promise<void> {
   const unused = old.filter((key) => !used.has(idOfPart(key)));
   for (let at = 0; at < unused.length; at += MAX_DELETIONS) {
     const keys = unused.slice(at, at + MAX_DELETIONS);
-    const writes = keys.map((key) => ({ namespace: BOOKS, key, delete: true }));
+    const writes = keys.map((key) => ({ namespace: METADATA_NAMESPACE, key, delete: true }));
     await site.propose({ type: 'write', writes });
   }
 }

@@ -13,7 +13,12 @@ import {
   type Version,
   VersionEncoder,
 } from '../../../versions/index.ts';
-import { type Answer, type Question, readAnswer, readQuestion } from '../../stream/index.ts';
+import {
+  readRequest,
+  readResponse,
+  type SyncRequest,
+  type SyncResponse,
+} from '../../stream/index.ts';
 import { fromComparingForm, toComparingForm } from './comparing-form.ts';
 import { MemoryBudget } from './memory-budget.ts';
 
@@ -47,7 +52,7 @@ export class MessageCodec {
     this.#versions = new VersionEncoder(checksum);
   }
 
-  encode(message: Question | Answer): Uint8Array {
+  encode(message: SyncRequest | SyncResponse): Uint8Array {
     if (!('batch' in message) || message.batch === undefined) {
       const list = toComparingForm(message);
       const format = list === undefined ? FORMAT : COMPARING_FORMAT;
@@ -79,9 +84,9 @@ export class MessageCodec {
    * Throws ERR_FRAME, ERR_VERSION_UNSUPPORTED for a newer format, and what `charge` throws for the
    * memory that the message takes.
    */
-  decodeQuestion(bytes: Uint8Array, charge: ChargeMemory = this.#budget.alone()): Question {
+  decodeQuestion(bytes: Uint8Array, charge: ChargeMemory = this.#budget.alone()): SyncRequest {
     let blockBytes = 0;
-    const question = readQuestion(this.#decode(bytes), (block) => {
+    const question = readRequest(this.#decode(bytes), (block) => {
       blockBytes = block.length;
       return readVersions(block, this.#checksum, charge);
     });
@@ -89,10 +94,10 @@ export class MessageCodec {
     return question;
   }
 
-  decodeAnswer(bytes: Uint8Array): Answer {
+  decodeAnswer(bytes: Uint8Array): SyncResponse {
     const charge = this.#budget.alone();
     const readBlock = (block: Uint8Array) => readVersions(block, this.#checksum, charge);
-    const answer = readAnswer(this.#decode(bytes), readBlock);
+    const answer = readResponse(this.#decode(bytes), readBlock);
     // These versions are compared, not taken, so nothing would check them later.
     if (answer.found !== undefined) checkFound(readBlock(answer.found));
     return answer;

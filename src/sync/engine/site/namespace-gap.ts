@@ -1,11 +1,11 @@
 // Finds the namespaces that only one of two sites replicates. Their keys do not travel, so neither
 // the status, nor `waitFor`, nor a check may say that the sites have the same keys.
-import type { Books } from '../../stream/index.ts';
+import type { SyncMetadata } from '../../stream/index.ts';
 import type { Peer } from './peer.ts';
 
 interface Site {
   readonly name: string;
-  readonly books: Books;
+  readonly books: SyncMetadata;
 }
 
 /** Those in the peer's option `unsharedNamespaces` are left out. */

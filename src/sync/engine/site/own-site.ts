@@ -10,17 +10,17 @@ import { type SiteLog, siteNameOf } from '../../../versions/index.ts';
 import { byReference } from '../../receiver/by-reference.ts';
 import type { VersionPlanner } from '../../receiver/version-planner.ts';
 import {
-  BOOKS,
-  Books,
+  type Checkpoint,
   type Digests,
   digestsBehind,
   isOvertaken,
-  type Place,
+  METADATA_NAMESPACE,
   recognise,
   restoredAt,
   revisionAfter,
   type Scan,
-  type Standing,
+  type SiteHeader,
+  SyncMetadata,
 } from '../../stream/index.ts';
 import type { SyncLimits } from './engine-options.ts';
 import { describeGap } from './namespace-gap.ts';
@@ -52,11 +52,11 @@ export interface EpochEvent {
 }
 
 /** A peer that takes turns with another copy of this site would cause one epoch after another. */
-const MOST_RESTORES = 5;
+const MAX_RESTORES = 5;
 const RESTORES_MS = 3_600_000;
 
 export class OwnSite {
-  readonly books: Books;
+  readonly books: SyncMetadata;
   readonly limits: SyncLimits;
   readonly logger: Logger;
   readonly machine: KvMachine;
@@ -78,7 +78,7 @@ export class OwnSite {
       read: async (query) => this.machine.query(query),
     });
     this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
-    this.books = new Books(options.machine.siteLog, [...this.planners.keys()]);
+    this.books = new SyncMetadata(options.machine.siteLog, [...this.planners.keys()]);
   }
 
   get log(): SiteLog {
@@ -115,7 +115,7 @@ export class OwnSite {
   }
 
   /** The place in the peer's log, and the revision of the record that holds it. */
-  placeIn(peer: Peer): { readonly place: Place | undefined; readonly revision: number } {
+  placeIn(peer: Peer): { readonly place: Checkpoint | undefined; readonly revision: number } {
     const { record, revision } = this.books.recordOf(peer.site);
     const { unstored } = peer;
     if (unstored === undefined || unstored.revision < revision) {
@@ -128,18 +128,18 @@ export class OwnSite {
    * The place up to which the machine of this member has the peer's versions. A follower hears that
    * a batch was taken before it applies that batch.
    */
-  appliedPlaceIn(peer: Peer): Place | undefined {
+  appliedPlaceIn(peer: Peer): Checkpoint | undefined {
     const { place, revision } = this.placeIn(peer);
     return revision <= this.log.revision ? place : this.books.recordOf(peer.site).record?.place;
   }
 
   /** What this site says about itself to a peer. */
-  standingFor(peer: Peer): Standing {
+  standingFor(peer: Peer): SiteHeader {
     return this.standingAt(this.placeIn(peer).place, peer);
   }
 
   /** Like `standingFor`, with another place in the peer's log. */
-  standingAt(place: Place | undefined, peer: Peer): Standing {
+  standingAt(place: Checkpoint | undefined, peer: Peer): SiteHeader {
     const { log } = this;
     const scan = place?.scan;
     return {
@@ -166,7 +166,7 @@ export class OwnSite {
   }
 
   /** Remembers what a peer says about itself. */
-  hear(peer: Peer, standing: Standing): void {
+  hear(peer: Peer, standing: SiteHeader): void {
     const { held, wallMs } = standing;
     const { clock } = this.#options;
     peer.heardMs = clock.now();
@@ -185,7 +185,7 @@ export class OwnSite {
    * Makes sure that this site remembers what the peer remembers of it. Returns false if the peer
    * has to be asked again: for earlier places, or because this site has begun a new epoch.
    */
-  async meets(peer: Peer, standing: Standing): Promise<boolean> {
+  async meets(peer: Peer, standing: SiteHeader): Promise<boolean> {
     peer.wantsMarks = false;
     if (recognise(this.log, standing).type === 'recognised') return true;
     // This member may only lag behind its own cluster.
@@ -206,7 +206,7 @@ export class OwnSite {
   /** Waits until this member has applied everything that was acknowledged anywhere. */
   async refresh(): Promise<void> {
     const { proposer, signal } = this.#options;
-    await proposer.read({ type: 'get', namespace: BOOKS, key: 'any' }, { signal });
+    await proposer.read({ type: 'get', namespace: METADATA_NAMESPACE, key: 'any' }, { signal });
   }
 
   /** True once all members know commands that have `taken`. */
@@ -261,7 +261,7 @@ export class OwnSite {
   async #restoreAt(since: number, peer: Peer): Promise<void> {
     const now = this.#options.clock.now();
     const recent = this.#restores.filter((ms) => now - ms < RESTORES_MS);
-    if (recent.length >= MOST_RESTORES) {
+    if (recent.length >= MAX_RESTORES) {
       const message =
         `${peer.site} remembers writes of ${this.name} that do not exist here, and that has ` +
         `happened ${recent.length} times within an hour: two copies of ${this.name} may be running`;

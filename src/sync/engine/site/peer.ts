@@ -1,10 +1,10 @@
 // What this member knows about a peer besides what is stored: it is lost in a crash, and that does
 // no harm.
-import type { Place, Standing } from '../../stream/index.ts';
+import type { Checkpoint, SiteHeader } from '../../stream/index.ts';
 
 /** Where this site stands in the peer's log, if that is further than what is stored. */
 interface Unstored {
-  readonly place: Place;
+  readonly place: Checkpoint;
   /** The revision of the stored record that it goes on from. A later record counts instead. */
   readonly revision: number;
 }
@@ -18,7 +18,7 @@ export class Peer {
   gapWarning: string | undefined;
   unstored: Unstored | undefined;
   /** What the peer last said about itself. */
-  standing: Standing | undefined;
+  standing: SiteHeader | undefined;
   /** This site does not recognise its place in the peer's memory, and has to see earlier ones. */
   wantsMarks = false;
   /** The peer wants to see earlier places of this site in its log. */
@@ -36,7 +36,7 @@ export class Peer {
   /** The last batch from the peer was not all that it had, or could not be taken. */
   hasMore = false;
   /** How often in a row a batch from this place in the peer's log was too large. */
-  refusals: { readonly after: Place | undefined; readonly count: number } = {
+  refusals: { readonly after: Checkpoint | undefined; readonly count: number } = {
     after: undefined,
     count: 0,
   };

@@ -5,7 +5,7 @@ import type { Clock } from '../../../contracts/index.ts';
 import type { KvCommand } from '../../../kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
 import type { SiteLog } from '../../../versions/index.ts';
-import { BOOKS } from '../../stream/index.ts';
+import { METADATA_NAMESPACE } from '../../stream/index.ts';
 import type { Peer } from './peer.ts';
 
 /** A silence is stored once it has lasted for this part of `expiryMs`, or for a day. */
@@ -62,13 +62,13 @@ function keyOf({ site }: Peer): string {
 }
 
 function read({ log }: Site, peer: Peer): { silence: Silence | undefined; revision: number } {
-  const { content, revision = 0 } = log.latest(BOOKS, keyOf(peer)) ?? {};
+  const { content, revision = 0 } = log.latest(METADATA_NAMESPACE, keyOf(peer)) ?? {};
   if (content === undefined) return { silence: undefined, revision: 0 };
   return { silence: JSON.parse(decodeUtf8(content)) as Silence, revision };
 }
 
 async function write(site: Site, peer: Peer, isSilent: boolean, revision: number): Promise<void> {
-  const name = { namespace: BOOKS, key: keyOf(peer) };
+  const name = { namespace: METADATA_NAMESPACE, key: keyOf(peer) };
   const sinceMs = Math.floor(site.clock.wallMs());
   const content = encodeUtf8(JSON.stringify({ format: 1, isSilent, sinceMs }));
   const writes = [{ ...name, content, contentType: 'application/json' }];

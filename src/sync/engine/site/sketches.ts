@@ -65,15 +65,15 @@ export class Sketches {
 
   /**
    * The sketch of all keys in these namespaces, as they are when the promise resolves. Undefined if
-   * that takes longer than `mostMs`, which only the first time does. Call it again then. Rejects
+   * that takes longer than `maxMs`, which only the first time does. Call it again then. Rejects
    * when `signal` is aborted.
    */
   take(
     namespaces: readonly string[],
-    mostMs: number,
+    maxMs: number,
     signal: AbortSignal,
   ): Promise<TakenSketch | undefined> {
-    return this.#whenCurrent(namespaces, mostMs, signal, (keys) => {
+    return this.#whenCurrent(namespaces, maxMs, signal, (keys) => {
       const [first = new RatelessSketch(this.plan), ...others] = keys.map((each) => each.sketch);
       return { sketch: RatelessSketch.union(first, ...others), planId: this.planId };
     });
@@ -82,19 +82,19 @@ export class Sketches {
   /** Like `take`, but copies no sketch. After it has returned true, `nameOf` knows all keys. */
   catchUp(
     namespaces: readonly string[],
-    mostMs: number,
+    maxMs: number,
     signal: AbortSignal,
   ): Promise<true | undefined> {
-    return this.#whenCurrent(namespaces, mostMs, signal, () => true);
+    return this.#whenCurrent(namespaces, maxMs, signal, () => true);
   }
 
   async #whenCurrent<T>(
     namespaces: readonly string[],
-    mostMs: number,
+    maxMs: number,
     signal: AbortSignal,
     read: (keys: readonly SketchedKeys[]) => T,
   ): Promise<T | undefined> {
-    const untilMs = this.#clock.now() + mostMs;
+    const untilMs = this.#clock.now() + maxMs;
     for (;;) {
       signal.throwIfAborted();
       this.#usedMs = this.#clock.now();

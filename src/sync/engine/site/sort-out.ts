@@ -12,12 +12,12 @@ import {
   type Version,
 } from '../../../versions/index.ts';
 import {
-  BOOKS,
   contextOf,
   type DeadLetter,
   encodeLetter,
   keyOfLetter,
   type LetterHead,
+  METADATA_NAMESPACE,
 } from '../../stream/index.ts';
 import type { OwnSite } from './own-site.ts';
 
@@ -63,7 +63,7 @@ export function sortOut(
       // A peer that has restamped its unnamed writes sends them again, under other dots.
       const isRestamped = isNamed && letter.from === from && letter.id.includes(UNNAMED);
       if (!isRestamped && !standsFor(own, letter)) continue;
-      letters.set(letter.id, { namespace: BOOKS, key: letter.id, delete: true });
+      letters.set(letter.id, { namespace: METADATA_NAMESPACE, key: letter.id, delete: true });
     }
     if (fault !== undefined) letters.set(own.id, letterOf(own.id, version, { from, ...fault }));
   }
@@ -76,7 +76,7 @@ export function sortOut(
  * letter to show for it.
  */
 export function checkRoom(site: OwnSite, from: string, letters: readonly Write[]): void {
-  const isNew = ({ key }: Write) => site.log.latest(BOOKS, key)?.deleted !== false;
+  const isNew = ({ key }: Write) => site.log.latest(METADATA_NAMESPACE, key)?.deleted !== false;
   if (letters.filter(isNew).length <= letters.filter((write) => write.delete).length) return;
   const length = site.books.letters.countFrom(from);
   const { maxDeadLetters } = site.limits;
@@ -129,7 +129,7 @@ export function faultOf(
 
 function letterOf(key: string, version: Version, about: Fault & { readonly from: string }): Write {
   const content = encodeLetter(version, about);
-  return { namespace: BOOKS, key, content, contentType: 'application/json' };
+  return { namespace: METADATA_NAMESPACE, key, content, contentType: 'application/json' };
 }
 
 function idOfLetter({ checksum }: OwnSite, version: Version): string {

@@ -1,12 +1,12 @@
 // What the asking member does from time to time: it takes dead letters whose time has come, and
 // lets the machine forget deletions that every peer has heard of.
 import type { Cancel, Clock } from '../../../contracts/index.ts';
+import type { BatchApplier } from './batch-applier.ts';
 import { DueLetters } from './due-letters.ts';
 import { removeUnusedParts } from './letter-parts.ts';
 import type { OwnSite } from './own-site.ts';
 import type { Peer } from './peer.ts';
 import { noteSilence, storedSilenceMs } from './silences.ts';
-import type { Taker } from './taker.ts';
 
 const EVERY_MS = 60_000;
 /** Letters are looked at this often while there are any. */
@@ -23,7 +23,7 @@ export interface ExpectedPeer {
 
 export class Upkeep {
   readonly #site: OwnSite;
-  readonly #taker: Taker;
+  readonly #taker: BatchApplier;
   readonly #peers: () => readonly ExpectedPeer[];
   /** When this member began to ask. Before that, peers may have talked to other members only. */
   #startedMs = 0;
@@ -33,7 +33,7 @@ export class Upkeep {
 
   constructor(
     site: OwnSite,
-    taker: Taker,
+    taker: BatchApplier,
     peers: () => readonly ExpectedPeer[],
     onError: (error: unknown) => void,
   ) {

@@ -43,7 +43,7 @@ export class Contacts {
     const heard = heardByQuorum(config, (other) =>
       other === id ? now : (heardMs.get(other) ?? now),
     );
-    const mostMs = options.electionMinMs + options.heartbeatMs;
-    assert(now - heard < mostMs, `${id} leads term ${term} only while it hears from a quorum`);
+    const maxMs = options.electionMinMs + options.heartbeatMs;
+    assert(now - heard < maxMs, `${id} leads term ${term} only while it hears from a quorum`);
   }
 }

@@ -90,12 +90,12 @@ export class LogTime {
     const sinceUs = nowUs - slackMs * 1000;
     const recent = (this.#jumps.get(member) ?? []).filter(({ atUs }) => atUs >= sinceUs);
     const jumpedMs = recent.reduce((sum, { byMs }) => sum + byMs, 0);
-    const mostMs = this.#worstMs + this.#offsetMs + slackMs + jumpedMs;
+    const maxMs = this.#worstMs + this.#offsetMs + slackMs + jumpedMs;
     const aheadMs = timeMs - member.trueMs(nowUs);
     const { id } = member;
     assert(
-      aheadMs <= mostMs,
-      `${id} begins with a log time ${aheadMs} ms ahead, of ${mostMs} at most`,
+      aheadMs <= maxMs,
+      `${id} begins with a log time ${aheadMs} ms ahead, of ${maxMs} at most`,
     );
   }
 

@@ -9,7 +9,8 @@ const verdict = (given: Given) => judge(viewOf(heard(given), NOW_MS));
 const five = { voters: ['a', 'b', 'c', 'd', 'e'] };
 const deaf = (member: string, more: Partial<MemberSample> = {}) =>
   follower(member, {
-    ...{ leader: undefined, role: 'pre-candidate' },
+    leader: undefined,
+    role: 'pre-candidate',
     health: { reasons: ['no-leader'], hasLeader: false, canCommit: false },
     ...more,
   });
@@ -17,7 +18,9 @@ const deaf = (member: string, more: Partial<MemberSample> = {}) =>
 describe('the verdict', () => {
   test('is healthy when the leader hears everybody', () => {
     expect(verdict({ live: [leader(), follower('b'), follower('c')] })).toEqual({
-      ...{ level: 'good', title: 'Healthy', todo: undefined },
+      level: 'good',
+      title: 'Healthy',
+      todo: undefined,
       text: 'a leads in term 3. 1 more voter may fail before writes stop.',
     });
   });

@@ -8,7 +8,13 @@ import { viewOf } from '../../../../src/inspector/page/view.ts';
 import { follower, leader } from '../../../support/inspector/samples.ts';
 
 const hello = (nowMs: number, more: Partial<Hello> = {}): Hello => ({
-  ...{ format: FORMAT, nowMs, members: ['a'], pages: {}, actions: [], history: {}, happened: [] },
+  format: FORMAT,
+  nowMs,
+  members: ['a'],
+  pages: {},
+  actions: [],
+  history: {},
+  happened: [],
   ...more,
 });
 

@@ -10,13 +10,28 @@ import { tabsOf } from '../../../../src/inspector/page/tabs.ts';
 vi.hoisted(() => Object.assign(globalThis, { litIssuedWarnings: new Set(['dev-mode']) }));
 
 const stream = (more: Partial<StreamSample> = {}): StreamSample => ({
-  ...{ peer: 'us', direction: 'pull', state: 'current', isStalled: false, lag: 0, lagMs: 0 },
-  ...{ records: 1, perSecond: 0, refused: 0, errors: [], ...more },
+  peer: 'us',
+  direction: 'pull',
+  state: 'current',
+  isStalled: false,
+  lag: 0,
+  lagMs: 0,
+  records: 1,
+  perSecond: 0,
+  refused: 0,
+  errors: [],
+  ...more,
 });
 const part = <T>(...shown: readonly T[]) => ({ shown, more: 0 });
 const alert: AlertSample = {
-  ...{ name: 'late', metric: 'late_ms', when: '>', threshold: 1, severity: 'warning' },
-  ...{ advice: 'Hurry.', atMs: 0, forMs: 5 },
+  name: 'late',
+  metric: 'late_ms',
+  when: '>',
+  threshold: 1,
+  severity: 'warning',
+  advice: 'Hurry.',
+  atMs: 0,
+  forMs: 5,
 };
 
 describe('the tabs of the page', () => {

@@ -4,8 +4,13 @@ import { ManualClock } from 'coxswain/testkit';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 const rule: AlertRule = {
-  ...{ name: 'lag', metric: 'lag', when: '>', threshold: 100 },
-  ...{ cooldownMs: 0, severity: 'warning', advice: 'Look.' },
+  name: 'lag',
+  metric: 'lag',
+  when: '>',
+  threshold: 100,
+  cooldownMs: 0,
+  severity: 'warning',
+  advice: 'Look.',
 };
 
 let clock: ManualClock;

@@ -8,8 +8,16 @@ type Reading = number | 'gone' | undefined;
 type Step = readonly [atMs: number, reading: Reading];
 
 const rule: AlertRule = {
-  ...{ name: 'lag', metric: 'lag', when: '>', threshold: 100, clear: 10 },
-  ...{ holdMs: 30, keepMs: 20, cooldownMs: 1000, severity: 'warning', advice: 'Look.' },
+  name: 'lag',
+  metric: 'lag',
+  when: '>',
+  threshold: 100,
+  clear: 10,
+  holdMs: 30,
+  keepMs: 20,
+  cooldownMs: 1000,
+  severity: 'warning',
+  advice: 'Look.',
 };
 
 /** What is told, with its time. */
@@ -103,8 +111,11 @@ function tellSlowly(rule: AlertRule, steps: readonly Step[]): readonly string[] 
 test('an alert is told exactly when its whole past says so', () => {
   const ms = fc.constantFrom(0, 1, 5, 20, 60);
   const rules = fc.record({
-    ...{ clear: fc.constantFrom(10, 50, 100), missing: fc.constantFrom('keep', 'fire') },
-    ...{ holdMs: ms, keepMs: ms, cooldownMs: ms },
+    clear: fc.constantFrom(10, 50, 100),
+    missing: fc.constantFrom('keep', 'fire'),
+    holdMs: ms,
+    keepMs: ms,
+    cooldownMs: ms,
   });
   const reading = fc.constantFrom<Reading>(
     0,

@@ -38,7 +38,8 @@ describe('a monitor that follows a SyncEngine', () => {
     for (let at = 0; at < 5; at++) await us.keys().set(`key ${at}`, at);
     await world.agree();
     expect(monitor.status()).toMatchObject({
-      ...{ lastSyncTime: world.clock.wallMs(), errorCount: 0 },
+      lastSyncTime: world.clock.wallMs(),
+      errorCount: 0,
       peers: { us: { state: 'current', isStalled: false, sync_lag: 0, sync_lag_ms: 0 } },
     });
     expect(monitor.status().recordsSynced).toBeGreaterThanOrEqual(5);
@@ -186,8 +187,15 @@ describe('a monitor that follows a SyncEngine', () => {
 
 describe('a monitor that follows a TableSync', () => {
   const idle: SyncStatus = {
-    ...{ state: 'idle', reason: undefined, lastSyncTime: undefined, recordsSynced: 0 },
-    ...{ errorCount: 0, recentErrors: [], rejected: 0, lagMs: 0, retainedBytes: undefined },
+    state: 'idle',
+    reason: undefined,
+    lastSyncTime: undefined,
+    recordsSynced: 0,
+    errorCount: 0,
+    recentErrors: [],
+    rejected: 0,
+    lagMs: 0,
+    retainedBytes: undefined,
   };
 
   test('has its records, errors and lag', async () => {
@@ -203,7 +211,10 @@ describe('a monitor that follows a TableSync', () => {
     const failed = { errorCount: 2, recentErrors: [error, error], lagMs: 4000 };
     status = { ...status, ...failed, state: 'retrying', recordsSynced: 10 };
     expect(readingsOf(monitor)).toMatchObject({
-      ...{ records_synced: 10, error_count: 2, retry_count: 2, sync_lag_ms: 4000 },
+      records_synced: 10,
+      error_count: 2,
+      retry_count: 2,
+      sync_lag_ms: 4000,
       sync_success_rate: 10 / 12,
     });
     expect(monitor.status().recentErrors).toMatchObject(

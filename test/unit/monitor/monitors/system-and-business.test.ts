@@ -133,7 +133,9 @@ describe('a BusinessMonitor', () => {
     for (let round = 0; round < 3; round++) await world.value(node.propose('x'));
     await world.value(node.read());
     expect(monitor.metrics()).toMatchObject({
-      ...{ request_count: before + 4, error_rate: 0, config_changes: 7 },
+      request_count: before + 4,
+      error_rate: 0,
+      config_changes: 7,
     });
     expect(monitor.metrics().response_time).toBeGreaterThanOrEqual(0);
     await monitor.measure('first', () => 1);

@@ -39,11 +39,17 @@ class Bench {
   /** Entries [from, until) of the window are to be written, the log cut before. */
   add(from: number, until: number, truncateFrom = 0, known?: KnownMembers): void {
     const write: Write = {
-      ...{ type: 'write', write: ++this.#number, truncateFrom, from, until },
-      ...{ lastIndex: until - 1, lastTerm: 1 },
+      type: 'write',
+      write: ++this.#number,
+      truncateFrom,
+      from,
+      until,
+      lastIndex: until - 1,
+      lastTerm: 1,
       hardState: { term: 1, votedFor: 'a', commit: this.#number },
       known,
-      ...{ reset: undefined, compactTo: 0 },
+      reset: undefined,
+      compactTo: 0,
     };
     this.writer.add(write);
   }

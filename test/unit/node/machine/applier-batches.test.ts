@@ -50,7 +50,8 @@ class Bench {
       version,
       apply: (command: string, context: ApplyContext) => this.apply({ command, context }),
       ...(batches ? { applyBatch } : {}),
-      ...{ snapshot: never, restore: never },
+      snapshot: never,
+      restore: never,
     };
     const codec = {
       encode: never,
@@ -60,7 +61,9 @@ class Bench {
       },
     };
     this.sessions = new SessionApplier<string, string>({
-      ...{ machine, command: codec, result: { encode: bytes } },
+      machine,
+      command: codec,
+      result: { encode: bytes },
     });
     this.applier = new Applier<string, string, never, never>({
       machine,
@@ -70,7 +73,9 @@ class Bench {
       limits: { maxApplyBatch, maxAppendBytes: 1000, maxQueuedReads: 10 },
       sessions: this.sessions,
       clock: {
-        ...{ now: () => 0, wallMs: never, after: never },
+        now: () => 0,
+        wallMs: never,
+        after: never,
         soon: (callback) => void this.soon.push(callback),
       },
       point: new AppliedPoint(BEGINNING),
@@ -165,7 +170,10 @@ describe('a machine that takes batches', () => {
     bench.run();
     expect([bench.given, bench.calls]).toEqual([['a@2', 'b@3'], [2]]);
     expect(bench.settled.slice(1)).toEqual([
-      ...['2=2:a@2', '3=3:a@2 b@3', '4=2:a@2', '5=its sequence belongs to another command'],
+      '2=2:a@2',
+      '3=3:a@2 b@3',
+      '4=2:a@2',
+      '5=its sequence belongs to another command',
     ]);
   });
 
@@ -194,7 +202,9 @@ describe('a machine that takes batches', () => {
       expect(bench.settled).toEqual(['1=undefined']);
       expect(bench.failed).toHaveLength(1);
       expect(bench.failed[0]).toMatchObject({
-        ...{ code: 'ERR_STATE_MACHINE', index: 2, outcome: 'unknown' },
+        code: 'ERR_STATE_MACHINE',
+        index: 2,
+        outcome: 'unknown',
         message: expect.stringMatching(message),
       });
     },
@@ -217,7 +227,8 @@ describe('a machine that takes batches', () => {
         bench.applier.exclusive({
           inStep: true,
           run: (at) => void seen.push(at.index),
-          ...{ done: () => undefined, failed: () => undefined },
+          done: () => undefined,
+          failed: () => undefined,
         });
       }
       return settle(line);
@@ -285,7 +296,9 @@ describe('entries whose effects the machine has kept', () => {
     bench.run();
     expect(bench.given).toEqual(['c@7']);
     expect(bench.settled.slice(4)).toEqual([
-      ...['5=applied at index 2, but its result was not kept', '6=2:none', '7=7:c@7'],
+      '5=applied at index 2, but its result was not kept',
+      '6=2:none',
+      '7=7:c@7',
     ]);
   });
 });

@@ -59,7 +59,12 @@ describe('a job', () => {
     await asked;
     await macrotask();
     expect(bench.log.slice(2)).toEqual([
-      ...['first done', 'second at 1', 'second done', 'asked q', 'applied 2', 'applied 3'],
+      'first done',
+      'second at 1',
+      'second done',
+      'asked q',
+      'applied 2',
+      'applied 3',
     ]);
   });
 
@@ -96,8 +101,17 @@ describe('a job', () => {
     await asked;
     for (let turn = 0; turn < 10; turn++) await macrotask();
     expect(bench.log.filter((line) => !line.endsWith('done'))).toEqual([
-      ...['job 0 at 0', 'asked q', 'applied 1', 'job 1 at 1', 'applied 2', 'job 2 at 2'],
-      ...['applied 3', 'job 3 at 3', 'applied 4', 'applied 5', 'applied 6'],
+      'job 0 at 0',
+      'asked q',
+      'applied 1',
+      'job 1 at 1',
+      'applied 2',
+      'job 2 at 2',
+      'applied 3',
+      'job 3 at 3',
+      'applied 4',
+      'applied 5',
+      'applied 6',
     ]);
   });
 

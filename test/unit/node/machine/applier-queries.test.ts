@@ -114,7 +114,9 @@ describe('a query', () => {
     bench.applier.advance(1);
     const waiting = Array.from({ length: 100 }, () => bench.query('q'));
     await expect(bench.query('q')).rejects.toMatchObject({
-      ...{ code: 'ERR_QUEUE_FULL', outcome: 'not-applied', retryable: true },
+      code: 'ERR_QUEUE_FULL',
+      outcome: 'not-applied',
+      retryable: true,
     });
     pending.resolve('done');
     expect(await Promise.all(waiting)).toHaveLength(100);

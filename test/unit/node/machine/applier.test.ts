@@ -112,7 +112,9 @@ describe('the applier', () => {
       expect(bench.settled).toEqual(['1=a']);
       expect(bench.failed).toHaveLength(1);
       expect(bench.failed[0]).toMatchObject({
-        ...{ code: 'ERR_STATE_MACHINE', index: 2, outcome: 'unknown' },
+        code: 'ERR_STATE_MACHINE',
+        index: 2,
+        outcome: 'unknown',
         message: expect.stringContaining('index 2: odd'),
       });
     }
@@ -224,8 +226,10 @@ describe('entries that a snapshot takes the place of', () => {
     applier.advance(3);
     applier.skip(5);
     applier.exclusive({
-      ...{ inStep: false, run: () => applier.moveTo({ ...BEGINNING, index: 5 }) },
-      ...{ done: () => undefined, failed: () => undefined },
+      inStep: false,
+      run: () => applier.moveTo({ ...BEGINNING, index: 5 }),
+      done: () => undefined,
+      failed: () => undefined,
     });
     pending.resolve('A');
     await macrotask();

@@ -26,8 +26,13 @@ const idsIn = (parts: readonly Uint8Array[]) => [
 /** A snapshot taken elsewhere, at `index`. */
 const elsewhere = (index: number, machineVersion = 1) => ({
   at: {
-    ...{ index, term: 3, timeMs: 500, wallMs: 400 },
-    ...{ features: 2, machineVersion, members: undefined },
+    index,
+    term: 3,
+    timeMs: 500,
+    wallMs: 400,
+    features: 2,
+    machineVersion,
+    members: undefined,
   },
   open: async () => ({ library: library(7), machine: cut('xyz') }),
 });
@@ -44,12 +49,15 @@ describe('what is captured', () => {
     bench.applier.advance(5);
     const { at, durable, library: table, machine } = await bench.state.capture();
     expect(at).toEqual({
-      ...{ index: 5, term: 2, timeMs: 50, wallMs: 50, features: 1, machineVersion: 3 },
+      index: 5,
+      term: 2,
+      timeMs: 50,
+      wallMs: 50,
+      features: 1,
+      machineVersion: 3,
       members: { index: 2, body: bytes('m') },
     });
-    expect([idsIn(table), await read(machine), durable]).toEqual([
-      ...[[3], 'a', { index: 1, term: 2 }],
-    ]);
+    expect([idsIn(table), await read(machine), durable]).toEqual([[3], 'a', { index: 1, term: 2 }]);
   });
 
   it('is the state at exactly that entry, though writes go on', async () => {
@@ -95,7 +103,9 @@ describe('what is captured', () => {
     const asked = bench.query('q');
     bench.nowMs = 9;
     expect([await fateOf(captured), await fateOf(asked), bench.applier.busySinceMs]).toEqual([
-      ...[WAITS, WAITS, 0],
+      WAITS,
+      WAITS,
+      0,
     ]);
     expect(bench.applier.backlog).toBe(1);
     saving.resolve();
@@ -151,7 +161,11 @@ describe('a restore', () => {
     expect(bench.metas).toEqual([{ index: 4, term: 3, timeMs: 500, machineVersion: 1 }]);
     expect([...bench.sessions.table.open.keys()]).toEqual([7]);
     expect((await bench.state.capture()).at).toMatchObject({
-      ...{ index: 5, term: 2, timeMs: 50, wallMs: 50, features: 2 },
+      index: 5,
+      term: 2,
+      timeMs: 50,
+      wallMs: 50,
+      features: 2,
     });
   });
 
@@ -210,22 +224,26 @@ describe('a restore', () => {
     [
       'library’s part is damaged',
       async () => ({ library: bytes('['), machine: cut('') }),
-      ...(['ERR_STORE_CORRUPT', /library's part of the snapshot at index 4/] as const),
+      'ERR_STORE_CORRUPT',
+      /library's part of the snapshot at index 4/,
     ],
     [
       'store says so',
       async () => ({ library: library(), machine: broken(storeError) }),
-      ...(['ERR_STORE_CORRUPT', /bad bytes/] as const),
+      'ERR_STORE_CORRUPT',
+      /bad bytes/,
     ],
     [
       'store throws something else',
       async () => ({ library: library(), machine: broken(new Error('EIO')) }),
-      ...(['ERR_STORE_FAILED', /snapshot at index 4 could not be read: EIO/] as const),
+      'ERR_STORE_FAILED',
+      /snapshot at index 4 could not be read: EIO/,
     ],
     [
       'snapshot cannot be opened',
       () => Promise.reject(new Error('EIO')),
-      ...(['ERR_STORE_FAILED', /snapshot at index 4 could not be read: EIO/] as const),
+      'ERR_STORE_FAILED',
+      /snapshot at index 4 could not be read: EIO/,
     ],
   ] as const)('ends the node when the %s', async (what, open, code, message) => {
     const bench = new MachineBench();
@@ -253,7 +271,8 @@ describe('a restore', () => {
     expect(await fateOf(stopping)).toBe(WAITS);
     opened.reject(new CoxswainError('ERR_CLOSED', 'the store was closed'));
     await expect(begun).rejects.toMatchObject({
-      ...{ code: 'ERR_STORE_FAILED', message: expect.stringContaining('store was closed') },
+      code: 'ERR_STORE_FAILED',
+      message: expect.stringContaining('store was closed'),
     });
     await stopping;
     expect(bench.failed).toEqual([]);

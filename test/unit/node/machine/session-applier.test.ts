@@ -129,7 +129,10 @@ describe('what a session’s entry comes to', () => {
     expect(refusal(bench.command(session, 1, 'x'))).toMatchObject(expected);
     expect(refusal(bench.command(session, 1, 'x'))).toMatchObject(expected);
     expect(bench.fence(session, 1)).toEqual({
-      ...{ applied: true, index: 2, term: 3, result: undefined },
+      applied: true,
+      index: 2,
+      term: 3,
+      result: undefined,
     });
     expect(bench.commands).toEqual(['x']);
   });

@@ -18,7 +18,12 @@ import { join } from '../../../support/node/machine-state-bench.ts';
 import { contentOf, piecesOf, storedAs } from '../../../support/node/snapshots.ts';
 
 const at: AppliedAt = {
-  ...{ index: 9, term: 5, timeMs: 2 ** 41, wallMs: 2 ** 41, features: 1, machineVersion: 3 },
+  index: 9,
+  term: 5,
+  timeMs: 2 ** 41,
+  wallMs: 2 ** 41,
+  features: 1,
+  machineVersion: 3,
   members: { index: 4, body: encodeMembers(members) },
 };
 
@@ -99,7 +104,10 @@ describe('a snapshot that is taken', () => {
     const bench = new Bench();
     const head = await bench.take();
     expect(head).toMatchObject({
-      ...{ id: '9-5-ab-1-1', index: 9, term: 5, timeMs: 2 ** 41 },
+      id: '9-5-ab-1-1',
+      index: 9,
+      term: 5,
+      timeMs: 2 ** 41,
       config: { index: 4, config: members.config },
     });
     expect(bench.told).toEqual([
@@ -111,14 +119,18 @@ describe('a snapshot that is taken', () => {
     expect(await join(machine)).toBe('a machine');
     const header = bench.snapshotter.headerOf('9-5-ab-1-1') ?? new Uint8Array(0);
     expect(decodeSnapshotHeader(header)).toEqual({
-      ...{ timeMs: 2 ** 41, machineVersion: 3, configIndex: 4, members },
+      timeMs: 2 ** 41,
+      machineVersion: 3,
+      configIndex: 4,
+      members,
     });
   });
 
   it('never has the name of another', async () => {
     const bench = new Bench();
     expect([(await bench.take())?.id, (await bench.take())?.id]).toEqual([
-      ...['9-5-ab-1-1', '9-5-ab-1-2'],
+      '9-5-ab-1-1',
+      '9-5-ab-1-2',
     ]);
   });
 
@@ -135,7 +147,9 @@ describe('a snapshot that is taken', () => {
     bench.store.save = () => Promise.reject(cause);
     await bench.take();
     expect([bench.failed, bench.told, bench.snapshotter.headerOf('9-5-ab-1-1')]).toEqual([
-      ...[[cause], [], undefined],
+      [cause],
+      [],
+      undefined,
     ]);
   });
 
@@ -217,7 +231,9 @@ describe('another member’s snapshot', () => {
     await bench.settle();
     expect(bench.told.at(-1)).toEqual({ type: 'snapshot-refused', id });
     expect([bench.installed, bench.failed, await bench.store.latest()]).toEqual([
-      ...[[], [], undefined],
+      [],
+      [],
+      undefined,
     ]);
     expect(bench.snapshotter.headerOf(id)).toBeUndefined();
   });
@@ -267,7 +283,8 @@ describe('snapshots of before', () => {
     snapshotter.prune([]);
     await bench.settle();
     expect([await bench.store.latest(), snapshotter.headerOf('9-5-x-1')]).toEqual([
-      ...[undefined, undefined],
+      undefined,
+      undefined,
     ]);
     snapshotter.restore(headOf(stored), false);
     await bench.settle();

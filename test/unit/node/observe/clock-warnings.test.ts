@@ -4,7 +4,7 @@ import type { Message } from '../../../../src/raft/index.ts';
 import { TestMember } from '../../../support/raft/member.ts';
 
 const WALL_MS = 1_800_000_000_000;
-const LEAST_OFF_MS = 60_001;
+const MIN_OFF_MS = 60_001;
 
 function bench(wallMs = WALL_MS) {
   const member = new TestMember();
@@ -16,7 +16,11 @@ function bench(wallMs = WALL_MS) {
   const warnings = new ClockWarnings(member.state, logger);
   const request = (from: string, atMs: number) =>
     warnings.look(from, {
-      ...{ type: 'pre-vote-request', term: 1, campaign: 2, lastIndex: 0, lastTerm: 0 },
+      type: 'pre-vote-request',
+      term: 1,
+      campaign: 2,
+      lastIndex: 0,
+      lastTerm: 0,
       wallMs: atMs,
     } as Message);
   return { named, request, warnings };
@@ -27,13 +31,13 @@ describe('a peer whose wall clock is off', () => {
     const { named, request } = bench();
     request('b', WALL_MS + 60_000);
     expect(named).toEqual([]);
-    for (const offMs of [LEAST_OFF_MS, -LEAST_OFF_MS, 10 * LEAST_OFF_MS]) {
+    for (const offMs of [MIN_OFF_MS, -MIN_OFF_MS, 10 * MIN_OFF_MS]) {
       request('b', WALL_MS + offMs);
     }
-    request('c', WALL_MS - LEAST_OFF_MS);
+    request('c', WALL_MS - MIN_OFF_MS);
     expect(named).toEqual(['b', 'c']);
     request('b', WALL_MS);
-    request('b', WALL_MS + LEAST_OFF_MS);
+    request('b', WALL_MS + MIN_OFF_MS);
     expect(named).toEqual(['b', 'c', 'b']);
   });
 
@@ -48,7 +52,7 @@ describe('a peer whose wall clock is off', () => {
 
   it('costs bounded memory, however many there are', () => {
     const { named, request } = bench();
-    for (let peer = 0; peer < 1000; peer++) request(`p${peer}`, WALL_MS + LEAST_OFF_MS);
+    for (let peer = 0; peer < 1000; peer++) request(`p${peer}`, WALL_MS + MIN_OFF_MS);
     expect(named).toHaveLength(64);
   });
 });

@@ -7,7 +7,9 @@ const at = (port: number, ...ids: string[]) => ids.map((id) => ({ id, address: `
 
 const first = configOf({ voters: ['a', 'b', 'c'] });
 const joint = configOf({
-  ...{ voters: ['a', 'b'], outgoing: ['a', 'b', 'c'], learners: ['c', 'd'] },
+  voters: ['a', 'b'],
+  outgoing: ['a', 'b', 'c'],
+  learners: ['c', 'd'],
   joining: [{ id: 'd', replaces: 'b' }],
 });
 
@@ -19,8 +21,11 @@ describe('the membership', () => {
     expect(found).toEqual({
       version: 1,
       effective: {
-        ...{ version: 1, voters: at(1, 'a', 'b', 'c') },
-        ...{ outgoing: [], learners: [], joining: [] },
+        version: 1,
+        voters: at(1, 'a', 'b', 'c'),
+        outgoing: [],
+        learners: [],
+        joining: [],
       },
       committed: found.effective,
     });
@@ -28,7 +33,8 @@ describe('the membership', () => {
 
   it('tells what is committed from what is in force, each with the addresses of its entry', () => {
     const { state } = new TestMember({
-      ...{ terms: [1, 1, 1], commit: 1 },
+      terms: [1, 1, 1],
+      commit: 1,
       configs: [
         { index: 1, config: first },
         { index: 3, config: joint },
@@ -41,12 +47,18 @@ describe('the membership', () => {
     expect(membershipOf(state, roster)).toEqual({
       version: 3,
       effective: {
-        ...{ version: 3, voters: at(2, 'a', 'b'), outgoing: at(2, 'a', 'b', 'c') },
-        ...{ learners: at(2, 'c', 'd'), joining: [{ id: 'd', replaces: 'b' }] },
+        version: 3,
+        voters: at(2, 'a', 'b'),
+        outgoing: at(2, 'a', 'b', 'c'),
+        learners: at(2, 'c', 'd'),
+        joining: [{ id: 'd', replaces: 'b' }],
       },
       committed: {
-        ...{ version: 1, voters: at(1, 'a', 'b', 'c') },
-        ...{ outgoing: [], learners: [], joining: [] },
+        version: 1,
+        voters: at(1, 'a', 'b', 'c'),
+        outgoing: [],
+        learners: [],
+        joining: [],
       },
     });
   });
@@ -55,7 +67,9 @@ describe('the membership', () => {
     const { state } = new TestMember({ id: 'd', configs: [] });
     const nobody = { version: 0, voters: [], outgoing: [], learners: [], joining: [] };
     expect(membershipOf(state, new Roster([]))).toEqual({
-      ...{ version: 0, effective: nobody, committed: nobody },
+      version: 0,
+      effective: nobody,
+      committed: nobody,
     });
   });
 });

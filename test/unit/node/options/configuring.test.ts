@@ -6,14 +6,17 @@ import { defaultSnapshotSettings } from '../../../../src/node/options/snapshot-s
 
 function settings() {
   return {
-    ...{ heartbeatMs: 100, electionMinMs: 1000, requestTimeoutMs: 10_000 },
+    heartbeatMs: 100,
+    electionMinMs: 1000,
+    requestTimeoutMs: 10_000,
     limits: { ...defaultLimits },
     sessions: { max: 10, idleMs: 1000 },
     stall: { storeMs: 1000, applyMs: 1000, loopMs: 1000 },
     snapshot: { ...defaultSnapshotSettings },
     lease: { maxClockDrift: 0.05 },
     maxClockOffsetMs: 60_000,
-    ...{ verifyEveryEntries: 10_000, minFreeBytes: 5 },
+    verifyEveryEntries: 10_000,
+    minFreeBytes: 5,
     transport: { supports: { maxFrameBytes: 2 ** 24 } },
   };
 }
@@ -42,15 +45,24 @@ describe('changes of options', () => {
   it('are of what is named, and leave the rest', () => {
     const current = settings();
     changeOptions(current, {
-      ...{ heartbeatMs: 500, requestTimeoutMs: 5, maxClockOffsetMs: 7, minFreeBytes: 0, lease: {} },
+      heartbeatMs: 500,
+      requestTimeoutMs: 5,
+      maxClockOffsetMs: 7,
+      minFreeBytes: 0,
+      lease: {},
       limits: { maxQueuedReads: 3, maxMembers: undefined } as never,
-      ...{ sessions: { max: 4 }, stall: { applyMs: 9 }, snapshot: { keepEntries: 3 } },
+      sessions: { max: 4 },
+      stall: { applyMs: 9 },
+      snapshot: { keepEntries: 3 },
     });
     expect(current).toEqual({
       ...settings(),
-      ...{ heartbeatMs: 500, requestTimeoutMs: 5, maxClockOffsetMs: 7, minFreeBytes: 0 },
+      heartbeatMs: 500,
+      requestTimeoutMs: 5,
+      maxClockOffsetMs: 7,
+      minFreeBytes: 0,
       limits: { ...defaultLimits, maxQueuedReads: 3 },
-      ...{ sessions: { max: 4, idleMs: 1000 } },
+      sessions: { max: 4, idleMs: 1000 },
       stall: { storeMs: 1000, applyMs: 9, loopMs: 1000 },
       snapshot: { ...defaultSnapshotSettings, keepEntries: 3 },
     });

@@ -18,8 +18,13 @@ const stateMachine = {
   restore: () => undefined,
 };
 const valid: Options = {
-  ...{ cluster: 'orders', id: 'a', address: 'a:1', bootstrap: members, stateMachine },
-  ...{ storage: new MemoryStorage(), transport: new MemoryNetwork().transport('a') },
+  cluster: 'orders',
+  id: 'a',
+  address: 'a:1',
+  bootstrap: members,
+  stateMachine,
+  storage: new MemoryStorage(),
+  transport: new MemoryNetwork().transport('a'),
 };
 
 function check(changes: object): ReturnType<typeof checkOptions<number, number, never, never>> {
@@ -200,11 +205,18 @@ describe('options that are accepted', () => {
     expect(machine.version).toBe(1);
     expect(checked).toEqual({
       ...others,
-      ...{ heartbeatMs: 100, electionMinMs: 1000, electionMaxMs: 2000, requestTimeoutMs: 10_000 },
-      ...{ limits: defaultLimits, checkInvariants: false, join: false },
+      heartbeatMs: 100,
+      electionMinMs: 1000,
+      electionMaxMs: 2000,
+      requestTimeoutMs: 10_000,
+      limits: defaultLimits,
+      checkInvariants: false,
+      join: false,
       sessions: { max: 10_000, idleMs: 3_600_000 },
-      ...{ lease: { maxClockDrift: 0.2 }, maxClockOffsetMs: 60_000 },
-      ...{ verifyEveryEntries: 10_000, minFreeBytes: 64 * 1024 * 1024 },
+      lease: { maxClockDrift: 0.2 },
+      maxClockOffsetMs: 60_000,
+      verifyEveryEntries: 10_000,
+      minFreeBytes: 64 * 1024 * 1024,
       stall: { storeMs: 1000, applyMs: 1000, loopMs: 1000 },
       snapshot: defaultSnapshotSettings,
     });

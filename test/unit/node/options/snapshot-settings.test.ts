@@ -12,7 +12,8 @@ describe('settings of snapshots', () => {
     expect(checkSnapshotSettings({}, 16 * MIB)).toEqual(defaultSnapshotSettings);
     const given = { everyEntries: 5, maxBytesPerSec: undefined, keepEntries: undefined as never };
     expect(checkSnapshotSettings(given, 16 * MIB)).toEqual({
-      ...{ ...defaultSnapshotSettings, everyEntries: 5 },
+      ...defaultSnapshotSettings,
+      everyEntries: 5,
     });
   });
 

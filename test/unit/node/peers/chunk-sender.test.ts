@@ -45,7 +45,9 @@ class Bench {
     makeLeader(this.leader);
     for (const id of ['b', 'c']) this.begin(id);
     this.sender = new ChunkSender({
-      ...{ state: this.leader.state, store: this.store, codec },
+      state: this.leader.state,
+      store: this.store,
+      codec,
       snapshotter: { headerOf: (id) => this.headers.get(id) },
       failed: (cause) => void this.failed.push(cause),
       transport: {

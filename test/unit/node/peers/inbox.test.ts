@@ -24,7 +24,9 @@ class Bench {
     throw new Error('not expected to be logged');
   };
   readonly #logger: Logger = {
-    ...{ debug: this.#unexpected, info: this.#unexpected, error: this.#unexpected },
+    debug: this.#unexpected,
+    info: this.#unexpected,
+    error: this.#unexpected,
     warn: (fields) => void this.warnings.push(fields),
   };
   readonly inbox = new Inbox({

@@ -12,7 +12,11 @@ function install(roster: Roster, configIndex: number, members: ReturnType<typeof
   const timing = { timeMs: 0, machineVersion: 1 };
   const header = encodeSnapshotHeader({ ...timing, configIndex, members: { config, members } });
   const head: SnapshotHead = {
-    ...{ id: 'x', index: 9, term: 1, timeMs: 0, bytes: 1 },
+    id: 'x',
+    index: 9,
+    term: 1,
+    timeMs: 0,
+    bytes: 1,
     config: { index: configIndex, config },
   };
   roster.install(head, header);

@@ -70,7 +70,10 @@ describe('an entry of this leader’s own', () => {
     const incarnations = new Map([['a', 97]]);
     const joining = [{ id: 'd', replaces: 'b' }];
     const config = createConfiguration({
-      ...{ voters: ['a', 'b'], learners: ['d'], joining, incarnations },
+      voters: ['a', 'b'],
+      learners: ['d'],
+      joining,
+      incarnations,
     });
     roster.expect(config, at(3, 'd'));
     expect(roster.members).toEqual(at(1, 'a', 'b', 'c'));
@@ -92,7 +95,8 @@ describe('an entry of this leader’s own', () => {
     roster.expect(createConfiguration({ voters: ['a', 'd'] }), at(1, 'd'));
     const other = createConfiguration({ voters: ['a', 'd'] });
     const unknown = expect.objectContaining({
-      ...{ code: 'ERR_INVARIANT', message: expect.stringMatching(/member d/) },
+      code: 'ERR_INVARIANT',
+      message: expect.stringMatching(/member d/),
     });
     expect(() => roster.append(5, other)).toThrow(unknown);
   });
@@ -102,7 +106,10 @@ describe('a roster, as a snapshot takes the place of the log', () => {
   const members = at(2, 'b', 'd');
   const config = createConfiguration({ voters: ['b', 'd'] });
   const header = encodeSnapshotHeader({
-    ...{ timeMs: 5, machineVersion: 1, configIndex: 8, members: { members, config } },
+    timeMs: 5,
+    machineVersion: 1,
+    configIndex: 8,
+    members: { members, config },
   });
   const head = headOf({ id: 'x', index: 9, term: 2, header, bytes: 0 });
 

@@ -28,7 +28,10 @@ class Bench {
     this.window = new LogWindow(first, { memoryWindowBytes: 1 << 20 });
     for (const entry of entriesOf(first, until)) this.window.append(entry);
     const transport: Transport = {
-      ...{ open: never, setPeers: never, close: never, supports: { maxFrameBytes: 1 << 20 } },
+      open: never,
+      setPeers: never,
+      close: never,
+      supports: { maxFrameBytes: 1 << 20 },
       send: (to, parts, lane) => {
         const frame = join(...parts);
         this.frames.push(frame);
@@ -37,8 +40,13 @@ class Bench {
       },
     };
     this.sender = new Sender({
-      ...{ state: this.leader.state, transport, codec, window: this.window, store: this.store },
-      ...{ limits: { maxAppendBytes: 1000 }, chunks: { send: never } },
+      state: this.leader.state,
+      transport,
+      codec,
+      window: this.window,
+      store: this.store,
+      limits: { maxAppendBytes: 1000 },
+      chunks: { send: never },
       failed: (cause) => void this.failed.push(cause),
     });
   }
@@ -52,8 +60,14 @@ class Bench {
     const { stream } = progress(this.leader, to);
     const prevTerm = from > 1 ? 1 : 0;
     const message: Append = {
-      ...{ type: 'append', term: 2, stream, prevIndex: from - 1, prevTerm },
-      ...{ from, until, commit: 0 },
+      type: 'append',
+      term: 2,
+      stream,
+      prevIndex: from - 1,
+      prevTerm,
+      from,
+      until,
+      commit: 0,
     };
     this.send(message, to);
   }
@@ -189,8 +203,12 @@ describe('entries', () => {
     bench.append(5, 7);
     bench.append(2, 4);
     bench.leader.receive('b', {
-      ...{ type: 'append-reject', term: 2, stream: 1 },
-      ...{ prevIndex: 1, hintIndex: 0, hintTerm: 0 },
+      type: 'append-reject',
+      term: 2,
+      stream: 1,
+      prevIndex: 1,
+      hintIndex: 0,
+      hintTerm: 0,
     });
     expect(progress(bench.leader, 'b').stream).toBe(2);
     await bench.answer(0, entriesOf(5, 7));

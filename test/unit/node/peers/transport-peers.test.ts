@@ -11,12 +11,11 @@ function peersOf(bootstrap: readonly Member[] | undefined): readonly Peer[] {
   let named: readonly Peer[] = [];
   const none = () => undefined;
   new Peers({
-    ...{
-      id: 'a',
-      state: new TestMember().state,
-      roster: new Roster([{ index: 1, members: at(1) }]),
-    },
-    ...{ bootstrap, logger: { debug: none, info: none, warn: none, error: none } },
+    id: 'a',
+    state: new TestMember().state,
+    roster: new Roster([{ index: 1, members: at(1) }]),
+    bootstrap,
+    logger: { debug: none, info: none, warn: none, error: none },
     transport: {
       setPeers: (peers) => {
         named = peers;

@@ -43,7 +43,10 @@ class Bench {
     const { maxQueuedProposals = 1000, maxFrameBytes = 1 << 20 } = limits;
     this.proposals = new Proposals({ maxQueuedProposals, maxQueuedBytes: 1 << 20 });
     const transport: Transport = {
-      ...{ open: never, setPeers: never, close: never, supports: { maxFrameBytes } },
+      open: never,
+      setPeers: never,
+      close: never,
+      supports: { maxFrameBytes },
       send: (to, parts) => {
         const bytes = Buffer.concat(parts);
         if (bytes.length > maxFrameBytes) return false;
@@ -54,7 +57,10 @@ class Bench {
       },
     };
     this.delegates = new Delegates({
-      ...{ state: this.leader.state, transport, codec, proposals: this.proposals },
+      state: this.leader.state,
+      transport,
+      codec,
+      proposals: this.proposals,
       limits: {
         maxCommandBytes: limits.maxCommandBytes ?? 1000,
         maxAppendBytes: limits.maxBytes ?? 1 << 16,
@@ -82,7 +88,8 @@ class Bench {
       from,
       { boot, incarnation },
       {
-        ...{ type: 'forward', term },
+        type: 'forward',
+        term,
         requests: requests.map((request) => {
           return { request, kind, body: new Uint8Array(bytes).fill(request) };
         }),
@@ -115,7 +122,8 @@ describe('a leader that is asked by another member', () => {
       {
         to: 'b',
         reply: {
-          ...{ incarnation: 98, boot: 1 },
+          incarnation: 98,
+          boot: 1,
           applied: [
             { request: 1, index: 5, term: 1, result },
             { request: 2, index: 6, term: 1, result },
@@ -224,7 +232,10 @@ describe('a leader that is asked by another member', () => {
     ]);
     const without = ask('fence', new Uint8Array(5000))?.applied[0]?.result;
     expect(decodeAnswer(without ?? new Uint8Array(0))).toEqual({
-      ...{ applied: true, index: 3, term: 1, result: undefined },
+      applied: true,
+      index: 3,
+      term: 1,
+      result: undefined,
     });
   });
 

@@ -36,7 +36,10 @@ class Bench {
     const identity = { incarnation: INCARNATION, boot: 5 };
     const codec = codecOf(identity);
     const transport: Transport = {
-      ...{ open: never, setPeers: never, close: never, supports: { maxFrameBytes: 1 << 20 } },
+      open: never,
+      setPeers: never,
+      close: never,
+      supports: { maxFrameBytes: 1 << 20 },
       send: (to, parts, lane) => {
         const { boot, frame, incarnation } = codec.decode(Buffer.concat(parts));
         if (frame.type !== 'forward' || to !== this.member.state.leader || lane !== 'entries') {
@@ -47,7 +50,10 @@ class Bench {
       },
     };
     this.forwarding = new Forwarding({
-      ...{ state: this.member.state, transport, codec, proposals: this.proposals },
+      state: this.member.state,
+      transport,
+      codec,
+      proposals: this.proposals,
       limits: { maxAppendBytes: maxBytes },
       identity,
       clock: this.clock,
@@ -115,7 +121,9 @@ function applied(request: number, ...result: number[]): ForwardedApplied {
 }
 
 const lost = expect.objectContaining({
-  ...{ code: 'ERR_LEADERSHIP_LOST', outcome: 'unknown', retryable: true },
+  code: 'ERR_LEADERSHIP_LOST',
+  outcome: 'unknown',
+  retryable: true,
 });
 
 describe('forwarding', () => {
@@ -127,7 +135,9 @@ describe('forwarding', () => {
     bench.forwarding.endTurn();
     expect(bench.forwards).toHaveLength(1);
     expect(bench.forwards[0]).toMatchObject({
-      ...{ term: 3, incarnation: INCARNATION, boot: 5 },
+      term: 3,
+      incarnation: INCARNATION,
+      boot: 5,
       requests: [
         { request: 1, kind: 'command', body: Buffer.from('x') },
         { request: 2, kind: 'command' },
@@ -207,7 +217,9 @@ describe('an answer of the leader', () => {
     bench.reply([applied(1), applied(2)]);
     expect(bench.fates.get('x')).toEqual({ result: undefined, index: 11, term: 3 });
     expect(bench.fates.get('y')).toMatchObject({
-      ...{ code: 'ERR_COMMAND_ENCODING', outcome: 'unknown', index: 12 },
+      code: 'ERR_COMMAND_ENCODING',
+      outcome: 'unknown',
+      index: 12,
     });
   });
 
@@ -217,7 +229,10 @@ describe('an answer of the leader', () => {
     bench.forwarding.endTurn();
     const failure = { message: 'full', outcome: 'not-applied', retryable: true } as const;
     bench.forwarding.receive({
-      ...{ type: 'forward-reply', incarnation: INCARNATION, boot: 5, applied: [] },
+      type: 'forward-reply',
+      incarnation: INCARNATION,
+      boot: 5,
+      applied: [],
       failed: [
         { ...failure, request: 1, code: 'ERR_QUEUE_FULL', index: 0 },
         { ...failure, request: 2, code: 'ERR_LEADERSHIP_LOST', index: 9 },

@@ -76,11 +76,13 @@ describe('a transfer of leadership', () => {
     }
     bench.leader.step({ type: 'timeout' });
     expect([bench.leader.state.role, bench.leader.state.leading?.handover]).toEqual([
-      ...['leader', undefined],
+      'leader',
+      undefined,
     ]);
     bench.turn();
     await expect(call).rejects.toMatchObject({
-      ...{ ...unmoved, message: 'b did not take over: it leads on' },
+      ...unmoved,
+      message: 'b did not take over: it leads on',
     });
   });
 
@@ -117,7 +119,10 @@ describe('a transfer of leadership', () => {
       else if (code === 'ERR_TIMEOUT') bench.calls[0]?.expire();
       else bench.end(code);
       await expect(call).rejects.toMatchObject({
-        ...{ code, outcome: 'not-applied', retryable: code !== 'ERR_CLOSED', index: undefined },
+        code,
+        outcome: 'not-applied',
+        retryable: code !== 'ERR_CLOSED',
+        index: undefined,
         message: expect.stringMatching(/leadership is on its way to b$/),
       });
     }

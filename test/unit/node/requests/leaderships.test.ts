@@ -44,8 +44,15 @@ class Bench {
       const { match } = progress(this.leader, to);
       const type = 'heartbeat-ack';
       this.leader.receive(to, {
-        ...{ type, term, stream, round, sent, received: sent, match },
-        ...{ patienceMs: 100, wallMs: 0 },
+        type,
+        term,
+        stream,
+        round,
+        sent,
+        received: sent,
+        match,
+        patienceMs: 100,
+        wallMs: 0,
       });
     }
   }

@@ -106,7 +106,10 @@ describe('a change of members fails', () => {
     bench.leader.receive('b', ...appendOf({ term, prev: [log.last, term], commit: log.last }));
     bench.turn();
     await expect(call).rejects.toMatchObject({
-      ...{ code: 'ERR_LEADERSHIP_LOST', outcome: 'not-applied', retryable: true, index: 2 },
+      code: 'ERR_LEADERSHIP_LOST',
+      outcome: 'not-applied',
+      retryable: true,
+      index: 2,
     });
   });
 
@@ -124,7 +127,9 @@ describe('a change of members fails', () => {
     const second = bench.change({ learners: [d] });
     bench.turn();
     await expect(second).rejects.toMatchObject({
-      ...{ code: 'ERR_MEMBERS_BUSY', outcome: 'not-applied', retryable: true },
+      code: 'ERR_MEMBERS_BUSY',
+      outcome: 'not-applied',
+      retryable: true,
       message: expect.stringMatching(/index 2 is not committed/),
     });
     bench.replicate('b');
@@ -144,7 +149,9 @@ describe('a change of members fails', () => {
     bench.turn();
     expect(await added).toEqual(committed({ voters: at('a', 'b', 'c', 'd') }));
     await expect(call).rejects.toMatchObject({
-      ...{ code: 'ERR_MEMBERS_BUSY', outcome: 'not-applied', retryable: true },
+      code: 'ERR_MEMBERS_BUSY',
+      outcome: 'not-applied',
+      retryable: true,
     });
   });
 
@@ -158,7 +165,9 @@ describe('a change of members fails', () => {
     expect(await fateOf(added)).toBe(WAITS);
     bench.replicate('b');
     await expect(added).rejects.toMatchObject({
-      ...{ code: 'ERR_MEMBERS_CHANGED', outcome: 'unknown', index: 2 },
+      code: 'ERR_MEMBERS_CHANGED',
+      outcome: 'unknown',
+      index: 2,
       message: expect.stringMatching(/^d was removed/),
     });
     expect(await removed).toEqual(committed({ voters: at('a', 'b', 'c'), learners: [] }));
@@ -183,7 +192,10 @@ describe('who waits no more for a change of members learns what is known', () =>
       else if (code === 'ERR_TIMEOUT') bench.calls[0]?.expire();
       else bench.end(code);
       await expect(call).rejects.toMatchObject({
-        ...{ code, outcome, index, retryable: code !== 'ERR_CLOSED' },
+        code,
+        outcome,
+        index,
+        retryable: code !== 'ERR_CLOSED',
         message: expect.stringMatching(message),
       });
     }

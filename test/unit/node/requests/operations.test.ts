@@ -23,7 +23,8 @@ describe('an operation', () => {
     ] as const;
     for (const [promise, message] of refused) {
       await expect(promise).rejects.toMatchObject({
-        ...{ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' },
+        code: 'ERR_INVALID_OPTION',
+        outcome: 'not-applied',
         message: expect.stringMatching(message),
       });
     }
@@ -35,7 +36,9 @@ describe('an operation', () => {
     bench.depose(1);
     for (const promise of [bench.change({ remove: ['c'] }), bench.transfer()]) {
       await expect(promise).rejects.toMatchObject({
-        ...{ code: 'ERR_NOT_LEADER', outcome: 'not-applied', leader: 'b' },
+        code: 'ERR_NOT_LEADER',
+        outcome: 'not-applied',
+        leader: 'b',
       });
     }
     expect(bench.queue).toEqual([]);
@@ -45,7 +48,9 @@ describe('an operation', () => {
     const bench = new OperationsBench();
     bench.leader.receive('b', { type: 'stale-term', term: 2 });
     await expect(bench.change({ remove: ['c'] })).rejects.toMatchObject({
-      ...{ code: 'ERR_NOT_LEADER', retryable: true, leader: undefined },
+      code: 'ERR_NOT_LEADER',
+      retryable: true,
+      leader: undefined,
       message: expect.stringMatching(/none is known.*: b cannot be reached$/),
     });
   });
@@ -76,7 +81,9 @@ describe('an operation', () => {
     const bench = new OperationsBench();
     const promises = Array.from({ length: 1024 }, () => bench.transfer('b'));
     await expect(bench.transfer('b')).rejects.toMatchObject({
-      ...{ code: 'ERR_QUEUE_FULL', outcome: 'not-applied', retryable: true },
+      code: 'ERR_QUEUE_FULL',
+      outcome: 'not-applied',
+      retryable: true,
     });
     bench.turn();
     bench.calls[0]?.expire();
@@ -106,7 +113,9 @@ describe('a change of members', () => {
     bench.replicate('b');
     await first;
     await expect(bench.change({ learners: [e] }, 0)).rejects.toMatchObject({
-      ...{ code: 'ERR_MEMBERS_CHANGED', outcome: 'not-applied', retryable: false },
+      code: 'ERR_MEMBERS_CHANGED',
+      outcome: 'not-applied',
+      retryable: false,
       message: expect.stringMatching(/version 2, not at 0/),
     });
     const second = bench.change({ learners: [e] }, 2);
@@ -132,7 +141,8 @@ describe('a change of members', () => {
       { add: [d], replace: [{ id: 'c', by: e }] },
     ]) {
       await expect(bench.change(change)).rejects.toMatchObject({
-        ...{ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' },
+        code: 'ERR_INVALID_OPTION',
+        outcome: 'not-applied',
         message: 'changeMembers: 5 members; accepted: limits.maxMembers, 4',
       });
     }

@@ -160,8 +160,10 @@ describe('a proposal in the log', () => {
     bench.proposals.log(7, 8, 3);
     bench.proposals.apply(7, 4, 'of another');
     expect(ticket?.error).toMatchObject({
-      ...{ code: 'ERR_LEADERSHIP_LOST', outcome: 'not-applied' },
-      ...{ retryable: true, index: 7 },
+      code: 'ERR_LEADERSHIP_LOST',
+      outcome: 'not-applied',
+      retryable: true,
+      index: 7,
     });
   });
 

@@ -3,7 +3,9 @@ import { Sequences } from '../../../../src/node/requests/sequences.ts';
 import { SESSION_WINDOW } from '../../../../src/raft/index.ts';
 
 const full = expect.objectContaining({
-  ...{ code: 'ERR_QUEUE_FULL', outcome: 'not-applied', retryable: true },
+  code: 'ERR_QUEUE_FULL',
+  outcome: 'not-applied',
+  retryable: true,
 });
 const invalid = expect.objectContaining({ code: 'ERR_INVALID_OPTION' });
 

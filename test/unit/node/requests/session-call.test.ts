@@ -28,7 +28,9 @@ class Bench {
         reject: (error) => {
           this.fate = error;
         },
-        ...{ signal, entry: { kind, body }, sequence: 9 },
+        signal,
+        entry: { kind, body },
+        sequence: 9,
         read: ({ result }: Proposed<unknown>) => {
           if (result === 'odd') throw new Error('it does not decode');
           return String(result);

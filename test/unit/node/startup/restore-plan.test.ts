@@ -52,7 +52,8 @@ describe('what a node begins with', () => {
   ] as const)('is not %s', (_what, snapshot, log, lastApplied, message) => {
     expect(() => planRestore({ snapshot, log, lastApplied })).toThrow(
       expect.objectContaining({
-        ...{ code: 'ERR_STORE_CORRUPT', message: expect.stringMatching(message) },
+        code: 'ERR_STORE_CORRUPT',
+        message: expect.stringMatching(message),
       }),
     );
   });

@@ -34,7 +34,8 @@ describe('an empty store', () => {
   it('that nobody says how to begin is refused: both options are named', async () => {
     const storage = new MemoryStorage();
     await expect(start(storage, neither)).rejects.toMatchObject({
-      ...{ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' },
+      code: 'ERR_INVALID_OPTION',
+      outcome: 'not-applied',
       message: expect.stringMatching(/^bootstrap and join is undefined; accepted: one of them/),
     });
     expect(await reopens(storage)).toBe(true);
@@ -48,7 +49,10 @@ describe('an empty store', () => {
     const { identity, init, roster } = await start(storage, joiner);
     expect(identity).toMatchObject({ id: 'd', boot: 1, clusterId: joinerClusterId('orders') });
     expect(init).toMatchObject({
-      ...{ id: 'd', incarnation: identity.incarnation, silentMs: 0, configs: [] },
+      id: 'd',
+      incarnation: identity.incarnation,
+      silentMs: 0,
+      configs: [],
       known: { admitted: true, pins: new Map() },
       hardState: { term: 0, votedFor: undefined, commit: 0 },
       positions: { runs: [], sizes: [] },
@@ -142,8 +146,11 @@ describe('one of the first members', () => {
 describe('the configurations that can be in force', () => {
   const first = ['a', 'b', 'c'];
   const entries = [
-    ...[votersAt(2, ['a', 'b']), entryOf(3), votersAt(4, ['a', 'b', 'd'])],
-    ...[votersAt(5, ['a', 'b', 'd', 'e']), entryOf(6)],
+    votersAt(2, ['a', 'b']),
+    entryOf(3),
+    votersAt(4, ['a', 'b', 'd']),
+    votersAt(5, ['a', 'b', 'd', 'e']),
+    entryOf(6),
   ];
   const [two, four, five] = [
     ['a', 'b'],
@@ -178,7 +185,8 @@ describe('the configurations that can be in force', () => {
       hardState: { term: 1, votedFor: undefined, commit: 0 },
     });
     await expect(start(storage, joiner)).rejects.toMatchObject({
-      ...{ code: 'ERR_STORE_CORRUPT', message: expect.stringMatching(/no members entry/) },
+      code: 'ERR_STORE_CORRUPT',
+      message: expect.stringMatching(/no members entry/),
     });
     expect(await reopens(storage)).toBe(true);
   });

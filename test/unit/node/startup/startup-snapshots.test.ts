@@ -12,7 +12,10 @@ import { reopens, start, storedBy } from '../../../support/node/stores.ts';
 const members = ['a', 'b', 'd'].map((id) => ({ id, address: `${id}:9` }));
 const config = createConfiguration({ voters: ['a', 'b', 'd'] });
 const header = encodeSnapshotHeader({
-  ...{ timeMs: 5000, machineVersion: 1, configIndex: 4, members: { members, config } },
+  timeMs: 5000,
+  machineVersion: 1,
+  configIndex: 4,
+  members: { members, config },
 });
 
 /** The store of a member that was stopped with this snapshot, and after these writes. */
@@ -45,7 +48,9 @@ describe('a member that has a snapshot', () => {
     const { init, keptUpTo, roster, snapshot } = await start(storage);
     expect(snapshot).toEqual({ id: 'x', index: 9, term: 2, header, bytes: 3 });
     expect(init).toMatchObject({
-      ...{ applied: 0, repairFrom: 0, hardState: { ...hardState, commit: 10 } },
+      applied: 0,
+      repairFrom: 0,
+      hardState: { ...hardState, commit: 10 },
       snapshot: headOf({ id: 'x', index: 9, term: 2, header, bytes: 3 }),
       positions: { base: { index: 9, term: 2 }, sizes: [8, 8], lastTimeMs: 5000 },
       configs: [{ index: 4, config }],
@@ -62,9 +67,7 @@ describe('a member that has a snapshot', () => {
     expect(init.configs).toEqual([{ index: 4, config }]);
     await storage.close();
     const { base, hardState: found, last } = await storage.log.load();
-    expect([base, last, found]).toEqual([
-      ...[{ index: 9, term: 2 }, { index: 9, term: 2 }, committed],
-    ]);
+    expect([base, last, found]).toEqual([{ index: 9, term: 2 }, { index: 9, term: 2 }, committed]);
   });
 
   it('that crashed before a term was written has given no vote in it', async () => {
@@ -95,7 +98,9 @@ describe('a member that has a snapshot', () => {
   it('and a machine that kept its own state gives it only what came later', async () => {
     const storage = await storedWith({}, after);
     const stateMachine = {
-      ...{ apply: () => 0, snapshot: () => new Uint8Array(0), restore: () => undefined },
+      apply: () => 0,
+      snapshot: () => new Uint8Array(0),
+      restore: () => undefined,
       lastApplied: async () => ({ index: 10, term: 2 }),
     };
     expect((await start(storage, { stateMachine })).keptUpTo).toBe(10);
@@ -104,7 +109,10 @@ describe('a member that has a snapshot', () => {
 
 function headerOf(configIndex: number): Uint8Array {
   return encodeSnapshotHeader({
-    ...{ timeMs: 1, machineVersion: 1, configIndex, members: { members, config } },
+    timeMs: 1,
+    machineVersion: 1,
+    configIndex,
+    members: { members, config },
   });
 }
 
@@ -128,14 +136,17 @@ describe('a store with a snapshot is refused and closed', () => {
     await storage.snapshots.save(info, piecesOf(), new AbortController().signal);
     await storage.close();
     await expect(start(storage)).rejects.toMatchObject({
-      ...{ code: 'ERR_STORE_CORRUPT', message: expect.stringContaining('it was lost') },
+      code: 'ERR_STORE_CORRUPT',
+      message: expect.stringContaining('it was lost'),
     });
   });
 
   it('of which the machine has applied what neither has', async () => {
     const storage = await storedWith({}, after);
     const stateMachine = {
-      ...{ apply: () => 0, snapshot: () => new Uint8Array(0), restore: () => undefined },
+      apply: () => 0,
+      snapshot: () => new Uint8Array(0),
+      restore: () => undefined,
       lastApplied: () => ({ index: 12, term: 2 }),
     };
     await expect(start(storage, { stateMachine })).rejects.toMatchObject({

@@ -20,8 +20,14 @@ describe('the first start', () => {
     ]);
     const config = createConfiguration({ voters: ['a', 'b', 'c'] });
     expect(init).toMatchObject({
-      ...{ id: 'a', incarnation: identity.incarnation, known },
-      ...{ boot: 1, silentMs: 0, applied: 0, seed: 5, configs: [{ index: 1, config }] },
+      id: 'a',
+      incarnation: identity.incarnation,
+      known,
+      boot: 1,
+      silentMs: 0,
+      applied: 0,
+      seed: 5,
+      configs: [{ index: 1, config }],
       hardState: { term: 1, votedFor: undefined, commit: 1 },
     });
     const other = new MemoryStorage();
@@ -130,8 +136,14 @@ describe('a store that is not this member’s own is refused and closed', () => 
 
 describe('a store that contradicts itself is refused and closed', () => {
   const identity: StoreIdentity = {
-    ...{ clusterId: '0011223344556677', id: 'a', incarnation: 9, boot: 1, patienceMs: 9 },
-    ...{ repairFrom: 0, admitted: true, pins: new Map() },
+    clusterId: '0011223344556677',
+    id: 'a',
+    incarnation: 9,
+    boot: 1,
+    patienceMs: 9,
+    repairFrom: 0,
+    admitted: true,
+    pins: new Map(),
   };
 
   const table: readonly (readonly [string, LogWrite, RegExp])[] = [

@@ -4,14 +4,14 @@ import { StoreRecord } from '../../../../src/node/startup/store-record.ts';
 import { TestMember } from '../../../support/raft/member.ts';
 
 const identity: StoreIdentity = {
-  ...{
-    clusterId: '00ff102000000000',
-    id: 'a',
-    incarnation: 2 ** 52 + 9,
-    boot: 4,
-    patienceMs: 2 ** 33,
-  },
-  ...{ repairFrom: 0, admitted: false, pins: new Map([['b', 98]]) },
+  clusterId: '00ff102000000000',
+  id: 'a',
+  incarnation: 2 ** 52 + 9,
+  boot: 4,
+  patienceMs: 2 ** 33,
+  repairFrom: 0,
+  admitted: false,
+  pins: new Map([['b', 98]]),
 };
 
 /** In a run that promises 150 ms of patience. The promises of earlier runs last until then. */

@@ -99,7 +99,9 @@ test('a failed load is not remembered, and neither is a missing key', async () =
   const { cache } = await setUp({ load });
   expect((await errorOf(cache.get('a'))).message).toBe('down');
   expect([await cache.get('a'), await cache.get('a'), await cache.get('a')]).toEqual([
-    ...[undefined, 'A', 'A'],
+    undefined,
+    'A',
+    'A',
   ]);
 });
 

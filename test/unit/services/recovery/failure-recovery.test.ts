@@ -156,7 +156,8 @@ test('a recovery ends at once when its caller gives up, and does nothing after t
   await clock.advance(5000);
   caller.abort(new Error('enough'));
   expect(await error).toMatchObject({
-    ...{ code: 'ERR_ABORTED', cause: Error('enough') },
+    code: 'ERR_ABORTED',
+    cause: Error('enough'),
     message: "the recovery of 'stock-1' was given up: during verify",
   });
   const before = steps.length;

@@ -4,7 +4,11 @@ import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
 
 const follower = (id: string, silentMs = 50, changes = {}) => ({
-  ...{ id, silentMs, match: 100, mode: 'replicate', stranger: false },
+  id,
+  silentMs,
+  match: 100,
+  mode: 'replicate',
+  stranger: false,
   ...changes,
 });
 const GONE = 700_000;

@@ -27,7 +27,10 @@ test('it opens when half of the calls fail, and then says when to return', async
   expect(breaker.state).toBe('open');
   await clock.advance(2000);
   expect(await errorOf(breaker.execute(works))).toMatchObject({
-    ...{ code: 'ERR_REJECTED', outcome: 'not-applied', retryable: true, retryAfterMs: 3000 },
+    code: 'ERR_REJECTED',
+    outcome: 'not-applied',
+    retryable: true,
+    retryAfterMs: 3000,
     message: "the circuit breaker 'stock' is open: most calls have failed; try again in 3000 ms",
   });
 });

@@ -75,7 +75,9 @@ test('at most `max` calls are under way, the next ones wait, others are refused'
     }),
   );
   expect(await errorOf(ends[4])).toMatchObject({
-    ...{ code: 'ERR_REJECTED', outcome: 'not-applied', retryable: true },
+    code: 'ERR_REJECTED',
+    outcome: 'not-applied',
+    retryable: true,
     message: "the concurrency limit 'disk' is reached: 2 calls are under way",
   });
   expect(limit.load).toEqual({ active: 2, waiting: 2 });

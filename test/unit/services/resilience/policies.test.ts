@@ -35,8 +35,11 @@ test('the first of several policies is the outermost', async () => {
 test('the work gets the signal of its caller through all policies', async () => {
   const clock = new ManualClock();
   const policy = wrap(
-    ...[rateLimit({ perSecond: 10, clock }), retry({ clock, budget: new RetryBudget({ clock }) })],
-    ...[circuitBreaker({ clock }), concurrencyLimit({ max: 1, clock }), fallback(() => 0)],
+    rateLimit({ perSecond: 10, clock }),
+    retry({ clock, budget: new RetryBudget({ clock }) }),
+    circuitBreaker({ clock }),
+    concurrencyLimit({ max: 1, clock }),
+    fallback(() => 0),
   );
   const { signal } = new AbortController();
   expect(await policy.execute((context) => context.signal === signal, signal)).toBe(true);

@@ -86,7 +86,9 @@ test('the wait for an attempt ends with the signal, and leaves nothing behind', 
   await clock.advance(100);
   caller.abort();
   expect(await error).toMatchObject({
-    ...{ code: 'ERR_ABORTED', outcome: 'not-applied', cause: first },
+    code: 'ERR_ABORTED',
+    outcome: 'not-applied',
+    cause: first,
     message: expect.stringContaining('after one failure: no leader'),
   });
   expect(clock.pendingTimers).toBe(0);

@@ -47,7 +47,10 @@ it('a check never takes changes that are on their way for differences', async ()
       const { equal, extra, mismatch, missing } = await world.value(checkers[by].check(other));
       checks++;
       expect({ equal, extra, mismatch, missing }).toEqual({
-        ...{ equal: true, extra: [], mismatch: [], missing: [] },
+        equal: true,
+        extra: [],
+        mismatch: [],
+        missing: [],
       });
     }
     for (const { engine } of Object.values(sites)) engine.resume();

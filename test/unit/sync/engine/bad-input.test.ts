@@ -4,7 +4,7 @@ import type { Version } from 'coxswain/versions';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
-import type { Answer, Question } from '../../../../src/sync/stream/index.ts';
+import type { SyncRequest, SyncResponse } from '../../../../src/sync/stream/index.ts';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const codec = new MessageCodec(await loadChecksum());
@@ -89,10 +89,10 @@ describe('an answer', () => {
 
 describe('a question', () => {
   /** Changes each question of `us`. */
-  function change(how: (question: Question) => object): void {
+  function change(how: (question: SyncRequest) => object): void {
     world.lines.onQuestion = ({ bytes }) => {
       const question = codec.decodeQuestion(bytes);
-      return codec.encode({ ...question, ...how(question) } as Question);
+      return codec.encode({ ...question, ...how(question) } as SyncRequest);
     };
   }
 
@@ -134,7 +134,7 @@ describe('a version', () => {
   /** Changes the version of `key` on its way to `us`. */
   function change(key: string, how: (version: Version) => object): void {
     world.lines.onAnswer = ({ bytes }) => {
-      const answer: Answer = codec.decodeAnswer(bytes);
+      const answer: SyncResponse = codec.decodeAnswer(bytes);
       if (answer.batch === undefined) return bytes;
       const versions = answer.batch.versions.map((version) => {
         return version.key === key ? ({ ...version, ...how(version) } as Version) : version;

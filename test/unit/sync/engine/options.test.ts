@@ -13,11 +13,16 @@ afterEach(async () => {
 const machine = await KvMachine.create({ site: 'eu@1' });
 const proposer = { propose: async () => undefined, read: async () => undefined };
 const planner = (namespace: string) => ({
-  ...{ namespace, plan: async () => undefined },
-  ...{ renew: async () => undefined, makeRoom: async () => false },
+  namespace,
+  plan: async () => undefined,
+  renew: async () => undefined,
+  makeRoom: async () => false,
 });
 const right = {
-  ...{ proposer, machine, receivers: [planner('shop')], carrier: world.lines.carrier('eu') },
+  proposer,
+  machine,
+  receivers: [planner('shop')],
+  carrier: world.lines.carrier('eu'),
 } as unknown as SyncEngineOptions;
 
 function refusalOf(call: () => unknown): string {

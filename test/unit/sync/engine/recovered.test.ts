@@ -39,7 +39,9 @@ async function recover(tail: readonly string[], cluster = 'second') {
   await world.value(before.engine.close());
   world.sites.pop();
   const us = await world.unstarted('us', {
-    ...{ machine, peers: ['eu'], proposer: inCluster(cluster) },
+    machine,
+    peers: ['eu'],
+    proposer: inCluster(cluster),
     // Its epoch needs another name than the first one.
     engine: { random: () => 0.25 },
   });
@@ -89,7 +91,9 @@ test('a member that lags behind its own cluster begins no new epoch', async () =
   let canCatchUp = false;
   const proposed: string[] = [];
   const follower = await world.site('us', {
-    ...{ machine, peers: [{ site: 'eu' }], engine: { random: () => 0.25 } },
+    machine,
+    peers: [{ site: 'eu' }],
+    engine: { random: () => 0.25 },
     proposer: (own) => ({
       ...own,
       propose: (command, options) => {

@@ -21,7 +21,9 @@ async function open(name: string, peer: string) {
   const store = await LevelVersionStore.open(join(folder, name), { site: `${name}@1` });
   const options = { proposer: store, machine: store.machine, namespace: 'shop' };
   const engine = new SyncEngine({
-    ...{ proposer: store, machine: store.machine, receivers: [new VersionReceiver(options)] },
+    proposer: store,
+    machine: store.machine,
+    receivers: [new VersionReceiver(options)],
     carrier: lines.carrier(name),
     peers: [{ site: peer, addresses: [peer] }],
   });

@@ -4,23 +4,23 @@ import fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import {
   absentIn,
-  Books,
+  type Checkpoint,
   collect,
-  type Place,
-  type Standing,
+  type SiteHeader,
+  SyncMetadata,
 } from '../../../../src/sync/stream/index.ts';
 import { howMany } from '../../../support/how-many.ts';
 import { Site } from '../../../support/sync/site.ts';
 
 let eu: Site;
-let books: Books;
+let books: SyncMetadata;
 beforeEach(async () => {
   await begin();
 });
 
 async function begin(): Promise<void> {
   eu = await Site.create('eu');
-  books = new Books(eu.machine.siteLog, ['n']);
+  books = new SyncMetadata(eu.machine.siteLog, ['n']);
 }
 
 /** Writes one transaction with these keys. */
@@ -33,12 +33,12 @@ function write(keys: readonly string[], bytes = 1): Promise<unknown> {
 const namesOf = (count: number, from = 0) =>
   Array.from({ length: count }, (_, at) => `key ${from + at}`);
 
-function at(revision: number, more: Partial<Place> = {}): Place {
+function at(revision: number, more: Partial<Checkpoint> = {}): Checkpoint {
   const mark = eu.machine.siteLog.markAt(revision) ?? 0;
   return { cursor: { site: 'eu@1', revision, mark }, namespaces: ['n'], ...more };
 }
 
-function standing(held: Place | undefined, more: Partial<Standing> = {}): Standing {
+function standing(held: Checkpoint | undefined, more: Partial<SiteHeader> = {}): SiteHeader {
   const us = { site: 'us@1', known: {}, namespaces: ['n'], revision: 0, wallMs: 0 };
   return { ...us, held, ...more };
 }

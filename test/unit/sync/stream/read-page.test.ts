@@ -119,12 +119,10 @@ describe('a scan', () => {
       .uniqueArray(listed, { selector: ({ key }) => key, maxLength: 60 })
       .map((all) => all.sort((a, b) => (a.key < b.key ? -1 : 1)));
     const property = fc.property(
-      ...([
-        sorted,
-        sorted,
-        fc.integer({ min: 1, max: 20 }),
-        fc.integer({ min: 1, max: 8 }),
-      ] as const),
+      sorted,
+      sorted,
+      fc.integer({ min: 1, max: 20 }),
+      fc.integer({ min: 1, max: 8 }),
       (theirs, ours, maxKeys, runKeys) => {
         const { sent } = scan(theirs, ours, { ...limits, maxKeys }, runKeys);
         const editOf = new Map(ours.map((one) => [one.key, one.deleted ? 0 : one.edit]));

@@ -1,10 +1,10 @@
 // Does a peer remember the history that this site has? If not, this site has lost writes.
 import { proposeWrites } from 'coxswain/kv';
 import { beforeEach, expect, test } from 'vitest';
-import { recognise, type Standing } from '../../../../src/sync/stream/index.ts';
+import { recognise, type SiteHeader } from '../../../../src/sync/stream/index.ts';
 import { Site } from '../../../support/sync/site.ts';
 
-type Cursor = NonNullable<Standing['marks']>[number];
+type Cursor = NonNullable<SiteHeader['marks']>[number];
 
 let eu: Site;
 beforeEach(async () => {

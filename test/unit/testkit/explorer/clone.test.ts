@@ -220,10 +220,17 @@ const incoming = (parts: Partial<Incoming>): Incoming => {
 
 /** One by one, and told apart from each other too. */
 const snapshots: readonly Partial<Snapshots>[] = [
-  ...[{ latest }, { latest: { ...latest, id: 'other' } }, { taking: true }, { wanted: 3 }],
-  ...[{ distrusted: 's2' }, { machineDurable: 1 }, { restoring: latest }],
-  ...[{ repairFrom: 5 }, { installing: { head: latest, write: 9 } }],
-  ...[{ installing: { head: latest, write: 8 } }, { incoming: incoming({}) }],
+  { latest },
+  { latest: { ...latest, id: 'other' } },
+  { taking: true },
+  { wanted: 3 },
+  { distrusted: 's2' },
+  { machineDurable: 1 },
+  { restoring: latest },
+  { repairFrom: 5 },
+  { installing: { head: latest, write: 9 } },
+  { installing: { head: latest, write: 8 } },
+  { incoming: incoming({}) },
   ...[
     { term: 2 },
     { stream: 2 },
@@ -242,16 +249,29 @@ const ofSnapshots: readonly Change[] = snapshots.map((parts, at) => [
 
 const sending = (parts: Partial<Sending>): Partial<Progress> => ({
   sending: {
-    ...{ head: latest, stored: 0, next: 0, asked: 0, answered: 0 },
-    ...{ storedBefore: 0, window: 4, ...parts },
+    head: latest,
+    stored: 0,
+    next: 0,
+    asked: 0,
+    answered: 0,
+    storedBefore: 0,
+    window: 4,
+    ...parts,
   },
 });
 
 /** What a leader that sends a snapshot knows of its receiver. */
 const sendings: readonly Partial<Progress>[] = [
-  ...[sending({}), sending({ stored: 1 }), sending({ next: 1 }), sending({ storedBefore: 1 })],
-  ...[sending({ asked: 1 }), sending({ asked: 1, answered: 1 }), sending({ window: 2 })],
-  ...[sending({ head: { ...latest, id: 'other' } }), { heldFrom: 2 }, { heldFrom: 3 }],
+  sending({}),
+  sending({ stored: 1 }),
+  sending({ next: 1 }),
+  sending({ storedBefore: 1 }),
+  sending({ asked: 1 }),
+  sending({ asked: 1, answered: 1 }),
+  sending({ window: 2 }),
+  sending({ head: { ...latest, id: 'other' } }),
+  { heldFrom: 2 },
+  { heldFrom: 3 },
 ];
 
 const ofIncoming: readonly Change[] = [

@@ -20,10 +20,17 @@ import type { SimEntry } from '../../../../src/testkit/simulator/member/sim-entr
 import { SimMember } from '../../../../src/testkit/simulator/member/sim-member.ts';
 
 const options = {
-  ...{ heartbeatMs: 10, electionMinMs: 100, electionMaxMs: 200 },
-  ...{ maxAppendBytes: 1000, maxInflightAppends: 4, maxInflightBytes: 1000 },
-  ...{ maxUncommittedBytes: 1000, maxApplyLagBytes: 1000 },
-  ...{ maxClockDrift: 0.05, maxClockOffsetMs: 60_000, snapshot: NO_SNAPSHOTS },
+  heartbeatMs: 10,
+  electionMinMs: 100,
+  electionMaxMs: 200,
+  maxAppendBytes: 1000,
+  maxInflightAppends: 4,
+  maxInflightBytes: 1000,
+  maxUncommittedBytes: 1000,
+  maxApplyLagBytes: 1000,
+  maxClockDrift: 0.05,
+  maxClockOffsetMs: 60_000,
+  snapshot: NO_SNAPSHOTS,
 };
 
 function cluster(first: number, spares = 0, isFormed = true): SimMember[] {
@@ -261,8 +268,18 @@ test('a leadership transfer is recognised by its end', () => {
   const watch = new MembersWatch((mark) => said.push(mark));
   const [a] = cluster(3) as [SimMember];
   const before: Summary = {
-    ...{ term: 1, votedFor: undefined, role: 'follower', commit: 1, commitTerm: 1, applying: 0 },
-    ...{ last: 1, base: 0, completed: 0, version: 1, config: a.state.config, matches: new Map() },
+    term: 1,
+    votedFor: undefined,
+    role: 'follower',
+    commit: 1,
+    commitTerm: 1,
+    applying: 0,
+    last: 1,
+    base: 0,
+    completed: 0,
+    version: 1,
+    config: a.state.config,
+    matches: new Map(),
   };
   const message = { type: 'timeout-now', term: 1, round: 1 } as const;
   Object.assign(a.state, { role: 'candidate', term: 2 });

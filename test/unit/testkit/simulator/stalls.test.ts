@@ -12,10 +12,17 @@ import { drawTuning } from '../../../../src/testkit/simulator/plan/tuning.ts';
 import type { Happening } from '../../../../src/testkit/simulator/world/happening.ts';
 
 const options = {
-  ...{ heartbeatMs: 10, electionMinMs: 100, electionMaxMs: 200 },
-  ...{ maxAppendBytes: 1000, maxInflightAppends: 4, maxInflightBytes: 1000 },
-  ...{ maxUncommittedBytes: 1000, maxApplyLagBytes: 1000 },
-  ...{ maxClockDrift: 0.05, maxClockOffsetMs: 60_000, snapshot: NO_SNAPSHOTS },
+  heartbeatMs: 10,
+  electionMinMs: 100,
+  electionMaxMs: 200,
+  maxAppendBytes: 1000,
+  maxInflightAppends: 4,
+  maxInflightBytes: 1000,
+  maxUncommittedBytes: 1000,
+  maxApplyLagBytes: 1000,
+  maxClockDrift: 0.05,
+  maxClockOffsetMs: 60_000,
+  snapshot: NO_SNAPSHOTS,
 };
 
 const begins = { type: 'stall', stalled: true } as const;

@@ -3,38 +3,38 @@
 import { CoxswainError } from '../../../errors.ts';
 import { siteNameOf } from '../../../versions/index.ts';
 import {
-  type Answer,
-  type Batch,
   collect,
-  hasNews,
+  type Handshake,
+  hasChanges,
   isComparing,
   isNothing,
-  type Meet,
-  type Question,
+  type SyncRequest,
+  type SyncResponse,
+  type VersionBatch,
   withLaterKnowledge,
 } from '../../stream/index.ts';
-import type { Bell } from '../site/bell.ts';
+import type { BatchApplier } from '../site/batch-applier.ts';
+import type { ChangeNotifier } from '../site/change-notifier.ts';
 import { MemoryBudget } from '../site/memory-budget.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
 import type { OwnSite } from '../site/own-site.ts';
 import type { Peer } from '../site/peer.ts';
-import type { Taker } from '../site/taker.ts';
 import type { CompareAnswers } from './compare-answers.ts';
 import { answerJson, isJson } from './json-answers.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
-export interface AnswererParts {
+export interface SyncServerParts {
   readonly site: OwnSite;
-  readonly taker: Taker;
+  readonly taker: BatchApplier;
   readonly codec: MessageCodec;
-  readonly bell: Bell;
+  readonly bell: ChangeNotifier;
   readonly comparing: CompareAnswers;
   readonly peerOf: (name: string) => Peer | undefined;
   /** Is called when a peer has called, so it can be reached. */
   readonly onCall: (peer: Peer) => void;
 }
 
-const MOST_WAIT_MS = 25_000;
+const MAX_WAIT_MS = 25_000;
 /**
  * The least time between two answers with changes, so that a busy site does not send them one by
  * one. After a pause, a change is sent at once.
@@ -43,13 +43,13 @@ const GATHER_MS = 20;
 /** Half of what a carrier takes. A peer may ask for more, but the answer could not be sent. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
-export class Answerer {
-  readonly #parts: AnswererParts;
+export class SyncServer {
+  readonly #parts: SyncServerParts;
   /** Readers have limits of their own, so that they cannot keep peers out. */
   readonly #peers = { memory: new MemoryBudget(), room: new WaitingRoom('peers') };
   readonly #readers = { memory: new MemoryBudget(), room: new WaitingRoom('readers') };
 
-  constructor(parts: AnswererParts) {
+  constructor(parts: SyncServerParts) {
     this.#parts = parts;
   }
 
@@ -71,7 +71,7 @@ export class Answerer {
     });
   }
 
-  async #answerPeer(peer: Peer, question: Question, signal: AbortSignal): Promise<Answer> {
+  async #answerPeer(peer: Peer, question: SyncRequest, signal: AbortSignal): Promise<SyncResponse> {
     const { comparing, onCall, site, taker } = this.#parts;
     const { standing } = question;
     site.hear(peer, standing);
@@ -82,7 +82,7 @@ export class Answerer {
       peer.longPolledMs = peer.polledMs;
     }
     onCall(peer);
-    let batch: Batch | undefined;
+    let batch: VersionBatch | undefined;
     if (await site.meets(peer, standing)) {
       if (question.type === 'meet') await this.#waitForRevision(question, signal);
       if (question.type === 'push') await taker.take(peer, question.batch, question.to);
@@ -97,13 +97,13 @@ export class Answerer {
 
   async #collect(
     peer: Peer,
-    { limits, standing, waitMs }: Question & { readonly type: 'pull' },
+    { limits, standing, waitMs }: SyncRequest & { readonly type: 'pull' },
     signal: AbortSignal,
-  ): Promise<Batch> {
+  ): Promise<VersionBatch> {
     const { bell, site } = this.#parts;
     const { clock } = site;
-    const untilMs = clock.now() + Math.min(waitMs, MOST_WAIT_MS);
-    while (!signal.aborted && !hasNews(site.books, standing)) {
+    const untilMs = clock.now() + Math.min(waitMs, MAX_WAIT_MS);
+    while (!signal.aborted && !hasChanges(site.books, standing)) {
       if (clock.now() >= untilMs) {
         // A member that has lost its cluster would say for ever that nothing is new. This fails
         // there, and the peer asks another member.
@@ -126,10 +126,10 @@ export class Answerer {
     return batch;
   }
 
-  async #waitForRevision({ above, waitMs = 0 }: Meet, signal: AbortSignal): Promise<void> {
+  async #waitForRevision({ above, waitMs = 0 }: Handshake, signal: AbortSignal): Promise<void> {
     const { bell, site } = this.#parts;
     const { clock, log } = site;
-    const untilMs = clock.now() + Math.min(waitMs, MOST_WAIT_MS);
+    const untilMs = clock.now() + Math.min(waitMs, MAX_WAIT_MS);
     while (!signal.aborted && log.revision <= (above ?? -1) && clock.now() < untilMs) {
       await this.#peers.room.hold(() => bell.next(untilMs - clock.now(), signal));
     }

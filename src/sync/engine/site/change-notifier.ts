@@ -3,7 +3,7 @@ import type { Cancel, Clock } from '../../../contracts/index.ts';
 import { pause, whenAborted } from '../../../host/index.ts';
 import type { KvMachine } from '../../../kv/index.ts';
 
-export class Bell {
+export class ChangeNotifier {
   readonly #machine: KvMachine;
   readonly #clock: Clock;
   readonly #namespaces: readonly string[];

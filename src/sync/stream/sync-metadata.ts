@@ -1,22 +1,22 @@
 // Reads what a site has stored about its peers, now or as of an earlier revision, and works out
 // which writes the site knows.
 import type { SiteId, SiteLog, Vector, Version } from '../../versions/index.ts';
+import { isSameName, isSameSet } from './checkpoint.ts';
 import { type Knowledge, KnowledgeSum } from './knowledge.ts';
 import { LetterIndex } from './letter-index.ts';
 import {
-  BOOKS,
   decodeRecord,
   FIRST_PEER_KEY,
   keyOfPeer,
+  METADATA_NAMESPACE,
   type PeerRecord,
   peerOfKey,
 } from './peer-record.ts';
-import { isSameName, isSameSet } from './places.ts';
 
 /** The most sites in a vector. Others are left out, so more is sent, and deletions stay longer. */
 const MAX_SITES = 64;
 
-export class Books {
+export class SyncMetadata {
   readonly log: SiteLog;
   /** The namespaces that this site replicates, sorted. */
   readonly namespaces: readonly string[];
@@ -35,7 +35,7 @@ export class Books {
 
   /** What is stored about a peer, and the revision of the record, which is 0 if there is none. */
   recordOf(peer: string): { readonly record: PeerRecord | undefined; readonly revision: number } {
-    const version = this.log.latest(BOOKS, keyOfPeer(peer));
+    const version = this.log.latest(METADATA_NAMESPACE, keyOfPeer(peer));
     if (version === undefined || version.deleted) return { record: undefined, revision: 0 };
     return { record: this.#decoded(version), revision: version.revision };
   }
@@ -104,8 +104,11 @@ export class Books {
   }
 
   *#keys(from: string, revision: number | undefined): Generator<Version, void, undefined> {
-    for (const version of this.log.behind(BOOKS, from.slice(0, -1))) {
-      const then = revision === undefined ? version : this.log.latest(BOOKS, version.key, revision);
+    for (const version of this.log.behind(METADATA_NAMESPACE, from.slice(0, -1))) {
+      const then =
+        revision === undefined
+          ? version
+          : this.log.latest(METADATA_NAMESPACE, version.key, revision);
       if (then !== undefined) yield then;
     }
   }

@@ -68,7 +68,7 @@ interface Round {
   readonly seen: Map<string, string>;
 }
 
-export class IncrementalSource extends TableReader implements ChangeSource {
+export class PostgresTimestampSource extends TableReader implements ChangeSource {
   readonly #options: IncrementalSourceOptions;
   #history = '';
   #timeline = 0;

@@ -5,20 +5,20 @@ import { pause } from '../../../host/index.ts';
 import { siteNameOf } from '../../../versions/index.ts';
 import { Lane, type Line, type LineRequest, MAX_LONG_POLL_MS } from '../../line/index.ts';
 import {
-  type Answer,
-  type Asked,
-  type Batch,
   type BatchLimits,
-  type Comparing,
+  type Checkpoint,
+  type CompareRequest,
   collect,
   isNothing,
-  isSamePlace,
-  type Place,
+  isSameCheckpoint,
+  type RequestBody,
+  type SyncResponse,
+  type VersionBatch,
 } from '../../stream/index.ts';
+import type { BatchApplier } from '../site/batch-applier.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
 import type { OwnSite } from '../site/own-site.ts';
 import { Peer } from '../site/peer.ts';
-import type { Taker } from '../site/taker.ts';
 import type { Pace } from './pace.ts';
 
 export interface Exchanged {
@@ -37,7 +37,7 @@ export interface Tally {
 /** Batches do not shrink below this size. */
 const MIN_BATCH_BYTES = 1024;
 /** How often in a row a peer may answer without any progress. */
-const MOST_IDLE = 8;
+const MAX_IDLE = 8;
 
 /** How long a peer that keeps asking may take for its next question, before it is pushed to. */
 const NEXT_POLL_MS = 1000;
@@ -46,9 +46,9 @@ const LOOK_MS = 50;
 const MORE: Exchanged = { isMore: true };
 const DONE: Exchanged = { isMore: false };
 
-export class Caller {
+export class SyncClient {
   readonly #site: OwnSite;
-  readonly #taker: Taker;
+  readonly #taker: BatchApplier;
   readonly #codec: MessageCodec;
   readonly #peer: Peer;
   readonly #line: Line;
@@ -59,7 +59,7 @@ export class Caller {
   #idle = 0;
 
   constructor(
-    parts: { site: OwnSite; taker: Taker; codec: MessageCodec },
+    parts: { site: OwnSite; taker: BatchApplier; codec: MessageCodec },
     peer: Peer,
     line: Line,
     pace: Pace | undefined,
@@ -97,10 +97,10 @@ export class Caller {
    * Asks for a batch without taking it. Undefined if the two sites have to settle first from where
    * they go on.
    */
-  async preview(limits: BatchLimits, signal: AbortSignal): Promise<Batch | undefined> {
+  async preview(limits: BatchLimits, signal: AbortSignal): Promise<VersionBatch | undefined> {
     // What the question says must not move the streams.
     const peer = Object.assign(new Peer(this.#peer.site), this.#peer);
-    for (let asked = 0; asked < MOST_IDLE; asked++) {
+    for (let asked = 0; asked < MAX_IDLE; asked++) {
       await this.#pace?.wait(signal);
       const pull = { type: 'pull', limits, waitMs: 0 } as const;
       const { batch, wantsMarks } = await this.#ask(pull, signal, undefined, peer);
@@ -114,7 +114,7 @@ export class Caller {
   }
 
   /** Asks about the differences between the keys here and there. */
-  async compare(asked: Comparing, tally: Tally, signal: AbortSignal): Promise<Answer> {
+  async compare(asked: CompareRequest, tally: Tally, signal: AbortSignal): Promise<SyncResponse> {
     for (;;) {
       await this.#pace?.wait(signal);
       const answer = await this.#ask(asked, signal, tally);
@@ -143,7 +143,7 @@ export class Caller {
     const push = () => ({ type: 'push', batch, to: standing.run }) as const;
     const answer = await this.#askBatch(this.#pushes, push, limits.maxBytes, 0, signal);
     if (!(await this.#settles(answer))) return this.#again();
-    if (!isSamePlace(answer.standing.held, batch.next)) return this.#again();
+    if (!isSameCheckpoint(answer.standing.held, batch.next)) return this.#again();
     this.#moved();
     return { isMore: batch.isMore, versions: batch.versions.length };
   }
@@ -157,7 +157,7 @@ export class Caller {
     const before = peer.standing?.held;
     while (peer.waiting === 0 && clock.now() < peer.polledMs + NEXT_POLL_MS) {
       await pause(clock, LOOK_MS, signal);
-      if (signal.aborted || !isSamePlace(before, peer.standing?.held)) return true;
+      if (signal.aborted || !isSameCheckpoint(before, peer.standing?.held)) return true;
     }
     return false;
   }
@@ -167,27 +167,27 @@ export class Caller {
     return (await this.#settles(answer)) ? MORE : this.#again();
   }
 
-  #ask(asked: Asked, signal: AbortSignal, tally?: Tally, peer?: Peer): Promise<Answer> {
+  #ask(asked: RequestBody, signal: AbortSignal, tally?: Tally, peer?: Peer): Promise<SyncResponse> {
     return this.#line.ask(this.#request(() => asked, signal, tally, peer));
   }
 
   #askBatch(
     lane: Lane,
-    asked: (waitMs: number) => Asked,
+    asked: (waitMs: number) => RequestBody,
     size: number,
     waitMs: number,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<SyncResponse> {
     const handshake = this.#request(() => ({ type: 'meet' }), signal);
     return this.#line.askBatch({ ...this.#request(asked, signal), lane, size, waitMs, handshake });
   }
 
   #request(
-    asked: (waitMs: number) => Asked,
+    asked: (waitMs: number) => RequestBody,
     signal: AbortSignal,
     tally: Tally = { bytes: 0, roundTrips: 0 },
     peer: Peer = this.#peer,
-  ): LineRequest<Answer> {
+  ): LineRequest<SyncResponse> {
     let sentBytes = 0;
     const encode = (waitMs: number) => {
       const header = { standing: this.#site.standingFor(peer), wantsMarks: peer.wantsMarks };
@@ -215,7 +215,7 @@ export class Caller {
   /**
    * Returns false if the peer has to be asked again, because one side has to see earlier places.
    */
-  async #settles({ standing, wantsMarks }: Answer): Promise<boolean> {
+  async #settles({ standing, wantsMarks }: SyncResponse): Promise<boolean> {
     this.#peer.owesMarks = wantsMarks === true;
     return (await this.#site.meets(this.#peer, standing)) && wantsMarks !== true;
   }
@@ -226,7 +226,7 @@ export class Caller {
   }
 
   #again(): Exchanged {
-    if (++this.#idle < MOST_IDLE) return MORE;
+    if (++this.#idle < MAX_IDLE) return MORE;
     this.#idle = 0;
     const message = `${this.#peer.site} and this site cannot agree where to go on`;
     throw new CoxswainError('ERR_CONDITION', message, { retryable: true });
@@ -238,6 +238,6 @@ function within({ size }: Lane, { maxBytes, maxKeys }: BatchLimits): BatchLimits
 }
 
 /** The peer says that there is more, but sends nothing and does not move on. */
-function isStuck(before: Place | undefined, { isMore, next }: Batch): boolean {
-  return isMore && isSamePlace(before, next);
+function isStuck(before: Checkpoint | undefined, { isMore, next }: VersionBatch): boolean {
+  return isMore && isSameCheckpoint(before, next);
 }

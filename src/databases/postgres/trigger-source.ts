@@ -95,7 +95,7 @@ const OTHER_READERS = `
   select id, stream, extract(epoch from now() - seen_at) * 1000 from ${SCHEMA}.reader
   where id <> $1::uuid`;
 
-export class TriggerTableSource extends TableReader implements ChangeSource {
+export class PostgresTriggerSource extends TableReader implements ChangeSource {
   readonly #options: TriggerTableSourceOptions;
   readonly #installer: CaptureInstaller;
   readonly #listener: ChangeListener | undefined;

@@ -7,15 +7,15 @@ import type { Reception, VersionPlan, VersionPlanner } from '../../receiver/vers
 import {
   absentIn,
   addMark,
-  type Batch,
-  BOOKS,
   encodeRecord,
   isFromLostHistory,
-  isSamePlace,
+  isSameCheckpoint,
   joinKnowledge,
   type Knowledge,
   keyOfPeer,
+  METADATA_NAMESPACE,
   type PeerRecord,
+  type VersionBatch,
 } from '../../stream/index.ts';
 import { divide, isAboutVersions, mayDivide, refusalOf, tooLarge } from './divide-batch.ts';
 import { storeParts } from './letter-parts.ts';
@@ -25,7 +25,7 @@ import { checkRoom, type Sorted, sortOut } from './sort-out.ts';
 
 const MAX_ATTEMPTS = 10;
 /** The place is stored after so many revisions without news at the latest. */
-const LEAST_REVISIONS = 64;
+const MIN_REVISIONS = 64;
 
 /** The limits of a KvMachine: with a write to the books, and without one. */
 const MAX_SYNC_WRITES = 8192;
@@ -47,7 +47,7 @@ interface Planned {
   readonly renewals: readonly (readonly [VersionPlanner, readonly string[]])[];
 }
 
-export class Taker {
+export class BatchApplier {
   readonly #site: OwnSite;
 
   constructor(site: OwnSite) {
@@ -61,7 +61,7 @@ export class Taker {
    *
    * Earlier releases do not say for which run they have made a batch.
    */
-  take(peer: Peer, batch: Batch, run: number = this.#site.run): Promise<boolean> {
+  take(peer: Peer, batch: VersionBatch, run: number = this.#site.run): Promise<boolean> {
     return peer.inTurn(() =>
       this.#take(peer, batch, run).catch((error: unknown) => {
         peer.hasMore = true;
@@ -86,13 +86,13 @@ export class Taker {
     const taken = new Set<Version | undefined>(right);
     const gone = ids
       .filter((_, at) => taken.has(versions[at]))
-      .map((key) => ({ namespace: BOOKS, key, delete: true }));
+      .map((key) => ({ namespace: METADATA_NAMESPACE, key, delete: true }));
     const sorted = { versions: right, letters: [...gone, ...letters] };
     return (await this.#writeApart(from, sorted, () => [])) ?? [];
   }
 
   /** What `take` would do with the batch now, version by version. It writes nothing. */
-  async preview(peer: Peer, batch: Batch): Promise<readonly PlannedVersion[]> {
+  async preview(peer: Peer, batch: VersionBatch): Promise<readonly PlannedVersion[]> {
     const site = this.#site;
     const sorted = sortOut(site, peer.site, batch.versions, true);
     const versions = [...sorted.versions, ...absentIn(batch, site.log)];
@@ -109,10 +109,10 @@ export class Taker {
     ];
   }
 
-  async #take(peer: Peer, batch: Batch, run: number): Promise<boolean> {
+  async #take(peer: Peer, batch: VersionBatch, run: number): Promise<boolean> {
     let isThorough = false;
     for (let attempt = 1; ; attempt++) {
-      if (!isSamePlace(batch.after, this.#site.placeIn(peer).place)) return false;
+      if (!isSameCheckpoint(batch.after, this.#site.placeIn(peer).place)) return false;
       if (batch.versions.some((version) => isFromLostHistory(this.#site.log, version))) {
         if (attempt === 1) await this.#site.refresh();
         else await this.#site.meetsLost(peer);
@@ -139,13 +139,15 @@ export class Taker {
    * The place moves after the last part. Until then the batch may be sent again, and what was taken
    * of it is known then.
    */
-  async #takeDivided(peer: Peer, batch: Batch, run: number, error: Error): Promise<boolean> {
+  async #takeDivided(peer: Peer, batch: VersionBatch, run: number, error: Error): Promise<boolean> {
     if (!mayDivide(peer, batch)) throw tooLarge(error.message, error);
     const site = this.#site;
     const guard = () => {
       const { place, revision } = site.placeIn(peer);
-      const isDue = run === site.run && isSamePlace(batch.after, place);
-      return isDue ? [{ namespace: BOOKS, key: keyOfPeer(peer.site), revision }] : undefined;
+      const isDue = run === site.run && isSameCheckpoint(batch.after, place);
+      return isDue
+        ? [{ namespace: METADATA_NAMESPACE, key: keyOfPeer(peer.site), revision }]
+        : undefined;
     };
     const write = async (sorted: Sorted) => {
       checkRoom(site, peer.site, sorted.letters);
@@ -186,7 +188,8 @@ export class Taker {
       const guards = guard();
       if (guards === undefined) return undefined;
       // Another member may have removed a letter meanwhile.
-      const isLeft = (write: Write) => !write.delete || site.log.latest(BOOKS, write.key)?.content;
+      const isLeft = (write: Write) =>
+        !write.delete || site.log.latest(METADATA_NAMESPACE, write.key)?.content;
       const writes = distinct([...letters.filter(isLeft), ...planned.writes]);
       if (writes.length === 0) return planned.receptions;
       const conditions = [...planned.conditions, ...guards];
@@ -203,7 +206,7 @@ export class Taker {
 
   async #write(
     peer: Peer,
-    batch: Batch,
+    batch: VersionBatch,
     run: number,
     sorted: Sorted,
     mustStore = false,
@@ -212,7 +215,7 @@ export class Taker {
     const planned = await this.#plan(sorted.versions, site.books.known());
     // A resolver may have taken its time.
     const { place, revision } = site.placeIn(peer);
-    if (run !== site.run || !isSamePlace(batch.after, place)) return false;
+    if (run !== site.run || !isSameCheckpoint(batch.after, place)) return false;
     const writes = [...planned.writes, ...sorted.letters];
     if (writes.length === 0 && !mustStore && !this.#isWorthStoring(peer, batch)) {
       peer.unstored = { place: batch.next, revision };
@@ -224,8 +227,11 @@ export class Taker {
     const command = counted({
       type: 'write',
       by: `sync ${peer.site}`,
-      writes: [...writes, { namespace: BOOKS, key, content, contentType: 'application/json' }],
-      conditions: [...planned.conditions, { namespace: BOOKS, key, revision }],
+      writes: [
+        ...writes,
+        { namespace: METADATA_NAMESPACE, key, content, contentType: 'application/json' },
+      ],
+      conditions: [...planned.conditions, { namespace: METADATA_NAMESPACE, key, revision }],
     });
     const { block, versions } = batch;
     const isShort = block !== undefined && site.takesBlocks;
@@ -237,14 +243,14 @@ export class Taker {
   }
 
   /** The place moves in memory while there is no news: stored, it would be news to every peer. */
-  #isWorthStoring(peer: Peer, { after, floor, next }: Batch): boolean {
+  #isWorthStoring(peer: Peer, { after, floor, next }: VersionBatch): boolean {
     const stored = this.#site.books.recordOf(peer.site).record?.place;
     if (stored === undefined || after?.scan !== undefined) return next.scan === undefined;
-    const window = Math.max(LEAST_REVISIONS, (next.cursor.revision - floor) / 4);
+    const window = Math.max(MIN_REVISIONS, (next.cursor.revision - floor) / 4);
     return next.cursor.revision - stored.cursor.revision > window;
   }
 
-  #recordAfter(peer: Peer, { known = {}, next, tips }: Batch): PeerRecord {
+  #recordAfter(peer: Peer, { known = {}, next, tips }: VersionBatch): PeerRecord {
     const { books } = this.#site;
     const before = books.recordOf(peer.site).record;
     const isSameSet = before !== undefined && books.isSameSet(before.namespaces);
@@ -309,12 +315,18 @@ async function planOf(
 /** Throws ERR_COMMAND_TOO_LARGE for what the machine would refuse after it has been logged. */
 function counted(command: WriteCommand): WriteCommand {
   const { conditions = [], writes } = command;
-  if (writes.some((each) => (each.content?.length ?? 0) > MAX_BYTES && each.namespace === BOOKS)) {
+  if (
+    writes.some(
+      (each) => (each.content?.length ?? 0) > MAX_BYTES && each.namespace === METADATA_NAMESPACE,
+    )
+  ) {
     throw tooLarge(`a dead letter is longer than ${MAX_BYTES} bytes`);
   }
   const count = Math.max(conditions.length, writes.length);
   if (count <= MAX_WRITES) return command;
-  const most = writes.some(({ namespace }) => namespace === BOOKS) ? MAX_SYNC_WRITES : MAX_WRITES;
+  const most = writes.some(({ namespace }) => namespace === METADATA_NAMESPACE)
+    ? MAX_SYNC_WRITES
+    : MAX_WRITES;
   if (count > most) throw tooLarge(`the batch needs ${count} writes; a transaction has ${most}`);
   return command;
 }

@@ -17,7 +17,7 @@ export interface Scan {
   readonly behind: string;
 }
 
-export interface Place {
+export interface Checkpoint {
   readonly cursor: Cursor;
   /**
    * The namespaces that both sites replicated, sorted. When there are more, the keys of the others
@@ -28,7 +28,7 @@ export interface Place {
   readonly scan?: Scan | undefined;
 }
 
-export function isSamePlace(a: Place | undefined, b: Place | undefined): boolean {
+export function isSameCheckpoint(a: Checkpoint | undefined, b: Checkpoint | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   const isSame = isSameCursor(a.cursor, b.cursor) && isSameScan(a.scan, b.scan);
   return isSame && isSameSet(a.namespaces, b.namespaces);
