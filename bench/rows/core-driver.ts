@@ -12,7 +12,7 @@ import {
   NO_SNAPSHOTS,
   type RaftState,
   step,
-  type Written,
+  type WrittenEvent,
 } from 'coxswain/raft';
 
 /** The core does not keep events, so the same one can be changed and passed again. */
@@ -39,7 +39,7 @@ export function createLeader(batch: number): () => void {
   elect(state);
   const bodies = Array.from({ length: batch }, () => ({ length: PAYLOAD_BYTES }));
   const proposed = { type: 'propose', bodies, wallMs: 1 } as const;
-  const written: Changeable<Written> = newWritten();
+  const written: Changeable<WrittenEvent> = newWritten();
   const ack: Changeable<AppendAck> = { type: 'append-ack', term: TERM, stream: 1, match: 0 };
   const fromB = { type: 'receive', from: 'b', incarnation: 98, message: ack, entries: [] } as const;
   const fromC = { ...fromB, from: 'c' } as const;
@@ -77,7 +77,7 @@ export function createFollower(batch: number): () => void {
     message: append,
     entries,
   } as const;
-  const written: Changeable<Written> = newWritten();
+  const written: Changeable<WrittenEvent> = newWritten();
   const applied: Changeable<Applied> = { type: 'applied', index: 0 };
   return () => {
     step(state, received, 1);
@@ -133,13 +133,13 @@ function hear(state: RaftState, message: Message): void {
 }
 
 /** The disk has completed all writes. */
-function complete(state: RaftState, written: Changeable<Written>): void {
+function complete(state: RaftState, written: Changeable<WrittenEvent>): void {
   written.write = state.writes.issued;
   written.lastIndex = state.log.last;
   written.lastTerm = state.log.last === 0 ? 0 : TERM;
   step(state, written, 1);
 }
 
-function newWritten(): Changeable<Written> {
+function newWritten(): Changeable<WrittenEvent> {
   return { type: 'written', write: 0, lastIndex: 0, lastTerm: 0 };
 }

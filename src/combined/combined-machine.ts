@@ -22,8 +22,8 @@ import type {
 } from './parts.ts';
 
 /** A part as it is called here: what it is given was checked by the types of `partOf`. */
-type Part = StateMachine<unknown, unknown, unknown, unknown>;
-type Envelope = { readonly part: string; readonly command: unknown };
+type UntypedPart = StateMachine<unknown, unknown, unknown, unknown>;
+type PartEnvelope = { readonly part: string; readonly command: unknown };
 
 /** Several state machines in one log. `combineMachines` creates it, and `partOf` uses its parts. */
 export class CombinedMachine<P extends Parts>
@@ -36,7 +36,7 @@ export class CombinedMachine<P extends Parts>
   readonly ownCommand?: (context: OwnCommandContext) => unknown;
   readonly #versions: readonly PartVersions<P>[];
   /** In the order of their names, so that every member calls them in the same order. */
-  readonly #parts: ReadonlyMap<string, Part>;
+  readonly #parts: ReadonlyMap<string, UntypedPart>;
   /** The version of the last entry that was applied. The digest covers the parts in force there. */
   #machineVersion = 1;
 
@@ -44,8 +44,8 @@ export class CombinedMachine<P extends Parts>
   constructor(parts: P, versions: readonly PartVersions<P>[]) {
     checkVersions(parts, versions);
     const names = Object.keys(parts).sort();
-    const all = names.map((name) => parts[name] as AnyMachine as Part);
-    this.#parts = new Map(names.map((name, at) => [name, all[at] as Part]));
+    const all = names.map((name) => parts[name] as AnyMachine as UntypedPart);
+    this.#parts = new Map(names.map((name, at) => [name, all[at] as UntypedPart]));
     markParts(this, all);
     this.#versions = versions.map((row) => ({ ...row }));
     this.version = versions.length;
@@ -69,7 +69,7 @@ export class CombinedMachine<P extends Parts>
   ): PartResult<P> | PromiseLike<PartResult<P>> {
     this.#machineVersion = context.machineVersion;
     // A command that came in another way than through `partOf` may be anything.
-    const { command, part: name }: Partial<Envelope> = envelope ?? {};
+    const { command, part: name }: Partial<PartEnvelope> = envelope ?? {};
     const part = this.#parts.get(name ?? '');
     const version = this.#versionOf(name ?? '', context.machineVersion);
     const wrap = (result: unknown) => ({ part: name, result }) as PartResult<P>;
@@ -149,7 +149,7 @@ export class CombinedMachine<P extends Parts>
     return digests.join(', ');
   }
 
-  #ownCommand({ machineVersion, members }: OwnCommandContext): Envelope | undefined {
+  #ownCommand({ machineVersion, members }: OwnCommandContext): PartEnvelope | undefined {
     for (const [name, part] of this.#parts) {
       const version = this.#versionOf(name, machineVersion);
       if (version === undefined) continue;

@@ -1,10 +1,10 @@
 // Fields of plain objects. A missing field is undefined, even if the object inherits one.
 import { isPlainObject } from '../lib/check-arguments.ts';
 
-export type Fields = Readonly<Record<string, unknown>>;
+export type JsonFields = Readonly<Record<string, unknown>>;
 
 /** True for plain objects, but not for lists and instances of classes. */
-export function isFields(value: unknown): value is Fields {
+export function isFields(value: unknown): value is JsonFields {
   return isPlainObject(value);
 }
 
@@ -13,7 +13,11 @@ export function fieldOf(value: unknown, key: string): unknown {
 }
 
 /** Calls `merge` for each field of the two. A field for which it returns undefined is left out. */
-export function mergeFields(a: Fields, b: Fields, merge: (key: string) => unknown): Fields {
+export function mergeFields(
+  a: JsonFields,
+  b: JsonFields,
+  merge: (key: string) => unknown,
+): JsonFields {
   const keys = new Set([...Object.keys(a), ...Object.keys(b)]);
   const merged = [...keys].map((key): [string, unknown] => [key, merge(key)]);
   return Object.fromEntries(merged.filter(([, value]) => value !== undefined));

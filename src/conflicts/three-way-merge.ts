@@ -4,7 +4,7 @@ import { canonicalJson, type JsonValue } from '../versions/index.ts';
 import { Comparer, fieldOf, isFields, mergeFields } from './json.ts';
 
 /** A part that does not exist on a side is undefined. */
-export interface Parts {
+export interface MergeInputs {
   readonly base: unknown;
   readonly older: unknown;
   readonly newer: unknown;
@@ -24,7 +24,7 @@ export interface MergeRules {
    * Decides about a part that the two sides have changed in different ways. `pathOf` takes as long
    * as the path is, so call it only if the path is needed.
    */
-  readonly settle: (parts: Parts, pathOf: () => readonly string[]) => unknown;
+  readonly settle: (parts: MergeInputs, pathOf: () => readonly string[]) => unknown;
 }
 
 /** The last step on the way to a part. Undefined for the whole value. */
@@ -34,11 +34,11 @@ interface Merge extends MergeRules {
   readonly comparer: Comparer;
 }
 
-export function mergeParts(parts: Parts, rules: MergeRules): unknown {
+export function mergeParts(parts: MergeInputs, rules: MergeRules): unknown {
   return mergeAt(parts, { ...rules, comparer: new Comparer() }, undefined);
 }
 
-function mergeAt(parts: Parts, rules: Merge, path: Path): unknown {
+function mergeAt(parts: MergeInputs, rules: Merge, path: Path): unknown {
   const { base, newer, older } = parts;
   const { comparer } = rules;
   if (comparer.isEqual(older, newer) || comparer.isEqual(newer, base)) return older;
@@ -67,7 +67,7 @@ function stepsOf(path: Path): readonly string[] {
   return steps.reverse();
 }
 
-interface Lists extends Parts {
+interface Lists extends MergeInputs {
   readonly base: readonly unknown[];
   readonly older: readonly unknown[];
   readonly newer: readonly unknown[];

@@ -11,7 +11,7 @@ export interface Span<Place> {
 }
 
 /** The state of the log after a write. */
-export interface Change {
+export interface LogMapChange {
   /** The position before the first entry. */
   readonly base: LogPosition;
   /** The write replaces all entries from this index on. */
@@ -57,7 +57,7 @@ export class LogMap<Place> {
     entries = [],
     reset,
     truncateFrom,
-  }: LogWrite): Change & { readonly oldest: Place | undefined } {
+  }: LogWrite): LogMapChange & { readonly oldest: Place | undefined } {
     const start = reset ?? this.#base;
     const end = reset === undefined ? this.#last : reset.index;
     const from = Math.min(Math.max(truncateFrom ?? end + 1, start.index + 1), end + 1);
@@ -86,7 +86,7 @@ export class LogMap<Place> {
    * remembered.
    */
   add(
-    { base, from, last }: Change,
+    { base, from, last }: LogMapChange,
     place: Place,
     runs: readonly TermRun[],
     isNear: boolean = false,

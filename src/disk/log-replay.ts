@@ -2,10 +2,10 @@
 // as it is now.
 import type { EntryKind, HardState, StoredLog } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { type Change, dropWhile, LogMap } from './log-map.ts';
+import { dropWhile, LogMap, type LogMapChange } from './log-map.ts';
 
 /** Consecutive entries that only differ in index and body. */
-export interface EntryRun {
+export interface ReplayedRun {
   readonly from: number;
   readonly count: number;
   readonly term: number;
@@ -14,8 +14,8 @@ export interface EntryRun {
 }
 
 /** One write. */
-export interface ReplayedWrite extends Omit<Change, 'last'> {
-  readonly runs: readonly EntryRun[];
+export interface ReplayedWrite extends Omit<LogMapChange, 'last'> {
+  readonly runs: readonly ReplayedRun[];
   /** The lengths of the bodies, in bytes. */
   readonly sizes: readonly number[];
 }

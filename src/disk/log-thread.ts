@@ -11,7 +11,7 @@ import { plainLogFiles } from './plain-log-files.ts';
 import type { Files, LogFile, LogFiles } from './system.ts';
 
 /** What both threads see. */
-interface Shared {
+interface SharedMemory {
   /**
    * Three u32: the number of calls so far, the file, and how many bytes of `memory` to write there.
    * 0 bytes: the call comes as a message. Then two doubles: where in the file to write, and how
@@ -24,22 +24,22 @@ interface Shared {
 }
 
 /** A function of node:fs with its arguments, or bytes for a file. */
-type Message =
+type ThreadRequest =
   | { readonly name: FileCall; readonly args: readonly unknown[] }
   | { readonly file: number; readonly at: number; readonly bytes: Uint8Array };
 
 type FileCall = 'openSync' | 'closeSync' | 'renameSync' | 'fsyncSync';
 
-type Answer =
+type ThreadReply =
   | { readonly value: unknown }
   | { readonly error: { readonly code: string | undefined; readonly message: string } };
 
-interface Call {
+interface WriteCall {
   readonly file: number;
   readonly at: number;
   /** How many bytes of the shared memory to write. 0: there is a message. */
   readonly bytes: number;
-  readonly message: Message | undefined;
+  readonly message: ThreadRequest | undefined;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -67,12 +67,12 @@ class LogThread implements LogFiles {
   readonly #words: Int32Array;
   readonly #numbers: Float64Array;
   readonly #memory: Uint8Array;
-  readonly #waiting: Call[] = [];
-  #current: Call | undefined;
+  readonly #waiting: WriteCall[] = [];
+  #current: WriteCall | undefined;
   #fault: unknown;
 
   static async start(): Promise<LogThread> {
-    const shared: Shared = {
+    const shared: SharedMemory = {
       control: new SharedArrayBuffer(CONTROL_BYTES),
       memory: new SharedArrayBuffer(MEMORY_BYTES),
       syncs: process.platform !== 'linux',
@@ -95,12 +95,12 @@ class LogThread implements LogFiles {
     return new LogThread(worker, shared);
   }
 
-  private constructor(worker: Worker, { control, memory }: Shared) {
+  private constructor(worker: Worker, { control, memory }: SharedMemory) {
     this.#worker = worker;
     this.#words = new Int32Array(control, 0, 3);
     this.#numbers = new Float64Array(control, 16, 2);
     this.#memory = new Uint8Array(memory);
-    worker.on('message', (answer: Answer | undefined) => this.#answered(answer));
+    worker.on('message', (answer: ThreadReply | undefined) => this.#answered(answer));
     worker.on('error', (error) => this.#ended(error));
     worker.on('exit', () => this.#ended(new Error('the thread that writes the log has ended')));
     // It must not keep the process alive while there is nothing to write.
@@ -152,7 +152,7 @@ class LogThread implements LogFiles {
     return this.#add({ file: 0, at: 0, bytes: 0, message: { name, args } });
   }
 
-  #add(call: Omit<Call, 'resolve' | 'reject'>): Promise<unknown> {
+  #add(call: Omit<WriteCall, 'resolve' | 'reject'>): Promise<unknown> {
     if (this.#fault !== undefined) return Promise.reject(this.#fault);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...call, resolve, reject });
@@ -176,7 +176,7 @@ class LogThread implements LogFiles {
     Atomics.notify(this.#words, 0);
   }
 
-  #answered(answer: Answer | undefined): void {
+  #answered(answer: ThreadReply | undefined): void {
     const call = this.#current;
     if (answer === undefined || 'value' in answer) call?.resolve(answer?.value);
     else call?.reject(Object.assign(new Error(answer.error.message), answer.error));
@@ -194,7 +194,7 @@ class LogThread implements LogFiles {
 /** What the thread runs. It is sent there as text, so it must not use anything of this file. */
 function runThread(fs: typeof NodeFs, threads: typeof NodeThreads): void {
   const { parentPort, receiveMessageOnPort, workerData } = threads;
-  const { control, memory, syncs } = workerData as Shared;
+  const { control, memory, syncs } = workerData as SharedMemory;
   const words = new Int32Array(control, 0, 3);
   const numbers = new Float64Array(control, 16, 2);
   const own = new Uint8Array(memory);
@@ -204,11 +204,11 @@ function runThread(fs: typeof NodeFs, threads: typeof NodeThreads): void {
     // and the wake-up ends the wait for the next one too soon.
     while (Atomics.load(words, 0) === calls) Atomics.wait(words, 0, calls);
     const startedMs = performance.now();
-    let answer: Answer | undefined;
+    let answer: ThreadReply | undefined;
     try {
       let [file = 0, bytes = 0] = [words[1], words[2]];
       let [at = 0, source] = [numbers[0], own];
-      const message: Message | undefined =
+      const message: ThreadRequest | undefined =
         bytes > 0 || parentPort === null ? undefined : receiveMessageOnPort(parentPort)?.message;
       if (message !== undefined && 'name' in message) {
         const call = fs[message.name] as (...args: readonly unknown[]) => unknown;

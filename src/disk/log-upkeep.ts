@@ -4,7 +4,7 @@
 import type { LogStoreHealth } from '../contracts/index.ts';
 import type { DiskSystem, FolderLock } from './system.ts';
 
-export interface UpkeepParts<Mark> {
+export interface LogUpkeepParts<Mark> {
   /** Writes to the vote file how much of the log is durable. */
   readonly record: (mark: Mark) => Promise<void>;
   readonly clock: DiskSystem['clock'];
@@ -18,14 +18,14 @@ const MARK_EVERY_MS = 1000;
 const LOOK_EVERY_MS = 200;
 
 export class LogUpkeep<Mark> {
-  readonly #parts: UpkeepParts<Mark>;
+  readonly #parts: LogUpkeepParts<Mark>;
   readonly #failed: (cause: unknown) => void;
   #mark: Mark | undefined;
   #cancel: (() => void) | undefined;
   #lookAtMs = Number.NEGATIVE_INFINITY;
   readonly #health: { freeBytes?: number; lastSyncMs?: number } = {};
 
-  constructor(parts: UpkeepParts<Mark>, failed: (cause: unknown) => void) {
+  constructor(parts: LogUpkeepParts<Mark>, failed: (cause: unknown) => void) {
     this.#parts = parts;
     this.#failed = failed;
   }

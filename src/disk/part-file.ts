@@ -18,7 +18,7 @@ export const SAVING = '.saving';
 const RECEIVING = '.part';
 
 /** An open file, and how many bytes of the content it certainly contains. */
-interface Begun {
+interface OpenPart {
   readonly file: OpenFile;
   readonly stored: number;
 }
@@ -49,7 +49,7 @@ export class PartFile {
     const own = snapshot.id + RECEIVING;
     const path = join(folder, own);
     try {
-      let begun: Begun | undefined;
+      let begun: OpenPart | undefined;
       for (const name of await files.list(folder)) {
         if (name === own) begun = await resume(place, path, snapshot);
         else if (name.endsWith(RECEIVING)) await files.remove(join(folder, name));
@@ -65,7 +65,7 @@ export class PartFile {
     place: SnapshotPlace,
     path: string,
     snapshot: StoredSnapshot,
-    { file, stored }: Begun,
+    { file, stored }: OpenPart,
   ) {
     this.snapshot = snapshot;
     this.#place = place;
@@ -152,7 +152,7 @@ async function resume(
   place: SnapshotPlace,
   path: string,
   snapshot: StoredSnapshot,
-): Promise<Begun | undefined> {
+): Promise<OpenPart | undefined> {
   const file = await place.files.open(path, 'write');
   const stored = await findStored(file, path, snapshot, place).catch(() => 0);
   if (stored > 0) return { file, stored };

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 
-export interface Ended {
+export interface ProgramExit {
   /** Null if a signal ended the program. */
   readonly status: number | null;
   readonly output: string;
@@ -22,7 +22,7 @@ export async function runProgram(
   name: string,
   args: readonly string[],
   file: number | 'ignore' = 'ignore',
-): Promise<Ended | undefined> {
+): Promise<ProgramExit | undefined> {
   try {
     // The current folder may have been removed.
     const child = spawn(name, args, { cwd: '/', stdio: ['ignore', 'pipe', 'pipe', file] });

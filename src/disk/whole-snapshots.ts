@@ -9,7 +9,7 @@ import { type OpenSnapshot, openSnapshot, type SnapshotPlace } from './snapshot-
 
 const NAME = /^([a-z0-9-]{1,120})\.snapshot$/;
 
-interface Found {
+interface FoundSnapshot {
   readonly id: string;
   /** The snapshot, or the error if its file is damaged. */
   readonly snapshot: StoredSnapshot | CoxswainError;
@@ -19,7 +19,7 @@ interface Found {
 export class WholeSnapshots {
   readonly #place: SnapshotPlace;
   /** By id, in the order of their completion. */
-  readonly #found: Map<string, Found['snapshot']>;
+  readonly #found: Map<string, FoundSnapshot['snapshot']>;
   #arrivals: number;
 
   /**
@@ -30,7 +30,7 @@ export class WholeSnapshots {
     const { files, folder } = place;
     try {
       await files.makeFolder(folder);
-      const found: Found[] = [];
+      const found: FoundSnapshot[] = [];
       for (const name of await files.list(folder)) {
         const id = NAME.exec(name)?.[1];
         if (id !== undefined) found.push(await find(place, id));
@@ -44,7 +44,7 @@ export class WholeSnapshots {
     }
   }
 
-  private constructor(place: SnapshotPlace, found: readonly Found[]) {
+  private constructor(place: SnapshotPlace, found: readonly FoundSnapshot[]) {
     const inOrder = found.toSorted((one, other) => one.arrival - other.arrival);
     this.#place = place;
     this.#found = new Map(inOrder.map(({ id, snapshot }) => [id, snapshot]));
@@ -107,7 +107,7 @@ export class WholeSnapshots {
   }
 }
 
-async function find(place: SnapshotPlace, id: string): Promise<Found> {
+async function find(place: SnapshotPlace, id: string): Promise<FoundSnapshot> {
   try {
     const { file, head } = await openSnapshot(place, nameOf(id), id);
     await file.close();

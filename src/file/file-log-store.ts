@@ -11,7 +11,6 @@ import type {
   TermRun,
 } from '../contracts/index.ts';
 import {
-  type Change,
   checkBase,
   checkRange,
   closeAll,
@@ -21,19 +20,20 @@ import {
   type LogFiles,
   LogGuard,
   LogMap,
+  type LogMapChange,
   LogUpkeep,
   recordVote,
 } from '../disk/index.ts';
 import { sectionOf } from '../formats/index.ts';
 import { type LogFolder, loadLog } from './load-log.ts';
-import { isNear, type Place } from './place.ts';
 import { readSegment } from './read-segment.ts';
-import { type Link, recordBytes, writeRecord } from './record.ts';
+import { type ChainLink, recordBytes, writeRecord } from './record.ts';
+import { isNear, type RecordLocation } from './record-location.ts';
 import { Segments } from './segments.ts';
-import type { DurableMark, VoteFile } from './vote-file.ts';
+import type { DurableRecord, FileVoteSlots } from './vote-file.ts';
 
 export interface FileLogParts extends LogFolder {
-  readonly voteFile: VoteFile;
+  readonly voteFile: FileVoteSlots;
   readonly logFiles: LogFiles;
   readonly clock: DiskSystem['clock'];
   /** The lock of the folder that contains all of this. It is released last. */
@@ -43,7 +43,7 @@ export interface FileLogParts extends LogFolder {
 }
 
 /** What the next record has to know about the last one. */
-interface Tail extends Link {
+interface LastRecord extends ChainLink {
   readonly hardState: HardState;
   readonly meta: Uint8Array | undefined;
 }
@@ -52,10 +52,10 @@ export class FileLogStore implements LogStore {
   readonly supports: LogStoreSupports = { durable: true, repair: false };
   readonly #parts: FileLogParts;
   readonly #segments: Segments;
-  readonly #upkeep: LogUpkeep<DurableMark>;
+  readonly #upkeep: LogUpkeep<DurableRecord>;
   readonly #guard = new LogGuard();
-  #map: LogMap<Place> = new LogMap();
-  #tail: Tail = {
+  #map: LogMap<RecordLocation> = new LogMap();
+  #tail: LastRecord = {
     hardState: { term: 0, votedFor: undefined, commit: 0 },
     meta: undefined,
     sequence: 0,
@@ -158,12 +158,12 @@ export class FileLogStore implements LogStore {
   }
 
   /** What is durable now. */
-  #mark(): DurableMark {
+  #mark(): DurableRecord {
     const { checksum, sequence } = this.#tail;
     return { seed: this.#segments.current.seed, sequence, checksum, last: this.#map.last };
   }
 
-  #termBefore({ base, from }: Change): number {
+  #termBefore({ base, from }: LogMapChange): number {
     return from - 1 <= base.index ? base.term : this.#map.termAt(from - 1);
   }
 

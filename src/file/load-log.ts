@@ -13,18 +13,18 @@ import {
 import { CoxswainError } from '../errors.ts';
 import { summarizeSection } from '../formats/index.ts';
 import type { Checksum } from '../lib/checksum.ts';
-import { isNear, type Place } from './place.ts';
-import type { Link, LogRecord } from './record.ts';
+import type { ChainLink, LogRecord } from './record.ts';
+import { isNear, type RecordLocation } from './record-location.ts';
 import { type RecoveredSegment, recoverLog, type SegmentFile } from './recover-log.ts';
 import type { SegmentHeader } from './segment.ts';
-import type { VoteFile } from './vote-file.ts';
+import type { FileVoteSlots } from './vote-file.ts';
 
-export interface LoadedLog {
+export interface LoadedFileLog {
   readonly stored: StoredLog;
-  readonly map: LogMap<Place>;
+  readonly map: LogMap<RecordLocation>;
   readonly segments: readonly RecoveredSegment[];
   /** The last record. */
-  readonly last: Link;
+  readonly last: ChainLink;
 }
 
 export interface LogFolder {
@@ -41,7 +41,7 @@ export function segmentName(number: number): string {
 }
 
 /** Rejects with ERR_STORE_CORRUPT, with what is wrong and what to do. */
-export async function loadLog(place: LogFolder, voteFile: VoteFile): Promise<LoadedLog> {
+export async function loadLog(place: LogFolder, voteFile: FileVoteSlots): Promise<LoadedFileLog> {
   const opened: OpenFile[] = [];
   try {
     return await replay(await openSegments(place, opened), voteFile, place.checksum);
@@ -70,10 +70,10 @@ async function openSegments(
 
 async function replay(
   files: readonly SegmentFile[],
-  { isEmpty, record: known }: VoteFile,
+  { isEmpty, record: known }: FileVoteSlots,
   checksum: Checksum,
-): Promise<LoadedLog> {
-  const entries = new LogReplay<Place>();
+): Promise<LoadedFileLog> {
+  const entries = new LogReplay<RecordLocation>();
   let [newest, meta]: [LogRecord | undefined, Uint8Array | undefined] = [undefined, undefined];
   const { last, segments } = await recoverLog(
     files,
@@ -96,7 +96,7 @@ async function replay(
 }
 
 function addRecord(
-  entries: LogReplay<Place>,
+  entries: LogReplay<RecordLocation>,
   { base, count, entries: section, from }: LogRecord,
   { number: segment }: SegmentHeader,
   at: number,

@@ -5,8 +5,8 @@ import type { Span } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { readSection } from '../formats/index.ts';
 import { type LogFolder, segmentName } from './load-log.ts';
-import type { Place } from './place.ts';
 import { readRecord } from './record.ts';
+import type { RecordLocation } from './record-location.ts';
 
 /** How much is read at first, and the most at a time, unless a record is longer. */
 const MIN_BYTES = 128 * 1024;
@@ -18,7 +18,7 @@ const MAX_BYTES = 2 * 1024 * 1024;
  */
 export async function readSegment(
   { checksum, files, folder }: LogFolder,
-  { from, place, until }: Span<Place>,
+  { from, place, until }: Span<RecordLocation>,
   seed: bigint,
   maxBytes: number,
   isFirst: boolean,

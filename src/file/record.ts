@@ -18,7 +18,7 @@ import type { Checksum } from '../lib/checksum.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 
 /** A place in the chain of records. */
-export interface Link {
+export interface ChainLink {
   /** The number of the record in this store, from 1. 0: there is none. */
   readonly sequence: number;
   readonly checksum: bigint;

@@ -2,7 +2,7 @@
 // are damaged. It never guesses, and changes nothing.
 import { CoxswainError } from '../errors.ts';
 import type { Checksum } from '../lib/checksum.ts';
-import type { Link, LogRecord } from './record.ts';
+import type { ChainLink, LogRecord } from './record.ts';
 import {
   decodeHeader,
   findBeyond,
@@ -20,7 +20,7 @@ export interface SegmentFile {
 }
 
 /** What was written beside the log about the last record that is known to be durable. */
-export interface Mark extends Link {
+export interface RecoveryMark extends ChainLink {
   /** The seed of the segment that was the newest one. */
   readonly seed: bigint;
 }
@@ -36,18 +36,18 @@ export interface RecoveredSegment {
 
 export interface RecoveredLog {
   readonly segments: readonly RecoveredSegment[];
-  readonly last: Link;
+  readonly last: ChainLink;
 }
 
 /** Is called for each record, in order, with its segment and its place there. */
-export type Visit = (record: LogRecord, segment: SegmentHeader, at: number) => void;
+export type RecordVisitor = (record: LogRecord, segment: SegmentHeader, at: number) => void;
 
-interface Found {
+interface FoundSegment {
   readonly file: SegmentFile;
   readonly header: SegmentHeader;
 }
 
-const NOTHING: Link = { sequence: 0, checksum: 0n };
+const NOTHING: ChainLink = { sequence: 0, checksum: 0n };
 /** How much is read at a time, unless a record is longer. In between, other work goes on. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
@@ -57,14 +57,14 @@ const WINDOW_BYTES = 4 * 1024 * 1024;
  */
 export async function recoverLog(
   files: readonly SegmentFile[],
-  mark: Mark | undefined,
+  mark: RecoveryMark | undefined,
   checksum: Checksum,
-  visit: Visit,
+  visit: RecordVisitor,
 ): Promise<RecoveredLog> {
   const found = await readHeaders(files, mark, checksum);
   const segments: RecoveredSegment[] = [];
   const marked = markChecker(mark);
-  let last: Link = NOTHING;
+  let last: ChainLink = NOTHING;
   for (const [at, { file, header }] of found.entries()) {
     const scan = new SegmentScan(file, header, checksum);
     const next = found[at + 1]?.header.before;
@@ -83,10 +83,10 @@ export async function recoverLog(
 
 async function readHeaders(
   files: readonly SegmentFile[],
-  mark: Mark | undefined,
+  mark: RecoveryMark | undefined,
   checksum: Checksum,
-): Promise<readonly Found[]> {
-  const found: Found[] = [];
+): Promise<readonly FoundSegment[]> {
+  const found: FoundSegment[] = [];
   for (const file of files) {
     const header = decodeHeader(await file.read(0, HEADER_BYTES), checksum);
     if (header !== undefined) {
@@ -112,7 +112,7 @@ function checkOrder(name: string, header: SegmentHeader, before: SegmentHeader |
  */
 async function hasRecords(
   { bytes, read }: SegmentFile,
-  mark: Mark | undefined,
+  mark: RecoveryMark | undefined,
   checksum: Checksum,
 ): Promise<boolean> {
   if (mark === undefined) return false;
@@ -122,7 +122,7 @@ async function hasRecords(
 
 /** Reads the records of one segment, a part of the file at a time. */
 class SegmentScan {
-  last: Link;
+  last: ChainLink;
   /** The last record is between these places. */
   lastAt: number = HEADER_BYTES;
   end: number = HEADER_BYTES;
@@ -185,9 +185,9 @@ function checkWhole(
 }
 
 /** Compares the records with the mark. */
-function markChecker(mark: Mark | undefined): {
-  check: (record: Link) => void;
-  end: (newest: RecoveredSegment | undefined, last: Link) => void;
+function markChecker(mark: RecoveryMark | undefined): {
+  check: (record: ChainLink) => void;
+  end: (newest: RecoveredSegment | undefined, last: ChainLink) => void;
 } {
   return {
     check: ({ checksum, sequence }) => {

@@ -3,7 +3,7 @@
 import { CoxswainError } from '../errors.ts';
 import { ByteReader, ByteWriter } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
-import { ALIGNMENT, type Link, type LogRecord, readRecord } from './record.ts';
+import { ALIGNMENT, type ChainLink, type LogRecord, readRecord } from './record.ts';
 
 export interface SegmentHeader {
   /** A random number of the folder, so that a file from another one is recognised. */
@@ -13,7 +13,7 @@ export interface SegmentHeader {
   /** A random number, with which the checksums of its records begin. */
   readonly seed: bigint;
   /** The last record of the segment before, and the place behind it. */
-  readonly before: Link & { readonly end: number };
+  readonly before: ChainLink & { readonly end: number };
 }
 
 /** A block of the disk, so that a record never shares one with the header. */
@@ -66,7 +66,7 @@ export interface RecordScan {
   readonly bytes: Uint8Array;
   readonly seed: bigint;
   /** The record before the first one. */
-  readonly last: Link;
+  readonly last: ChainLink;
   /** The number of the last record to read. */
   readonly until: number;
 }

@@ -11,8 +11,8 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { Files, LogFile, LogFiles } from '../disk/index.ts';
 import { type LogFolder, segmentName } from './load-log.ts';
-import type { Place } from './place.ts';
-import type { Link } from './record.ts';
+import type { ChainLink } from './record.ts';
+import type { RecordLocation } from './record-location.ts';
 import type { RecoveredSegment } from './recover-log.ts';
 import { encodeHeader, HEADER_BYTES, type SegmentHeader } from './segment.ts';
 
@@ -27,7 +27,7 @@ interface Known {
   readonly seed: bigint;
 }
 
-interface Current extends Known {
+interface OpenSegment extends Known {
   readonly file: LogFile;
   /** The length up to which it was filled with zeros. */
   readonly room: number;
@@ -51,7 +51,7 @@ export class Segments {
   #known: Known[] = [];
   /** Segments that are still to be removed, the oldest first. */
   readonly #unneeded: number[] = [];
-  #current: Current | undefined;
+  #current: OpenSegment | undefined;
   /** The newest segment of earlier processes, until this one has continued it or begun another. */
   #before: RecoveredSegment | undefined;
   /** The length of the spare file. Undefined while there is none. */
@@ -105,7 +105,7 @@ export class Segments {
   }
 
   /** Finds room for a record of this length after `last`: in the segment found, or a new one. */
-  async begin(last: Link, bytes: number): Promise<void> {
+  async begin(last: ChainLink, bytes: number): Promise<void> {
     const found = this.#before;
     if (found !== undefined) await this.#storeLast(found);
     this.#before = undefined;
@@ -177,7 +177,7 @@ export class Segments {
   }
 
   /** Adds a record. It is durable when the promise resolves. */
-  async write(record: Uint8Array): Promise<Place> {
+  async write(record: Uint8Array): Promise<RecordLocation> {
     const current = this.#open();
     const at = current.end;
     await current.file.write(at, record);
@@ -227,7 +227,7 @@ export class Segments {
     await files.syncFolder(folder);
   }
 
-  #open(): Current {
+  #open(): OpenSegment {
     if (this.#current === undefined) throw new Error('no segment was begun');
     return this.#current;
   }

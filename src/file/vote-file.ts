@@ -5,12 +5,12 @@ import type { HardState, LogPosition } from '../contracts/index.ts';
 import { SlotFile, type SlotFormat, type SlotPlace } from '../disk/index.ts';
 import { ByteWriter } from '../lib/bytes.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
-import type { Mark } from './recover-log.ts';
+import type { RecoveryMark } from './recover-log.ts';
 
-export interface VoteRecord {
+export interface FileVoteRecord {
   readonly vote: Pick<HardState, 'term' | 'votedFor'>;
   /** Undefined until the first segment exists. */
-  readonly mark: DurableMark | undefined;
+  readonly mark: DurableRecord | undefined;
   /**
    * How far the log once went, if damaged entries were removed from it. Nothing removes any at
    * present, so this is index 0.
@@ -18,12 +18,12 @@ export interface VoteRecord {
   readonly reached: LogPosition;
 }
 
-export interface DurableMark extends Mark {
+export interface DurableRecord extends RecoveryMark {
   /** The last entry at that time. */
   readonly last: LogPosition;
 }
 
-export type VoteFile = SlotFile<VoteRecord>;
+export type FileVoteSlots = SlotFile<FileVoteRecord>;
 
 const NOWHERE: LogPosition = { index: 0, term: 0 };
 
@@ -31,7 +31,7 @@ const NOWHERE: LogPosition = { index: 0, term: 0 };
  * Term u53 · vote · seed u64, which is 0 without a mark · sequence u53 · checksum u64 · last,
  * reached: index, term u53.
  */
-const FORMAT: SlotFormat<VoteRecord> = {
+const FORMAT: SlotFormat<FileVoteRecord> = {
   version: 2,
   initial: { vote: { term: 0, votedFor: undefined }, mark: undefined, reached: NOWHERE },
   encode: ({ mark, reached, vote }) => {
@@ -63,6 +63,6 @@ const FORMAT: SlotFormat<VoteRecord> = {
       : 'A newer release wrote this folder: open it with that release',
 };
 
-export function openVoteFile(place: Omit<SlotPlace, 'name'>): Promise<VoteFile> {
+export function openVoteFile(place: Omit<SlotPlace, 'name'>): Promise<FileVoteSlots> {
   return SlotFile.open({ ...place, name: 'vote' }, FORMAT);
 }

@@ -24,7 +24,7 @@ const KEPT_BYTES = 4 * 8 + 1 + 4;
  * long ones are views, as the bytes of a result never change.
  */
 export function encodeSessions(sessions: Sessions): Uint8Array[] {
-  const out = new Chunks();
+  const out = new ChunkWriter();
   const writer = out.room(TABLE_BYTES);
   writer.u8(FORMAT);
   writeFloat(writer, sessions.calmUntilMs);
@@ -110,7 +110,7 @@ function readFloat(reader: ByteReader): number {
 }
 
 /** Blocks of equal size that are filled one after another. */
-class Chunks {
+class ChunkWriter {
   readonly #done: Uint8Array[] = [];
   #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES);
   #writer: ByteWriter = new ByteWriter(this.#chunk);

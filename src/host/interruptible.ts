@@ -3,7 +3,7 @@
 import { whenAborted } from './when-aborted.ts';
 
 type Generator<T> = AsyncGenerator<T, void, undefined>;
-type Step<T> = ReturnType<Generator<T>['next']>;
+type GeneratorStep<T> = ReturnType<Generator<T>['next']>;
 
 /** `interrupt` must end whatever `generator` waits for. After that the generator ends. */
 export class Interruptible<T> implements AsyncGenerator<T, void, undefined> {
@@ -16,7 +16,7 @@ export class Interruptible<T> implements AsyncGenerator<T, void, undefined> {
     this.#interrupt = interrupt;
   }
 
-  next(): Step<T> {
+  next(): GeneratorStep<T> {
     return this.#generator.next().catch((error: unknown) => {
       // The caller has ended the generator, so the error of the interrupted wait is of no interest.
       if (this.#isOver) return { done: true, value: undefined };
@@ -24,12 +24,12 @@ export class Interruptible<T> implements AsyncGenerator<T, void, undefined> {
     });
   }
 
-  return(): Step<T> {
+  return(): GeneratorStep<T> {
     this.#end();
     return this.#generator.return();
   }
 
-  throw(error: unknown): Step<T> {
+  throw(error: unknown): GeneratorStep<T> {
     this.#end();
     return this.#generator.throw(error);
   }

@@ -1,7 +1,7 @@
 // What has happened lately, in twenty parts of equal length. The oldest part is forgotten as a
 // whole, so the memory that it takes does not depend on how much happens.
 
-interface Part<T> {
+interface WindowBucket<T> {
   readonly number: number;
   readonly value: T;
 }
@@ -11,7 +11,7 @@ const PARTS = 20;
 export class TimeWindow<T> {
   readonly #partMs: number;
   readonly #create: () => T;
-  #parts: readonly Part<T>[] = [];
+  #parts: readonly WindowBucket<T>[] = [];
 
   /** `create` makes an empty part. */
   constructor(windowMs: number, create: () => T) {
@@ -34,7 +34,7 @@ export class TimeWindow<T> {
     return this.#since(Math.floor(nowMs / this.#partMs)).map(({ value }) => value);
   }
 
-  #since(number: number): readonly Part<T>[] {
+  #since(number: number): readonly WindowBucket<T>[] {
     return this.#parts.filter((part) => part.number > number - PARTS);
   }
 }

@@ -49,7 +49,7 @@ export type {
 } from './commands/commands.ts';
 export { contentChecksum } from './commands/content-checksum.ts';
 export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
-export { closeCommand, receivedWrite } from './commands/taken-versions.ts';
+export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
 export type { ClosingListener } from './machine/closing-listeners.ts';
 export type { GrantWake } from './machine/grant-waiters.ts';
 export { KvMachine } from './machine/kv-machine.ts';

@@ -48,13 +48,13 @@ function findDamage(table: Buffer): number | undefined {
   return undefined;
 }
 
-interface Place {
+interface BlockHandle {
   readonly from: number;
   /** Includes the trailer. */
   readonly until: number;
 }
 
-function nextPlace(numbers: Varints): Place {
+function nextPlace(numbers: Varints): BlockHandle {
   const from = numbers.next();
   return { from, until: from + numbers.next() + TRAILER_BYTES };
 }

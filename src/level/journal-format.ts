@@ -45,14 +45,14 @@ export function readJournal(bytes: Buffer): Journal {
   return { records, end: parts.length === 0 ? bytes.length : end, wrongAt: bytes.length };
 }
 
-interface Piece {
+interface JournalFragment {
   readonly kind: number;
   readonly content: Buffer;
   readonly until: number;
 }
 
 /** Undefined if there is no sound piece. */
-function readPiece(bytes: Buffer, at: number): Piece | undefined {
+function readPiece(bytes: Buffer, at: number): JournalFragment | undefined {
   const from = at + HEAD_BYTES;
   if (from > bytes.length) return undefined;
   const until = from + bytes.readUInt16LE(at + 4);

@@ -23,10 +23,10 @@ interface Last {
   /** LevelDB's number for its last change. */
   readonly sequence: number;
   /** The last block of a member's log up to there. */
-  readonly block: Block | undefined;
+  readonly block: JournalBlock | undefined;
 }
 
-interface Block {
+interface JournalBlock {
   readonly sequence: number;
   /** The checksum of the member's identity, which tells whose log it is. */
   readonly owner: bigint;
@@ -80,7 +80,7 @@ function isLater(content: Buffer, distance: number, last: Last): boolean {
 }
 
 /** Undefined if the record is not a block of a log, or too much of it is missing. */
-function blockOf(record: Buffer): Block | undefined {
+function blockOf(record: Buffer): JournalBlock | undefined {
   if (record[HEAD_BYTES] !== VALUE) return undefined;
   const fields = new Varints(record, HEAD_BYTES + 1);
   const keyBytes = fields.next();

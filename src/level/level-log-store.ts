@@ -28,11 +28,11 @@ import type { Checksum } from '../lib/checksum.ts';
 import { loadLog } from './load-log.ts';
 import { BlockEncoder, type BlockHead, decodeBlock, entriesOf } from './log-block.ts';
 import { blockKey, META_KEY, sequenceOf } from './log-keys.ts';
-import type { DurableMark, VoteFile } from './vote-file.ts';
+import type { DurableBlock, LevelVoteSlots } from './vote-file.ts';
 
 export interface LevelLogParts {
   readonly database: Database;
-  readonly voteFile: VoteFile;
+  readonly voteFile: LevelVoteSlots;
   readonly checksum: Checksum;
   readonly clock: System['clock'];
   /** The lock of the folder that contains all of this. It is released last. */
@@ -42,7 +42,7 @@ export interface LevelLogParts {
 }
 
 /** What the next block has to know about the last one. */
-type Tail = Pick<BlockHead, 'hardState' | 'meta' | 'sequence'> & { readonly checksum: bigint };
+type LastBlock = Pick<BlockHead, 'hardState' | 'meta' | 'sequence'> & { readonly checksum: bigint };
 
 /**
  * How many blocks to remove at a time: more than a write adds, and too few to delay the next one.
@@ -58,10 +58,10 @@ export class LevelLogStore implements LogStore {
   readonly supports: LogStoreSupports = { durable: true, repair: false };
   readonly #parts: LevelLogParts;
   readonly #encoder: BlockEncoder;
-  readonly #upkeep: LogUpkeep<DurableMark>;
+  readonly #upkeep: LogUpkeep<DurableBlock>;
   readonly #guard = new LogGuard();
   #map: LogMap<number> = new LogMap();
-  #tail: Tail = { hardState: { term: 0, votedFor: undefined, commit: 0 }, ...NOTHING };
+  #tail: LastBlock = { hardState: { term: 0, votedFor: undefined, commit: 0 }, ...NOTHING };
   /** The first block that is still needed. */
   #oldest = 1;
   /** All blocks before this one were removed. 0: an earlier process may have left some. */
@@ -73,7 +73,7 @@ export class LevelLogStore implements LogStore {
   constructor(parts: LevelLogParts) {
     this.#parts = parts;
     this.#encoder = new BlockEncoder(parts.checksum);
-    const record = (mark: DurableMark) => parts.voteFile.write({ mark });
+    const record = (mark: DurableBlock) => parts.voteFile.write({ mark });
     const failed = (cause: unknown) => void this.#guard.fail('mark the log', cause);
     this.#upkeep = new LogUpkeep({ ...parts, record }, failed);
   }

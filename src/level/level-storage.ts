@@ -14,7 +14,7 @@ import { checkKnown, checkObject } from '../host/index.ts';
 import { loadChecksum } from '../lib/checksum.ts';
 import { LevelLogStore } from './level-log-store.ts';
 import { nodeSystem } from './node-system.ts';
-import { openVoteFile, type VoteFile } from './vote-file.ts';
+import { type LevelVoteSlots, openVoteFile } from './vote-file.ts';
 
 export interface LevelStorageOptions {
   /**
@@ -69,7 +69,7 @@ async function openStores(folder: string, system: System): Promise<Stores> {
  * Remembers that LevelDB has dropped entries. It reports that only once or twice, but they stay
  * missing.
  */
-async function recordDamage({ dropped }: Database, voteFile: VoteFile): Promise<void> {
+async function recordDamage({ dropped }: Database, voteFile: LevelVoteSlots): Promise<void> {
   if (dropped === undefined || voteFile.record.damage !== '') return;
   await voteFile.write({ damage: dropped });
 }

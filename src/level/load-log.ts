@@ -6,9 +6,9 @@ import { CoxswainError } from '../errors.ts';
 import type { Checksum } from '../lib/checksum.ts';
 import { decodeBlock, type LogBlock } from './log-block.ts';
 import { ALL_BLOCKS, blockKey, META_KEY, NEWER_FORMATS, sequenceOf } from './log-keys.ts';
-import type { VoteFile, VoteRecord } from './vote-file.ts';
+import type { LevelVoteRecord, LevelVoteSlots } from './vote-file.ts';
 
-export interface LoadedLog {
+export interface LoadedLevelLog {
   readonly stored: StoredLog;
   readonly map: LogMap<number>;
   /** The last block. Undefined in a new store. */
@@ -18,9 +18,9 @@ export interface LoadedLog {
 /** Rejects with ERR_STORE_CORRUPT, with what is wrong and what to do. */
 export async function loadLog(
   database: Database,
-  file: VoteFile,
+  file: LevelVoteSlots,
   checksum: Checksum,
-): Promise<LoadedLog> {
+): Promise<LoadedLevelLog> {
   if ((await database.last(...NEWER_FORMATS)) !== undefined) {
     const text = 'a newer release of coxswain wrote this log: open it with that release';
     throw new CoxswainError('ERR_STORE_FORMAT', text);
@@ -49,7 +49,7 @@ export async function loadLog(
 async function replayBlocks(
   database: Database,
   newest: LogBlock,
-  { mark }: VoteRecord,
+  { mark }: LevelVoteRecord,
   checksum: Checksum,
 ): Promise<LogReplay<number>> {
   if (mark.sequence > newest.sequence) {

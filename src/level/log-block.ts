@@ -6,7 +6,7 @@
 // place is always noticed. A truncation removes nothing, because the later block counts. Compaction
 // removes the oldest blocks.
 import type { EntryKind, HardState, LogEntry, LogPosition } from '../contracts/index.ts';
-import type { EntryRun } from '../disk/index.ts';
+import type { ReplayedRun } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { ByteReader, ByteWriter } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
@@ -33,7 +33,7 @@ export interface BlockHead {
 /** A decoded block. The bodies of its entries are still in one piece. */
 export interface LogBlock extends BlockHead {
   readonly checksum: bigint;
-  readonly runs: readonly EntryRun[];
+  readonly runs: readonly ReplayedRun[];
   /** The lengths of the bodies, in bytes. */
   readonly sizes: readonly number[];
   readonly bodies: Uint8Array;
@@ -42,7 +42,7 @@ export interface LogBlock extends BlockHead {
 export interface EncodedBlock {
   readonly bytes: Uint8Array;
   readonly checksum: bigint;
-  readonly runs: readonly EntryRun[];
+  readonly runs: readonly ReplayedRun[];
 }
 
 /** checksum · sequence, oldest · previous · base · term, commit · meta · from · two counts. */
@@ -137,7 +137,7 @@ export function entriesOf(
 
 function bytesOf(
   { hardState }: BlockHead,
-  runs: readonly EntryRun[],
+  runs: readonly ReplayedRun[],
   entries: readonly LogEntry[],
 ): number {
   let bytes = HEAD_BYTES + textBytes(hardState.votedFor ?? '') + 4 * entries.length;
@@ -170,7 +170,7 @@ function readHead(reader: ByteReader): BlockHead {
 }
 
 function readEntries(reader: ByteReader): Pick<LogBlock, 'bodies' | 'runs' | 'sizes'> {
-  const runs: EntryRun[] = [];
+  const runs: ReplayedRun[] = [];
   let total = 0;
   for (let left = reader.count(4 + 2 * 8 + 1); left > 0; left--) {
     const [count, term, timeMs] = [reader.u32(), reader.u53(), reader.u53()];
@@ -185,8 +185,8 @@ function readEntries(reader: ByteReader): Pick<LogBlock, 'bodies' | 'runs' | 'si
   return { runs, sizes, bodies };
 }
 
-function runsOf(entries: readonly LogEntry[]): EntryRun[] {
-  const runs: { -readonly [key in keyof EntryRun]: EntryRun[key] }[] = [];
+function runsOf(entries: readonly LogEntry[]): ReplayedRun[] {
+  const runs: { -readonly [key in keyof ReplayedRun]: ReplayedRun[key] }[] = [];
   for (const { index: from, kind, term, timeMs } of entries) {
     const run = runs.at(-1);
     if (run?.term === term && run.timeMs === timeMs && run.kind === kind) run.count++;

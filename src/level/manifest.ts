@@ -39,9 +39,9 @@ export async function readManifest(folder: string): Promise<Manifest> {
   const name = /^(MANIFEST-\d+)\n$/.exec(current?.toString('latin1') ?? '')?.[1] ?? '';
   const path = join(folder, name);
   const bytes = name === '' ? undefined : await readIfThere(path);
-  if (bytes === undefined) return new Changes();
+  if (bytes === undefined) return new ManifestEdits();
   const journal = readJournal(bytes);
-  const changes = new Changes();
+  const changes = new ManifestEdits();
   for (const record of journal.records) changes.add(record);
   if (journal.end === bytes.length) return changes;
   await checkUnfinished(folder, bytes, journal, changes);
@@ -49,7 +49,7 @@ export async function readManifest(folder: string): Promise<Manifest> {
   return changes;
 }
 
-class Changes implements Manifest {
+class ManifestEdits implements Manifest {
   readonly tables = new Map<number, number>();
   journalsFrom = 0;
   olderJournal = 0;
@@ -93,10 +93,10 @@ async function checkUnfinished(
   folder: string,
   bytes: Buffer,
   journal: Journal,
-  { journalsFrom, next }: Changes,
+  { journalsFrom, next }: ManifestEdits,
 ): Promise<void> {
   const isLater = (content: Buffer): boolean => {
-    const change = new Changes();
+    const change = new ManifestEdits();
     change.add(content);
     return change.next >= next;
   };

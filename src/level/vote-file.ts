@@ -11,25 +11,25 @@ import type { Checksum } from '../lib/checksum.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 
 /** The last block of the log that is known to be durable. Sequence 0: there is none. */
-export interface DurableMark {
+export interface DurableBlock {
   readonly sequence: number;
   readonly checksum: bigint;
 }
 
-export interface VoteRecord {
+export interface LevelVoteRecord {
   readonly vote: Pick<HardState, 'term' | 'votedFor'>;
-  readonly mark: DurableMark;
+  readonly mark: DurableBlock;
   /** LevelDB's message about entries that it has dropped. Empty if there was none. */
   readonly damage: string;
 }
 
-export type VoteFile = SlotFile<VoteRecord>;
+export type LevelVoteSlots = SlotFile<LevelVoteRecord>;
 
 /** The longest message about damage, in characters. */
 const MAX_DAMAGE = 60;
 
 /** Term u53 · vote · mark u53 u64 · damage. */
-const FORMAT: SlotFormat<VoteRecord> = {
+const FORMAT: SlotFormat<LevelVoteRecord> = {
   version: 1,
   initial: {
     vote: { term: 0, votedFor: undefined },
@@ -59,6 +59,10 @@ const FORMAT: SlotFormat<VoteRecord> = {
       : 'A newer release wrote this folder: open it with that release',
 };
 
-export function openVoteFile(folder: string, files: Files, checksum: Checksum): Promise<VoteFile> {
+export function openVoteFile(
+  folder: string,
+  files: Files,
+  checksum: Checksum,
+): Promise<LevelVoteSlots> {
   return SlotFile.open({ folder, name: 'vote', files, checksum }, FORMAT);
 }

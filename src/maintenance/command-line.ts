@@ -51,7 +51,7 @@ export type Print = (text: string) => Promise<void>;
 type TextOption = 'from' | 'until' | 'limit' | 'to' | 'cluster' | 'id' | 'address';
 
 /** The options that were given. */
-type Given = { readonly [name in TextOption]?: string } & {
+type CommandLineOptions = { readonly [name in TextOption]?: string } & {
   readonly json?: boolean;
   readonly remove?: boolean;
 };
@@ -66,7 +66,7 @@ interface Command {
   readonly options: readonly TextOption[];
   /** It accepts `--remove`. */
   readonly removes?: true;
-  readonly run: (from: Source, given: Given, print: Print) => Promise<ExitCode>;
+  readonly run: (from: Source, given: CommandLineOptions, print: Print) => Promise<ExitCode>;
 }
 
 const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
@@ -137,14 +137,14 @@ function commandOf([group, name]: readonly string[]): Command {
 
 const damages: readonly ErrorCode[] = ['ERR_STORE_CORRUPT', 'ERR_STORE_FORMAT', 'ERR_STORE_FAILED'];
 
-function parse(command: Command, args: string[]): { folder: string; given: Given } {
+function parse(command: Command, args: string[]): { folder: string; given: CommandLineOptions } {
   const texts = command.options.map((name) => [name, { type: 'string' }] as const);
   const flag = { type: 'boolean' } as const;
   const flags = command.removes ? { json: flag, remove: flag } : { json: flag };
   const options = { ...Object.fromEntries(texts), ...flags };
   const { positionals, values } = parseOrExplain({ args, options, allowPositionals: true });
   const [folder, second] = positionals;
-  const given = values as Given;
+  const given = values as CommandLineOptions;
   if (folder === undefined) throw new UsageError(ONE_FOLDER);
   if (second === undefined) return { folder, given };
   const isTarget = command.options.includes('to') && given.to === undefined;
@@ -166,19 +166,31 @@ function parseOrExplain(config: ParseArgsConfig): ReturnType<typeof parseArgs> {
   }
 }
 
-async function runVerify({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
+async function runVerify(
+  { open }: Source,
+  given: CommandLineOptions,
+  print: Print,
+): Promise<ExitCode> {
   const found = await verify(open);
   await print(given.json ? json(found) : verificationText(found));
   return found.findings.length === 0 ? 0 : 1;
 }
 
-async function runStat({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
+async function runStat(
+  { open }: Source,
+  given: CommandLineOptions,
+  print: Print,
+): Promise<ExitCode> {
   const found = await stat(open);
   await print(given.json ? json(found) : summaryText(found));
   return 0;
 }
 
-async function runDump({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
+async function runDump(
+  { open }: Source,
+  given: CommandLineOptions,
+  print: Print,
+): Promise<ExitCode> {
   const range = (['from', 'until', 'limit'] as const).filter((name) => given[name] !== undefined);
   const wrong = range.find((name) => Number.isNaN(Number(given[name])));
   if (wrong !== undefined) throw new UsageError(`--${wrong} takes a number, not '${given[wrong]}'`);
@@ -189,7 +201,11 @@ async function runDump({ open }: Source, given: Given, print: Print): Promise<Ex
   return 0;
 }
 
-async function runBackup({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
+async function runBackup(
+  { open }: Source,
+  given: CommandLineOptions,
+  print: Print,
+): Promise<ExitCode> {
   const to = textOf(given, 'to');
   await backup(open, to);
   await print(
@@ -198,7 +214,11 @@ async function runBackup({ open }: Source, given: Given, print: Print): Promise<
   return 0;
 }
 
-async function runRecover({ open }: Source, given: Given, print: Print): Promise<ExitCode> {
+async function runRecover(
+  { open }: Source,
+  given: CommandLineOptions,
+  print: Print,
+): Promise<ExitCode> {
   const begin = {
     cluster: textOf(given, 'cluster'),
     id: textOf(given, 'id'),
@@ -209,14 +229,18 @@ async function runRecover({ open }: Source, given: Given, print: Print): Promise
   return 0;
 }
 
-async function runConvert({ path }: Source, given: Given, print: Print): Promise<ExitCode> {
+async function runConvert(
+  { path }: Source,
+  given: CommandLineOptions,
+  print: Print,
+): Promise<ExitCode> {
   const { remove = false } = given;
   const found = await convert(path, { remove });
   await print(given.json ? json(found) : conversionText(found, path, remove));
   return 0;
 }
 
-function textOf(given: Given, name: TextOption): string {
+function textOf(given: CommandLineOptions, name: TextOption): string {
   const text = given[name];
   if (text === undefined) throw new UsageError(`--${name} is missing`);
   return text;

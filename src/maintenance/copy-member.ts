@@ -20,7 +20,7 @@ export interface Original extends StoredMember {
 }
 
 /** What differs in the copy. */
-export interface Changes {
+export interface CopyChanges {
   readonly identity: StoreIdentity;
   readonly hardState: HardState;
   /** Changes the header of the snapshot. */
@@ -32,7 +32,7 @@ export interface Changes {
 export async function copyMember(
   from: OpenStorage,
   to: OpenTarget,
-  change: (original: Original) => Changes,
+  change: (original: Original) => CopyChanges,
 ): Promise<Original> {
   const source = await from();
   const findings = new Findings();
@@ -54,7 +54,7 @@ async function write(
   from: Storage,
   { log, snapshot }: Original,
   open: OpenStorage,
-  changes: Changes,
+  changes: CopyChanges,
 ): Promise<void> {
   const [there, to] = await openMember(open);
   try {

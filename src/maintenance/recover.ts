@@ -14,7 +14,7 @@ import {
   newIncarnation,
 } from '../formats/index.ts';
 import { checkKnown, checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
-import { type Changes, copyMember, type Original } from './copy-member.ts';
+import { type CopyChanges, copyMember, type Original } from './copy-member.ts';
 import { type MemberStore, sourceOf, targetOf } from './folder.ts';
 import { lastTimeOf } from './stored-member.ts';
 
@@ -73,7 +73,7 @@ export async function recover(
 }
 
 /** Changes the data as if there had never been another member. */
-function begin({ identity, log }: Original, { address, cluster, id }: RecoverOptions): Changes {
+function begin({ identity, log }: Original, { address, cluster, id }: RecoverOptions): CopyChanges {
   if (isSameCluster(joinerClusterId(cluster), identity.clusterId)) {
     const accepted = 'another name than that of the old cluster, whose members may come back';
     throw invalidOption('cluster', cluster, accepted);

@@ -71,7 +71,7 @@ async function checkEntries(
   findings: Findings,
 ): Promise<number> {
   let count = 0;
-  let before: Before = { ...base, timeMs: 0 };
+  let before: PreviousEntry = { ...base, timeMs: 0 };
   const unreadable = (index: number, cause: unknown): void => {
     findings.add(cause);
     before = { ...before, index };
@@ -90,9 +90,9 @@ async function checkEntries(
   return count;
 }
 
-type Before = Pick<LogEntry, 'index' | 'term' | 'timeMs'>;
+type PreviousEntry = Pick<LogEntry, 'index' | 'term' | 'timeMs'>;
 
-function checkEntry(entry: LogEntry, before: Before): void {
+function checkEntry(entry: LogEntry, before: PreviousEntry): void {
   const { index, kind, term, timeMs } = entry;
   if (index !== before.index + 1 || term < before.term || timeMs < before.timeMs) {
     const message = `${nameOf(entry)} must not follow ${nameOf(before)}`;
@@ -102,6 +102,6 @@ function checkEntry(entry: LogEntry, before: Before): void {
   readStored(kind, index, () => decodeBody(entry, rawCodec.command));
 }
 
-function nameOf({ index, term, timeMs }: Before): string {
+function nameOf({ index, term, timeMs }: PreviousEntry): string {
   return `entry ${index}@${term} with time ${timeMs} ms`;
 }

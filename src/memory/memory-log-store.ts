@@ -89,7 +89,7 @@ export class MemoryLogStore implements LogStore {
     return Promise.resolve();
   }
 
-  #change({ reset, truncateFrom, entries = [], compactTo = 0 }: Change): void {
+  #change({ reset, truncateFrom, entries = [], compactTo = 0 }: EntriesChange): void {
     const log = this.#entries;
     if (reset !== undefined) {
       this.#base = { index: reset.index, term: reset.term };
@@ -113,14 +113,14 @@ export class MemoryLogStore implements LogStore {
   }
 }
 
-type Change = Omit<LogWrite, 'meta' | 'hardState'>;
+type EntriesChange = Omit<LogWrite, 'meta' | 'hardState'>;
 
 /** How many of the `count` entries after `base` remain after a truncation. */
 function endOf(truncateFrom: number | undefined, base: number, count: number): number {
   return Math.min(Math.max((truncateFrom ?? Number.POSITIVE_INFINITY) - base - 1, 0), count);
 }
 
-function faultOf(change: Change, base: number, count: number): string | undefined {
+function faultOf(change: EntriesChange, base: number, count: number): string | undefined {
   const { reset, truncateFrom, entries = [], compactTo = 0 } = change;
   const start = reset?.index ?? base;
   const last = start + endOf(truncateFrom, start, reset === undefined ? count : 0);

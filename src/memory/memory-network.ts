@@ -27,7 +27,7 @@ export interface MemoryNetworkOptions {
   readonly maxLinkFrames?: number;
 }
 
-type Receive = (from: MemberId, frame: Uint8Array) => void;
+type FrameReceiver = (from: MemberId, frame: Uint8Array) => void;
 
 interface Delivery {
   readonly from: MemberId;
@@ -49,7 +49,7 @@ export class MemoryNetwork {
   readonly #clock: Clock;
   readonly #maxLinkFrames: number;
   readonly #prng: Prng;
-  readonly #open = new Map<MemberId, Receive>();
+  readonly #open = new Map<MemberId, FrameReceiver>();
   readonly #cuts = new Set<string>();
   readonly #onTheWay = new Map<string, number>();
   #due: Delivery[] = [];
@@ -182,7 +182,7 @@ class MemoryTransport implements Transport {
     this.supports = { maxFrameBytes: network.maxFrameBytes };
   }
 
-  async open(_self: Identity, receive: Receive): Promise<void> {
+  async open(_self: Identity, receive: FrameReceiver): Promise<void> {
     this.#network.attach(this.#id, (from, frame) => {
       this.#heard.add(from);
       receive(from, frame);

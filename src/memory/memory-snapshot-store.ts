@@ -14,7 +14,7 @@ interface Whole {
   readonly parts: readonly Uint8Array[];
 }
 
-interface Begun {
+interface PartialSnapshot {
   readonly snapshot: StoredSnapshot;
   readonly parts: Uint8Array[];
   received: number;
@@ -24,7 +24,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   /** By id, in the order in which they arrived. */
   readonly #whole = new Map<string, Whole>();
   readonly #saving = new Set<Promise<StoredSnapshot>>();
-  #begun: Begun | undefined;
+  #begun: PartialSnapshot | undefined;
   #open = true;
   /** How often the store was closed. A sink from before the last time no longer works. */
   #closes = 0;
@@ -109,7 +109,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.#whole.set(whole.snapshot.id, whole);
   }
 
-  #sink(begun: Begun): SnapshotSink {
+  #sink(begun: PartialSnapshot): SnapshotSink {
     const closes = this.#closes;
     const check = (): void => {
       if (!this.#open || closes !== this.#closes) throw closed();

@@ -66,7 +66,7 @@ export interface AcceptEntries {
  * Writes are numbered from 1 and complete in order. The driver may merge writes that wait. The
  * event `written` answers each, with the same number and last position.
  */
-export interface Write {
+export interface WriteEffect {
   readonly type: 'write';
   readonly write: number;
   readonly hardState: HardState;
@@ -202,7 +202,7 @@ export type SnapshotEffect =
 export type Effect =
   | AppendEntries
   | AcceptEntries
-  | Write
+  | WriteEffect
   | Send
   | Apply
   | SnapshotEffect

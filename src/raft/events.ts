@@ -50,7 +50,7 @@ export interface Propose {
 }
 
 /** The write with that number, and all before it, are durable. */
-export interface Written {
+export interface WrittenEvent {
   readonly type: 'written';
   readonly write: number;
   /** The `lastIndex` and `lastTerm` of that `write` effect. */
@@ -179,7 +179,7 @@ export interface Repair {
   readonly index: number;
 }
 
-export type SnapshotEvent =
+export type RaftSnapshotEvent =
   | TakeSnapshot
   | SnapshotTaken
   | SnapshotProgress
@@ -209,7 +209,7 @@ export type RaftEvent =
   | Start
   | Receive
   | Propose
-  | Written
+  | WrittenEvent
   | Applied
   | Timeout
   | Campaign
@@ -219,4 +219,4 @@ export type RaftEvent =
   | Clocks
   | Stall
   | Configure
-  | SnapshotEvent;
+  | RaftSnapshotEvent;

@@ -35,7 +35,9 @@ export type {
   SnapshotEffect,
   StoreChunk,
   TakeSnapshotNow,
-  Write,
+  WriteEffect,
+  /** @deprecated Use `WriteEffect`. */
+  WriteEffect as Write,
 } from './effects.ts';
 export type {
   Applied,
@@ -45,11 +47,13 @@ export type {
   Configure,
   Propose,
   RaftEvent,
+  RaftSnapshotEvent,
+  /** @deprecated Use `RaftSnapshotEvent`. */
+  RaftSnapshotEvent as SnapshotEvent,
   Read,
   Receive,
   Repair,
   Restored,
-  SnapshotEvent,
   SnapshotProgress,
   SnapshotReceived,
   SnapshotRefused,
@@ -59,7 +63,9 @@ export type {
   TakeSnapshot,
   Timeout,
   Transfer,
-  Written,
+  WrittenEvent,
+  /** @deprecated Use `WrittenEvent`. */
+  WrittenEvent as Written,
 } from './events.ts';
 export type { CatchUp, Progress, ProgressMode } from './follower-progress.ts';
 export { checkState, checkStep, type Summary, summarize } from './invariants.ts';
@@ -99,7 +105,15 @@ export type {
 } from './messages.ts';
 export { committedIndex, type VoteResult, type Voters, voteResult } from './quorum.ts';
 export { nextDeadline, step } from './raft.ts';
-export type { Fresh, LeaderReads, ReadAsk, ReadBatch, Reading } from './read-state.ts';
+export type {
+  Fresh,
+  LeaderReads,
+  MemberReads,
+  /** @deprecated Use `MemberReads`. */
+  MemberReads as Reading,
+  ReadAsk,
+  ReadBatch,
+} from './read-state.ts';
 export { isFresh } from './reads.ts';
 export { incarnationOf, isPassive } from './recognition.ts';
 export { planChange } from './reconfiguring.ts';

@@ -29,7 +29,7 @@ export function recognitionWrite({ unwritten, writes }: RaftState): number {
 }
 
 /** Role, term and leader as they were when a step began. */
-export interface Standing {
+export interface RoleAtStart {
   readonly role: Role;
   readonly term: number;
   readonly leader: MemberId | undefined;
@@ -39,7 +39,7 @@ export interface Standing {
  * Ends a step: everything that has changed goes into one write, followed by what to apply and the
  * change of role.
  */
-export function settle(state: RaftState, before: Standing): void {
+export function settle(state: RaftState, before: RoleAtStart): void {
   emitWrite(state);
   if (state.unwritten.configs) {
     state.unwritten.configs = false;

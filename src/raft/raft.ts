@@ -21,7 +21,7 @@ import {
   receiveVoteRequest,
   startPreVote,
 } from './election.ts';
-import type { RaftEvent, Receive, SnapshotEvent, Written } from './events.ts';
+import type { RaftEvent, RaftSnapshotEvent, Receive, WrittenEvent } from './events.ts';
 import {
   acknowledgeLeader,
   receiveAppend,
@@ -156,7 +156,7 @@ function hearClocks(state: RaftState, wallMs: number): void {
   correctLogTime(state);
 }
 
-function handleSnapshot(state: RaftState, event: SnapshotEvent): void {
+function handleSnapshot(state: RaftState, event: RaftSnapshotEvent): void {
   switch (event.type) {
     case 'take-snapshot':
       return wantSnapshot(state, event);
@@ -234,7 +234,7 @@ function receive(state: RaftState, event: Receive): void {
   }
 }
 
-function written(state: RaftState, event: Written): void {
+function written(state: RaftState, event: WrittenEvent): void {
   const { log, writes } = state;
   writes.completed = Math.max(writes.completed, event.write);
   // A write that was requested before the last truncation says nothing about the log as it is now:

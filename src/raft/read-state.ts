@@ -27,7 +27,7 @@ export interface Fresh {
 }
 
 /** What a member knows about its own reads, which its driver numbers from 1. */
-export interface Reading {
+export interface MemberReads {
   /** The highest number that was asked for, and the highest one that was answered. */
   wanted: number;
   granted: number;

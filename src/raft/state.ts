@@ -10,7 +10,7 @@ import type { Effect, HardState, KnownMembers, Role } from './effects.ts';
 import type { Progress } from './follower-progress.ts';
 import { createLog, type Log, type LogPosition, type StoredPositions } from './log.ts';
 import type { MemberId } from './member-id.ts';
-import type { LeaderReads, Reading } from './read-state.ts';
+import type { LeaderReads, MemberReads } from './read-state.ts';
 import {
   createSnapshots,
   type SnapshotHead,
@@ -203,7 +203,7 @@ export interface RaftState {
   /** No vote is granted before then: a restarted member has forgotten which leader it follows. */
   silentUntilMs: number;
   readonly following: Following;
-  readonly reading: Reading;
+  readonly reading: MemberReads;
   readonly snapshots: Snapshots;
   /** Undefined until the driver has passed on the time of the wall clock. */
   clocks: ClockReading | undefined;

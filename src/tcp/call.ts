@@ -3,7 +3,7 @@
 import type { Identity, MemberId } from '../contracts/index.ts';
 import { isSameCluster, isSameName } from '../formats/index.ts';
 import type { Connection, ConnectionHooks } from './connection.ts';
-import type { Link } from './link.ts';
+import type { TcpLink } from './link.ts';
 import type { Hello } from './messages.ts';
 
 export interface CallParts {
@@ -12,13 +12,13 @@ export interface CallParts {
   readonly dialled: MemberId | undefined;
   /** Returns why the other side cannot be this member, or undefined if it may be. */
   readonly refuse: (id: MemberId) => string | undefined;
-  readonly linkOf: (id: MemberId) => Link;
+  readonly linkOf: (id: MemberId) => TcpLink;
   readonly receive: (from: MemberId, frame: Uint8Array) => void;
   readonly opened: () => void;
   /** The attempt failed. */
   readonly failed: (reason: string) => void;
   /** A connection of this link was closed. */
-  readonly lost: (link: Link) => void;
+  readonly lost: (link: TcpLink) => void;
 }
 
 /** Says why a member of another cluster is refused. */
@@ -29,9 +29,9 @@ function refusalOf({ clusterId, from }: Hello, self: Identity): string {
   return `${reason}. ${names}. To add a member, open it with join: true on an empty folder`;
 }
 
-export class Call implements ConnectionHooks {
+export class OutgoingCall implements ConnectionHooks {
   readonly #parts: CallParts;
-  #link: Link | undefined;
+  #link: TcpLink | undefined;
 
   constructor(parts: CallParts) {
     this.#parts = parts;

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import type { MemberId, Peer } from '../contracts/index.ts';
 import { parseAddress } from './address.ts';
-import { Call, type CallParts } from './call.ts';
+import { type CallParts, OutgoingCall } from './call.ts';
 import { Connection } from './connection.ts';
 import { Gate } from './gate.ts';
 import { placesOf } from './link.ts';
@@ -24,7 +24,7 @@ export interface CallsParts extends Pick<CallParts, 'linkOf' | 'lost' | 'receive
 const FIRST_LOGGED = 10;
 
 /** A call from its first packet until both sides may send frames, or until one side gives up. */
-interface Attempt {
+interface ConnectAttempt {
   /** Aborts when the attempt has failed. */
   readonly signal: AbortSignal;
   opened(): void;
@@ -34,7 +34,7 @@ interface Attempt {
 export class Calls {
   readonly #parts: CallsParts;
   readonly #gate: Gate;
-  readonly #attempts = new Set<Attempt>();
+  readonly #attempts = new Set<ConnectAttempt>();
 
   constructor(parts: CallsParts) {
     this.#parts = parts;
@@ -100,7 +100,7 @@ export class Calls {
       new Connection(
         socket,
         { ...settings, self: { clusterId, from, maxFrameBytes } },
-        new Call({ ...parts, linkOf, lost, receive, refuse, self }),
+        new OutgoingCall({ ...parts, linkOf, lost, receive, refuse, self }),
         parts.dialled,
       );
     } catch (cause) {
@@ -109,14 +109,14 @@ export class Calls {
   }
 
   /** Calls `failed` at most once. */
-  #begin(failed: (reason: string) => void): Attempt {
+  #begin(failed: (reason: string) => void): ConnectAttempt {
     const { clock, handshakeTimeoutMs } = this.#parts.settings;
     const controller = new AbortController();
     const end = () => {
       cancel();
       return this.#attempts.delete(attempt);
     };
-    const attempt: Attempt = {
+    const attempt: ConnectAttempt = {
       signal: controller.signal,
       opened: () => void end(),
       failed: (reason) => {

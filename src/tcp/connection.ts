@@ -14,10 +14,10 @@ import {
   encodeRefusal,
   type Hello,
   KINDS,
-  type Kind,
   MAX_HANDSHAKE_BYTES,
   messageOf,
   printable,
+  type TcpMessageKind,
 } from './messages.ts';
 import { reasonOf } from './reason.ts';
 
@@ -47,7 +47,7 @@ export interface ConnectionHooks {
  * - `ending`: nothing more is sent, but what was on its way is still received.
  * - `over`: the connection is closed.
  */
-type State = 'handshake' | 'choosing' | 'open' | 'ending' | 'over';
+type ConnectionPhase = 'handshake' | 'choosing' | 'open' | 'ending' | 'over';
 
 /** How often silence is checked within `silenceMs`. */
 const CHECKS = 3;
@@ -59,7 +59,7 @@ export class Connection {
   readonly #reader = new MessageReader(MAX_HANDSHAKE_BYTES);
   readonly #writer: FrameWriter;
   readonly #dialled: MemberId | undefined;
-  #state: State = 'handshake';
+  #state: ConnectionPhase = 'handshake';
   /** Empty until its hello has arrived. */
   #peer: MemberId = '';
   #maxBytes = 0;
@@ -173,7 +173,7 @@ export class Connection {
     this.#hooks.opened(this, this.#peer);
   }
 
-  #say(kind: Kind, body?: Uint8Array): void {
+  #say(kind: TcpMessageKind, body?: Uint8Array): void {
     if (this.#socket.writable) this.#socket.write(messageOf(kind, body));
   }
 

@@ -38,7 +38,7 @@ export function placesOf({ address, alternatives = [] }: Peer): readonly string[
   return [address, ...alternatives];
 }
 
-export class Link {
+export class TcpLink {
   readonly id: MemberId;
   readonly #parts: LinkParts;
   /** True: this member decides which of several connections stays. */

@@ -14,7 +14,7 @@ const VERSION = 1;
  * Both sides begin with `hello`. The member with the smaller id then sends `keep` on the connection
  * that the two will use. After that both send frames, and `ping` to ask for a sign of life.
  */
-export const KINDS: Readonly<Record<Kind, number>> = {
+export const KINDS: Readonly<Record<TcpMessageKind, number>> = {
   hello: 1,
   keep: 2,
   refusal: 3,
@@ -22,7 +22,7 @@ export const KINDS: Readonly<Record<Kind, number>> = {
   pong: 5,
   frame: 6,
 };
-export type Kind = 'hello' | 'keep' | 'refusal' | 'ping' | 'pong' | 'frame';
+export type TcpMessageKind = 'hello' | 'keep' | 'refusal' | 'ping' | 'pong' | 'frame';
 
 /** The longest body of a message before the connection is open, and of all messages but frames. */
 export const MAX_HANDSHAKE_BYTES = 1024;
@@ -37,7 +37,7 @@ export interface Hello {
   readonly maxFrameBytes: number;
 }
 
-export function messageOf(kind: Kind, body: Uint8Array = NOTHING): Uint8Array {
+export function messageOf(kind: TcpMessageKind, body: Uint8Array = NOTHING): Uint8Array {
   const message = new Uint8Array(HEADER_BYTES + body.length);
   writeHeader(message, KINDS[kind], body.length);
   message.set(body, HEADER_BYTES);

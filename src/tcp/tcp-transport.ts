@@ -13,13 +13,13 @@ import { CoxswainError } from '../errors.ts';
 import { invalidOption } from '../host/index.ts';
 import { type Address, parseAddress } from './address.ts';
 import { Calls, PLAIN_HOSTS } from './calls.ts';
-import { Link, type PeerStatus } from './link.ts';
+import { type PeerStatus, TcpLink } from './link.ts';
 import { checkTcpOptions, type TcpSettings, type TcpTransportOptions } from './options.ts';
 import { reasonOf } from './reason.ts';
 import { lost, NOT_SHOWN } from './security.ts';
 
 /** What exists between `open` and `close`. */
-interface Opened {
+interface OpenTransport {
   readonly id: MemberId;
   readonly calls: Calls;
   readonly server: Server;
@@ -29,8 +29,8 @@ interface Opened {
 export class TcpTransport implements Transport {
   readonly supports: TransportSupports;
   readonly #settings: TcpSettings;
-  readonly #links = new Map<MemberId, Link>();
-  #opened: Opened | undefined;
+  readonly #links = new Map<MemberId, TcpLink>();
+  #opened: OpenTransport | undefined;
   #isClosed = false;
   /** True if it could not listen. It can then be opened again, and there is nothing to close. */
   #hasFailed = false;
@@ -135,17 +135,17 @@ export class TcpTransport implements Transport {
     await closed;
   }
 
-  #linkOf(id: MemberId, self: MemberId): Link {
+  #linkOf(id: MemberId, self: MemberId): TcpLink {
     const known = this.#links.get(id);
     if (known !== undefined) return known;
     const { clock, logger, reconnectMs } = this.#settings;
     const call = (to: Peer, count: number) => this.#opened?.calls.call(to, count);
-    const link = new Link(id, self, { call, clock, logger, random: Math.random, reconnectMs });
+    const link = new TcpLink(id, self, { call, clock, logger, random: Math.random, reconnectMs });
     this.#links.set(id, link);
     return link;
   }
 
-  #forget(link: Link): void {
+  #forget(link: TcpLink): void {
     if (link.isIdle) this.#links.delete(link.id);
   }
 }

@@ -26,18 +26,21 @@ export {
   type SimulatedDiskOptions,
 } from './disk/index.ts';
 export {
+  type Counterexample,
   DEFAULT_SCOPE,
   type Exploration,
   explore,
   type Scope,
   type ScopeName,
   scopes,
-  type Violation as Counterexample,
 } from './explorer/index.ts';
 export { ManualClock } from './manual-clock.ts';
+export type {
+  /** @deprecated Use `SimulatedMachine`. */
+  SimulatedMachine as AnyMachine,
+} from './simulator/index.ts';
 export {
   type AimedPlan,
-  type AnyMachine,
   type ChangesPlan,
   type ClockPlan,
   type DiskPlan,
@@ -59,6 +62,7 @@ export {
   type RunReport,
   registers,
   replay,
+  type SimulatedMachine,
   type SimulateOptions,
   type SnapshotsPlan,
   type StallsPlan,

@@ -40,7 +40,7 @@ export interface Shared<V> {
   readonly missing: readonly Dot[];
 }
 
-interface Part<V> {
+interface VersionWrites<V> {
   readonly version: V;
   readonly writes: Vector;
 }
@@ -57,7 +57,7 @@ export function findShared<V extends Labelled>(
   const merges = new Map(history.map((version) => [dotText(version.stamp.dot), writesIn(version)]));
   const writesOf = (version: Labelled): Vector => withoutMerges(writesIn(version), merges);
   const shared = sharedBy(writesOf(a), writesOf(b));
-  let latest: readonly Part<V>[] = [];
+  let latest: readonly VersionWrites<V>[] = [];
   for (const version of [...history].sort((a, b) => compareAges(b.stamp, a.stamp))) {
     const part = { version, writes: writesOf(version) };
     if (!includes(shared, part.writes)) continue;

@@ -8,7 +8,7 @@ import type { Stamp } from './stamp.ts';
 import { covers, type Dot, isSiteId } from './vector.ts';
 import { type ChecksumAlgorithm, NO_PARENTS, type Version, type VersionKind } from './version.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
+type UncheckedFields = Readonly<Record<string, unknown>>;
 
 const CHECKSUMS: Readonly<Record<ChecksumAlgorithm, RegExp>> = {
   xxh64: /^[0-9a-f]{16}$/,
@@ -180,8 +180,9 @@ function listOf(input: unknown, name: string): readonly unknown[] {
   throw refused(name, 'a list');
 }
 
-function fieldsOf(input: unknown, name: string): Fields {
-  if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input as Fields;
+function fieldsOf(input: unknown, name: string): UncheckedFields {
+  if (typeof input === 'object' && input !== null && !Array.isArray(input))
+    return input as UncheckedFields;
   throw refused(name, 'an object');
 }
 

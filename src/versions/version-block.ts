@@ -38,7 +38,7 @@ const ALLOWED = { bytes: 64 * 1024 * 1024, perByte: 256 };
 const AHEAD = 32;
 
 /** What the row before has said. */
-interface Before {
+interface PreviousRow {
   key: string;
   createdAt: number;
   revision: number;
@@ -62,7 +62,7 @@ export class VersionEncoder {
   encode(versions: readonly Version[]): Uint8Array {
     const writer = this.#writer;
     writer.begin(HEADER_BYTES);
-    const before: Before = { key: '', createdAt: 0, revision: 0 };
+    const before: PreviousRow = { key: '', createdAt: 0, revision: 0 };
     writer.number(versions.length);
     for (let from = 0; from < versions.length; from += AHEAD) {
       const next = versions.slice(from, from + AHEAD);
@@ -115,7 +115,7 @@ export function readVersions(
     throw frameError('the block is damaged: its checksum is not that of its rows');
   }
   const reader = new BlockReader(block, HEADER_BYTES, charge);
-  const before: Before = { key: '', createdAt: 0, revision: 0 };
+  const before: PreviousRow = { key: '', createdAt: 0, revision: 0 };
   const versions: Version[] = [];
   for (let left = reader.count(VERSION_BYTES); left > 0; left--) {
     versions.push(readRow(reader, before));
@@ -144,7 +144,7 @@ function lookAhead(versions: readonly Version[]): number {
   return bytes;
 }
 
-function writeRow(writer: BlockWriter, version: Version, before: Before): void {
+function writeRow(writer: BlockWriter, version: Version, before: PreviousRow): void {
   const { checksum, content, contentType, createdAt, key, parents, revision, stamp } = version;
   const more = moreOf(version);
   writer.byte(
@@ -182,7 +182,7 @@ function writeRow(writer: BlockWriter, version: Version, before: Before): void {
   before.revision = revision;
 }
 
-function readRow(reader: BlockReader, before: Before): Version {
+function readRow(reader: BlockReader, before: PreviousRow): Version {
   const flags = reader.byte();
   const more = (flags & MORE) === 0 ? 0 : reader.byte();
   const kind = KINDS[(flags >> 1) & 7];

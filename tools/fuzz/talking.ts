@@ -2,7 +2,7 @@
 import type { Clock } from '../../src/contracts/index.ts';
 import { nextInteger, type Prng } from '../../src/lib/prng.ts';
 import { Connection } from '../../src/tcp/connection.ts';
-import { encodeHello, type Kind, messageOf } from '../../src/tcp/messages.ts';
+import { encodeHello, messageOf, type TcpMessageKind } from '../../src/tcp/messages.ts';
 import { FakeSocket } from '../../test/support/tcp/fake-socket.ts';
 import type { Tally } from './decoding.ts';
 import { mutate } from './mutate.ts';
@@ -26,8 +26,8 @@ const hello = (from: string) =>
   );
 
 const MESSAGES: readonly Uint8Array[] = [
-  ...(['keep', 'ping', 'pong', 'frame', 'frame', 'frame'] satisfies Kind[]).map((kind, at) =>
-    messageOf(kind, new Uint8Array(at < 3 ? 0 : 10 ** (at - 2))),
+  ...(['keep', 'ping', 'pong', 'frame', 'frame', 'frame'] satisfies TcpMessageKind[]).map(
+    (kind, at) => messageOf(kind, new Uint8Array(at < 3 ? 0 : 10 ** (at - 2))),
   ),
   hello('a'),
   hello('z'),

@@ -1,14 +1,14 @@
 // Shows the transaction inside a command, whose writes are judged one by one.
 
-import { openCommand } from '../../src/kv/commands/taken-versions.ts';
+import { expandCommand } from '../../src/kv/commands/version-blocks.ts';
 import type { KvCommand } from '../../src/kv/index.ts';
-import { Chunks } from '../../src/kv/state/chunks.ts';
+import { ChunkedTransactions } from '../../src/kv/state/chunks.ts';
 import { loadChecksum } from '../../src/lib/checksum.ts';
 
 const checksum = await loadChecksum();
 
 export class CommandOpener {
-  readonly #chunks = new Chunks();
+  readonly #chunks = new ChunkedTransactions();
 
   /** Call it once for each command of a log, in order. Contents that are composed are missing. */
   open(command: KvCommand, timeMs: number): KvCommand {
@@ -19,7 +19,7 @@ export class CommandOpener {
       const whole = 'transaction' in added ? added.transaction : undefined;
       return whole === undefined ? command : this.open(whole, timeMs);
     }
-    const opened = openCommand(command, Number.POSITIVE_INFINITY, checksum);
+    const opened = expandCommand(command, Number.POSITIVE_INFINITY, checksum);
     return typeof opened === 'string' ? command : opened.command;
   }
 }

@@ -5,7 +5,7 @@ import type { Conflict } from '../conflict.ts';
 import { decide } from '../decide.ts';
 import type { DeterministicResolver, Resolution } from '../resolver.ts';
 import { newerSide, otherSide, type Side } from '../sides.ts';
-import { type ArrayMerge, mergeParts, type Parts } from '../three-way-merge.ts';
+import { type ArrayMerge, type MergeInputs, mergeParts } from '../three-way-merge.ts';
 
 export interface ThreeWayJsonOptions {
   /** How to merge lists that both sides have changed. Default: `replace`. */
@@ -46,7 +46,7 @@ export function threeWayJson<V>(options: ThreeWayJsonOptions = {}): Deterministi
         older: conflict[otherSide(newer)].content,
       };
       let open: Resolution<V> | undefined;
-      const settle = (parts: Parts, pathOf: () => readonly string[]): unknown => {
+      const settle = (parts: MergeInputs, pathOf: () => readonly string[]): unknown => {
         if (open !== undefined) return undefined;
         const part = partOf(conflict, newer, parts, pathOf);
         const answer = onOverlap === undefined ? undefined : decide(onOverlap, part);
@@ -66,7 +66,7 @@ export function threeWayJson<V>(options: ThreeWayJsonOptions = {}): Deterministi
 function partOf(
   conflict: Conflict<unknown>,
   newer: Side,
-  parts: Parts,
+  parts: MergeInputs,
   pathOf: () => readonly string[],
 ): Conflict<unknown> {
   const older = otherSide(newer);

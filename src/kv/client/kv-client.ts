@@ -35,8 +35,8 @@ import {
 import {
   ChangeDecoder,
   type KvEvent,
+  KvWatch,
   presentEvents,
-  Watch,
   type WatchedMachine,
   type WatchStart,
 } from './watch.ts';
@@ -59,7 +59,7 @@ export interface WriteOptions extends WaitOptions {
   readonly ifRevision?: number | undefined;
   /** Why the key was written, for the history. */
   readonly reason?: string | undefined;
-  /** Short texts to store with the version, by name. */
+  /** Short strings to store with the version, by name. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** The id of a lease. The key is deleted when the lease ends. */
   readonly lease?: number | undefined;
@@ -85,7 +85,7 @@ export interface HistoryOptions extends ReadOptions {
   readonly before?: number | undefined;
   /** Only versions with higher numbers than this one, the oldest first. */
   readonly after?: number | undefined;
-  /** The most versions to return: a count. Default 100. */
+  /** The maximum number of versions to return. Default 100. */
   readonly limit?: number | undefined;
 }
 
@@ -94,24 +94,25 @@ export interface ListOptions extends ReadOptions {
   readonly revision?: number | undefined;
 }
 
-/** What to watch: one key, or all keys with a prefix. */
+/** The subject of a watch: one key, or all keys with a prefix. */
 export type Watched = { readonly key: string } | { readonly prefix: string };
 
 export interface WatchOptions extends ReadOptions {
   /** Begin with the first change after this revision. Default: with changes after the call. */
   readonly after?: number | undefined;
   /**
-   * True: begins with the present keys, in events with `isInitial`, and goes on with every later
+   * True: begins with the current keys, in events with `isInitial`, and continues with every later
    * change. The last initial event has the revision of that state, and may have no versions. The
    * ones before it have revision 0. Other read options apply to the initial events. Default false.
    */
   readonly sendInitialEvents?: boolean | undefined;
 }
 
-/** What `list` returns. */
+/** The result of `list`: an async iterator over the keys. */
 export interface KvList<V> extends AsyncGenerator<KvVersion<V>, void, undefined> {
   /**
-   * The revision at which all keys are read. Pass it as `after` to a watch that goes on from there.
+   * The revision at which all keys are read. Pass it as `after` to a watch that continues from
+   * there.
    */
   revision(): Promise<number>;
 }
@@ -130,7 +131,20 @@ const OPTIONS: Rules = {
   clock: ANYTHING,
 };
 
-/** Reads, writes and watches the keys of one namespace. */
+/**
+ * Reads, writes and watches the keys of one namespace.
+ *
+ * ```ts
+ * import { createMemoryCluster } from 'coxswain';
+ * import { KvClient, KvMachine } from 'coxswain/kv';
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
+ * const limits = new KvClient<number>({ proposer: await cluster.leader(), namespace: 'limits' });
+ * const { revision } = await limits.set('uploads', 10);
+ * await limits.set('uploads', 20, { ifRevision: revision }); // compare-and-set
+ * await cluster.close();
+ * ```
+ */
 export class KvClient<V> {
   readonly #options: KvClientOptions<V>;
   readonly #codec: ValueCodec<V>;
@@ -192,8 +206,8 @@ export class KvClient<V> {
 
   /**
    * Grants a lease, and returns its id for the option `lease` of writes. It ends after `ttlMs`,
-   * unless it is renewed before. `KeptLease` of `coxswain/services` renews one by itself. Rejects
-   * with ERR_QUEUE_FULL when there are too many leases.
+   * unless it is renewed before. `KeptLease` from `coxswain/services` renews one automatically.
+   * Rejects with ERR_QUEUE_FULL when there are too many leases.
    */
   async grant(ttlMs: number, options: WaitOptions = {}): Promise<number> {
     checkOptions('grant', options, WAIT_OPTIONS);
@@ -201,7 +215,7 @@ export class KvClient<V> {
     return grantLease(this.#options.proposer, ttlMs, options);
   }
 
-  /** Gives a lease its whole time again. Rejects with ERR_CONDITION when it has ended. */
+  /** Resets a lease to its full TTL. Rejects with ERR_CONDITION when it has ended. */
   async renew(lease: number, options: WaitOptions = {}): Promise<void> {
     checkOptions('renew', options, WAIT_OPTIONS);
     checkCommand({ type: 'renew', lease });
@@ -271,7 +285,7 @@ export class KvClient<V> {
   watch(what: Watched, options: WatchOptions = {}): AsyncGenerator<KvEvent<V>, void, undefined> {
     // Writes after this call count as changes, however late `next` is called for the first time.
     const { isEnded = false, revision = 0 } = this.#options.machine ?? {};
-    return new Watch(this.#changes, () => {
+    return new KvWatch(this.#changes, () => {
       if (!isEnded) return this.#startOf(what, options, revision);
       throw new CoxswainError('ERR_CLOSED', 'watch: the member that runs this machine was closed');
     });

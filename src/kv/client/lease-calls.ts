@@ -3,7 +3,7 @@ import type { WaitOptions } from '../../contracts/index.ts';
 import type { KvCommand, KvResult } from '../commands/commands.ts';
 import { type KvProposer, refusalError } from './propose-writes.ts';
 
-/** The most that one command renews. */
+/** The limit for one `renew` command. */
 const MAX_LEASES = 1024;
 
 /** Returns the id of the new lease. Rejects with ERR_QUEUE_FULL when there are too many leases. */
@@ -18,8 +18,8 @@ export async function grantLease(
 }
 
 /**
- * Gives leases their whole time again. Returns those that have ended, which nothing brings back.
- * Rejects if some may not have been renewed. It can be called again.
+ * Resets leases to their full TTL. Returns those that have ended for good. Rejects if some may not
+ * have been renewed; the call is idempotent.
  */
 export async function renewLeases(
   proposer: KvProposer,

@@ -34,8 +34,8 @@ export class Pages {
   }
 
   /**
-   * The revision at which all keys are read. If a later one than exists was asked for, the present
-   * one.
+   * The revision at which all keys are read. It is the current one if the requested revision does
+   * not exist yet.
    */
   revision(): Promise<number> {
     this.#revision ??= this.#begin();

@@ -10,9 +10,8 @@ import type {
   KvRefusal,
   KvResult,
   Write,
+  WriteCommand,
 } from '../commands/commands.ts';
-
-type WriteCommand = KvCommand & { readonly type: 'write' };
 
 const BYTES = '[object Uint8Array]';
 
@@ -109,7 +108,7 @@ export function refusalError(refusal: KvRefusal): CoxswainError {
     case 'no-lease':
       return new CoxswainError('ERR_CONDITION', `lease ${refusal.lease} has ended`, details);
     case 'held': {
-      const message = `somebody else holds the lock '${refusal.lock}'`;
+      const message = `another client holds the lock '${refusal.lock}'`;
       return new CoxswainError('ERR_LOCK_HELD', message, { ...details, retryable: true });
     }
     case 'limit': {
@@ -118,12 +117,12 @@ export function refusalError(refusal: KvRefusal): CoxswainError {
       return new CoxswainError('ERR_INVALID_OPTION', message, details);
     }
     case 'not-held': {
-      const message = `the lock '${refusal.lock}' is not held any more under ${refusal.token}`;
+      const message = `the lock '${refusal.lock}' is no longer held under token ${refusal.token}`;
       return new CoxswainError('ERR_CONDITION', message, details);
     }
     default: {
       const { key, namespace, reason, revision } = refusal;
-      let what = `was last written at revision ${revision}: read it again, and decide again`;
+      let what = `was last written at revision ${revision}: read it again, and retry`;
       if (reason === 'missing') what = 'has no such version: it was removed, or never existed';
       if (revision === 0) what = 'does not exist';
       return new CoxswainError('ERR_CONDITION', `the key ${namespace}/${key} ${what}`, details);

@@ -3,10 +3,10 @@ import { CoxswainError } from '../../errors.ts';
 import { canonicalBytes, type JsonValue, type Version } from '../../versions/index.ts';
 import { refused } from '../commands/check-options.ts';
 
-/** How a client stores its values. */
+/** Converts the values of a `KvClient` to bytes and back. */
 export interface ValueCodec<V> {
   /**
-   * Is stored with each value. A value with another type is not decoded. If it is missing, all are.
+   * Is stored with each value. A value of another type is not decoded. Without it, all values are.
    */
   readonly contentType?: string;
   encode(value: V): Uint8Array;
@@ -52,7 +52,11 @@ export interface KvVersion<V> extends Version<V> {
   readonly error?: CoxswainError;
 }
 
-/** Returns the error in the version, so that one bad value does not hide the others. */
+/**
+ * Returns a decoding error in the version, so that one bad value does not hide the others.
+ *
+ * @internal
+ */
 export function decodeAmongOthers<V>(version: Version, codec: ValueCodec<V>): KvVersion<V> {
   try {
     return decodeVersion(version, codec);

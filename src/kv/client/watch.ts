@@ -1,6 +1,6 @@
-// Watches the changes that a machine in this process applies. Changes are stored once for all
-// watchers, and each watcher only has a position among them. So a slow watcher needs no queue and
-// no limit of its own. It fails only when it has not read changes by the time they are removed.
+// Watches the changes that a machine in this process applies. The change log is shared by all
+// watchers, and each one only has a position in it. So a slow watcher needs no queue and no limit.
+// It fails only if changes are compacted before it has read them.
 import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
 import type { Version } from '../../versions/index.ts';
@@ -22,8 +22,8 @@ import {
  */
 export interface KvEvent<V> {
   /**
-   * Pass it as `after` to a new watch, which then goes on behind this event. It is 0 while the
-   * initial events are incomplete. A watch that ends before that has to begin again.
+   * Pass it as `after` to a new watch, which then resumes after this event. It is 0 while the
+   * initial events are incomplete. A watch that ends before that has to start over.
    */
   readonly revision: number;
   readonly versions: readonly KvVersion<V>[];
@@ -73,7 +73,7 @@ export class ChangeDecoder<V> {
   }
 }
 
-/** The present state, page by page. A watch can only go on from the last of these events. */
+/** The current state, page by page. A watch can only resume from the last of these events. */
 export async function* presentEvents<V>(
   pages: Pages,
   codec: ValueCodec<V>,
@@ -95,26 +95,26 @@ export interface WatchStart<V> extends WatchedNames {
   readonly present: AsyncGenerator<KvEvent<V>, void, undefined> | undefined;
 }
 
-type Result<V> = IteratorResult<KvEvent<V>, void>;
+type NextResult<V> = IteratorResult<KvEvent<V>, void>;
 
 /** Settles the promise of one call of `next`. */
-type Answer<V> = (result: Result<V> | PromiseLike<never>) => void;
+type SettleNext<V> = (result: NextResult<V> | PromiseLike<never>) => void;
 
 /**
  * One watch. It is not an async generator, because `return()` of a generator waits until the
  * generator stops waiting. It also takes less memory, as there may be very many watches.
  */
-export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
+export class KvWatch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
   readonly #decoder: ChangeDecoder<V>;
-  /** Is removed once it was called, so that what it refers to can be freed. */
+  /** Is cleared after the call, so that its closure can be freed. */
   #begin: (() => WatchStart<V>) | undefined;
   #start: WatchStart<V> | undefined;
-  /** Calls of `next` without an answer. While there are any, the watch waits for something. */
-  #asked: Answer<V>[] = [];
+  /** The pending calls of `next`. The watch only waits while there are any. */
+  #pending: SettleNext<V>[] = [];
   /** Stops waiting. */
   #cancel: (() => void) | undefined;
   #seen = 0;
-  /** True if `#seen` has moved on without an event, so the watcher does not know it. */
+  /** True if `#seen` has advanced without an event, so the consumer does not know it. */
   #isFurther = false;
   #isOver = false;
   /** True while `after` is being compared with the cluster's revision, and once it has been. */
@@ -126,19 +126,19 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
     this.#begin = begin;
   }
 
-  next(): Promise<Result<V>> {
+  next(): Promise<NextResult<V>> {
     return new Promise((answer) => {
-      if (this.#asked.length > 0) {
-        this.#asked.push(answer);
+      if (this.#pending.length > 0) {
+        this.#pending.push(answer);
         return;
       }
-      // A list that grows would reserve memory for many calls, and mostly there is one.
-      this.#asked = [answer];
+      // `push` would reserve memory for many calls, and usually there is one.
+      this.#pending = [answer];
       this.#answer();
     });
   }
 
-  async return(): Promise<Result<V>> {
+  async return(): Promise<NextResult<V>> {
     this.#end();
     return { done: true, value: undefined };
   }
@@ -156,17 +156,17 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
     this.#end();
   }
 
-  /** Answers as many calls as it can, and waits for what the next one needs. */
+  /** Settles as many pending calls as it can, and then waits for the next change. */
   #answer(): void {
     try {
-      while (this.#asked.length > 0) {
+      while (this.#pending.length > 0) {
         if (this.#isOver) return this.#end();
         this.#start ??= this.#first();
         if (this.#start === undefined || this.#start.signal?.aborted === true) return this.#end();
         if (this.#start.present !== undefined) return this.#readPresent(this.#start.present);
         const value = this.#nextEvent(this.#start);
         if (value === undefined) return this.#wait(this.#start);
-        this.#asked.shift()?.({ done: false, value });
+        this.#pending.shift()?.({ done: false, value });
       }
     } catch (error) {
       this.#end(error);
@@ -215,7 +215,8 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
         if (revision < after) this.#fail(restored(after, revision));
         return;
       } catch (error) {
-        // These two have taken their time. After other errors, the next wait checks again.
+        // These two errors come after a delay, so checking again is no busy loop. After others, the
+        // next wait checks again.
         const { code } = error as CoxswainError;
         this.#isChecked = code === 'ERR_NO_LEADER' || code === 'ERR_TIMEOUT';
         if (!this.#isChecked) return;
@@ -225,7 +226,7 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
 
   /** Rejects the call of `next` that waits, or else the next one. */
   #fail(error: CoxswainError): void {
-    if (this.#asked.length > 0) return this.#end(error);
+    if (this.#pending.length > 0) return this.#end(error);
     this.#start = undefined;
     this.#begin = () => {
       throw error;
@@ -233,8 +234,8 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
   }
 
   /**
-   * Sets what stops the present wait. The signal does so, too. It has a listener only during a
-   * wait.
+   * Sets the function that cancels the current wait. The signal also cancels it, and has a listener
+   * only during a wait.
    */
   #endBy(signal: AbortSignal | undefined, cancel: () => void): void {
     this.#cancel = cancel;
@@ -271,7 +272,7 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
           this.#start = this.#start && { ...this.#start, present: undefined };
         } else {
           this.#seen = result.value.revision;
-          this.#asked.shift()?.(result);
+          this.#pending.shift()?.(result);
         }
         this.#answer();
       },
@@ -284,14 +285,12 @@ export class Watch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
     this.#cancel = undefined;
   }
 
-  /**
-   * Ends the watch. All waiting calls learn that it is over. With an error, the first one rejects.
-   */
+  /** Ends the watch, and settles all pending calls. With an error, the first one rejects. */
   #end(error?: unknown): void {
     this.#isOver = true;
     this.#stopWaiting();
-    const asked = this.#asked;
-    this.#asked = [];
+    const asked = this.#pending;
+    this.#pending = [];
     if (error !== undefined) asked.shift()?.(Promise.reject(error));
     for (const answer of asked) answer({ done: true, value: undefined });
   }

@@ -1,14 +1,20 @@
-// Checks commands. A KvMachine answers an invalid command with a text that says what is wrong, and
-// changes nothing. Clients check commands first, so that the error arises where the mistake is.
+// Validates commands. A KvMachine answers an invalid command with a message that says what is
+// wrong, and changes nothing. Clients validate commands first, so that the error is thrown at the
+// call.
 //
-// Results must be equal on every member, whatever its release, so these texts must not change.
+// Results must be equal on every member, whatever its release, so these messages must not change.
 import { CoxswainError } from '../../errors.ts';
 import { isSiteId } from '../../versions/index.ts';
 import type { Condition, KeyName, KvCommand, Received, Write } from './commands.ts';
-import { isLockCondition, strangeInCommand, strangeInCondition, strangeInWrite } from './fields.ts';
+import {
+  isLockCondition,
+  unknownFieldInCommand,
+  unknownFieldInCondition,
+  unknownFieldInWrite,
+} from './fields.ts';
 import { faultOfSettings } from './settings.ts';
 
-/** 1 KiB, and room for the name of a site: a conflict is stored under a key and a site. */
+/** 1 KiB, plus room for a site name: a conflict record is stored under a key and a site. */
 const MAX_KEY_BYTES = 1400;
 const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 /** The record of a conflict holds both sides. From machine version 7 on. */
@@ -16,15 +22,15 @@ const MAX_RECORD_BYTES = 3 * MAX_CONTENT_BYTES;
 const MAX_CHUNKED_BYTES = 32 * 1024 * 1024;
 const MAX_WRITES = 1024;
 /**
- * With what a site has received comes its bookkeeping: copies, records of conflicts, and how far it
- * has read.
+ * A batch from another site includes its sync metadata: conflict copies, conflict records and the
+ * checkpoint.
  */
 const MAX_SYNC_WRITES = 8192;
 export const SYNC_NAMESPACE = '.sync';
 const MAX_TTL_MS = 366 * 24 * 3600 * 1000;
-/** In one command. */
+/** The limit for one command. */
 const MAX_LEASES = 1024;
-const MAX_PLACES = 10_000;
+const MAX_PERMITS = 10_000;
 const MAX_CLAIM_BYTES = 128;
 
 const TAKES: readonly unknown[] = ['source', 'target', 'merged'];
@@ -39,7 +45,7 @@ const NO_TYPE = 'there is no such type of command';
 
 /** A write with only these fields deletes the key. Any other field shows that content was meant. */
 const NO_CONTENT: readonly string[] = ['namespace', 'key', 'received', 'by', 'reason', 'labels'];
-/** Clients check commands by the newest version. Where it is not in force, the machine refuses. */
+/** Clients validate by the newest machine version. A machine on an older one refuses the rest. */
 const NEWEST = 7;
 
 /**
@@ -52,16 +58,16 @@ export function checkCommand(command: KvCommand): void {
   throw new CoxswainError('ERR_INVALID_OPTION', `refused: ${fault}`, { outcome: 'not-applied' });
 }
 
-/** Says what is wrong with a command. Undefined if nothing is. From machine version 2 on. */
+/** Returns why a command is invalid, or undefined if it is valid. From machine version 2 on. */
 export function findFault(command: KvCommand, machineVersion: number): string | undefined {
   const fault = faultOfKnown(command, machineVersion);
   if (fault === NO_OBJECT || fault === NO_TYPE) return fault;
   // Messages that name a field come first, because they help most.
   const part = command.type === 'write' ? faultOfParts(command, machineVersion) : undefined;
-  return strangeInCommand(command, machineVersion) ?? part ?? fault;
+  return unknownFieldInCommand(command, machineVersion) ?? part ?? fault;
 }
 
-/** Knows the types that version 1 did not have. */
+/** Also validates the command types that machine version 1 did not have. */
 function faultOfKnown(command: KvCommand, machineVersion: number): string | undefined {
   if (command?.type === 'configure') return faultOfConfigure(command);
   if (machineVersion >= 3 && command?.type === 'epoch') return faultOfEpoch(command);
@@ -87,7 +93,7 @@ function faultOfParts(
   for (const [at, write] of isList(writes, 1, most) ? writes.entries() : []) {
     const unnamed = faultOfName(write);
     if (unnamed !== undefined) return `writes[${at}]: ${unnamed}`;
-    const strange = strangeInWrite(write, machineVersion) ?? faultOfIntent(write);
+    const strange = unknownFieldInWrite(write, machineVersion) ?? faultOfIntent(write);
     const fault =
       strange ?? faultOfWrite(write, machineVersion) ?? faultOfOrigin(write) ?? faultOfKeep(write);
     if (fault !== undefined) return `${write.namespace}/${write.key}: ${fault}`;
@@ -95,7 +101,7 @@ function faultOfParts(
   if (!isList(conditions, 0, most)) return `conditions are a list of at most ${most}`;
   for (const [at, condition] of conditions.entries()) {
     const isObject = typeof condition === 'object' && condition !== null;
-    const strange = isObject ? strangeInCondition(condition, machineVersion) : undefined;
+    const strange = isObject ? unknownFieldInCondition(condition, machineVersion) : undefined;
     const fault = strange ?? faultOfCondition(condition, machineVersion);
     if (fault !== undefined) return `conditions[${at}]: ${fault}`;
   }
@@ -153,7 +159,7 @@ function faultOfAcquire({
     return `claim is a text of 1 to ${MAX_CLAIM_BYTES} bytes`;
   }
   if (!isCount(ttlMs, MAX_TTL_MS)) return `ttlMs is 1 to ${MAX_TTL_MS}`;
-  if (!isCount(limit, MAX_PLACES)) return `limit is 1 to ${MAX_PLACES}`;
+  if (!isCount(limit, MAX_PERMITS)) return `limit is 1 to ${MAX_PERMITS}`;
   if (wait !== undefined && typeof wait !== 'boolean') return 'wait is true or false';
   if (about === undefined || isText(about)) return undefined;
   return `about is a text of at most ${MAX_TEXT_BYTES} bytes`;
@@ -236,7 +242,7 @@ function faultOfWrites(
   return undefined;
 }
 
-/** The most writes, and the most conditions. */
+/** The limit for writes, which also applies to conditions. */
 function maxWrites(writes: readonly Write[], machineVersion: number): number {
   const isSync =
     machineVersion >= 3 &&

@@ -39,7 +39,7 @@ const FROM_ZERO: Rule = {
 
 const RULES: Readonly<Record<OptionName, Rule>> = {
   signal: SIGNAL,
-  // 2^31 - 1 is the longest time that a timer can wait.
+  // The limit is the longest delay of a timer.
   timeoutMs: MILLISECONDS,
   // The member that answers the read checks the level.
   consistency: {

@@ -1,7 +1,8 @@
-// Checks queries. Ignoring a misspelt field would answer another question.
+// Validates queries. If a misspelt field were ignored, the caller would get the result of a
+// different query.
 import { CoxswainError } from '../../errors.ts';
 import type { KvQuery } from './commands.ts';
-import { strangeInQuery } from './fields.ts';
+import { unknownFieldInQuery } from './fields.ts';
 
 const TYPES: readonly unknown[] = ['get', 'list', 'history', 'lock', 'lease'];
 const TEXTS = ['namespace', 'key', 'prefix'] as const;
@@ -17,11 +18,11 @@ export function checkQuery(query: KvQuery): void {
 function findFault(query: KvQuery): string | undefined {
   if (typeof query !== 'object' || query === null) return 'a query is an object';
   if (!TYPES.includes(query.type)) return `a query has the type ${TYPES.join(', ')}`;
-  const strange = strangeInQuery(query);
+  const strange = unknownFieldInQuery(query);
   if (strange !== undefined) return strange;
   const fields: Readonly<Record<string, unknown>> = { ...query };
   if (query.type === 'lock') {
-    return typeof query.lock === 'string' ? undefined : 'lock is a text';
+    return typeof query.lock === 'string' ? undefined : 'lock must be a string';
   }
   if (query.type === 'lease') {
     return typeof query.lease === 'number' ? undefined : 'lease is the number that was granted';
@@ -29,10 +30,10 @@ function findFault(query: KvQuery): string | undefined {
   const isList = query.type === 'list';
   for (const name of TEXTS) {
     const isNeeded = name === 'namespace' || (name === 'prefix') === isList;
-    if (isNeeded && typeof fields[name] !== 'string') return `${name} is a text`;
+    if (isNeeded && typeof fields[name] !== 'string') return `${name} must be a string`;
   }
   if (isList && query.after !== undefined && typeof query.after !== 'string') {
-    return 'after is the key to go on behind';
+    return 'after must be the key after which to continue';
   }
   for (const name of NUMBERS) {
     const value = fields[name];

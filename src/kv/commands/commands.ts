@@ -1,4 +1,5 @@
-// The commands, results, queries and answers of a KvMachine: plain data, as it is sent and stored.
+// The commands, results, queries and answers of a KvMachine. They are plain data, which is sent and
+// stored as it is.
 import type { RetentionPolicy, SiteId, Vector, Version } from '../../versions/index.ts';
 import type { KvSettings } from './settings.ts';
 
@@ -28,13 +29,13 @@ export interface Write extends KeyName {
   readonly keepMs?: number;
   /** A version from another site that this write takes into account. */
   readonly received?: Received;
-  /** Who wrote this, why, and with which labels. Each replaces the one of the transaction. */
+  /** The author, reason and labels of this write. Each overrides that of the transaction. */
   readonly by?: string;
   readonly reason?: string;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** What to do with a version from another site. That is decided before the command is proposed. */
+/** How to apply a version from another site. This is decided before the command is proposed. */
 export interface Received {
   readonly version: Version;
   /**
@@ -64,7 +65,7 @@ export interface RoomCondition {
   readonly fewerThan: number;
 }
 
-/** Requires that somebody holds the lock under this token. */
+/** Requires that the lock is still held under this fencing token. */
 export interface LockCondition {
   readonly lock: string;
   readonly token: number;
@@ -73,13 +74,13 @@ export interface LockCondition {
 export type Condition = KeyCondition | RoomCondition | LockCondition;
 
 /**
- * Versions from another site that replace those of their keys, in the form in which they were sent.
- * Each stands for a write that has nothing but `received`, with `take: 'source'`.
+ * Versions from another site that replace the current ones, still in their wire format. Each is
+ * short for a write with only `received`, and `take: 'source'`.
  */
 export interface TakenVersions {
-  /** What `encodeVersions` has returned. */
+  /** The result of `encodeVersions`. */
   readonly versions: Uint8Array;
-  /** For each version, `seen` as in `Received`, or -1 if it is not taken. */
+  /** For each version, `seen` as in `Received`, or -1 to skip it. */
   readonly seen: readonly number[];
 }
 
@@ -113,9 +114,9 @@ export type KvCommand =
       /** From machine version 5 on. They are written before `writes`, and count as writes. */
       readonly taken?: TakenVersions;
       readonly conditions?: readonly Condition[];
-      /** Who writes, for the history. */
+      /** The author, for the history. */
       readonly by?: string;
-      /** Why, for the history. */
+      /** The reason, for the history. */
       readonly reason?: string;
       readonly labels?: Readonly<Record<string, string>>;
     }
@@ -136,7 +137,7 @@ export type KvCommand =
    */
   | {
       readonly type: 'chunk';
-      /** A name for this transaction that nobody else uses, such as a UUID. */
+      /** A unique id for this transaction, such as a UUID. */
       readonly id: string;
       /** The length of the whole transaction, and where `bytes` begin in it. */
       readonly length: number;
@@ -146,42 +147,45 @@ export type KvCommand =
   /** Grants a lease. It ends after `ttlMs`, unless it is renewed before. */
   | { readonly type: 'grant'; readonly ttlMs: number }
   | { readonly type: 'renew' | 'revoke'; readonly lease: number }
-  /** Renews up to 1024 leases. The result has those that have ended. */
+  /** Renews up to 1024 leases. The result lists those that have ended. */
   | { readonly type: 'renew'; readonly leases: readonly number[] }
   /**
-   * Takes a place in a lock, under a new lease: when that ends, so does the claim. Revoke it to
-   * release the lock, or to stop waiting. The result has the `lease`, and a `token` unless the
-   * claim waits. The same `claim` can be sent again: it renews the lease, and answers as before.
+   * Acquires a permit of a lock, under a new lease. Revoke the lease to release the lock, or to
+   * stop waiting. The result has the `lease`, and a `token` unless the claim waits. The command is
+   * idempotent: the same `claim` renews the lease, and gets the same result.
    */
   | {
       readonly type: 'acquire';
       readonly lock: string;
-      /** A name for this claim that nobody else uses, such as a UUID. */
+      /** A unique id for this claim, such as a UUID. */
       readonly claim: string;
       readonly ttlMs: number;
-      /** The number of places. Default 1. Whoever takes a free lock decides. */
+      /**
+       * The number of permits, as in a semaphore. Default 1. The first claim to a free lock sets
+       * it.
+       */
       readonly limit?: number;
-      /** True: waits for a place if none is free, behind those who came before. Default false. */
+      /** True: joins the queue if no permit is free. Default false. */
       readonly wait?: boolean;
-      /** Who takes it, or what for. Others can read it. */
+      /** Describes the holder or its purpose. Other clients can read it. */
       readonly about?: string;
     }
   /**
-   * Evicts the holders of a lock, or the one with `token`: their leases cannot be renewed any more.
-   * They keep their places until those leases end or are revoked. The result has them as `evicted`.
-   * From machine version 7 on.
+   * Evicts the holders of a lock, or the one with `token`: their leases can no longer be renewed.
+   * They keep their permits until those leases end or are revoked. The result lists them as
+   * `evicted`. From machine version 7 on.
    */
   | { readonly type: 'evict'; readonly lock: string; readonly token?: number }
   /**
-   * Changes settings on all members at once. With `adopts`, a member asks for the settings that it
-   * was started with. That has an effect only if exactly `adopts` such commands had one before.
+   * Changes settings on all members at once. With `adopts`, a member proposes the settings that it
+   * was started with. This takes effect only if exactly `adopts` such commands have done so before.
    */
   | {
       readonly type: 'configure';
       readonly settings: Partial<KvSettings>;
       readonly adopts?: number;
     }
-  /** Removes what only states before this revision need. Current versions stay. */
+  /** Removes the history before this revision. Current versions stay. */
   | { readonly type: 'compact'; readonly revision: number }
   /** Keeps a version readable until it is unpinned, whatever else is removed. */
   | ({ readonly type: 'pin'; readonly version: number; readonly tag: string } & KeyName)
@@ -195,19 +199,19 @@ export type KvCommand =
     }
   /**
    * Begins a new epoch of this site, because its history may have been lost or restored. Writes
-   * after the revision `since` become writes of the new epoch, with the same revisions. Without an
-   * effect unless `from` is the site in force, so several members may propose it. Without one also
-   * if the site had this epoch before.
+   * after the revision `since` become writes of the new epoch, with the same revisions. It has no
+   * effect unless `from` is the current site id, so several members may propose it. It also has no
+   * effect if the site has used this epoch before.
    */
   | {
       readonly type: 'epoch';
       readonly from: SiteId;
-      /** The part of the new site behind the `@`. Choose it at random. */
+      /** The part of the new site id after the `@`. Choose it at random. */
       readonly epoch: string;
       readonly since: number;
       /**
-       * The id of the cluster, to tell whether a later one has taken over this state. From then on,
-       * deletions are kept until a `forget` command. Empty: neither changes.
+       * The cluster id, which shows later whether another cluster has taken over this state. From
+       * then on, deletions are kept until a `forget` command. An empty string changes neither.
        */
       readonly cluster: string;
     }
@@ -218,21 +222,24 @@ export type KvCommand =
    */
   | { readonly type: 'restamp'; readonly from: SiteId; readonly epoch: string }
   /**
-   * Removes deletions that no other site needs any more: those up to `revision` of which `known`
-   * includes all that the deletion knows. They are kept for that once an `epoch` command has named
-   * a cluster. One command removes some thousands: repeat it until its result says `removed: 0`.
+   * Purges the tombstones that no other site needs: deletions up to `revision` whose version
+   * vectors are covered by `known`. Tombstones are kept once an `epoch` command has named a
+   * cluster. One command removes a few thousand, so repeat it until its result says `removed: 0`.
    */
   | { readonly type: 'forget'; readonly revision: number; readonly known: Vector };
 
+/** A transaction. */
+export type WriteCommand = KvCommand & { readonly type: 'write' };
+
 /**
- * Why a command was refused:
- * - `condition`: a condition does not hold. `revision` is the present one of the key, or 0 if it
+ * The reason why a command was refused:
+ * - `condition`: a condition does not hold. `revision` is the key's current one, or 0 if the key
  *   does not exist.
  * - `missing`: the key or version to delete, restore or pin does not exist.
  * - `no-lease`: the lease has ended. For a renewal, also if its holder was evicted.
- * - `held`: all places of the lock are taken, and the command does not wait.
- * - `limit`: the lock is in use with another number of places.
- * - `not-held`: nobody holds the lock under this token any more.
+ * - `held`: the lock has no free permit, and the command does not wait.
+ * - `limit`: the lock is in use with a different number of permits.
+ * - `not-held`: the lock is no longer held under this token.
  * - `full`: the limit for `what` is reached.
  * - `malformed`: a received version is malformed. `message` says how.
  * - `invalid`: the command is invalid. `message` says how.
@@ -281,7 +288,7 @@ export type KvQuery =
       readonly type: 'list';
       readonly namespace: string;
       readonly prefix: string;
-      /** Begin behind this key. */
+      /** Start after this key. */
       readonly after?: string;
       readonly revision?: number;
       readonly limit: number;
@@ -295,21 +302,21 @@ export type KvQuery =
       readonly after?: number;
       readonly limit: number;
     } & KeyName)
-  /** Reads who holds a lock. */
+  /** Reads the holders of a lock. */
   | { readonly type: 'lock'; readonly lock: string }
-  /** Reads what has become of a lease, and of the claim to a lock that it belongs to. */
+  /** Reads the state of a lease, and of its claim to a lock. */
   | { readonly type: 'lease'; readonly lease: number };
 
 /** The answer to the query `lock`. */
 export interface LockState {
-  /** The number of places. 0 if the lock is free. */
+  /** The number of permits. 0 if the lock is free. */
   readonly limit: number;
-  /** Those who have one, the longest first. */
+  /** The holders, in the order in which they acquired the lock. */
   readonly holders: readonly {
     readonly lease: number;
     readonly token: number;
     readonly about?: string;
-    /** It was evicted, and keeps its place only until its lease ends. */
+    /** The holder was evicted, and keeps its permit only until its lease ends. */
     readonly isEvicted?: true;
   }[];
   /** The number of claims that wait. */
@@ -325,12 +332,12 @@ export interface LeaseState {
   readonly token?: number;
 }
 
-/** `versions` is empty if nothing was found. */
+/** The answer to a `KvQuery`. `versions` is empty if nothing was found. */
 export interface KvAnswer {
   /** The revision of the state that was read. */
   readonly revision: number;
   readonly versions: readonly Version[];
-  /** True if more follow behind the last one. */
+  /** True if more versions follow the last one. */
   readonly more: boolean;
   /** After the query `lock`. */
   readonly lock?: LockState;

@@ -1,11 +1,11 @@
-// The checksum that a version stores for its content.
+// Computes the checksum that a version stores for its content.
 import { createHash } from 'node:crypto';
 import type { Checksum } from '../../lib/checksum.ts';
 import type { ChecksumAlgorithm } from '../../versions/index.ts';
 
 const NO_CONTENT = new Uint8Array(0);
 
-/** Hex digits in lower case. A deleted key has the checksum of no bytes. */
+/** The checksum of a content, as lower-case hex digits. A deletion has the checksum of no bytes. */
 export function contentChecksum(
   content: Uint8Array | undefined,
   algorithm: ChecksumAlgorithm,

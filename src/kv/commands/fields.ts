@@ -1,6 +1,6 @@
-// The names of all fields of commands and queries. A misspelt field must not be ignored.
+// Lists the fields of all commands and queries, so that a misspelt one is refused.
 //
-// The texts are results of commands, and list the fields in this order. Results must be equal on
+// The messages are results of commands, and list the fields in this order. Results must be equal on
 // every member, whatever its release, so neither may change.
 import type {
   Condition,
@@ -18,12 +18,12 @@ type FieldsOf<T> = T extends unknown ? Readonly<Record<keyof T, true>> : never;
 
 const NAME = { namespace: true, key: true } as const;
 
-/** A command is opened before its fields are checked, so it has no field `taken` any more. */
-type OpenedWrite = Omit<Extract<KvCommand, { type: 'write' }>, 'taken'>;
+/** `taken` is expanded into writes before the fields are checked. */
+type ExpandedWrite = Omit<Extract<KvCommand, { type: 'write' }>, 'taken'>;
 
 const COMMANDS: {
   readonly [T in KvCommand['type']]: FieldsOf<
-    T extends 'write' ? OpenedWrite : KvCommand & { type: T }
+    T extends 'write' ? ExpandedWrite : KvCommand & { type: T }
   >;
 } = {
   write: { type: true, writes: true, conditions: true, by: true, reason: true, labels: true },
@@ -88,33 +88,36 @@ const ROOM_CONDITION: FieldsOf<RoomCondition> = { namespace: true, fewerThan: tr
 const LOCK_CONDITION: FieldsOf<LockCondition> = { lock: true, token: true };
 
 /** Looks for unknown fields in a command of a known type, but not in its parts. */
-export function strangeInCommand(command: KvCommand, machineVersion: number): string | undefined {
+export function unknownFieldInCommand(
+  command: KvCommand,
+  machineVersion: number,
+): string | undefined {
   const isList = machineVersion >= 4 && command.type === 'renew' && 'leases' in command;
   const fields = isList ? RENEW_LIST : COMMANDS[command.type];
-  return strangeIn(command, fields, `a command of type '${command.type}'`);
+  return unknownFieldIn(command, fields, `a command of type '${command.type}'`);
 }
 
-export function strangeInQuery(query: KvQuery): string | undefined {
-  return strangeIn(query, QUERIES[query.type], `a query of type '${query.type}'`);
+export function unknownFieldInQuery(query: KvQuery): string | undefined {
+  return unknownFieldIn(query, QUERIES[query.type], `a query of type '${query.type}'`);
 }
 
-export function strangeInWrite(write: Write, machineVersion: number): string | undefined {
+export function unknownFieldInWrite(write: Write, machineVersion: number): string | undefined {
   const { received } = write;
   const isObject = typeof received === 'object' && received !== null;
   const earlier = machineVersion < 3 ? WRITE_2 : WRITE_3;
   return (
-    strangeIn(write, machineVersion < 7 ? earlier : WRITE, 'a write') ??
-    (isObject ? strangeIn(received, RECEIVED, "'received'") : undefined)
+    unknownFieldIn(write, machineVersion < 7 ? earlier : WRITE, 'a write') ??
+    (isObject ? unknownFieldIn(received, RECEIVED, "'received'") : undefined)
   );
 }
 
-export function strangeInCondition(
+export function unknownFieldInCondition(
   condition: Condition,
   machineVersion: number,
 ): string | undefined {
   let fields: object = 'fewerThan' in condition ? ROOM_CONDITION : KEY_CONDITION;
   if (isLockCondition(condition, machineVersion)) fields = LOCK_CONDITION;
-  return strangeIn(condition, fields, 'a condition');
+  return unknownFieldIn(condition, fields, 'a condition');
 }
 
 /** Earlier machine versions have no such condition, and version 1 ignores the field. */
@@ -126,7 +129,7 @@ export function isLockCondition(
 }
 
 /** Describes the first field that is not in `known`. */
-function strangeIn(value: object, known: object, what: string): string | undefined {
+function unknownFieldIn(value: object, known: object, what: string): string | undefined {
   for (const field of Object.keys(value)) {
     if (Object.hasOwn(known, field)) continue;
     return `${what} has no field '${field}'; it has ${Object.keys(known).join(', ')}`;

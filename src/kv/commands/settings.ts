@@ -1,9 +1,9 @@
-// The settings of a KvMachine. They decide what is in its state, so they are part of the state, and
-// the same on every member. What a member was started with only matters when a cluster begins.
+// The settings of a KvMachine. They affect its state, so they are replicated with it. A member's
+// start options only matter when a cluster is founded.
 //
-// A KvMachine returns the texts about wrong settings as the result of a command. Results must be
-// equal on every member, whatever its release, so these texts must not change. Nor must the order
-// of the settings, which decides their bytes.
+// A KvMachine returns the messages about invalid settings as the result of a command. Results must
+// be equal on every member, whatever its release, so these messages must not change. Nor must the
+// order of the settings, which determines their encoding.
 import { CoxswainError } from '../../errors.ts';
 import { type ChecksumAlgorithm, isSiteId, type SiteId } from '../../versions/index.ts';
 
@@ -21,22 +21,20 @@ export interface KvSettings {
    */
   readonly site: SiteId;
   /**
-   * For how many revisions back the whole state can be read and watched: a count. Default 100 000.
+   * The number of past revisions at which the whole state can be read and watched. Default 100 000.
    */
   readonly keepRevisions: number;
-  /**
-   * How many versions of each key are kept, however old they are: a count, at least 1. Default 10.
-   */
+  /** The number of versions kept for each key, however old they are. At least 1. Default 10. */
   readonly keepVersions: number;
   /**
-   * The most bytes that all versions together may take which are not current. Each counts with its
-   * content and 256 bytes. Over the limit the oldest are removed, whatever `keepRevisions` and
+   * The limit for the total size of all superseded versions, in bytes. Each counts as its content
+   * plus 256 bytes. Over the limit, the oldest are removed, whatever `keepRevisions` and
    * `keepVersions` say. Default 1 GiB.
    */
   readonly keepBytes: number;
-  /** The most leases at a time: a count. Default 100 000. */
+  /** The maximum number of leases. Default 100 000. */
   readonly maxLeases: number;
-  /** The most pinned versions at a time: a count. Default 10 000. */
+  /** The maximum number of pinned versions. Default 10 000. */
   readonly maxPins: number;
   /**
    * How far ahead the clock of another site may be, in ms. Versions that it wrote with a later
@@ -69,7 +67,7 @@ export function checkSettings(given: Partial<KvSettings>): KvSettings {
   throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }
 
-/** Says what is wrong with one of the settings. Undefined if nothing is. */
+/** Returns why a setting is invalid, or undefined if all are valid. */
 export function faultOfSettings(given: Partial<KvSettings>): string | undefined {
   if (typeof given !== 'object' || given === null) return 'they are an object';
   for (const [name, value] of Object.entries(given)) {

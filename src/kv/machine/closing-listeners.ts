@@ -1,4 +1,4 @@
-// Tells those who hold or await locks through a member that it closes, and waits for their cleanup.
+// Notifies lock holders and waiters that their member is closing, and waits for their cleanup.
 import type { Cancel } from '../../contracts/index.ts';
 
 /** The member stays open until the promise resolves, but only for a moment. It must not throw. */

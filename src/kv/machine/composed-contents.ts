@@ -1,10 +1,11 @@
-// Opens commands whose contents refer to bytes that the site already has. The record of a conflict
-// holds both sides and their ancestor, so with copies a command would hold a value five times.
+// Expands `compose` commands, whose contents refer to bytes that the site already has. A conflict
+// record holds both sides and their ancestor, so with copies a command would hold a value five
+// times.
 //
-// The new version shares the bytes that it refers to, and keeps them for as long as it exists
-// itself. So nothing has to be pinned, and readers and snapshots see an ordinary content.
+// The new version shares the bytes that it refers to, and retains them for as long as it exists. So
+// nothing has to be pinned, and readers and snapshots see an ordinary content.
 //
-// Results must be equal on every member, whatever its release, so these texts must not change.
+// Results must be equal on every member, whatever its release, so these messages must not change.
 import { joinBytes } from '../../lib/bytes.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import type {
@@ -13,6 +14,7 @@ import type {
   KvRefusal,
   StoredPart,
   Write,
+  WriteCommand,
 } from '../commands/commands.ts';
 import { type KvState, nameOf } from '../state/kv-state.ts';
 
@@ -20,11 +22,9 @@ const MAX_PARTS = 16;
 /** A short command must not be able to fill the memory of all members. */
 const MAX_REFERRED_BYTES = 64 * 1024 * 1024;
 
-type WriteCommand = KvCommand & { readonly type: 'write' };
-
 export interface Composed {
   readonly command: KvCommand;
-  /** The parts of each content that was put together. */
+  /** The parts of each composed content. */
   readonly parts?: ReadonlyMap<Uint8Array, readonly Uint8Array[]>;
 }
 
@@ -91,7 +91,7 @@ class PartFinder {
     if (part instanceof Uint8Array) return part;
     if (isStored(part)) return this.#stored(part);
     const at = isPlainObject(part) && hasFields(part, 1) ? part['received'] : undefined;
-    const content = isPlace(at) ? this.#writes[at]?.received?.version?.content : undefined;
+    const content = isIndex(at) ? this.#writes[at]?.received?.version?.content : undefined;
     if (!(content instanceof Uint8Array)) {
       return invalid('a part is bytes, a range of a stored content, or a received content');
     }
@@ -117,17 +117,17 @@ class PartFinder {
 function isComposed(value: unknown): boolean {
   if (!isPlainObject(value) || !hasFields(value, 2)) return false;
   const { parts, write } = value;
-  return isPlace(write) && Array.isArray(parts) && parts.length <= MAX_PARTS;
+  return isIndex(write) && Array.isArray(parts) && parts.length <= MAX_PARTS;
 }
 
 function isStored(value: unknown): value is StoredPart {
   if (!isPlainObject(value) || !hasFields(value, 6)) return false;
   const { from, key, namespace, revision, to, version } = value;
   const isNamed = typeof namespace === 'string' && typeof key === 'string';
-  return isNamed && [version, revision, from, to].every(isPlace);
+  return isNamed && [version, revision, from, to].every(isIndex);
 }
 
-function isPlace(value: unknown): value is number {
+function isIndex(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 

@@ -1,7 +1,7 @@
 // Copies versions that leave the machine, so that a caller who changes one changes nothing else.
 import type { Dot, Version } from '../../versions/index.ts';
 
-type Mutable<V> = { -readonly [Field in keyof Version<V>]: Version<V>[Field] };
+type MutableVersion<V> = { -readonly [Field in keyof Version<V>]: Version<V>[Field] };
 
 export function copyVersion(version: Version): Version {
   const { content } = version;
@@ -12,7 +12,7 @@ export function copyVersion(version: Version): Version {
 export function withContent<V>(version: Version, content: V | undefined): Version<V> {
   const { labels, parents, reason, rolledBackTo, settled, stamp } = version;
   const { ctx, dot, hlc } = stamp;
-  const copy: Mutable<V> = {
+  const copy: MutableVersion<V> = {
     key: version.key,
     namespace: version.namespace,
     version: version.version,

@@ -1,5 +1,5 @@
-// The epochs of this site. A site that has lost its latest writes, or may have, begins a new epoch:
-// it would otherwise give the same dots to other writes.
+// Applies epoch changes. A site that may have lost its latest writes, as after a restore, begins a
+// new epoch. Otherwise it would reuse their dots (site id and revision) for different writes.
 import {
   type ClosedEpoch,
   createSiteId,
@@ -11,7 +11,7 @@ import {
 } from '../../versions/index.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import { DEFAULT_SITE } from '../commands/settings.ts';
-import type { History } from '../state/history.ts';
+import type { KeyHistory } from '../state/history.ts';
 import { type KvState, nameOf } from '../state/kv-state.ts';
 
 type EpochCommand = KvCommand & { readonly type: 'epoch' };
@@ -30,9 +30,9 @@ export function beginEpoch(state: KvState, command: EpochCommand): void {
 }
 
 /**
- * Which site is in force once `wanted` was configured. A member that is restarted with its first
- * site does not undo the epochs that have begun since. The first settings of a cluster close no
- * site: until then, each member has the one that it was started with.
+ * Determines the site id after `wanted` was configured. A member that restarts with its original
+ * site id does not undo later epochs. The first settings of a cluster close no epoch: until then,
+ * each member has the site id that it was started with.
  */
 export function configureSite(state: KvState, wanted: SiteId, isFirst: boolean): SiteId {
   const { epochs, revision, settings } = state;
@@ -49,19 +49,19 @@ export function configureSite(state: KvState, wanted: SiteId, isFirst: boolean):
   return site;
 }
 
-/** Many machines have the default site, so nobody may take their writes for those of this one. */
+/** Many machines share the default site id, so it never counts as a closed epoch of this site. */
 function withClosed(closed: readonly ClosedEpoch[], epoch: ClosedEpoch): readonly ClosedEpoch[] {
   return epoch.site === DEFAULT_SITE ? closed : [...closed, epoch];
 }
 
 /** The writes of `from` after the revision `since` become writes of `site`. */
-interface Change {
+interface EpochChange {
   readonly from: SiteId;
   readonly site: SiteId;
   readonly since: number;
 }
 
-function changeDots({ hash, histories, log, pins }: KvState, change: Change): void {
+function changeDots({ hash, histories, log, pins }: KvState, change: EpochChange): void {
   const { since } = change;
   for (const history of histories.values()) {
     if (history.revision <= since) continue;
@@ -79,22 +79,22 @@ function changeDots({ hash, histories, log, pins }: KvState, change: Change): vo
     if (version.revision <= since || history === undefined) continue;
     pins.put(name, { tag, version: withNewDots(version, change, knownAt(history, change)) });
   }
-  log.markAgain(since);
+  log.rehashAfter(since);
 }
 
-/** The last write of the former epoch that the key knew when that ended. 0: it knew none. */
-function knownAt(history: History, { from, since }: Change): number {
+/** The last write of the old epoch in the key's version vector when that epoch ended, or 0. */
+function knownAt(history: KeyHistory, { from, since }: EpochChange): number {
   const then = history.at(since);
   if (then !== undefined) return Math.min(then.stamp.ctx[from] ?? 0, since);
-  // What is no longer stored was known as well.
+  // Versions that were compacted away count as known.
   return (history.oldest?.version ?? 1) > 1 ? since : 0;
 }
 
 /**
- * What other sites say about lost writes must not be taken for knowledge of those that have the
- * same revisions now. So a context only keeps what the key knew when the epoch ended.
+ * Other sites' version vectors may cover lost writes, whose revisions are now reused. They must not
+ * count as covering the new writes, so a context is cut back to its value at the end of the epoch.
  */
-function withNewDots(version: Version, { from, site, since }: Change, known: number): Version {
+function withNewDots(version: Version, { from, site, since }: EpochChange, known: number): Version {
   const { labels, parents, stamp } = version;
   const isLate = ({ revision, site }: Dot) => site === from && revision > since;
   const isOwn = isLate(stamp.dot);

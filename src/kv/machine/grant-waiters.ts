@@ -1,17 +1,17 @@
-// Wakes those who wait for a lock, on the member that they asked.
+// Wakes the local callers that wait for a lock, when their claim is granted.
 
-/** `token` is the fencing token of the lock. */
+/** Is called when a lock is granted, with its fencing token. */
 export type GrantWake = (token: number) => void;
 
 export class GrantWaiters {
   readonly #waiting = new Map<number, Set<GrantWake>>();
 
-  /** The leases that somebody waits for. */
+  /** The leases of the claims that are awaited. */
   get leases(): readonly number[] {
     return [...this.#waiting.keys()];
   }
 
-  /** Calls `wake` once, when the claim of this lease gets its place. Returns a cancel function. */
+  /** Calls `wake` once, when the claim of this lease is granted. Returns a cancel function. */
   wait(lease: number, wake: GrantWake): () => void {
     const some = this.#waiting.get(lease) ?? new Set();
     this.#waiting.set(lease, some.add(wake));

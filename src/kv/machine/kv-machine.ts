@@ -20,13 +20,14 @@ import type {
   KvQuery,
   KvResult,
   Write,
+  WriteCommand,
 } from '../commands/commands.ts';
 import { checkSettings, defined, type KvSettings } from '../commands/settings.ts';
-import { openCommand } from '../commands/taken-versions.ts';
+import { expandCommand } from '../commands/version-blocks.ts';
 import { compacted, type Transaction } from '../state/change-log.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
 import { KvState, nameOf } from '../state/kv-state.ts';
-import type { Origin } from '../state/new-version.ts';
+import type { WriteOrigin } from '../state/new-version.ts';
 import { ownContent } from '../state/packed-version.ts';
 import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
 import { composeContents } from './composed-contents.ts';
@@ -41,22 +42,34 @@ import { StateLog } from './state-log.ts';
 import { wantedSettings } from './wanted-settings.ts';
 import { type Wake, type WatchedNames, Watchers } from './watchers.ts';
 
-type WriteCommand = KvCommand & { readonly type: 'write' };
 type PinCommand = KvCommand & { readonly type: 'pin' };
 type ConfigureCommand = KvCommand & { readonly type: 'configure' };
 type AcquireCommand = KvCommand & { readonly type: 'acquire' };
 
-/** One tick deletes expired keys in at most so many transactions, of at most so many writes. */
+/** Limits the transactions, and the writes in each, with which one tick deletes expired keys. */
 const EXPIRY_TRANSACTIONS = 4;
 const EXPIRY_WRITES = 1024;
 
-/** The two times of an entry. */
-interface Times {
+/** The log time and the wall-clock time of an entry. */
+interface EntryTimes {
   readonly timeMs: number;
   readonly dateMs: number;
 }
 
-/** A state machine that stores keys with their history. `KvClient` reads and writes them. */
+/**
+ * A state machine that stores keys with their history. `KvClient` reads and writes them. Each
+ * member needs its own instance.
+ *
+ * ```ts
+ * import { createMemoryCluster } from 'coxswain';
+ * import { KvMachine } from 'coxswain/kv';
+ *
+ * const cluster = await createMemoryCluster({
+ *   stateMachine: () => KvMachine.create({ keepVersions: 20 }),
+ * });
+ * await cluster.close();
+ * ```
+ */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
   readonly version: number = 7;
   /** The settings that this member was started with. */
@@ -67,7 +80,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   readonly #closing = new ClosingListeners();
   #hasRun = false;
   #state: KvState;
-  /** What other sites need to know of the state on this member, whatever that is at a call. */
+  /** A live view of this member's state, from which the sync engine replicates. */
   readonly siteLog: SiteLog = new StateLog(() => this.#state);
 
   /**
@@ -93,8 +106,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   }
 
   /**
-   * The version of the machine at the last change that was applied on this member. It never falls,
-   * so later commands may use all that it has switched on.
+   * The machine version at the last change that was applied on this member. It never decreases, so
+   * later commands may use all of its features.
    */
   get versionInForce(): number {
     return this.#state.machineVersion;
@@ -109,7 +122,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const { index, machineVersion, timeMs, wallMs = timeMs } = context;
     const composed = composeContents(this.#state, given, machineVersion);
     if ('reason' in composed) return { ok: false, ...composed };
-    const opened = openCommand(composed.command, machineVersion, this.#checksum);
+    const opened = expandCommand(composed.command, machineVersion, this.#checksum);
     if (typeof opened === 'string') return { ok: false, reason: 'invalid', message: opened };
     const { command, own } = opened;
     const isLoose = machineVersion < 2;
@@ -134,7 +147,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         if (!('lease' in command)) return this.#renewAll(command.leases, timeMs);
         return this.#renew(command.lease, timeMs);
       case 'revoke':
-        this.#handOn([this.#endLease(command.lease, dateMs, 'revoked')], { timeMs, dateMs });
+        this.#grantWaiters([this.#endLease(command.lease, dateMs, 'revoked')], { timeMs, dateMs });
         return this.#done();
       case 'evict':
         return this.#evict(command.lock, command.token);
@@ -176,9 +189,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const dateMs = machineVersion < 2 ? timeMs : wallMs;
     this.#state.begin(context);
     const due = this.#state.leases.due(timeMs);
-    // First all that are due end. Otherwise a lock could be given to one of them.
+    // End all expired leases first. Otherwise a lock could be granted to one of them.
     const locks = due.map(({ id }) => this.#endLease(id, dateMs, 'over'));
-    this.#handOn(locks, { timeMs, dateMs });
+    this.#grantWaiters(locks, { timeMs, dateMs });
     for (let count = 0; count < EXPIRY_TRANSACTIONS; count++) {
       const names = this.#state.expiries.due(timeMs, EXPIRY_WRITES);
       this.#delete(names, { timeMs: dateMs, by: 'expiry', reason: 'keepMs is over' });
@@ -202,7 +215,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const seen = this.revision;
     this.#state = await readState(new KvState(checkSettings(this.#given), this.#checksum), chunks);
     this.#watchers.ended = undefined;
-    this.#watchers.tellAll(seen);
+    this.#watchers.notifyAll(seen);
     for (const lease of this.#grants.leases) {
       const token = this.#state.locks.ofLease(lease)?.token ?? 0;
       if (token > 0) this.#grants.tell(lease, token);
@@ -247,8 +260,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   }
 
   /**
-   * The revision up to which deletions have to be forgotten, so that at most `count` are kept for
-   * other sites. 0 if there are no more than that.
+   * The revision up to which tombstones must be purged so that at most `count` remain. 0 if there
+   * are no more than that.
    */
   lastDeletionBeyond(count: number): number {
     return this.#state.tombstones.lastBeyond(count);
@@ -312,9 +325,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   }
 
   /**
-   * Calls `wake` once, with the fencing token, when the claim to a lock that has this lease gets
-   * its place on this member. It is called at once if the claim has one already. Returns a function
-   * that cancels it.
+   * Calls `wake` once, with the fencing token, when this member applies the grant of the claim with
+   * this lease. It is called at once if the claim is already granted. Returns a function that
+   * cancels it.
    */
   onGrant(lease: number, wake: GrantWake): () => void {
     checkGrantArguments(lease, wake);
@@ -357,11 +370,15 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#state.pins.put(nameOf(key), { tag, version: own });
   }
 
-  #commit(writes: readonly Write[], origin: Origin, checked: CheckedWrites): readonly Version[] {
+  #commit(
+    writes: readonly Write[],
+    origin: WriteOrigin,
+    checked: CheckedWrites,
+  ): readonly Version[] {
     const seen = this.revision;
     this.#watchers.ended = undefined;
     const versions = this.#state.write(writes, origin, checked);
-    if (this.#watchers.hasAny) this.#watchers.tell(checked.names, seen);
+    if (this.#watchers.hasAny) this.#watchers.notify(checked.names, seen);
     return versions;
   }
 
@@ -381,14 +398,14 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return { ...this.#done(), ended };
   }
 
-  #acquire(command: AcquireCommand, index: number, times: Times): KvResult {
+  #acquire(command: AcquireCommand, index: number, times: EntryTimes): KvResult {
     const { about = '', claim, limit = 1, lock, ttlMs } = command;
     const { locks } = this.#state;
     const known = locks.find(lock, claim);
     if (known === undefined) {
       this.#lease(index, ttlMs, times.timeMs);
       locks.add({ lock, claim, lease: index, about, token: 0 }, limit);
-      this.#handOn([lock], times);
+      this.#grantWaiters([lock], times);
     } else this.#renew(known.lease, times.timeMs);
     const { lease = index, token = 0 } = locks.find(lock, claim) ?? {};
     return { ...this.#done(), lease, ...(token > 0 ? { token } : {}) };
@@ -406,8 +423,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return { ...this.#done(), evicted: holders.map((holder) => holder.token) };
   }
 
-  /** Gives the free places of these locks to those who have waited longest and still live. */
-  #handOn(locks: readonly (string | undefined)[], { dateMs, timeMs }: Times): void {
+  /** Grants the free permits of these locks to the first waiters whose leases are still valid. */
+  #grantWaiters(locks: readonly (string | undefined)[], { dateMs, timeMs }: EntryTimes): void {
     const { leases, locks: table } = this.#state;
     for (const lock of locks) {
       if (lock === undefined) continue;
@@ -427,7 +444,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return lock;
   }
 
-  #delete(names: readonly string[], origin: Origin): void {
+  #delete(names: readonly string[], origin: WriteOrigin): void {
     if (names.length === 0) return;
     const writes = names.map((name) => {
       const at = name.indexOf('/');

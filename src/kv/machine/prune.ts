@@ -5,7 +5,7 @@ import type { KvCommand } from '../commands/commands.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { lengthOf } from '../state/parted-version.ts';
 
-/** The most keys for one command, so that it does not delay others. */
+/** Limits the keys of one command, so that it does not delay others. */
 const MAX_KEYS = 1000;
 
 type PruneCommand = KvCommand & { readonly type: 'prune' };
@@ -19,7 +19,7 @@ interface Cut {
 export interface Pruned {
   /** The number of removed versions. */
   readonly removed: number;
-  /** If more keys follow: the key to go on behind. */
+  /** If more keys follow: the key after which to continue. */
   readonly after?: string;
 }
 

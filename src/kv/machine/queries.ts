@@ -3,7 +3,7 @@ import type { Version } from '../../versions/index.ts';
 import { checkQuery } from '../commands/check-query.ts';
 import type { KvAnswer, KvQuery } from '../commands/commands.ts';
 import { compacted } from '../state/change-log.ts';
-import type { History } from '../state/history.ts';
+import type { KeyHistory } from '../state/history.ts';
 import { type KvState, nameOf } from '../state/kv-state.ts';
 import { copyVersion } from './copy-version.ts';
 
@@ -15,12 +15,15 @@ const MAX_LIMIT = 10_000;
  */
 export function answer(state: KvState, query: KvQuery): KvAnswer {
   checkQuery(query);
-  if (query.type === 'lock' || query.type === 'lease') return ofLocks(state, query);
-  const { more, revision, versions } = look(state, query);
+  if (query.type === 'lock' || query.type === 'lease') return answerLockQuery(state, query);
+  const { more, revision, versions } = readVersions(state, query);
   return { revision, versions: versions.map(copyVersion), more };
 }
 
-function ofLocks(state: KvState, query: QueryOf<'lock'> | QueryOf<'lease'>): KvAnswer {
+function answerLockQuery(
+  state: KvState,
+  query: QueryOfType<'lock'> | QueryOfType<'lease'>,
+): KvAnswer {
   const { leases, locks, revision } = state;
   const nothing = { revision, versions: [], more: false };
   if (query.type === 'lock') {
@@ -39,7 +42,7 @@ function ofLocks(state: KvState, query: QueryOf<'lock'> | QueryOf<'lease'>): KvA
 }
 
 /** Returns the versions of the state itself, not copies. */
-function look(state: KvState, query: QueryOf<'get' | 'list' | 'history'>): KvAnswer {
+function readVersions(state: KvState, query: QueryOfType<'get' | 'list' | 'history'>): KvAnswer {
   const revision = state.revision;
   if (query.type === 'get') {
     const version = find(state, query);
@@ -54,20 +57,20 @@ function look(state: KvState, query: QueryOf<'get' | 'list' | 'history'>): KvAns
   return { revision, versions: found, more: false };
 }
 
-type QueryOf<T extends KvQuery['type']> = KvQuery & { readonly type: T };
+type QueryOfType<T extends KvQuery['type']> = KvQuery & { readonly type: T };
 
 /** A version that deleted the key is only found by its number. */
-function find(state: KvState, query: QueryOf<'get'>): Version | undefined {
+function find(state: KvState, query: QueryOfType<'get'>): Version | undefined {
   const name = nameOf(query);
   if (query.version !== undefined) return state.versionOf(name, query.version);
-  const then = placeOf(state, query.revision);
+  const then = pastRevisionOf(state, query.revision);
   const version = versionAt(state.histories.get(name), then);
   return version?.deleted === false ? version : undefined;
 }
 
-function* list(state: KvState, query: QueryOf<'list'>): Generator<Version, void, undefined> {
+function* list(state: KvState, query: QueryOfType<'list'>): Generator<Version, void, undefined> {
   const { after, namespace, prefix } = query;
-  const then = placeOf(state, query.revision);
+  const then = pastRevisionOf(state, query.revision);
   const beginning = `${namespace}/${prefix}`;
   const from = after === undefined ? beginning : `${namespace}/${after}\0`;
   for (const [name, history] of state.histories.entriesFrom(from < beginning ? beginning : from)) {
@@ -78,7 +81,10 @@ function* list(state: KvState, query: QueryOf<'list'>): Generator<Version, void,
 }
 
 /** A pinned version is either part of the history, or older than all of it. */
-function* history(state: KvState, query: QueryOf<'history'>): Generator<Version, void, undefined> {
+function* history(
+  state: KvState,
+  query: QueryOfType<'history'>,
+): Generator<Version, void, undefined> {
   const name = nameOf(query);
   const { after, before = Number.POSITIVE_INFINITY } = query;
   const history = state.histories.get(name);
@@ -101,12 +107,15 @@ function* history(state: KvState, query: QueryOf<'history'>): Generator<Version,
  * Undefined for the present state. Throws for a state that is no longer stored, even if no key is
  * left.
  */
-function placeOf({ log, revision }: KvState, wanted: number | undefined): number | undefined {
+function pastRevisionOf(
+  { log, revision }: KvState,
+  wanted: number | undefined,
+): number | undefined {
   if (wanted === undefined || wanted >= revision) return undefined;
   if (wanted < log.floor) throw compacted(wanted, log.floor);
   return wanted;
 }
 
-function versionAt(history: History | undefined, then: number | undefined): Version | undefined {
+function versionAt(history: KeyHistory | undefined, then: number | undefined): Version | undefined {
   return then === undefined ? history?.latest : history?.at(then);
 }

@@ -1,19 +1,17 @@
-// Checks whether a valid command can be carried out in the present state. The answer is the result
-// of the command.
+// Checks a valid command against the current state: conditions, leases, limits and received
+// versions. A refusal becomes the result of the command.
 //
-// Results must be equal on every member, whatever its release, so these texts must not change.
+// Results must be equal on every member, whatever its release, so these messages must not change.
 import { hybridTimeMs, isUsualVersion, type Version } from '../../versions/index.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
-import type { Condition, KvCommand, KvRefusal, Write } from '../commands/commands.ts';
+import type { Condition, KvCommand, KvRefusal, Write, WriteCommand } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import { isLockCondition } from '../commands/fields.ts';
 import { type KvState, nameOf } from '../state/kv-state.ts';
 import { checkReceived } from '../state/new-version.ts';
 
-type WriteCommand = KvCommand & { readonly type: 'write' };
-
-/** What the answer depends on, besides the state. */
-interface Now {
+/** The inputs of the check, besides the state. */
+interface CheckContext {
   /** The time of day. */
   readonly dateMs: number;
   readonly machineVersion: number;
@@ -23,7 +21,7 @@ interface Now {
 export function findRefusal(
   state: KvState,
   command: KvCommand,
-  now: Now,
+  now: CheckContext,
   checked: CheckedWrites,
 ): KvRefusal | undefined {
   const { leases, pins, settings } = state;
@@ -73,7 +71,7 @@ function refuseLock(
 function refuseWrites(
   state: KvState,
   { conditions = [], writes }: WriteCommand,
-  now: Now,
+  now: CheckContext,
   { names, own, received }: CheckedWrites,
 ): KvRefusal | undefined {
   for (const condition of conditions) {
@@ -103,7 +101,7 @@ function refuseWrites(
 function refuseCondition(
   state: KvState,
   condition: Condition,
-  { machineVersion }: Now,
+  { machineVersion }: CheckContext,
 ): KvRefusal | undefined {
   if (isLockCondition(condition, machineVersion)) {
     const { lock, token } = condition;
@@ -149,7 +147,7 @@ function refuseReceived(
 function checkedVersion(
   state: KvState,
   input: Version,
-  now: Now,
+  now: CheckContext,
   isOwn: boolean,
 ): Version | string {
   let version: Version;
@@ -173,7 +171,7 @@ function checkedVersion(
 function faultOfClock(
   { maxClockAheadMs }: KvState['settings'],
   { stamp }: Version,
-  { dateMs, machineVersion }: Now,
+  { dateMs, machineVersion }: CheckContext,
 ): string | undefined {
   if (hybridTimeMs(stamp.hlc) <= dateMs + maxClockAheadMs) return undefined;
   const aheadMs = hybridTimeMs(stamp.hlc) - Math.floor(dateMs);

@@ -1,5 +1,5 @@
-// Gives the writes that a site made before it had a name dots of their own. All unnamed sites use
-// the same dots, so no other site can take those writes as they are.
+// Gives new dots (site id and revision) to the writes that a site made before it had a name. All
+// unnamed sites share one site id, so such writes cannot be replicated as they are.
 import {
   createSiteId,
   type Dot,
@@ -13,7 +13,7 @@ import { DEFAULT_SITE } from '../commands/settings.ts';
 import { type KvState, nameOf } from '../state/kv-state.ts';
 import { beginEpoch } from './epochs.ts';
 
-/** The marks of the log change, so a new epoch begins: peers compare no marks of a closed one. */
+/** The history hashes change, so a new epoch begins: peers do not compare those of a closed one. */
 export function restamp(state: KvState, { epoch, from }: KvCommand & { type: 'restamp' }): void {
   const { hash, histories, log, pins, revision } = state;
   if (state.settings.site !== from || from === DEFAULT_SITE) return;
@@ -38,12 +38,12 @@ export function restamp(state: KvState, { epoch, from }: KvCommand & { type: 're
       history.push(changed);
     }
   }
-  log.markAgain(0);
+  log.rehashAfter(0);
 }
 
 /**
- * Tells from its latest version whether a key gets new stamps. Other sites may have a version that
- * was written under a name. With another context, its successor would be in conflict with it.
+ * Decides by its latest version whether a key is restamped. Other sites may have a version that was
+ * written under a name. With a different context, its successor would conflict with it.
  */
 function unsentIn({ epochs, settings }: KvState): (latest: Version) => boolean {
   const own = new Set([DEFAULT_SITE, settings.site, ...epochs.closed.map(({ site }) => site)]);

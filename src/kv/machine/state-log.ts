@@ -1,10 +1,11 @@
-// Shows other sites the state of a KvMachine: its transactions, its keys, and its epochs.
+// Implements `SiteLog` for a KvMachine: the view of its transactions, keys and epochs from which
+// the sync engine replicates.
 import type { ClosedEpoch, SiteId, SiteLog, Version } from '../../versions/index.ts';
 import type { Transaction } from '../state/change-log.ts';
 import { type KvState, nameOf } from '../state/kv-state.ts';
 
 export class StateLog implements SiteLog {
-  /** A restored machine has another state, so it is asked for each time. */
+  /** A getter, because a restore replaces the state. */
   readonly #present: () => KvState;
 
   constructor(present: () => KvState) {
@@ -32,7 +33,7 @@ export class StateLog implements SiteLog {
   }
 
   markAt(revision: number): number | undefined {
-    return this.#present().log.marks?.at(revision);
+    return this.#present().log.hashes?.at(revision);
   }
 
   after(revision: number): Transaction | undefined {
@@ -49,7 +50,7 @@ export class StateLog implements SiteLog {
     for (const { first, keys, values } of this.#present().histories.runsFrom(
       `${beginning}${key}\0`,
     )) {
-      // The keys are sorted, so mostly it is enough to look at the last one.
+      // The keys are sorted, so checking the last one is usually enough.
       const areInside = keys.at(-1)?.startsWith(beginning) === true;
       for (let place = first; place < keys.length; place++) {
         if (!areInside && keys[place]?.startsWith(beginning) !== true) return;

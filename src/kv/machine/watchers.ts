@@ -1,5 +1,5 @@
-// Wakes watchers when their keys change. A watcher has no queue. It reads on from its position in
-// the changes when it is ready.
+// Wakes watchers when their keys change. A watcher has no queue. It resumes from its position in
+// the change log when it is ready.
 
 /** The full name of a watched key, or the prefix of several. */
 export interface WatchedNames {
@@ -13,16 +13,16 @@ export interface Ended {
 }
 
 /**
- * None of the watched keys has changed up to the revision `seen`. With `ended`, nothing will change
- * any more.
+ * Wakes a watcher. None of its keys has changed up to the revision `seen`. With `ended`, no more
+ * changes will come.
  */
 export type Wake = (seen: number, ended?: Ended) => void;
 
 /**
- * All watchers are woken after so many revisions, so that their positions do not fall too far
- * behind.
+ * All watchers are woken after this many revisions, so that their positions stay within the change
+ * log.
  */
-const MARK_REVISIONS = 10_000;
+const WAKE_ALL_REVISIONS = 10_000;
 
 export class Watchers {
   readonly #byName = new Map<string, Set<Wake>>();
@@ -51,7 +51,7 @@ export class Watchers {
   }
 
   /** Wakes the watchers of these keys. A transaction after the revision `seen` has changed them. */
-  tell(names: readonly string[], seen: number): void {
+  notify(names: readonly string[], seen: number): void {
     // A lookup would take longer than the rest if only prefixes are watched.
     const areNamed = this.#byName.size > 0;
     for (const name of names) {
@@ -60,11 +60,11 @@ export class Watchers {
         if (name.startsWith(prefix)) this.#wake(this.#byPrefix, prefix, seen);
       }
     }
-    if (seen - this.#marked >= MARK_REVISIONS) this.tellAll(seen);
+    if (seen - this.#marked >= WAKE_ALL_REVISIONS) this.notifyAll(seen);
   }
 
   /** Wakes all watchers, whatever has changed. */
-  tellAll(seen: number): void {
+  notifyAll(seen: number): void {
     this.#marked = seen;
     for (const waiting of [this.#byName, this.#byPrefix]) {
       for (const name of waiting.keys()) this.#wake(waiting, name, seen);
@@ -74,7 +74,7 @@ export class Watchers {
   /** The member applies nothing more. Ends all watchers, which would otherwise wait forever. */
   end(seen: number, ended: Ended): void {
     this.ended = ended;
-    this.tellAll(seen);
+    this.notifyAll(seen);
   }
 
   #wake(waiting: Map<string, Set<Wake>>, name: string, seen: number): void {

@@ -1,10 +1,10 @@
-// The latest writes, revision by revision. Watchers read them, and they decide how far back the
-// whole state is known.
+// The change log: the latest writes, by revision. Watchers and peers read it, and its floor is the
+// oldest revision at which the whole state can be read.
 import { CoxswainError } from '../../errors.ts';
 import { Deque } from '../../lib/deque.ts';
 import type { Version } from '../../versions/index.ts';
-import type { History } from './history.ts';
-import { type FirstMark, Marks } from './marks.ts';
+import type { KeyHistory } from './history.ts';
+import { type FirstHistoryHash, HistoryHashes } from './history-hashes.ts';
 import type { StateHash } from './state-hash.ts';
 
 /** Writes that happened together: a contiguous range of revisions, which is never split. */
@@ -19,14 +19,14 @@ export class ChangeLog {
    * For each revision after the floor, the history of the key that was written. It holds the
    * version.
    */
-  readonly #written = new Deque<History>();
+  readonly #written = new Deque<KeyHistory>();
   /** For each of these revisions, the last one of its transaction. */
   readonly #ends = new Deque<number>();
-  /** The transaction that was read last. All watchers and peers ask for the same one. */
+  /** Caches the transaction that was read last. Watchers and peers mostly read the same one. */
   #read: Transaction | undefined;
   readonly #hash: StateHash;
   #floor: number;
-  #marks: Marks | undefined;
+  #hashes: HistoryHashes | undefined;
 
   constructor(hash: StateHash, floor: number = 0) {
     this.#hash = hash;
@@ -39,26 +39,26 @@ export class ChangeLog {
   }
 
   /** Undefined before machine version 3. */
-  get marks(): Marks | undefined {
-    return this.#marks;
+  get hashes(): HistoryHashes | undefined {
+    return this.#hashes;
   }
 
-  /** Begins with the marks, or computes those after the first one again. */
-  markFrom(first: FirstMark): void {
-    this.#marks = new Marks(first);
-    this.markAgain(first.revision);
+  /** Starts the history hashes, or recomputes those after the first one. */
+  hashFrom(first: FirstHistoryHash): void {
+    this.#hashes = new HistoryHashes(first);
+    this.rehashAfter(first.revision);
   }
 
-  /** Computes the marks after `revision` again, because the versions there have changed. */
-  markAgain(revision: number): void {
+  /** Recomputes the history hashes after `revision`, because those versions have changed. */
+  rehashAfter(revision: number): void {
     this.#read = undefined;
-    const marks = this.#marks;
-    if (marks === undefined) return;
-    marks.cutAfter(revision);
-    const first = Math.max(revision, marks.first.revision) + 1;
+    const hashes = this.#hashes;
+    if (hashes === undefined) return;
+    hashes.cutAfter(revision);
+    const first = Math.max(revision, hashes.first.revision) + 1;
     for (let at = first; at <= this.#floor + this.#written.length; at++) {
       const version = this.#versionAt(at);
-      if (version !== undefined) marks.push(version);
+      if (version !== undefined) hashes.push(version);
     }
   }
 
@@ -66,16 +66,16 @@ export class ChangeLog {
    * Records that the next revision wrote this version of a key, in a transaction that ends at
    * `end`.
    */
-  push(history: History, version: Version, end: number): void {
+  push(history: KeyHistory, version: Version, end: number): void {
     this.#written.push(history);
-    this.#marks?.push(version);
+    this.#hashes?.push(version);
     const revision = this.#floor + this.#written.length;
     this.#ends.push(end);
     if (end !== revision) this.#hash.end(1, revision, end);
   }
 
-  /** Forgets the first revision, if its whole transaction is at or before `revision`. */
-  shiftUpTo(revision: number): History | undefined {
+  /** Drops the first revision, if its whole transaction is at or before `revision`. */
+  shiftUpTo(revision: number): KeyHistory | undefined {
     const first = this.#floor + 1;
     if (first > revision || this.endOf(first) > revision) return undefined;
     const history = this.#written.shift();
@@ -84,7 +84,7 @@ export class ChangeLog {
     if (end !== first) this.#hash.end(-1, first, end);
     this.#read = undefined;
     this.#floor = first;
-    this.#marks?.shiftUpTo(first);
+    this.#hashes?.shiftUpTo(first);
     return history;
   }
 
@@ -93,14 +93,14 @@ export class ChangeLog {
     return this.#ends.at(revision - this.#floor - 1) ?? revision;
   }
 
-  /** All revisions whose transaction ends at a later one, each with that one. */
+  /** Lists each revision that is not the last of its transaction, with that last revision. */
   ends(): readonly (readonly [revision: number, end: number])[] {
     const ends = this.#ends.slice(0, this.#ends.length);
     const all = ends.map((end, at) => [this.#floor + at + 1, end] as const);
     return all.filter(([revision, end]) => revision !== end);
   }
 
-  /** The first transaction that ends after `revision`. Throws ERR_COMPACTED if it was forgotten. */
+  /** The first transaction that ends after `revision`. Throws ERR_COMPACTED if it was compacted. */
   after(revision: number): Transaction | undefined {
     if (revision < this.#floor) throw compacted(revision, this.#floor);
     const end = this.endOf(revision + 1);

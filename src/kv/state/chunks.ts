@@ -1,17 +1,17 @@
-// Transactions that arrive in chunks, because they are longer than one entry of the log may be.
-// What a site receives is longer than what its peer wrote: it has stamps, merged values and the
-// records of conflicts. The entry with the last chunk applies the whole transaction.
+// Reassembles transactions that arrive in chunks, because they exceed the size limit of a log
+// entry. A replicated batch is longer than the peer's original writes: it adds stamps, merged
+// values and conflict records. The entry with the last chunk applies the whole transaction.
 //
-// Results must be equal on every member, whatever its release, so these texts must not change.
+// Results must be equal on every member, whatever its release, so these messages must not change.
 import { joinBytes } from '../../lib/bytes.ts';
 import { MsgpackReader } from '../../msgpack/index.ts';
 import { SYNC_NAMESPACE } from '../commands/check-command.ts';
 import type { KvCommand, KvRefusal } from '../commands/commands.ts';
 
 const MAX_UPLOADS = 256;
-/** The announced lengths of all incomplete transactions together. */
+/** The limit for the declared lengths of all incomplete transactions together. */
 const MAX_BYTES = 128 * 1024 * 1024;
-/** After so much log time without a chunk, the proposer is taken to have crashed. */
+/** After this much log time without a chunk, the proposer is assumed to have crashed. */
 const IDLE_MS = 60_000;
 
 type ChunkCommand = KvCommand & { readonly type: 'chunk' };
@@ -30,7 +30,7 @@ export interface Upload {
 /** The transaction is undefined before its last chunk. It has not been checked. */
 type Added = { readonly transaction: KvCommand | undefined } | KvRefusal;
 
-export class Chunks {
+export class ChunkedTransactions {
   readonly #uploads = new Map<string, Upload & { readonly parts: Uint8Array[] }>();
 
   get size(): number {

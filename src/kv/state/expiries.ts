@@ -26,7 +26,7 @@ export class Expiries {
     return this.size === 0 ? undefined : this.#byTime.values().next().value?.[1];
   }
 
-  /** Sets when a key expires, in whole ms. With undefined it does not. */
+  /** Sets when a key expires, in whole ms. Undefined removes the expiry. */
   set(name: string, expiresMs: number | undefined): void {
     const before = this.size === 0 ? undefined : this.#byName.get(name);
     if (before !== undefined) {

@@ -1,12 +1,12 @@
-// The stored versions of one key. Their numbers have no gaps, so a version is found by its number
-// at no cost.
+// The stored versions of one key. Their numbers have no gaps, so a lookup by number takes constant
+// time.
 import { Deque } from '../../lib/deque.ts';
 import type { Version } from '../../versions/index.ts';
 import { type KeptVersion, PackedVersion, unpacked } from './packed-version.ts';
 
-export class History {
+export class KeyHistory {
   #latest: KeptVersion | undefined;
-  /** All versions, once there are two: most keys have one, and many keys take much memory. */
+  /** Created with the second version: most keys have only one, and a deque for each is costly. */
   #versions: Deque<KeptVersion> | undefined;
 
   get length(): number {
@@ -82,8 +82,8 @@ export class History {
   }
 
   /**
-   * The versions that had been replaced by the time of `revision`, each with the revision that did
-   * it.
+   * The versions that were superseded at or before `revision`, each with the revision of its
+   * successor.
    */
   *replacedUpTo(revision: number): Generator<readonly [Version, number], void, undefined> {
     for (let place = 0; place + 1 < this.length; place++) {

@@ -1,5 +1,5 @@
-// Writes a KvState into a snapshot and reads it back, as blocks of MessagePack with their lengths.
-// The state can change while the snapshot is read, because everything is captured at the call.
+// Writes a KvState to a snapshot and reads it back, as length-prefixed blocks of MessagePack. The
+// state can change while the snapshot is streamed, because everything is captured at the call.
 import { CoxswainError } from '../../errors.ts';
 import { joinBytes } from '../../lib/bytes.ts';
 import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
@@ -9,43 +9,43 @@ import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
 import type { Upload } from './chunks.ts';
 import type { Expiry } from './expiries.ts';
-import type { Epochs, Lease, Pin } from './facts.ts';
-import type { History } from './history.ts';
+import type { KeyHistory } from './history.ts';
+import type { FirstHistoryHash } from './history-hashes.ts';
 import { type KvState, nameOf } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
-import type { FirstMark } from './marks.ts';
 import { type KeptVersion, unpacked } from './packed-version.ts';
 import { lengthOf } from './parted-version.ts';
+import type { Epochs, Lease, Pin } from './records.ts';
 import type { StateHash } from './state-hash.ts';
 import type { Forgotten } from './tombstones.ts';
 
 /** Machine versions 1 to 4 and 7 each have a new format, which older releases cannot read. */
 const NEWEST_FORMAT = 5;
 const EXPIRIES_PER_BLOCK = 1024;
-/** The length of a block: of the contents in it, with a little more for each version. */
+/** The target size of a block, counting contents and a small overhead for each version. */
 const BLOCK_BYTES = 128 * 1024;
 const VERSION_BYTES = 256;
 const LENGTH_BYTES = 4;
 
-interface Head {
+interface KvSnapshotHeader {
   readonly format: number;
   readonly revision: number;
   readonly floor: number;
   readonly clock: HybridTime;
-  /** Where transactions end. The versions do not show that. */
+  /** Transaction boundaries, which the versions do not show. */
   readonly ends: readonly (readonly [revision: number, end: number])[];
   /** The number of pins. */
   readonly pins: number;
   readonly leases: readonly (readonly [Lease, readonly string[]])[];
   readonly dueMs: number | undefined;
   /** From format 2 on. */
-  readonly more?: More;
+  readonly more?: HeaderOfFormat2;
 }
 
-interface More extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
+interface HeaderOfFormat2 extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
   readonly settings: Partial<KvSettings>;
   /** From format 3 on. */
-  readonly sites?: Sites;
+  readonly sites?: HeaderOfFormat3;
   /** From format 4 on. */
   readonly locks?: StoredLocks;
   /** From format 5 on: the log time of the state, and the number of keys that expire. */
@@ -55,10 +55,10 @@ interface More extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
   readonly uploads?: readonly Upload[];
 }
 
-interface Sites {
+interface HeaderOfFormat3 {
   readonly epochs: Epochs;
-  /** The marks after this one follow from the versions. */
-  readonly mark: FirstMark | undefined;
+  /** The first history hash. The later ones follow from the versions. */
+  readonly mark: FirstHistoryHash | undefined;
   readonly forgotten: Forgotten;
 }
 
@@ -68,7 +68,7 @@ const [reader, writer] = [new MsgpackReader(), new MsgpackWriter()];
 export function writeState(state: KvState): Iterable<Uint8Array> {
   const { clock, log, machineVersion, revision } = state;
   const [leases, pins] = [state.leases.all(), state.pins.all()];
-  const head: Head = {
+  const head: KvSnapshotHeader = {
     format: machineVersion < 7 ? Math.min(machineVersion, 4) : NEWEST_FORMAT,
     revision,
     floor: log.floor,
@@ -84,12 +84,12 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
   return blocks(head, pins, state.expiries.all(), versions);
 }
 
-function moreOf(state: KvState): More {
+function moreOf(state: KvState): HeaderOfFormat2 {
   const { adopted, epochs, log, machineVersion, settings, term, tombstones } = state;
   const more = { adopted, machineVersion, settings, term };
   if (machineVersion < 3) return more;
   const { forgotten } = tombstones;
-  const sites = { epochs, mark: log.marks?.first, forgotten };
+  const sites = { epochs, mark: log.hashes?.first, forgotten };
   if (machineVersion < 4) return { ...more, sites };
   const withLocks = { ...more, sites, locks: state.locks.all() };
   if (machineVersion < 7) return withLocks;
@@ -102,7 +102,7 @@ function moreOf(state: KvState): More {
 }
 
 function* blocks(
-  head: Head,
+  head: KvSnapshotHeader,
   pins: readonly Pin[],
   expiries: readonly Expiry[],
   versions: readonly KeptVersion[],
@@ -140,7 +140,7 @@ export async function readState(
 ): Promise<KvState> {
   const values = readBlocks(chunks);
   const next = async () => (await values.next()).value;
-  const head = (await next()) as Head;
+  const head = (await next()) as KvSnapshotHeader;
   if (!(head.format >= 1 && head.format <= NEWEST_FORMAT)) {
     const known = `1 to ${NEWEST_FORMAT}`;
     const message = `this release reads formats ${known} of key snapshots, not ${head.format}`;
@@ -162,7 +162,7 @@ export async function readState(
   while (state.expiries.size < (head.more?.expiries ?? 0)) {
     for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
   }
-  const recent: [version: Version, History][] = [];
+  const recent: [version: Version, KeyHistory][] = [];
   for await (const versions of values) {
     for (const version of versions as readonly Version[]) {
       const history = state.historyOf(nameOf(version));
@@ -185,19 +185,19 @@ export async function readState(
   return state;
 }
 
-function readSites(state: KvState, { epochs, forgotten, mark }: Sites): void {
+function readSites(state: KvState, { epochs, forgotten, mark }: HeaderOfFormat3): void {
   const { histories, log, tombstones } = state;
   state.epochs = epochs;
   tombstones.forgotten = forgotten;
-  if (mark !== undefined) log.markFrom(mark);
+  if (mark !== undefined) log.hashFrom(mark);
   for (const history of histories.values()) {
     if (history.deletion !== undefined && history.revision <= log.floor) tombstones.hold(history);
   }
 }
 
 function logOf(
-  { ends, floor }: Head,
-  recent: readonly (readonly [version: Version, History])[],
+  { ends, floor }: KvSnapshotHeader,
+  recent: readonly (readonly [version: Version, KeyHistory])[],
   hash: StateHash,
 ): ChangeLog {
   const log = new ChangeLog(hash, floor);
@@ -210,7 +210,7 @@ function logOf(
   return log;
 }
 
-/** The checksum of the content that was read, whatever the version says. */
+/** Recomputes the checksum of the content, instead of trusting the stored one. */
 function checksumOf({ checksum }: KvState, { checksumAlgorithm, content }: Version): string {
   return contentChecksum(content, checksumAlgorithm, checksum);
 }

@@ -15,16 +15,22 @@ import type { KeyName, Write } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
-import { Chunks } from './chunks.ts';
+import { ChunkedTransactions } from './chunks.ts';
 import { Expiries } from './expiries.ts';
-import type { Epochs } from './facts.ts';
-import { History } from './history.ts';
+import { KeyHistory } from './history.ts';
 import { Leases } from './leases.ts';
 import { LockTable } from './lock-table.ts';
-import { createVersion, type Origin, originOf, type Place, takeVersion } from './new-version.ts';
+import {
+  createVersion,
+  mergeReceived,
+  originOf,
+  type VersionPosition,
+  type WriteOrigin,
+} from './new-version.ts';
 import { VersionPacker } from './packed-version.ts';
 import { lengthOf, withParts } from './parted-version.ts';
 import { Pins } from './pins.ts';
+import type { Epochs } from './records.ts';
 import { SortedMap } from './sorted-map.ts';
 import { StateHash } from './state-hash.ts';
 import { type Forgotten, Tombstones } from './tombstones.ts';
@@ -35,22 +41,22 @@ const VERSION_BYTES = 256;
  * this often, so that its idle time does not count as an outage.
  */
 const IDLE_TICK_MS = 10_000;
-/** After so many, `forget` leaves the rest for the next command. */
-const MANY_DELETIONS = 4096;
+/** After this many tombstones, `forget` leaves the rest for the next command. */
+const MAX_PURGED = 4096;
 
-/** What `KvState.write` needs of each write, besides the write itself. */
-interface About {
+/** The inputs that `KvState.write` needs for each write, besides the write itself. */
+interface WriteContext {
   readonly name: string;
   /** A checked copy of the received version. It becomes part of the state. */
   readonly received: Version | undefined;
-  /** The parts of the content, if it was put together. */
+  /** The parts of the content, if it was composed. */
   readonly parts: readonly Uint8Array[] | undefined;
   readonly clock: HybridTime;
   /** The revision of the last write of the transaction. */
   readonly end: number;
 }
 
-/** Which settings the members have proposed from their start options. */
+/** The settings that members have proposed from their start options. */
 export interface Adopted {
   /** How often the start settings of a member were put in force. */
   readonly count: number;
@@ -74,11 +80,11 @@ export class KvState {
   readonly leases: Leases;
   readonly locks: LockTable = new LockTable(this.hash);
   readonly expiries: Expiries = new Expiries(this.hash);
-  readonly chunks: Chunks = new Chunks();
+  readonly chunks: ChunkedTransactions = new ChunkedTransactions();
   readonly pins: Pins;
   readonly tombstones: Tombstones = new Tombstones();
   /** The histories of all keys, by name. */
-  readonly histories: SortedMap<History> = new SortedMap();
+  readonly histories: SortedMap<KeyHistory> = new SortedMap();
   /** The number of existing keys, by namespace. */
   readonly #sizes = new Map<string, number>();
   readonly #packer = new VersionPacker();
@@ -104,8 +110,8 @@ export class KvState {
     if (machineVersion < 2) return;
     this.machineVersion = machineVersion;
     this.hash.loose = undefined;
-    if (machineVersion >= 3 && this.log.marks === undefined) {
-      this.log.markFrom({ revision: this.revision, mark: 0 });
+    if (machineVersion >= 3 && this.log.hashes === undefined) {
+      this.log.hashFrom({ revision: this.revision, mark: 0 });
     }
     const lastMs = this.timeMs ?? Number.NEGATIVE_INFINITY;
     if (machineVersion >= 7) this.timeMs = timeMs;
@@ -139,9 +145,10 @@ export class KvState {
       adopted.count,
     ];
     const fields = [settings, adopted.settings].map((each) => Object.entries(each).sort());
-    const { marks } = log;
-    const ofMarks = marks && [marks.first.revision, marks.last];
-    const more: unknown[] = ofMarks === undefined ? [] : [ofMarks, epochs, tombstones.forgotten];
+    const { hashes: marks } = log;
+    const hashRange = marks && [marks.first.revision, marks.last];
+    const more: unknown[] =
+      hashRange === undefined ? [] : [hashRange, epochs, tombstones.forgotten];
     if (machineVersion >= 4) more.push(this.locks.lastToken);
     if (machineVersion >= 7) more.push(leases.hasLong ? this.timeMs : 0);
     for (const { parts, ...upload } of this.chunks.all()) {
@@ -170,8 +177,8 @@ export class KvState {
     return this.#sizes.get(namespace) ?? 0;
   }
 
-  /** Carries out a transaction that was checked before. Returns the new versions. */
-  write(writes: readonly Write[], origin: Origin, checked: CheckedWrites): readonly Version[] {
+  /** Applies a transaction that was validated before. Returns the new versions. */
+  write(writes: readonly Write[], origin: WriteOrigin, checked: CheckedWrites): readonly Version[] {
     const clock = this.#clock(writes, origin.timeMs);
     const seen = this.revision;
     const end = seen + writes.length;
@@ -198,18 +205,19 @@ export class KvState {
   }
 
   /** The history of a key. Creates one if there is none. */
-  historyOf(name: string): History {
-    return this.histories.getOrAdd(name, () => new History());
+  historyOf(name: string): KeyHistory {
+    return this.histories.getOrAdd(name, () => new KeyHistory());
   }
 
   /** Adds the next version of a key. `checksum` is explained at `StateHash.version`. */
-  add(history: History, version: Version, checksum?: string): void {
+  add(history: KeyHistory, version: Version, checksum?: string): void {
     const { latest } = history;
     const wasThere = latest?.deleted === false;
     if (wasThere === version.deleted) this.#resize(version.namespace, wasThere ? -1 : 1);
     if (latest !== undefined) this.#oldBytes += bytesOf(latest);
     if (latest?.deleted === true) this.tombstones.release(history);
-    // Packing does not pay for a key that changes, nor for the books, which are read all the time.
+    // Packing does not pay for a key that changes, nor for sync metadata, which is read all the
+    // time.
     const isPacked = latest === undefined && version.namespace !== SYNC_NAMESPACE;
     history.push(isPacked ? this.#packer.pack(version) : version);
     this.hash.version(1, version, checksum);
@@ -223,9 +231,7 @@ export class KvState {
     return wasPinned;
   }
 
-  /**
-   * Removes what only states before `revision` need, except for the versions that each key keeps.
-   */
+  /** Removes the history before `revision`, except for the versions that `keepVersions` keeps. */
   compact(revision: number): void {
     for (;;) {
       const history = this.log.shiftUpTo(revision);
@@ -235,14 +241,14 @@ export class KvState {
   }
 
   /**
-   * Removes deletions that were kept for other sites, as far as these know them now. Returns their
-   * number. A command removes some thousands at most, so that it does not delay others.
+   * Purges the tombstones that other sites have seen, and returns their number. One command removes
+   * a few thousand at most, so that it does not delay others.
    */
   forget({ known, revision }: Forgotten): number {
     this.tombstones.forgotten = { revision, known };
     let removed = 0;
     for (const group of this.tombstones.due()) {
-      if (removed >= MANY_DELETIONS) break;
+      if (removed >= MAX_PURGED) break;
       for (const history of group) {
         const { latest } = history;
         if (latest === undefined || this.pins.has(nameOf(latest))) continue;
@@ -253,10 +259,8 @@ export class KvState {
     return removed;
   }
 
-  /**
-   * Removes versions that had been replaced by the time of `revision`, but keeps the last `least`.
-   */
-  cut(history: History, revision: number, least: number): void {
+  /** Removes versions that were superseded at or before `revision`, but keeps the last `least`. */
+  cut(history: KeyHistory, revision: number, least: number): void {
     while (history.length > least) {
       const old = history.shiftUpTo(revision);
       if (old === undefined) return;
@@ -289,7 +293,7 @@ export class KvState {
 
   /**
    * Returns a time that is later than `seen`, because other sites prefer the later of two versions.
-   * An exception are times from a clock that was far ahead: no other site has accepted that
+   * The exception is a time from a clock that was far ahead: no other site has accepted that
    * version.
    */
   #laterThan(clock: HybridTime, seen: HybridTime | undefined, timeMs: number): HybridTime {
@@ -298,13 +302,13 @@ export class KvState {
     return isRight ? nextHybridTime(seen, timeMs) : clock;
   }
 
-  #write(write: Write, origin: Origin, about: About): Version {
+  #write(write: Write, origin: WriteOrigin, about: WriteContext): Version {
     const { clock, end, name, parts, received: copy } = about;
     const { received, rollbackTo } = write;
     const history = this.historyOf(name);
     const previous = history.latest;
     const known = this.#laterThan(clock, previous?.stamp.hlc, origin.timeMs);
-    const place: Place = {
+    const place: VersionPosition = {
       site: this.settings.site,
       clock: this.#laterThan(known, received?.version?.stamp.hlc, origin.timeMs),
       previous,
@@ -312,7 +316,7 @@ export class KvState {
     };
     let version: Version;
     if (received !== undefined && copy !== undefined && received.take !== 'merged') {
-      version = takeVersion(received.take, copy, place, this.machineVersion);
+      version = mergeReceived(received.take, copy, place, this.machineVersion);
     } else {
       const old = rollbackTo === undefined ? undefined : this.versionOf(name, rollbackTo);
       const { checksumAlgorithm } = this.settings;
@@ -324,7 +328,7 @@ export class KvState {
     }
     this.add(history, version);
     this.log.push(history, version, end);
-    // A version that only stays keeps its lease and its expiry.
+    // If the local version wins, it keeps its lease and its expiry.
     if (received?.take !== 'target') {
       this.leases.attach(name, version.deleted ? undefined : write.lease);
       this.#expire(name, version.deleted ? undefined : write.keepMs);
@@ -338,9 +342,9 @@ export class KvState {
   }
 
   /**
-   * Removes versions when they take more than `keepBytes`. Half of the space is for the versions
-   * that `keepVersions` keeps, so that neither they nor the latest states have to make room alone.
-   * A quarter is freed, so that it takes a while until all keys have to be searched again.
+   * Removes old versions when they exceed `keepBytes`. Half of the space is reserved for those that
+   * `keepVersions` keeps, so that neither they nor the change log lose everything. A quarter is
+   * freed at once, so that the scan of all keys is rare.
    */
   #shrink(upTo: number): void {
     const { keepBytes } = this.settings;
@@ -358,7 +362,7 @@ export class KvState {
    */
   #forgetOldest(isEnough: (keptBytes: number) => boolean): void {
     const { floor } = this.log;
-    const kept: [replacedAt: number, history: History, bytes: number][] = [];
+    const kept: [replacedAt: number, history: KeyHistory, bytes: number][] = [];
     let bytes = 0;
     for (const history of this.histories.values()) {
       for (const [version, replacedAt] of history.replacedUpTo(floor)) {
@@ -378,7 +382,7 @@ export class KvState {
   /**
    * Removes the versions of a key that no readable state needs, except for the last `keepVersions`.
    */
-  #prune(history: History): void {
+  #prune(history: KeyHistory): void {
     const { floor } = this.log;
     const latest = history.deletion;
     // While a version is pinned, the history stays, so that version numbers are not used twice.
@@ -396,9 +400,7 @@ export class KvState {
   }
 }
 
-/**
- * Roughly the memory that a version takes: its content, its fields and its place in the history.
- */
+/** Estimates the memory of a version: its content, its fields and its slot in the history. */
 function bytesOf(version: Version): number {
   return (lengthOf(version) ?? 0) + VERSION_BYTES;
 }

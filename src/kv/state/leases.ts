@@ -1,6 +1,6 @@
-// Leases, and the keys that are deleted with them. Time is the time of the log, which the leader
-// writes into entries.
-import type { Lease } from './facts.ts';
+// Leases, and the keys that are deleted with them. They expire by log time, which the leader writes
+// into each entry.
+import type { Lease } from './records.ts';
 import type { StateHash } from './state-hash.ts';
 
 /** After an election, a holder has at least this long to renew, or its whole `ttlMs` if less. */
@@ -60,9 +60,9 @@ export class Leases {
   }
 
   /**
-   * Extends every lease by an outage, in which nobody could renew it, but not beyond its whole
-   * time. Log time may also jump with a new leader's clock. The jump is part of `outageMs`, so no
-   * lease ends earlier than its holder has reckoned.
+   * Extends every lease by an outage, in which it could not be renewed, but not beyond its full
+   * TTL. Log time may also jump with a new leader's clock. The jump is part of `outageMs`, so no
+   * lease ends earlier than its holder expects.
    */
   extendAll(nowMs: number, outageMs: number): void {
     this.#nextMs = Number.POSITIVE_INFINITY;
@@ -77,7 +77,7 @@ export class Leases {
     return this.#leaseOf.get(name);
   }
 
-  /** Ties a key to a lease. With undefined it has none. */
+  /** Attaches a key to a lease. Undefined detaches it. */
   attach(name: string, id: number | undefined): void {
     const before = this.#leaseOf.get(name);
     if (before === id) return;

@@ -1,18 +1,18 @@
-// Locks with one or several places, and those who wait for one. Each claim has a lease of its own:
-// when the lease ends, so does the claim.
-import type { Claim } from './facts.ts';
+// Locks and semaphores: each has one or more permits, and a FIFO queue of waiters. Each claim has
+// its own lease, and ends with it.
+import type { Claim } from './records.ts';
 import type { StateHash } from './state-hash.ts';
 
 interface Lock {
   readonly limit: number;
-  /** All claims by their names, in the order in which they came. */
+  /** All claims by their ids, in order of arrival. */
   readonly claims: Map<string, Claim>;
-  /** Those that have a place, by token. */
+  /** The claims that hold a permit, by token. */
   readonly holders: Map<number, Claim>;
-  readonly waiting: Line;
+  readonly waiting: WaitQueue;
 }
 
-/** What a snapshot has of the locks. */
+/** The locks as a snapshot stores them. */
 export interface StoredLocks {
   readonly lastToken: number;
   readonly locks: readonly (readonly [limit: number, claims: readonly Claim[]])[];
@@ -43,7 +43,7 @@ export class LockTable {
     return this.#byLease.get(lease);
   }
 
-  /** The number of places. Undefined while nobody holds the lock. */
+  /** The number of permits. Undefined while the lock is free. */
   limitOf(lock: string): number | undefined {
     return this.#locks.get(lock)?.limit;
   }
@@ -61,20 +61,20 @@ export class LockTable {
     return [...(this.#locks.get(lock)?.holders.values() ?? [])];
   }
 
-  /** How many wait for a place. */
+  /** The number of waiting claims. */
   waiting(name: string): number {
     const lock = this.#locks.get(name);
     return lock === undefined ? 0 : lock.claims.size - lock.holders.size;
   }
 
-  /** Adds a claim, which waits at first. The first claim to a lock decides about its places. */
+  /** Adds a claim to the queue. The first claim to a lock sets its number of permits. */
   add(claim: Claim, limit: number): void {
     const known = this.#locks.get(claim.lock);
     const lock = known ?? {
       limit,
       claims: new Map(),
       holders: new Map(),
-      waiting: new Line(),
+      waiting: new WaitQueue(),
     };
     if (known === undefined) {
       this.#locks.set(claim.lock, lock);
@@ -100,7 +100,7 @@ export class LockTable {
     return claim.lock;
   }
 
-  /** Who has waited longest for a lock with a free place. */
+  /** The first claim in the queue, if the lock has a free permit. */
   next(name: string): Claim | undefined {
     const lock = this.#locks.get(name);
     if (lock === undefined || lock.holders.size >= lock.limit) return undefined;
@@ -109,8 +109,8 @@ export class LockTable {
   }
 
   /**
-   * Gives the claim a place. Its token follows the clock as well, so that it is larger than all
-   * earlier ones even if a backup does not know these.
+   * Grants the claim a permit. Its token also follows the clock, so that it exceeds all earlier
+   * ones even after a restore from a backup.
    */
   grant(claim: Claim, timeMs: number): Claim {
     const token = Math.max(this.#lastToken + 1, Math.floor(timeMs * TOKENS_PER_MS));
@@ -148,14 +148,14 @@ export class LockTable {
   }
 }
 
-/** Leases in the order in which they came. */
-class Line {
+/** A FIFO queue of leases, from which any can be removed. */
+class WaitQueue {
   readonly #leases = new Set<number>();
   /**
-   * Goes on from where it was. A new iterator would skip every deleted lease again, which takes
-   * long in a long line.
+   * The iterator is kept. A new one would skip every deleted lease again, which is slow in a long
+   * queue.
    */
-  #places = this.#leases.values();
+  #iterator = this.#leases.values();
   #first: number | undefined;
 
   add(lease: number): void {
@@ -169,9 +169,9 @@ class Line {
   first(): number | undefined {
     while (this.#first === undefined || !this.#leases.has(this.#first)) {
       if (this.#leases.size === 0) return undefined;
-      this.#first = this.#places.next().value;
-      // An iterator that has once come to the end stays there.
-      if (this.#first === undefined) this.#places = this.#leases.values();
+      this.#first = this.#iterator.next().value;
+      // An exhausted iterator does not see later additions.
+      if (this.#first === undefined) this.#iterator = this.#leases.values();
     }
     return this.#first;
   }

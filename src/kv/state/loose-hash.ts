@@ -3,7 +3,7 @@
 // digests.
 
 export class LooseHash {
-  /** The hash is in two numbers of 32 bits. A bigint would be a new object for each write. */
+  /** The hash is kept as two 32-bit numbers. A bigint would allocate at each write. */
   #high = 0;
   #low = 0;
 
@@ -30,8 +30,8 @@ export class LooseHash {
 }
 
 /**
- * Makes each bit change half of the others. Sums of hashes only differ reliably if the hashes are
- * spread evenly.
+ * An avalanche step: each input bit changes half of the output. Sums of hashes only differ reliably
+ * if the hashes are evenly distributed.
  */
 function mix(half: number): number {
   const mixed = Math.imul(half ^ (half >>> 16), 0x85ebca6b);

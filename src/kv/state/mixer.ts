@@ -1,5 +1,5 @@
-// Hashes a sequence of strings and numbers to 64 bits. It detects accidents, not attacks. One mixer
-// is used again and again, so hashing creates no objects.
+// Hashes a sequence of strings and numbers to 64 bits. It detects accidents, not attacks. A mixer
+// is reusable, so hashing allocates nothing.
 
 const HIGH = 0x9e3779b1;
 const LOW = 0x5f356495;
@@ -34,8 +34,8 @@ export class Mixer {
   }
 
   /**
-   * Makes each bit change half of the others. Sums of hashes only differ reliably if the hashes are
-   * spread evenly.
+   * An avalanche step: each input bit changes half of the output. Sums of hashes only differ
+   * reliably if the hashes are evenly distributed.
    */
   end(): this {
     this.high = mix(this.high ^ (this.low >>> 15));

@@ -10,8 +10,8 @@ import {
 import type { Received, Write } from '../commands/commands.ts';
 import { ownContent } from './packed-version.ts';
 
-/** Who wrote a version, when and why, for the history. */
-export interface Origin {
+/** The author, time and reason of a write, for the history. */
+export interface WriteOrigin {
   /** The time of day. */
   readonly timeMs: number;
   readonly by: string;
@@ -19,8 +19,8 @@ export interface Origin {
   readonly labels?: Readonly<Record<string, string>> | undefined;
 }
 
-/** A write may have an origin of its own. */
-export function originOf(write: Write, common: Origin): Origin {
+/** A write may override the origin of its transaction. */
+export function originOf(write: Write, common: WriteOrigin): WriteOrigin {
   const { by, labels, reason } = write;
   if (by === undefined && labels === undefined && reason === undefined) return common;
   return {
@@ -32,7 +32,7 @@ export function originOf(write: Write, common: Origin): Origin {
 }
 
 /** The position of a new version in the history. */
-export interface Place {
+export interface VersionPosition {
   readonly site: string;
   readonly revision: number;
   readonly clock: HybridTime;
@@ -44,8 +44,8 @@ export interface Place {
 export function createVersion(
   write: Write,
   old: Version | undefined,
-  { clock, previous, revision, site }: Place,
-  { by, labels, reason, timeMs }: Origin,
+  { clock, previous, revision, site }: VersionPosition,
+  { by, labels, reason, timeMs }: WriteOrigin,
   checksum: Pick<Version, 'checksum' | 'checksumAlgorithm'>,
 ): Version {
   const content = old === undefined ? write.content : ownContent(old);
@@ -78,14 +78,14 @@ export function createVersion(
 }
 
 /**
- * Creates the next version from a received one, which `checkReceived` has returned, and which may
- * be changed. The winner keeps its dot, and from then on knows the other version. Two sites that
- * both do this agree.
+ * Creates the next version from a received one, which `checkReceived` has returned and which may be
+ * modified. The winner keeps its dot, and its version vector then includes the loser. Two sites
+ * that both do this converge.
  */
-export function takeVersion(
+export function mergeReceived(
   take: Received['take'],
   received: Version,
-  { previous, revision }: Place,
+  { previous, revision }: VersionPosition,
   machineVersion: number,
 ): Version {
   const [kept, other] = take === 'target' ? [previous, received] : [received, previous];

@@ -1,9 +1,9 @@
-// A version in little memory. As objects, a version is a dozen of them, which take 600 bytes beside
-// its content. The garbage collector visits each, so every write would get slower as keys are
-// added. Packed, it is one object and one row of bytes.
+// A compact in-memory form of a version. Unpacked, a version is a dozen objects, which take 600
+// bytes besides its content. The garbage collector visits each, so every write would get slower as
+// keys are added. Packed, it is one object and one row of bytes.
 //
-// The row is a Latin-1 string. A Uint8Array takes 100 bytes for itself, and either has memory
-// outside the heap or keeps its neighbours alive. Rows are never stored or sent.
+// The row is a Latin-1 string. A Uint8Array has an overhead of 100 bytes, and either has memory
+// outside the heap or retains its neighbours. Rows are never stored or sent.
 import type { Mutable } from '../../lib/short-lived.ts';
 import type { Dot, Stamp, Version } from '../../versions/index.ts';
 
@@ -48,12 +48,12 @@ export class PackedVersion {
 /** A version as the state keeps it. Neither form ever changes. */
 export type KeptVersion = Version | PackedVersion;
 
-/** A packed version results in new objects at each call. */
+/** Unpacking a packed version creates new objects at each call. */
 export function unpacked(kept: KeptVersion): Version {
   return kept instanceof PackedVersion ? kept.traits.packer.unpack(kept) : kept;
 }
 
-/** For a content that goes back into the state: as it was unpacked, it would keep a whole block. */
+/** Copies a content that goes back into the state. An unpacked one would retain a whole block. */
 export function ownContent({ content }: Version): Uint8Array | undefined {
   const isShared = content !== undefined && content.length <= MAX_CONTENT_BYTES;
   // The method of a Buffer would copy nothing.

@@ -1,4 +1,5 @@
-// A version whose content shares its parts with other versions. It is joined for each reader.
+// A version whose content is a list of parts that it shares with other versions, as in a conflict
+// record. The parts are concatenated at each read.
 import { joinBytes } from '../../lib/bytes.ts';
 import type { Version } from '../../versions/index.ts';
 

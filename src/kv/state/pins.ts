@@ -1,8 +1,8 @@
-// Pinned versions, which stay readable when the history is cut: releases, for example, or versions
-// for an audit. They are stored beside the history. So the history has no gaps, a version is found
-// by its number at no cost, and no other code needs to know about pins.
+// Pinned versions, which stay readable after compaction: releases, for example, or versions for an
+// audit. They are stored apart from the history, which therefore has no gaps, and no other code
+// needs to know about pins.
 import type { Version } from '../../versions/index.ts';
-import type { Pin } from './facts.ts';
+import type { Pin } from './records.ts';
 import type { StateHash } from './state-hash.ts';
 
 export class Pins {

@@ -3,13 +3,13 @@
 
 const BLOCK_KEYS = 512;
 
-interface Block<V> {
+interface SortedBlock<V> {
   readonly keys: string[];
-  /** In the order of the keys, so that reading on needs no lookups. */
+  /** In key order, so that iterating needs no lookups. */
   readonly values: V[];
 }
 
-export interface Run<V> {
+export interface SortedRun<V> {
   readonly keys: readonly string[];
   readonly values: readonly V[];
   readonly first: number;
@@ -17,24 +17,26 @@ export interface Run<V> {
 
 export class SortedMap<V extends NonNullable<unknown>> {
   /**
-   * Finds keys faster than the blocks do. Those in a long ascending run, such as a copy,
-   * are only added when somebody looks for them: a large Map is slow to grow.
+   * A hash index, which is faster than searching the blocks. Keys in a long ascending run, such as
+   * an initial sync, are only indexed on their first lookup: a large Map is slow to grow.
    */
   readonly #index = new Map<string, V>();
   #size = 0;
-  /** How many keys in a row were added at the end. */
+  /** The number of consecutive keys that were appended at the end. */
   #appended = 0;
   /** Sorted, and none of them is empty. */
-  readonly #blocks: Block<V>[] = [];
-  /** No key is greater. Copies arrive in ascending order, and this spares a lookup for each key. */
-  #most = '';
+  readonly #blocks: SortedBlock<V>[] = [];
+  /**
+   * An upper bound for all keys. It saves a lookup for each key that arrives in ascending order.
+   */
+  #upperBound = '';
 
   get(key: string): V | undefined {
-    if (key > this.#most) return undefined;
+    if (key > this.#upperBound) return undefined;
     const known = this.#index.get(key);
     if (known !== undefined || this.#index.size === this.#size) return known;
-    const { keys, values } = this.#blocks[this.#blockOf(key)] as Block<V>;
-    const place = placeOf(keys, key);
+    const { keys, values } = this.#blocks[this.#blockOf(key)] as SortedBlock<V>;
+    const place = insertionIndex(keys, key);
     const own = keys[place];
     if (own !== key) return undefined;
     this.#index.set(own, values[place] as V);
@@ -55,8 +57,8 @@ export class SortedMap<V extends NonNullable<unknown>> {
     this.#index.delete(key);
     this.#size--;
     const at = this.#blockOf(key);
-    const { keys, values } = this.#blocks[at] as Block<V>;
-    const place = placeOf(keys, key);
+    const { keys, values } = this.#blocks[at] as SortedBlock<V>;
+    const place = insertionIndex(keys, key);
     keys.splice(place, 1);
     values.splice(place, 1);
     if (keys.length === 0) this.#blocks.splice(at, 1);
@@ -79,18 +81,18 @@ export class SortedMap<V extends NonNullable<unknown>> {
   }
 
   /** Like `entriesFrom`, for callers that read many: a few hundred at a time, from `first` on. */
-  *runsFrom(from: string): Generator<Run<V>, void, undefined> {
+  *runsFrom(from: string): Generator<SortedRun<V>, void, undefined> {
     const start = this.#blockOf(from);
     for (let at = start; at < this.#blocks.length; at++) {
-      const { keys, values } = this.#blocks[at] as Block<V>;
-      yield { keys, values, first: at === start ? placeOf(keys, from) : 0 };
+      const { keys, values } = this.#blocks[at] as SortedBlock<V>;
+      yield { keys, values, first: at === start ? insertionIndex(keys, from) : 0 };
     }
   }
 
   #insert(key: string, value: V): void {
-    const isLast = key > this.#most;
+    const isLast = key > this.#upperBound;
     this.#size++;
-    if (isLast) this.#most = key;
+    if (isLast) this.#upperBound = key;
     this.#appended = isLast ? this.#appended + 1 : 0;
     if (this.#appended <= BLOCK_KEYS) this.#index.set(key, value);
     const at = isLast ? Math.max(0, this.#blocks.length - 1) : this.#blockOf(key);
@@ -105,7 +107,7 @@ export class SortedMap<V extends NonNullable<unknown>> {
       keys.push(key);
       values.push(value);
     } else {
-      const place = placeOf(keys, key);
+      const place = insertionIndex(keys, key);
       keys.splice(place, 0, key);
       values.splice(place, 0, value);
     }
@@ -129,7 +131,7 @@ export class SortedMap<V extends NonNullable<unknown>> {
 }
 
 /** The index of `key` in a sorted list, or where it would be inserted. */
-function placeOf(keys: readonly string[], key: string): number {
+function insertionIndex(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

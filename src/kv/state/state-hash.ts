@@ -1,10 +1,10 @@
-// A hash of everything in a KvState, whatever the order in which it was added. It is updated with
-// each change, so reading it costs little.
+// The digest that members compare to detect divergence: an order-independent hash of everything in
+// a KvState. It is updated incrementally, so reading it is cheap.
 import type { Version } from '../../versions/index.ts';
-import type { Claim, Lease, Pin } from './facts.ts';
 import { LooseHash } from './loose-hash.ts';
 import { Mixer } from './mixer.ts';
 import { lengthOf } from './parted-version.ts';
+import type { Claim, Lease, Pin } from './records.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
 const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -14,7 +14,7 @@ const [EVICTED, EXPIRY] = [9, 10];
 type Sign = 1 | -1;
 
 export class StateHash {
-  /** The hash is in two numbers of 32 bits. A bigint would be a new object for each write. */
+  /** The hash is kept as two 32-bit numbers. A bigint would allocate at each write. */
   #high = 0;
   #low = 0;
   readonly #mixer = new Mixer();
@@ -71,7 +71,7 @@ export class StateHash {
     this.#change(sign);
   }
 
-  /** The lock has so many places. */
+  /** The lock has `limit` permits. */
   lock(sign: Sign, name: string, limit: number): void {
     this.#numbers(LOCK, name, limit);
     this.#change(sign);
@@ -143,7 +143,7 @@ export class StateHash {
   }
 }
 
-/** The sorted names of the fields. Mostly there is one, which needs no sorting. */
+/** The sorted field names. Usually there is only one, which needs no sorting. */
 function sorted(fields: object): readonly string[] {
   const names = Object.keys(fields);
   return names.length < 2 ? names : names.sort();

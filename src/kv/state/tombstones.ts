@@ -1,9 +1,9 @@
-// Deletions that the change log no longer holds. They stay until no other site needs them: a site
-// that has not heard of a deletion would bring the key back.
+// Tombstones: deletions that have left the change log. They stay until every other site has seen
+// them, because a site that missed a deletion would resurrect the key.
 import { includes, type Vector, type Version } from '../../versions/index.ts';
-import type { History } from './history.ts';
+import type { KeyHistory } from './history.ts';
 
-/** Deletions of so many revisions are searched together. */
+/** Tombstones are grouped by this many revisions. */
 const GROUP_REVISIONS = 1024;
 
 /** The last `forget` command. */
@@ -13,26 +13,26 @@ export interface Forgotten {
 }
 
 export class Tombstones {
-  /** A deletion that is covered by this goes as soon as it leaves the change log. */
+  /** A deletion that this covers is purged as soon as it leaves the change log. */
   forgotten: Forgotten = { revision: 0, known: {} };
   /** By their revision, so that later ones need not be searched. */
-  readonly #groups = new Map<number, Set<History>>();
+  readonly #groups = new Map<number, Set<KeyHistory>>();
 
-  hold(history: History): void {
+  hold(history: KeyHistory): void {
     const number = groupOf(history);
     const group = this.#groups.get(number) ?? new Set();
     this.#groups.set(number, group.add(history));
   }
 
   /** Must be called before the key is written again, or removed. */
-  release(history: History): void {
+  release(history: KeyHistory): void {
     const number = groupOf(history);
     const group = this.#groups.get(number);
     group?.delete(history);
     if (group?.size === 0) this.#groups.delete(number);
   }
 
-  /** The revision of the newest one that is not among the newest `count`. 0 if all of them are. */
+  /** The revision of the newest tombstone beyond the newest `count`. 0 if there is none. */
   lastBeyond(count: number): number {
     let left = count;
     for (const [, group] of [...this.#groups].sort(([a], [b]) => b - a)) {
@@ -50,10 +50,10 @@ export class Tombstones {
   }
 
   /**
-   * Those that the last `forget` command covers, in groups. The order of the groups is the same on
-   * every member; that of the deletions in them is not.
+   * The tombstones that the last `forget` command covers, in groups. The order of the groups is the
+   * same on every member; the order within a group is not.
    */
-  *due(): Generator<readonly History[], void, undefined> {
+  *due(): Generator<readonly KeyHistory[], void, undefined> {
     const last = Math.floor(this.forgotten.revision / GROUP_REVISIONS);
     const numbers = [...this.#groups.keys()].filter((number) => number <= last);
     for (const number of numbers.sort((a, b) => a - b)) {
@@ -64,6 +64,6 @@ export class Tombstones {
   }
 }
 
-function groupOf({ latest }: History): number {
+function groupOf({ latest }: KeyHistory): number {
   return Math.floor((latest?.revision ?? 0) / GROUP_REVISIONS);
 }

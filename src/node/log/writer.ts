@@ -4,7 +4,7 @@ import type { Clock, HardState, LogStore, LogWrite } from '../../contracts/index
 import type { CoxswainError } from '../../errors.ts';
 import { storeError } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
-import type { Write } from '../../raft/index.ts';
+import type { WriteEffect } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
 import type { StoreRecord } from '../startup/store-record.ts';
@@ -27,7 +27,7 @@ export interface WriterParts {
 
 export class Writer {
   readonly #parts: WriterParts;
-  #waiting: Write | undefined;
+  #waiting: WriteEffect | undefined;
   #inFlight: Promise<void> | undefined;
   #startedMs = 0;
   #stopped = false;
@@ -44,7 +44,7 @@ export class Writer {
     return this.#inFlight === undefined ? Number.POSITIVE_INFINITY : this.#startedMs;
   }
 
-  add(write: Write): void {
+  add(write: WriteEffect): void {
     this.#waiting = this.#waiting === undefined ? write : mergeWrites(this.#waiting, write);
   }
 
@@ -88,7 +88,7 @@ export class Writer {
     }
   }
 
-  async #run(batch: LogWrite, { write, lastIndex, lastTerm }: Write): Promise<void> {
+  async #run(batch: LogWrite, { write, lastIndex, lastTerm }: WriteEffect): Promise<void> {
     const { meter, queue, store } = this.#parts;
     try {
       await store.write(batch);
@@ -113,7 +113,7 @@ export class Writer {
 }
 
 /** Merges two successive writes into one with the same effect. */
-export function mergeWrites(first: Write, second: Write): Write {
+export function mergeWrites(first: WriteEffect, second: WriteEffect): WriteEffect {
   const known = second.known ?? first.known;
   // The second write replaces the whole log, so nothing of the first one is left.
   if (second.reset !== undefined) return { ...second, known };

@@ -56,7 +56,14 @@ export interface ApplierParts<C, R, Q, A> extends EntryFeedParts<C, R> {
   readonly failed: (error: CoxswainError) => void;
 }
 
-type State = 'idle' | 'applying' | 'loading' | 'querying' | 'exclusive' | 'yielding' | 'stopped';
+type ApplierState =
+  | 'idle'
+  | 'applying'
+  | 'loading'
+  | 'querying'
+  | 'exclusive'
+  | 'yielding'
+  | 'stopped';
 
 export class Applier<C, R, Q, A> {
   readonly #parts: ApplierParts<C, R, Q, A>;
@@ -64,7 +71,7 @@ export class Applier<C, R, Q, A> {
   readonly #feed: EntryFeed<C, R>;
   readonly #jobs = new JobQueue();
   readonly #work: WorkWatch;
-  #state: State = 'idle';
+  #state: ApplierState = 'idle';
   /** The last entry that is committed and durable. */
   #target: number;
   /** Calls of the state machine and the store that are under way. */
@@ -183,12 +190,12 @@ export class Applier<C, R, Q, A> {
   }
 
   /** Not a comparison in place: the compiler would take it that no call changes the state. */
-  #is(state: State): boolean {
+  #is(state: ApplierState): boolean {
     return this.#state === state;
   }
 
   /** What is under way in state `from` has ended. */
-  #leave(from: State): void {
+  #leave(from: ApplierState): void {
     if (this.#is(from)) this.#state = 'idle';
   }
 
@@ -208,7 +215,7 @@ export class Applier<C, R, Q, A> {
   }
 
   /** Goes on after a promise has settled: now it is the turn of the queries. */
-  #resume(from: State): void {
+  #resume(from: ApplierState): void {
     this.#leave(from);
     if (!this.#runJobs()) return;
     this.#runQueries();

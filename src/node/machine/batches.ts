@@ -16,7 +16,7 @@ export interface BatchesParts<C, R> {
 }
 
 /** One entry of a batch. */
-interface Place {
+interface BatchSlot {
   readonly entry: LogEntry;
   /** True when the entry needs no result from the state machine. */
   readonly isReady: boolean;
@@ -46,7 +46,7 @@ export class Batches<C, R> {
    * machine throws.
    */
   apply(from: number, until: number, log: LogSays): SettleBatch | PromiseLike<SettleBatch> {
-    const places: Place[] = [];
+    const places: BatchSlot[] = [];
     const committed: Committed<C>[] = [];
     for (let index = from; index < until; index++) {
       const entry = this.#parts.entryAt(index);
@@ -66,7 +66,7 @@ export class Batches<C, R> {
   }
 
   /** Undefined for a repeat of a command in this batch, whose result is not known yet. */
-  #judge(entry: LogEntry, from: number): Place | undefined {
+  #judge(entry: LogEntry, from: number): BatchSlot | undefined {
     if (entry.kind === 'command') {
       return { entry, isReady: false, settled: undefined, command: undefined };
     }
@@ -77,7 +77,7 @@ export class Batches<C, R> {
     return { entry, isReady: true, settled: judged.settled, command: undefined };
   }
 
-  #decode({ command, entry }: Place, log: LogSays): Committed<C> {
+  #decode({ command, entry }: BatchSlot, log: LogSays): Committed<C> {
     const context = new EntryContext(entry, log, command?.session);
     try {
       const { codec } = this.#parts;
@@ -90,7 +90,7 @@ export class Batches<C, R> {
   }
 
   #settle(
-    places: readonly Place[],
+    places: readonly BatchSlot[],
     answers: readonly R[],
     settle: (entry: LogEntry, result: unknown) => void,
   ): void {

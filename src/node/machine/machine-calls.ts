@@ -6,14 +6,14 @@ import type { StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isPending } from './is-pending.ts';
 
-type AnyMachine = StateMachine<never, unknown, never, unknown>;
+type CalledMachine = StateMachine<never, unknown, never, unknown>;
 
-type Method = Exclude<keyof AnyMachine, 'version' | 'returnsCopies'>;
+type Method = Exclude<keyof CalledMachine, 'version' | 'returnsCopies'>;
 
 type Signal = AbortSignal | undefined;
 
 /** One call of a method. */
-interface Visit {
+interface MethodCall {
   readonly method: Method;
   isUnderWay: boolean;
   hasReturned: boolean;
@@ -31,7 +31,7 @@ export class MachineCalls {
    * Follows asynchronous methods across each `await`. On Node.js 20 and 22 it makes every promise
    * of the process a little slower while it is on, so it is not used for synchronous methods.
    */
-  readonly #storage = new AsyncLocalStorage<Visit | undefined>();
+  readonly #storage = new AsyncLocalStorage<MethodCall | undefined>();
   /** Whether each method has returned a promise so far. */
   readonly #isAsync = new Map<Method, boolean>();
   /** The synchronous method that was called last: mostly it is called again. */
@@ -39,7 +39,7 @@ export class MachineCalls {
   #asyncUnderWay = 0;
   /** The synchronous method that runs now. It has a visit only if somebody asks for it. */
   #running: Method | undefined;
-  #current: Visit | undefined;
+  #current: MethodCall | undefined;
 
   /** The method of the state machine that has called the running code, if any. */
   get within(): Method | undefined {
@@ -100,7 +100,7 @@ export class MachineCalls {
     }
   }
 
-  get #visit(): Visit | undefined {
+  get #visit(): MethodCall | undefined {
     if (this.#running !== undefined) this.#current ??= visitOf(this.#running);
     const visit = this.#current ?? this.#storage.getStore();
     return visit?.isUnderWay === true ? visit : undefined;
@@ -129,7 +129,7 @@ export class MachineCalls {
   }
 
   /** Calls `then` only once, because some objects begin their work at that call. */
-  #follow(visit: Visit, result: PromiseLike<unknown>): Promise<unknown> {
+  #follow(visit: MethodCall, result: PromiseLike<unknown>): Promise<unknown> {
     returned(visit);
     const promise = Promise.resolve(result);
     const end = () => this.#end(visit);
@@ -137,7 +137,7 @@ export class MachineCalls {
     return promise;
   }
 
-  #end(visit: Visit): void {
+  #end(visit: MethodCall): void {
     visit.isUnderWay = false;
     this.#asyncUnderWay--;
     const isOften = FREQUENT.some((method) => this.#isAsync.get(method) === true);
@@ -145,16 +145,16 @@ export class MachineCalls {
   }
 }
 
-function visitOf(method: Method): Visit {
+function visitOf(method: Method): MethodCall {
   return { method, isUnderWay: true, hasReturned: false, begun: undefined };
 }
 
-function end(visit: Visit | undefined): void {
+function end(visit: MethodCall | undefined): void {
   if (visit !== undefined) visit.isUnderWay = false;
 }
 
 /** The method has returned a promise. */
-function returned(visit: Visit | undefined): void {
+function returned(visit: MethodCall | undefined): void {
   if (visit === undefined) return;
   visit.hasReturned = true;
   for (const refuse of visit.begun ?? []) refuse();

@@ -9,7 +9,7 @@ import { checkPosition } from '../startup/restore-plan.ts';
 import { type AppliedAt, checkVersion } from './applied-point.ts';
 import type { Applier } from './applier.ts';
 import type { SessionApplier } from './session-applier.ts';
-import { Watched } from './watched.ts';
+import { WatchedChunks } from './watched.ts';
 
 export interface MachineStateParts {
   readonly machine: Pick<
@@ -112,7 +112,7 @@ export class MachineState {
       await content.machine.return();
       return table;
     }
-    const pieces = new Watched(content.machine);
+    const pieces = new WatchedChunks(content.machine);
     try {
       await machine.restore(pieces, { index, term, timeMs, machineVersion });
     } catch (cause) {

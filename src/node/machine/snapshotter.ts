@@ -23,7 +23,7 @@ import type { AppliedAt } from './applied-point.ts';
 import { IncomingSnapshot } from './incoming-snapshot.ts';
 import type { Captured, MachineState } from './machine-state.ts';
 import { paced } from './paced.ts';
-import { Watched } from './watched.ts';
+import { WatchedChunks } from './watched.ts';
 
 export interface SnapshotterParts {
   readonly store: SnapshotStore;
@@ -42,7 +42,7 @@ export interface SnapshotterParts {
 }
 
 /** What came of an attempt to take one. */
-type Taken = Omit<SnapshotTaken, 'type'>;
+type SnapshotOutcome = Omit<SnapshotTaken, 'type'>;
 
 /** Each attempt fills the disk anew: the pause doubles from the shortest to the longest. */
 const [SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS] = [1000, 3_600_000];
@@ -163,7 +163,7 @@ export class Snapshotter {
     if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-taken', ...taken });
   }
 
-  async #attempt(signal: AbortSignal): Promise<Taken> {
+  async #attempt(signal: AbortSignal): Promise<SnapshotOutcome> {
     const captured = await this.#parts.machine.capture().catch((cause: unknown) => {
       throw machineError(cause);
     });
@@ -177,7 +177,7 @@ export class Snapshotter {
    * A full disk is no reason to stop: the log has all that the snapshot would have had. Rejects
    * with any other cause.
    */
-  async #waitForRoom(cause: unknown, signal: AbortSignal): Promise<Taken> {
+  async #waitForRoom(cause: unknown, signal: AbortSignal): Promise<SnapshotOutcome> {
     if (!(cause instanceof CoxswainError) || cause.code !== 'ERR_DISK_FULL') throw cause;
     const { clock, logger } = this.#parts;
     const delayMs = this.#pauseMs;
@@ -203,7 +203,7 @@ export class Snapshotter {
     const { index, term } = at;
     const id = `${index}-${term}-${origin}-${++this.#taken}`;
     const header = headerAt(at);
-    const content = new Watched(paced(encodeContent(id, library, machine), clock));
+    const content = new WatchedChunks(paced(encodeContent(id, library, machine), clock));
     try {
       const info = { id, index, term, header };
       const stored = await this.#afterPruning(() => store.save(info, content, signal));

@@ -1,7 +1,7 @@
 // Remembers an error of a stream, in case its reader hides it. So a broken store is not taken for a
 // broken state machine.
 
-export class Watched implements AsyncIterable<Uint8Array> {
+export class WatchedChunks implements AsyncIterable<Uint8Array> {
   failure: { readonly cause: unknown } | undefined;
   readonly #pieces: AsyncIterable<Uint8Array>;
 

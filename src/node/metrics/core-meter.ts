@@ -13,7 +13,7 @@ import {
 } from '../../raft/index.ts';
 import type { Counting } from './counters.ts';
 import { type Histogram, latencyHistogram } from './histogram.ts';
-import { Marks } from './marks.ts';
+import { IndexTimes } from './index-times.ts';
 import { PeerMeter } from './peer-meter.ts';
 
 /** A leader's batches of entries on their way to be committed that are measured: a count. */
@@ -26,7 +26,7 @@ export class CoreMeter {
   readonly replicationMs: Histogram = latencyHistogram();
   readonly #state: RaftState;
   readonly #counting: Counting;
-  readonly #marks = new Marks(MAX_MARKS);
+  readonly #marks = new IndexTimes(MAX_MARKS);
   readonly #peers = new Map<MemberId, PeerMeter>();
   // As the step before left them.
   #role: Role;

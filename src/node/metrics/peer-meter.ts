@@ -2,16 +2,16 @@
 import { type Append, bytesOf, type Log, type Progress } from '../../raft/index.ts';
 import type { Counting } from './counters.ts';
 import { type Histogram, latencyHistogram } from './histogram.ts';
-import { Marks } from './marks.ts';
+import { IndexTimes } from './index-times.ts';
 
 /** Appends on their way that are measured: a count. */
 const MAX_MARKS = 64;
 
-type Sent = Pick<Append, 'from' | 'stream' | 'until'>;
+type SentAppend = Pick<Append, 'from' | 'stream' | 'until'>;
 
 export class PeerMeter {
   readonly replicationMs: Histogram = latencyHistogram();
-  readonly #marks = new Marks(MAX_MARKS);
+  readonly #marks = new IndexTimes(MAX_MARKS);
   /** Appends of an earlier stream were given up. */
   #stream = 0;
   #match = 0;
@@ -19,7 +19,7 @@ export class PeerMeter {
   #highestSent = 0;
 
   /** An append of entries [from, until) is handed to the sender. */
-  sent({ from, stream, until }: Sent, nowMs: number, counting: Counting): void {
+  sent({ from, stream, until }: SentAppend, nowMs: number, counting: Counting): void {
     counting.appendsSent++;
     this.#follow(stream);
     this.#lowestSent = Math.min(this.#lowestSent, from);

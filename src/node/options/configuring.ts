@@ -38,16 +38,19 @@ export interface OptionChanges
 
 type Checked = CheckedOptions<never, never, never, never>;
 type Tunable = Pick<Checked, keyof OptionChanges>;
-type Current = Tunable & Pick<Checked, 'electionMinMs'> & TransportBound;
+type CurrentOptions = Tunable & Pick<Checked, 'electionMinMs'> & TransportBound;
 
 interface TransportBound {
   readonly transport: Pick<Checked['transport'], 'supports'>;
 }
 
-type Given = { readonly [Name in keyof OptionChanges]-?: NonNullable<OptionChanges[Name]> };
+type GivenChanges = { readonly [Name in keyof OptionChanges]-?: NonNullable<OptionChanges[Name]> };
 
 type Checks = {
-  readonly [Name in keyof Given]: (given: Given[Name], current: Current) => Tunable[Name];
+  readonly [Name in keyof GivenChanges]: (
+    given: GivenChanges[Name],
+    current: CurrentOptions,
+  ) => Tunable[Name];
 };
 
 /** Gives the new value of each option, from the change and the current options. */
@@ -86,7 +89,7 @@ const checks: Checks = {
 };
 
 /** Makes all changes, or throws ERR_INVALID_OPTION and makes none. */
-export function changeOptions(current: Current, changes: OptionChanges): void {
+export function changeOptions(current: CurrentOptions, changes: OptionChanges): void {
   checkObject('configure', changes);
   const names = Object.keys(checks) as (keyof OptionChanges)[];
   for (const name of Object.keys(changes)) {
@@ -100,12 +103,12 @@ export function changeOptions(current: Current, changes: OptionChanges): void {
 }
 
 /** Checks one option, and returns a function that changes it. */
-function checkOne<Name extends keyof Given>(
+function checkOne<Name extends keyof GivenChanges>(
   name: Name,
-  current: Current,
+  current: CurrentOptions,
   changes: OptionChanges,
 ): (() => void) | undefined {
-  const given = changes[name] as Given[Name] | undefined;
+  const given = changes[name] as GivenChanges[Name] | undefined;
   if (given === undefined) return undefined;
   const value = checks[name](given, current);
   const held = current[name];

@@ -15,7 +15,7 @@ export interface CallInit<T> {
 /** Why the caller stopped waiting. */
 export type GivenUp = 'ERR_ABORTED' | 'ERR_TIMEOUT';
 
-export abstract class Call<T> implements Expiring {
+export abstract class PendingCall<T> implements Expiring {
   readonly #resolve: (value: T) => void;
   readonly #reject: (error: unknown) => void;
   readonly #stopListening: Cancel | undefined;

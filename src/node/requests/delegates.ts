@@ -52,7 +52,7 @@ const MESSAGE_CHARACTERS = 500;
 const NO_RESULT = new Uint8Array(0);
 
 /** One run of another member that forwards requests. */
-interface Origin {
+interface ForwardingMember {
   readonly id: MemberId;
   readonly incarnation: number;
   readonly boot: number;
@@ -63,8 +63,8 @@ interface Origin {
 
 export class Delegates {
   readonly #parts: DelegatesParts;
-  readonly #origins = new Map<string, Origin>();
-  readonly #dirty = new Set<Origin>();
+  readonly #origins = new Map<string, ForwardingMember>();
+  readonly #dirty = new Set<ForwardingMember>();
   readonly #copies = new CopyRoom();
 
   constructor(parts: DelegatesParts) {
@@ -104,7 +104,7 @@ export class Delegates {
     }
   }
 
-  #take(origin: Origin, request: ForwardedRequest): void {
+  #take(origin: ForwardingMember, request: ForwardedRequest): void {
     const { limits, meter, proposals, sessions } = this.#parts;
     const { maxCommandBytes } = limits;
     meter.taken();
@@ -173,7 +173,7 @@ export class Delegates {
     this.#parts.proposals.settled(ticket);
   }
 
-  #answer(origin: Origin): void {
+  #answer(origin: ForwardingMember): void {
     const { codec, transport } = this.#parts;
     const { boot, id, incarnation } = origin;
     while (origin.applied.length + origin.failed.length > 0) {
@@ -197,7 +197,7 @@ export class Delegates {
   }
 
   /** Undefined for a frame that an earlier run of the member has left in the network. */
-  #originOf(from: MemberId, { incarnation, boot }: FrameSource): Origin | undefined {
+  #originOf(from: MemberId, { incarnation, boot }: FrameSource): ForwardingMember | undefined {
     const key = `${incarnation}/${from}`;
     const known = this.#origins.get(key);
     if (known !== undefined && boot < known.boot) return undefined;
@@ -224,7 +224,7 @@ export class Delegates {
 class RemoteTicket implements Ticket {
   readonly kind: ForwardedRequest['kind'];
   readonly body: Body;
-  readonly origin: Origin;
+  readonly origin: ForwardingMember;
   place: TicketPlace = 'queued';
   index = 0;
   term = 0;
@@ -232,7 +232,12 @@ class RemoteTicket implements Ticket {
   settled = false;
   readonly #delegates: Delegates;
 
-  constructor(request: ForwardedRequest, body: Body, origin: Origin, delegates: Delegates) {
+  constructor(
+    request: ForwardedRequest,
+    body: Body,
+    origin: ForwardingMember,
+    delegates: Delegates,
+  ) {
     this.kind = request.kind;
     this.body = body;
     this.request = request.request;

@@ -3,7 +3,7 @@ import type { MemberId } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { CallInit } from './call.ts';
-import { Operation } from './operation.ts';
+import { PendingOperation } from './operation.ts';
 
 /** The leader after a transfer. Another member than the requested one may have been elected. */
 export interface Successor {
@@ -17,7 +17,7 @@ export interface Successor {
  */
 export type AskNext = (to: MemberId, isUnderWay: boolean) => MemberId | undefined;
 
-export class HandoverCall extends Operation<Successor> {
+export class HandoverCall extends PendingOperation<Successor> {
   readonly #state: RaftState;
   readonly #askNext: AskNext | undefined;
   readonly #term: number;

@@ -2,7 +2,7 @@
 // stop as soon as the member cannot be sure by its own clock that it still leads.
 import { CoxswainError } from '../../errors.ts';
 import { leaseUntil, type RaftState } from '../../raft/index.ts';
-import { Call, type CallInit, type GivenUp } from './call.ts';
+import { type CallInit, type GivenUp, PendingCall } from './call.ts';
 
 /** The argument of work that is passed to `whileLeader`. */
 export interface Leadership {
@@ -61,7 +61,7 @@ export class Leaderships {
   }
 }
 
-class LeaderTask<T> extends Call<T> {
+class LeaderTask<T> extends PendingCall<T> {
   readonly #work: LeaderWork<T>;
   readonly #onEnd: () => void;
   #current: { readonly term: number; readonly controller: AbortController } | undefined;

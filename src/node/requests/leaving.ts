@@ -5,7 +5,7 @@ import { heirOf, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { CallInit } from './call.ts';
-import { Operation } from './operation.ts';
+import { PendingOperation } from './operation.ts';
 
 export interface LeavingParts {
   readonly state: RaftState;
@@ -18,7 +18,7 @@ export interface LeavingParts {
  */
 const PATIENCE_TIMEOUTS = 2;
 
-export class LeavingCall extends Operation<void> {
+export class LeavingCall extends PendingOperation<void> {
   readonly #parts: LeavingParts;
   readonly #term: number;
   readonly #asked: MemberId[] = [];

@@ -4,7 +4,7 @@ import type { MemberId, Membership } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type Configuration, isMember, isVoter, type RaftState, termAt } from '../../raft/index.ts';
 import type { CallInit } from './call.ts';
-import { Operation } from './operation.ts';
+import { PendingOperation } from './operation.ts';
 
 export interface MembersCallParts {
   readonly state: RaftState;
@@ -17,7 +17,7 @@ export interface MembersCallParts {
   readonly replan: () => void;
 }
 
-export class MembersCall extends Operation<Membership> {
+export class MembersCall extends PendingOperation<Membership> {
   readonly #parts: MembersCallParts;
   /** Index of the entry; 0 while it is in no log. */
   #index = 0;

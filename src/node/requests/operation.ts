@@ -2,9 +2,9 @@
 // turn.
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import { endingOf } from '../observe/endings.ts';
-import { Call, type GivenUp } from './call.ts';
+import { type GivenUp, PendingCall } from './call.ts';
 
-export abstract class Operation<T> extends Call<T> {
+export abstract class PendingOperation<T> extends PendingCall<T> {
   /** Settles the call if it need not wait any longer. */
   abstract check(): void;
 

@@ -28,7 +28,7 @@ import type { CallInit } from './call.ts';
 import { type AskNext, HandoverCall, type Successor } from './handover-call.ts';
 import { LeavingCall } from './leaving.ts';
 import { MembersCall } from './members-call.ts';
-import type { Operation } from './operation.ts';
+import type { PendingOperation } from './operation.ts';
 import type { Requests, Wait } from './requests.ts';
 
 export interface OperationsParts {
@@ -47,8 +47,8 @@ const MAX_OPERATIONS = 1024;
 export class Operations {
   readonly #parts: OperationsParts;
   /** Operations whose event the core has not handled yet. */
-  readonly #begun = new Map<RaftEvent, Operation<never>>();
-  #open: Operation<never>[] = [];
+  readonly #begun = new Map<RaftEvent, PendingOperation<never>>();
+  #open: PendingOperation<never>[] = [];
 
   constructor(parts: OperationsParts) {
     this.#parts = parts;
@@ -134,7 +134,7 @@ export class Operations {
     this.#begun.clear();
   }
 
-  #start<T>(wait: Wait, make: (init: CallInit<T>) => [RaftEvent, Operation<T>]): Promise<T> {
+  #start<T>(wait: Wait, make: (init: CallInit<T>) => [RaftEvent, PendingOperation<T>]): Promise<T> {
     return new Promise((resolve, reject) => {
       const waiting = this.#open.length + this.#begun.size;
       if (waiting >= MAX_OPERATIONS) {

@@ -19,7 +19,7 @@ import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { Limits } from '../options/options.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
-import { Call, type CallInit, type GivenUp } from './call.ts';
+import { type CallInit, type GivenUp, PendingCall } from './call.ts';
 import type { Requests, Wait } from './requests.ts';
 
 export interface ReadsParts<Q, A> {
@@ -252,7 +252,7 @@ interface ReadOwner<Q, A> {
 
 type Asked<Q> = Pick<ReadCall<Q, never>, 'query' | 'consistency' | 'begunMs'>;
 
-class ReadCall<Q, A> extends Call<A> {
+class ReadCall<Q, A> extends PendingCall<A> {
   readonly query: Q;
   readonly consistency: Consistency;
   readonly begunMs: number | undefined;

@@ -8,7 +8,7 @@ import type { EventQueue } from '../event-queue.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Reach } from '../observe/reach.ts';
 import type { CheckedOptions } from '../options/options.ts';
-import type { Call, CallInit } from './call.ts';
+import type { CallInit, PendingCall } from './call.ts';
 import { Deadlines, type Expiring } from './deadlines.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Proposals } from './proposals.ts';
@@ -123,7 +123,7 @@ export class Requests<C, R> implements TicketOwner {
   }
 
   /** Makes the call fail when its time runs out. */
-  startDeadline<T>(call: Call<T>, { timeoutMs }: Wait): void {
+  startDeadline<T>(call: PendingCall<T>, { timeoutMs }: Wait): void {
     this.later(call, timeoutMs);
   }
 

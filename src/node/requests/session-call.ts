@@ -7,7 +7,7 @@ import { Body } from '../../formats/index.ts';
 import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import { endingOf } from '../observe/endings.ts';
-import { Call, type CallInit, type GivenUp } from './call.ts';
+import { type CallInit, type GivenUp, PendingCall } from './call.ts';
 import type { Expiring } from './deadlines.ts';
 import type { Requests, Wait } from './requests.ts';
 import type { LocalTicket } from './ticket.ts';
@@ -43,7 +43,7 @@ export interface SessionCaller {
 
 export type SessionCallInit<T> = CallInit<T> & SessionQuestion<T>;
 
-export class SessionCall<T> extends Call<T> {
+export class SessionCall<T> extends PendingCall<T> {
   readonly #init: SessionCallInit<T>;
   readonly #parts: SessionCallParts;
   readonly #entry: { readonly kind: ForwardedKind; readonly body: Body };

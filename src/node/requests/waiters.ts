@@ -1,7 +1,7 @@
 // Calls that wait for a condition of this node. They are checked at the end of each turn.
 import { CoxswainError } from '../../errors.ts';
 import type { Reach } from '../observe/reach.ts';
-import { Call, type CallInit, type GivenUp } from './call.ts';
+import { type CallInit, type GivenUp, PendingCall } from './call.ts';
 
 export interface WaiterInit<T> extends CallInit<T> {
   /** Returns undefined while the condition does not hold. */
@@ -10,7 +10,7 @@ export interface WaiterInit<T> extends CallInit<T> {
   readonly reach?: Pick<Reach, 'trouble'>;
 }
 
-export class Waiter<T> extends Call<T> {
+export class Waiter<T> extends PendingCall<T> {
   readonly #look: () => T | undefined;
   readonly #reach: Pick<Reach, 'trouble'> | undefined;
 

@@ -3,7 +3,7 @@
 import type { LogPosition, StateMachine, StoredLog } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 
-export interface Found {
+export interface FoundAtStartup {
   /** Position of the latest snapshot, if there is one. */
   readonly snapshot: LogPosition | undefined;
   readonly log: Pick<StoredLog, 'base' | 'last' | 'runs'>;
@@ -19,7 +19,7 @@ export interface RestorePlan {
 }
 
 /** Throws ERR_STORE_CORRUPT when snapshot, log and state machine contradict each other. */
-export function planRestore({ lastApplied, log, snapshot }: Found): RestorePlan {
+export function planRestore({ lastApplied, log, snapshot }: FoundAtStartup): RestorePlan {
   const { base } = log;
   const from = snapshot?.index ?? 0;
   if (base.index > from) {
@@ -54,7 +54,11 @@ export function checkPosition(given: unknown): LogPosition {
   throw new TypeError(`lastApplied() gave ${String(index)}@${String(term)}, not { index, term }`);
 }
 
-function checkKept(kept: LogPosition, log: Found['log'], snapshot: LogPosition | undefined): void {
+function checkKept(
+  kept: LogPosition,
+  log: FoundAtStartup['log'],
+  snapshot: LogPosition | undefined,
+): void {
   const known = kept.index === snapshot?.index ? snapshot.term : termAt(log, kept.index);
   if (known === kept.term) return;
   const says = `the state machine has applied entry ${kept.index} of term ${kept.term}`;
@@ -65,7 +69,7 @@ function checkKept(kept: LogPosition, log: Found['log'], snapshot: LogPosition |
   throw corrupt(`${says}; the store ends at entry ${end}`);
 }
 
-function termAt({ base, last, runs }: Found['log'], index: number): number | undefined {
+function termAt({ base, last, runs }: FoundAtStartup['log'], index: number): number | undefined {
   if (index < base.index || index > last.index) return undefined;
   return runs.findLast((run) => run.from <= index)?.term ?? base.term;
 }

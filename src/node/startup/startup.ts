@@ -63,7 +63,7 @@ type CoreSource = Pick<
 >;
 
 /** An open store, with the configurations that can be in force. */
-interface Opened {
+interface OpenedStore {
   readonly stored: StoredState;
   readonly identity: StoreIdentity;
   readonly members: readonly StoredMembers[];
@@ -110,7 +110,7 @@ export async function startUp(options: Options): Promise<Startup> {
   }
 }
 
-function open(stored: StoredState, options: Options): Promise<Opened> {
+function open(stored: StoredState, options: Options): Promise<OpenedStore> {
   const { meta } = stored.log;
   if (meta !== undefined) return reopen(stored, meta, options);
   if (options.bootstrap !== undefined) return begin(stored, options, options.bootstrap);
@@ -119,7 +119,11 @@ function open(stored: StoredState, options: Options): Promise<Opened> {
   throw invalidOption('bootstrap and join', undefined, accepted);
 }
 
-async function reopen(stored: StoredState, meta: Uint8Array, options: Options): Promise<Opened> {
+async function reopen(
+  stored: StoredState,
+  meta: Uint8Array,
+  options: Options,
+): Promise<OpenedStore> {
   const known = decodeIdentity(meta);
   if (known.incarnation === BACKUP) throw backupOf(known);
   const { bootstrap, cluster, id, storage } = options;
@@ -212,7 +216,7 @@ async function begin(
   stored: StoredState,
   options: Options,
   bootstrap: NonNullable<Options['bootstrap']>,
-): Promise<Opened> {
+): Promise<OpenedStore> {
   const { cluster, storage } = options;
   const identity = newIdentity(clusterIdOf(cluster, bootstrap), options, false);
   const meta = encodeIdentity(identity);
@@ -235,7 +239,7 @@ async function begin(
 }
 
 /** Sets up a member that waits until a leader has added it. */
-async function prepareToJoin(stored: StoredState, options: Options): Promise<Opened> {
+async function prepareToJoin(stored: StoredState, options: Options): Promise<OpenedStore> {
   const { cluster, storage } = options;
   const identity = newIdentity(joinerClusterId(cluster), options, true);
   await storeCall('write', () => storage.log.write({ meta: encodeIdentity(identity) }));
@@ -254,7 +258,7 @@ function newIdentity(
 
 function initOf(
   options: Options,
-  { identity, members, silentMs, stored }: Opened,
+  { identity, members, silentMs, stored }: OpenedStore,
 ): Startup['init'] {
   const { id, seed } = options;
   const { base, hardState, lastTimeMs, runs, sizes } = stored.log;

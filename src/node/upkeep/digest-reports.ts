@@ -8,7 +8,7 @@ import { type Configuration, membersOf, voteResult } from '../../raft/index.ts';
  * `pending`: too few members have reported. `equal`: a majority has this digest and nobody reported
  * another one; with `isWhole` all voters have reported.
  */
-export type Finding =
+export type DigestVerdict =
   | { readonly type: 'pending' }
   | { readonly type: 'equal'; readonly digest: string; readonly isWhole: boolean }
   | {
@@ -47,7 +47,7 @@ export class DigestReports {
     return [...all].filter((each) => each > index).sort((a, b) => a - b);
   }
 
-  find(config: Configuration, index: number): Finding {
+  find(config: Configuration, index: number): DigestVerdict {
     const digests = new Map<MemberId, string>();
     for (const id of membersOf(config)) {
       const digest = this.#told.get(id)?.get(index);
@@ -61,7 +61,7 @@ export class DigestReports {
 export function compareDigests(
   config: Configuration,
   digests: ReadonlyMap<MemberId, string>,
-): Finding {
+): DigestVerdict {
   const hasTold = (id: MemberId) => digests.has(id);
   const isWhole = config.voters.every(hasTold) && config.outgoing.every(hasTold);
   for (const digest of new Set(digests.values())) {

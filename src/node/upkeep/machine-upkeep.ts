@@ -31,7 +31,7 @@ import { Upgrades } from './upgrades.ts';
 import { Verifier } from './verifier.ts';
 import { WallOffset } from './wall-offset.ts';
 
-export interface UpkeepParts {
+export interface MachineUpkeepParts {
   readonly state: RaftState;
   readonly options: Pick<
     CheckedOptions<never, unknown, never, unknown>,
@@ -55,7 +55,7 @@ export interface UpkeepParts {
 }
 
 export class MachineUpkeep {
-  readonly #parts: UpkeepParts;
+  readonly #parts: MachineUpkeepParts;
   readonly #ticker: Ticker;
   readonly #divergence: Divergence;
   readonly #verifier: Verifier;
@@ -64,7 +64,7 @@ export class MachineUpkeep {
   readonly #moving: Moving;
   readonly #timeOfDay: TimeOfDay;
 
-  constructor(parts: UpkeepParts) {
+  constructor(parts: MachineUpkeepParts) {
     const { applied, options, peers, proposals, queue, roster, state } = parts;
     const { clock, codec, stateMachine } = options;
     const reports = new ReportSender(options.transport, parts.codec);

@@ -35,7 +35,7 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
 };
 
 /** One thing that can stall. */
-interface Watch {
+interface StallWatch {
   readonly what: 'store' | 'apply';
   readonly limit: keyof StallLimits;
   /** When the current work began; Infinity while there is none. */
@@ -46,7 +46,7 @@ interface Watch {
 
 export class Stalls {
   readonly #parts: StallsParts;
-  readonly #watches: readonly Watch[];
+  readonly #watches: readonly StallWatch[];
   /** How late the latest turn came since the last check, at most. */
   #lateMs = 0;
   /** The core was told of a stall, and not of its end. */
@@ -99,7 +99,7 @@ export class Stalls {
     return next;
   }
 
-  #look(watch: Watch, nowMs: number): void {
+  #look(watch: StallWatch, nowMs: number): void {
     const { begunMs, limit, what } = watch;
     const busySinceMs = watch.sinceMs();
     if (begunMs !== undefined && begunMs !== busySinceMs) {

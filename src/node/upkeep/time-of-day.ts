@@ -18,7 +18,7 @@ export interface TimeOfDayParts {
 }
 
 /** An entry with the time of day, and how far that was ahead of log time. */
-interface Told {
+interface ClockEntry {
   readonly ticket: OwnTicket;
   readonly aheadMs: number;
 }
@@ -26,9 +26,9 @@ interface Told {
 export class TimeOfDay {
   readonly #parts: TimeOfDayParts;
   /** The latest such entry in the log. */
-  #told: Told | undefined;
+  #told: ClockEntry | undefined;
   /** One that waits to enter the log. */
-  #next: Told | undefined;
+  #next: ClockEntry | undefined;
 
   constructor(parts: TimeOfDayParts) {
     this.#parts = parts;

@@ -45,8 +45,8 @@ export type QueueInput =
  */
 export type QueueOutput = Value | null;
 
-type Held = Value | null;
-type Told = Answer<Held> | undefined;
+type HeldValue = Value | null;
+type ObservedAnswer = Answer<HeldValue> | undefined;
 
 /**
  * The models that come with the library. If there are many such objects, name each in
@@ -101,11 +101,15 @@ export const models: {
   }),
 };
 
-function isCellRead({ type }: RegisterInput | KvInput, { output }: Answer<Held>): boolean {
+function isCellRead({ type }: RegisterInput | KvInput, { output }: Answer<HeldValue>): boolean {
   return type === 'read' || type === 'get' || (type === 'cas' && output === false);
 }
 
-function stepRegister(state: Held, input: RegisterInput, answer: Told): Held | typeof REFUSED {
+function stepRegister(
+  state: HeldValue,
+  input: RegisterInput,
+  answer: ObservedAnswer,
+): HeldValue | typeof REFUSED {
   switch (input.type) {
     case 'read':
       return read(state, answer);
@@ -118,7 +122,11 @@ function stepRegister(state: Held, input: RegisterInput, answer: Told): Held | t
   }
 }
 
-function stepKey(state: Held, input: KvInput, answer: Told): Held | typeof REFUSED {
+function stepKey(
+  state: HeldValue,
+  input: KvInput,
+  answer: ObservedAnswer,
+): HeldValue | typeof REFUSED {
   switch (input.type) {
     case 'get':
       return read(state, answer);
@@ -136,7 +144,7 @@ function stepKey(state: Held, input: KvInput, answer: Told): Held | typeof REFUS
 function stepLock(
   holder: string | number | null,
   { type, owner }: LockInput,
-  answer: Told,
+  answer: ObservedAnswer,
 ): string | number | null | typeof REFUSED {
   switch (type) {
     case 'acquire':
@@ -151,7 +159,7 @@ function stepLock(
 function stepQueue(
   items: readonly Value[],
   input: QueueInput,
-  answer: Told,
+  answer: ObservedAnswer,
 ): readonly Value[] | typeof REFUSED {
   switch (input.type) {
     case 'enqueue':
@@ -171,11 +179,16 @@ function hashQueue(items: readonly Value[]): string {
   return items.map((item) => `${typeof item}${String(item).length}:${item}`).join();
 }
 
-function read(state: Held, answer: Told): Held | typeof REFUSED {
+function read(state: HeldValue, answer: ObservedAnswer): HeldValue | typeof REFUSED {
   return answer === undefined || same(state, answer.output ?? null) ? state : REFUSED;
 }
 
-function compareAndSet(state: Held, from: Held, to: Held, answer: Told): Held | typeof REFUSED {
+function compareAndSet(
+  state: HeldValue,
+  from: HeldValue,
+  to: HeldValue,
+  answer: ObservedAnswer,
+): HeldValue | typeof REFUSED {
   return answered(same(state, from), answer, to, state);
 }
 
@@ -183,12 +196,17 @@ function compareAndSet(state: Held, from: Held, to: Held, answer: Told): Held | 
  * Returns `after` if the operation was done and `before` if not, or REFUSED if a client was told
  * otherwise.
  */
-function answered<S>(done: boolean, answer: Told, after: S, before: S): S | typeof REFUSED {
+function answered<S>(
+  done: boolean,
+  answer: ObservedAnswer,
+  after: S,
+  before: S,
+): S | typeof REFUSED {
   if (answer !== undefined && answer.output !== done) return REFUSED;
   return done ? after : before;
 }
 
 /** Compares values as a Map compares its keys. */
-function same(one: Held, other: Held): boolean {
+function same(one: HeldValue, other: HeldValue): boolean {
   return one === other || (Number.isNaN(one) && Number.isNaN(other));
 }

@@ -26,11 +26,11 @@ export function searchOrder<S, I, O>(
   model: Model<S, I, O>,
   maxSteps: number,
 ): SearchResult<I, O> {
-  return new Search(operations, model, maxSteps).run();
+  return new OrderSearch(operations, model, maxSteps).run();
 }
 
 /** One operation in the order, and what is needed to take it out again. */
-interface Taken<S> {
+interface OrderedOperation<S> {
   /** The node of its call, or of the return before which an unknown operation was placed. */
   readonly node: number;
   /** The number of the unknown operation; -1 for a known one. */
@@ -41,7 +41,7 @@ interface Taken<S> {
   readonly lastBefore: number;
 }
 
-class Search<S, I, O> {
+class OrderSearch<S, I, O> {
   readonly #model: Model<S, I, O>;
   readonly #timeline: Timeline<I, O>;
   readonly #answers: readonly Answer<O>[];
@@ -49,7 +49,7 @@ class Search<S, I, O> {
   readonly #known: BitSet;
   readonly #unknown: BitSet;
   readonly #visited = new Visited();
-  readonly #taken: Taken<S>[] = [];
+  readonly #taken: OrderedOperation<S>[] = [];
   readonly #maxSteps: number;
   #state: S;
   #steps = 0;
@@ -184,7 +184,7 @@ class Search<S, I, O> {
     return this.#visited.add(key, this.#known, firstLeft, this.#last, this.#unknown);
   }
 
-  #enter(taken: Taken<S>, state: S): void {
+  #enter(taken: OrderedOperation<S>, state: S): void {
     this.#taken.push(taken);
     this.#state = state;
     this.#node = this.#timeline.first;
@@ -201,7 +201,7 @@ class Search<S, I, O> {
     return false;
   }
 
-  #undo({ node, unknown, before, lastBefore }: Taken<S>): void {
+  #undo({ node, unknown, before, lastBefore }: OrderedOperation<S>): void {
     this.#state = before;
     if (unknown >= 0) {
       this.#unknown.flip(unknown);
@@ -220,7 +220,7 @@ class Search<S, I, O> {
     return { end, order, barrier, steps: this.#steps };
   }
 
-  #operationOf({ node, unknown }: Taken<S>): Operation<I, O> {
+  #operationOf({ node, unknown }: OrderedOperation<S>): Operation<I, O> {
     const { known, unknown: others } = this.#timeline;
     const operation = unknown >= 0 ? others[unknown] : known[numberOf(node)];
     assert(operation !== undefined, 'what was taken is an operation');

@@ -4,12 +4,12 @@ import type { Random } from '../simulator/index.ts';
 import type { SimulatedFile } from './simulated-file.ts';
 
 /** A change that happens as a whole or not at all. */
-type Change = readonly (readonly [path: string, file: SimulatedFile | undefined])[];
+type DirectoryChange = readonly (readonly [path: string, file: SimulatedFile | undefined])[];
 
 export class Names {
   #seen = new Map<string, SimulatedFile>();
   readonly #stored = new Map<string, SimulatedFile>();
-  #unsynced: Change[] = [];
+  #unsynced: DirectoryChange[] = [];
 
   get paths(): Iterable<string> {
     return this.#seen.keys();
@@ -19,13 +19,13 @@ export class Names {
     return this.#seen.get(path);
   }
 
-  change(change: Change): void {
+  change(change: DirectoryChange): void {
     apply(change, this.#seen);
     this.#unsynced.push(change);
   }
 
   syncFolder(folder: string): void {
-    const isIn = (change: Change) => change.some(([path]) => dirname(path) === folder);
+    const isIn = (change: DirectoryChange) => change.some(([path]) => dirname(path) === folder);
     for (const change of this.#unsynced.filter(isIn)) apply(change, this.#stored);
     this.#unsynced = this.#unsynced.filter((change) => !isIn(change));
   }
@@ -39,7 +39,7 @@ export class Names {
   }
 }
 
-function apply(change: Change, names: Map<string, SimulatedFile>): void {
+function apply(change: DirectoryChange, names: Map<string, SimulatedFile>): void {
   for (const [path, file] of change) {
     if (file === undefined) names.delete(path);
     else names.set(path, file);

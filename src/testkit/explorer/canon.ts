@@ -1,6 +1,6 @@
 // Of all states that differ only in which member is which, finds the one that represents them.
 import type { Catalog } from './catalog.ts';
-import { encodeWorld, type World } from './world.ts';
+import { type ExploredWorld, encodeWorld } from './world.ts';
 
 export interface Canonical {
   readonly text: string;
@@ -12,7 +12,7 @@ export interface Canonical {
  * Sorts the members by their shapes. If several orders are possible, it takes the one with the
  * lowest text.
  */
-export function canonicalOf(world: World, catalog: Catalog): Canonical {
+export function canonicalOf(world: ExploredWorld, catalog: Catalog): Canonical {
   const shapes = catalog.renamings.length === 1 ? [] : world.members.map((n) => catalog.shapeOf(n));
   let lowest: Canonical | undefined;
   for (let way = 0; way < catalog.renamings.length; way++) {
@@ -23,7 +23,7 @@ export function canonicalOf(world: World, catalog: Catalog): Canonical {
   return lowest ?? { text: encodeWorld(world), way: 0 };
 }
 
-function renameWorld(world: World, catalog: Catalog, way: number): World {
+function renameWorld(world: ExploredWorld, catalog: Catalog, way: number): ExploredWorld {
   const renaming = catalog.renamings[way] ?? [];
   const members: number[] = [];
   for (const [at, number] of world.members.entries()) {

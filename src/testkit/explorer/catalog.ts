@@ -1,7 +1,7 @@
 // Gives each state of a member, message and history a number, and remembers what an event does to a
 // member. A few of them, in many combinations, make up all states of the cluster.
 import type { Envelope } from '../simulator/member/sim-member.ts';
-import { type History, historyKey, NO_HISTORY, recordLocal } from './history.ts';
+import { type ClusterHistory, historyKey, NO_HISTORY, recordLocal } from './history.ts';
 import { envelopeKey, keyOf, type Local } from './local.ts';
 import {
   type Renaming,
@@ -11,10 +11,10 @@ import {
   renamingsOf,
 } from './renaming.ts';
 import { alikeIn, type Scope } from './scope.ts';
-import { type Counted, type Happening, happen } from './transition.ts';
+import { type Counted, happen, type MemberEvent } from './transition.ts';
 
 /** The result of an event: the number of the member's next state, or the rule that was broken. */
-export interface Result {
+export interface EventResult {
   readonly member: number;
   readonly sent: readonly number[];
   readonly counted: readonly Counted[];
@@ -22,7 +22,7 @@ export interface Result {
 }
 
 /** The things that contain names of members. */
-export type Kind = 'member' | 'envelope' | 'history';
+export type CatalogKind = 'member' | 'envelope' | 'history';
 
 /** More than the number of events that can happen to a member. */
 const CODES = 2 ** 24;
@@ -33,9 +33,9 @@ export class Catalog {
   readonly #scope: Scope;
   readonly #members = new Numbered<Local>();
   readonly #envelopes = new Numbered<Envelope>();
-  readonly #histories = new Numbered<History>();
+  readonly #histories = new Numbered<ClusterHistory>();
   readonly #envelopeNumbers = new WeakMap<Envelope, number>();
-  readonly #results = new Map<number, Result>();
+  readonly #results = new Map<number, EventResult>();
   readonly #recorded = new Map<number, number>();
 
   /** The places of members that can be exchanged, and all ways to exchange them. */
@@ -43,7 +43,7 @@ export class Catalog {
   readonly renamings: readonly Renaming[];
   readonly #shapes = new Numbered<undefined>();
   readonly #shapeOf: number[] = [];
-  readonly #renamed: { readonly [kind in Kind]: Map<number, number> } = {
+  readonly #renamed: { readonly [kind in CatalogKind]: Map<number, number> } = {
     member: new Map(),
     envelope: new Map(),
     history: new Map(),
@@ -72,7 +72,7 @@ export class Catalog {
    * Returns what happens. `code` must stand for `what`, and for nothing else that can happen to
    * this member.
    */
-  happen(member: number, code: number, what: Happening): Result {
+  happen(member: number, code: number, what: MemberEvent): EventResult {
     const key = member * CODES + code;
     const known = this.#results.get(key);
     if (known !== undefined) return known;
@@ -109,7 +109,7 @@ export class Catalog {
   }
 
   /** The number of the same thing with the names of `renamings[way]`. Way 0 changes nothing. */
-  rename(kind: Kind, number: number, way: number): number {
+  rename(kind: CatalogKind, number: number, way: number): number {
     if (way === 0) return number;
     const key = number * this.renamings.length + way;
     const known = this.#renamed[kind].get(key);
@@ -119,7 +119,7 @@ export class Catalog {
     return renamed;
   }
 
-  #rename(kind: Kind, number: number, renaming: Renaming): number {
+  #rename(kind: CatalogKind, number: number, renaming: Renaming): number {
     if (kind === 'member') return this.addMember(renameLocal(this.member(number), renaming));
     if (kind === 'envelope') {
       return this.#addEnvelope(renameEnvelope(this.envelope(number), renaming));
@@ -132,7 +132,7 @@ export class Catalog {
     return keyOf(local, (envelope) => this.#addEnvelope(envelope));
   }
 
-  #happen(member: number, what: Happening): Result {
+  #happen(member: number, what: MemberEvent): EventResult {
     try {
       const { counted, local, sent } = happen(this.member(member), what, this.#scope.step);
       const numbers = sent.map((envelope) => this.#addEnvelope(envelope));

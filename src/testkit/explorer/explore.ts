@@ -4,9 +4,9 @@ import { assert } from '../../lib/assert.ts';
 import { canonicalOf } from './canon.ts';
 import { Catalog } from './catalog.ts';
 import { checkScope, DEFAULT_SCOPE, idOf, type Scope } from './scope.ts';
-import { Successors, type Visit } from './successors.ts';
+import { Successors, type SuccessorVisitor } from './successors.ts';
 import { describeAction } from './wording.ts';
-import { decodeWorld, type World } from './world.ts';
+import { decodeWorld, type ExploredWorld } from './world.ts';
 
 export interface Exploration {
   readonly states: number;
@@ -16,10 +16,10 @@ export interface Exploration {
   readonly depth: number;
   /** False when `maxStates` or a violation ended the exploration. */
   readonly complete: boolean;
-  readonly violation?: Violation;
+  readonly violation?: Counterexample;
 }
 
-export interface Violation {
+export interface Counterexample {
   readonly message: string;
   /** What happened, from the beginning to the action that broke a rule. */
   readonly path: readonly string[];
@@ -32,10 +32,10 @@ export interface Violation {
 export function explore(scope: Partial<Scope> = {}): Exploration {
   const whole = { ...DEFAULT_SCOPE, ...scope };
   checkScope(whole);
-  return new Search(whole).run();
+  return new StateSearch(whole).run();
 }
 
-class Search {
+class StateSearch {
   readonly #scope: Scope;
   readonly #catalog: Catalog;
   readonly #successors: Successors;
@@ -48,7 +48,7 @@ class Search {
   readonly #ordinals: number[] = [];
   readonly #seen = new Set<string>();
   #transitions = 0;
-  #violation: Violation | undefined;
+  #violation: Counterexample | undefined;
 
   constructor(scope: Scope) {
     this.#scope = scope;
@@ -87,7 +87,7 @@ class Search {
     });
   }
 
-  #discover(world: World, from: number, ordinal: number): void {
+  #discover(world: ExploredWorld, from: number, ordinal: number): void {
     const { text } = canonicalOf(world, this.#catalog);
     if (this.#seen.has(text)) return;
     this.#seen.add(text);
@@ -96,7 +96,7 @@ class Search {
     this.#ordinals.push(ordinal);
   }
 
-  #worldAt(state: number): World {
+  #worldAt(state: number): ExploredWorld {
     return decodeWorld(this.#texts[state] ?? '', this.#scope.members);
   }
 
@@ -117,9 +117,9 @@ class Search {
     });
   }
 
-  #take(from: number, ordinal: number): Parameters<Visit> {
+  #take(from: number, ordinal: number): Parameters<SuccessorVisitor> {
     let at = 0;
-    let taken: Parameters<Visit> | undefined;
+    let taken: Parameters<SuccessorVisitor> | undefined;
     this.#successors.each(this.#worldAt(from), (action, outcome) => {
       if (at++ === ordinal) taken = [action, outcome];
     });
@@ -128,7 +128,7 @@ class Search {
   }
 
   /** The names of the members after the state was replaced by the one that represents it. */
-  #renameNames(names: readonly string[], world: World): readonly string[] {
+  #renameNames(names: readonly string[], world: ExploredWorld): readonly string[] {
     const renaming = this.#catalog.renamings[canonicalOf(world, this.#catalog).way] ?? [];
     const renamed = [...names];
     for (const [at, name] of names.entries()) renamed[renaming[at] ?? at] = name;

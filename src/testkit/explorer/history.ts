@@ -9,28 +9,28 @@ import { entryText, inForce, type Local } from './local.ts';
 import { idOf, placeOf } from './scope.ts';
 import type { Counted } from './transition.ts';
 
-export interface Committed {
+export interface CommittedEntry {
   readonly entry: SimEntry;
   /** The term of the first member that knew it. */
   readonly inTerm: number;
 }
 
-export interface History {
+export interface ClusterHistory {
   /** The leader of each term. */
   readonly leaders: readonly (number | undefined)[];
   /** Entry i is at place i - 1. */
-  readonly committed: readonly Committed[];
+  readonly committed: readonly CommittedEntry[];
 }
 
-export const NO_HISTORY: History = { leaders: [], committed: [] };
+export const NO_HISTORY: ClusterHistory = { leaders: [], committed: [] };
 
-export function historyKey({ committed, leaders }: History): string {
+export function historyKey({ committed, leaders }: ClusterHistory): string {
   const places = committed.map(({ entry, inTerm }) => `${entryText(entry)}/${inTerm}`);
   return `${leaders.join(',')};${places.join(',')}`;
 }
 
 /** Adds what this member shows to the history. Returns the same history if that is nothing new. */
-export function recordLocal(history: History, local: Local): History {
+export function recordLocal(history: ClusterHistory, local: Local): ClusterHistory {
   const committed = recordCommitted(history.committed, local);
   const { role, term } = local.state;
   if (role !== 'leader') return { ...history, committed };
@@ -81,7 +81,10 @@ function isQuorum(
   return config !== undefined && isMajority(config.voters) && isMajority(config.outgoing);
 }
 
-function recordCommitted(known: readonly Committed[], local: Local): readonly Committed[] {
+function recordCommitted(
+  known: readonly CommittedEntry[],
+  local: Local,
+): readonly CommittedEntry[] {
   const { log, state } = local;
   const committed = [...known];
   for (let place = 0; place < state.commit; place++) {
@@ -96,7 +99,7 @@ function recordCommitted(known: readonly Committed[], local: Local): readonly Co
 }
 
 /** A leader of an older term can be elected late, by votes that were delayed. */
-function checkCompleteness(committed: readonly Committed[], { log, state }: Local): void {
+function checkCompleteness(committed: readonly CommittedEntry[], { log, state }: Local): void {
   for (const [place, { entry, inTerm }] of committed.entries()) {
     if (inTerm >= state.term) continue;
     const holds = isSame(log[place], entry);

@@ -1,2 +1,2 @@
-export { type Exploration, explore, type Violation } from './explore.ts';
+export { type Counterexample, type Exploration, explore } from './explore.ts';
 export { DEFAULT_SCOPE, type Scope, type ScopeName, scopes } from './scope.ts';

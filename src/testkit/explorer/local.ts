@@ -9,7 +9,7 @@ import {
   hashState,
   type KnownMembers,
   type RaftState,
-  type Write,
+  type WriteEffect,
 } from '../../raft/index.ts';
 import { configurationsOf } from '../simulator/member/sim-disk.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
@@ -17,13 +17,13 @@ import type { Envelope } from '../simulator/member/sim-member.ts';
 import { EXPLORER_OPTIONS, idOf, type Scope } from './scope.ts';
 
 /** A requested write, with its entries as they were at that moment. */
-export interface Batch {
-  readonly write: Write;
+export interface PendingWrite {
+  readonly write: WriteEffect;
   readonly entries: readonly SimEntry[];
 }
 
 /** A message that waits for write `after`. */
-export interface Held {
+export interface DeferredMessage {
   readonly after: number;
   readonly envelope: Envelope;
 }
@@ -43,8 +43,8 @@ export interface Local {
   readonly known: KnownMembers;
   /** The durable entries. */
   readonly disk: readonly SimEntry[];
-  readonly pending: readonly Batch[];
-  readonly held: readonly Held[];
+  readonly pending: readonly PendingWrite[];
+  readonly held: readonly DeferredMessage[];
   /** How often it has started. Runs without a read do not count. */
   readonly boot: number;
   /** Reads that are not answered yet. */
@@ -144,8 +144,8 @@ export interface Draft {
   hardState: HardState;
   known: KnownMembers;
   readonly disk: SimEntry[];
-  pending: Batch[];
-  held: Held[];
+  pending: PendingWrite[];
+  held: DeferredMessage[];
   boot: number;
   reads: OpenRead[];
 }

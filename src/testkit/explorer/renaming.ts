@@ -3,7 +3,7 @@
 // of their lists.
 import type { HardState, KnownMembers, Leading, MemberId, RaftState } from '../../raft/index.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
-import type { History } from './history.ts';
+import type { ClusterHistory } from './history.ts';
 import type { Local } from './local.ts';
 import { idOf, placeOf } from './scope.ts';
 
@@ -54,7 +54,7 @@ export function renameEnvelope(envelope: Envelope, renaming: Renaming): Envelope
   return { from, to, message: envelope.message, entries: envelope.entries };
 }
 
-export function renameHistory(history: History, renaming: Renaming): History {
+export function renameHistory(history: ClusterHistory, renaming: Renaming): ClusterHistory {
   const leaders = history.leaders.map((at) => (at === undefined ? undefined : renaming[at]));
   return { leaders, committed: history.committed };
 }

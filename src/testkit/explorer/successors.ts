@@ -3,12 +3,12 @@
 import { nextDeadline, type RaftState } from '../../raft/index.ts';
 import { checkMatching } from '../simulator/member/sim-disk.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
-import type { Catalog, Result } from './catalog.ts';
+import type { Catalog, EventResult } from './catalog.ts';
 import { checkCounted, checkElected } from './history.ts';
 import { createLocal, type Local } from './local.ts';
 import type { Scope } from './scope.ts';
-import type { Happening } from './transition.ts';
-import { NOTHING_SPENT, type Spent, type World } from './world.ts';
+import type { MemberEvent } from './transition.ts';
+import { type ExploredWorld, NOTHING_SPENT, type Spent } from './world.ts';
 
 /**
  * One action: what happened, to which member, and which messages were lost because too many were on
@@ -18,7 +18,7 @@ export interface Action {
   readonly at: number;
   /** The member before the action. */
   readonly before: Local;
-  readonly what: Happening;
+  readonly what: MemberEvent;
   readonly isRepeated: boolean;
   readonly lost: readonly Envelope[];
 }
@@ -28,10 +28,10 @@ export interface Breach {
   readonly message: string;
 }
 
-export type Visit = (action: Action, outcome: World | Breach) => void;
+export type SuccessorVisitor = (action: Action, outcome: ExploredWorld | Breach) => void;
 
 /** `code` stands for what happens. `next` is how much of the limits has been used after that. */
-type Go = (code: number, what: Happening, next?: Spent) => void;
+type Go = (code: number, what: MemberEvent, next?: Spent) => void;
 
 export class Successors {
   readonly #scope: Scope;
@@ -42,7 +42,7 @@ export class Successors {
     this.#catalog = catalog;
   }
 
-  first(): World {
+  first(): ExploredWorld {
     const { members: size } = this.#scope;
     const members = Array.from({ length: size }, (_, at) =>
       this.#catalog.addMember(createLocal(at, this.#scope)),
@@ -51,14 +51,14 @@ export class Successors {
     return { members, history, spent: NOTHING_SPENT, network: [] };
   }
 
-  each(world: World, visit: Visit): void {
+  each(world: ExploredWorld, visit: SuccessorVisitor): void {
     for (const [at, number] of world.members.entries()) {
       this.#eachOfMember(world, at, number, visit);
     }
     for (const number of world.network) this.#eachDelivery(world, number, visit);
   }
 
-  #eachOfMember(world: World, at: number, number: number, visit: Visit): void {
+  #eachOfMember(world: ExploredWorld, at: number, number: number, visit: SuccessorVisitor): void {
     const scope = this.#scope;
     const { spent } = world;
     const before = this.#catalog.member(number);
@@ -109,7 +109,7 @@ export class Successors {
     }
   }
 
-  #eachDelivery(world: World, number: number, visit: Visit): void {
+  #eachDelivery(world: ExploredWorld, number: number, visit: SuccessorVisitor): void {
     const { spent } = world;
     const envelope = this.#catalog.envelope(number);
     const before = this.#catalog.member(world.members[envelope.to] ?? 0);
@@ -117,7 +117,7 @@ export class Successors {
     const again = { ...world, spent: { ...spent, repeats: spent.repeats + 1 } };
     const canRepeat = spent.repeats < this.#scope.repeats;
     for (const late of isAsking(envelope) && isPatient(before) ? [false, true] : [false]) {
-      const what: Happening = { type: 'receive', envelope, late };
+      const what: MemberEvent = { type: 'receive', envelope, late };
       const code = receiveCode(number, late);
       const action = { at: envelope.to, before, what, isRepeated: false, lost: [] };
       this.#go(gone, action, code, visit);
@@ -125,7 +125,7 @@ export class Successors {
     }
   }
 
-  #go(world: World, action: Action, code: number, visit: Visit): void {
+  #go(world: ExploredWorld, action: Action, code: number, visit: SuccessorVisitor): void {
     const { at, what } = action;
     const number = world.members[at] ?? 0;
     const result = this.#catalog.happen(number, code, what);
@@ -156,7 +156,7 @@ export class Successors {
       if (isInstant && this.#scope.preVotes === 'instant') {
         const to = members[envelope.to] ?? 0;
         const late = isAsking(envelope) && isPatient(this.#catalog.member(to));
-        const what: Happening = { type: 'receive', envelope, late };
+        const what: MemberEvent = { type: 'receive', envelope, late };
         const result = this.#catalog.happen(to, receiveCode(number, late), what);
         if (result.broken !== undefined) throw new Error(result.broken);
         members[envelope.to] = result.member;
@@ -167,7 +167,12 @@ export class Successors {
     }
   }
 
-  #check(world: World, members: readonly number[], at: number, result: Result): number {
+  #check(
+    world: ExploredWorld,
+    members: readonly number[],
+    at: number,
+    result: EventResult,
+  ): number {
     let { history } = world;
     for (let before = -1; before !== history; ) {
       before = history;
@@ -182,7 +187,7 @@ export class Successors {
   }
 
   /** Visits the state once for each choice of lost messages, if too many are on their way. */
-  #visitKept(world: World, action: Action, visit: Visit): void {
+  #visitKept(world: ExploredWorld, action: Action, visit: SuccessorVisitor): void {
     const sorted = [...world.network].sort((one, other) => one - other);
     for (const network of subsetsOf(sorted, this.#scope.inFlight)) {
       if (network.length === sorted.length) visit(action, { ...world, network });

@@ -36,7 +36,7 @@ import { checkDurable, checkLeaves } from './local-checks.ts';
 import { HEARTBEAT_MS, idOf, PATIENCE_MS, placeOf } from './scope.ts';
 
 /** Everything that can happen to one member. */
-export type Happening =
+export type MemberEvent =
   /** An election timeout. For a leader: news of a commit, or heartbeats when there is no news. */
   | { readonly type: 'timeout' }
   /** A leader notices that it has not heard from a majority for too long. */
@@ -56,7 +56,7 @@ export type Happening =
   /** `late`: the member has heard nothing for so long that it would vote for others. */
   | { readonly type: 'receive'; readonly envelope: Envelope; readonly late: boolean };
 
-export interface Outcome {
+export interface TransitionResult {
   readonly local: Local;
   readonly sent: readonly Envelope[];
   readonly counted: readonly Counted[];
@@ -70,7 +70,7 @@ export interface Counted {
 }
 
 /** Throws whatever a check, or the core itself, throws. */
-export function happen(local: Local, what: Happening, run: typeof step): Outcome {
+export function happen(local: Local, what: MemberEvent, run: typeof step): TransitionResult {
   const transition = new Transition(local, run);
   transition.happen(what);
   return transition.end();
@@ -87,7 +87,7 @@ class Transition {
     this.#run = run;
   }
 
-  happen(what: Happening): void {
+  happen(what: MemberEvent): void {
     const { state } = this.#draft;
     switch (what.type) {
       case 'timeout': {
@@ -133,7 +133,7 @@ class Transition {
     }
   }
 
-  end(): Outcome {
+  end(): TransitionResult {
     settleClock(this.#draft.state);
     checkDurable(this.#draft);
     return { local: this.#draft, sent: this.#sent, counted: this.#counted };

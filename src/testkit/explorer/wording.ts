@@ -3,7 +3,7 @@ import { unreachable } from '../../lib/assert.ts';
 import type { MembersChange, Message } from '../../raft/index.ts';
 import type { SimEntry } from '../simulator/member/sim-entry.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
-import type { Batch } from './local.ts';
+import type { PendingWrite } from './local.ts';
 import { placeOf } from './scope.ts';
 import type { Action } from './successors.ts';
 
@@ -81,7 +81,7 @@ function describeFields(message: Message): string {
     .join(', ');
 }
 
-function writesText(pending: readonly Batch[], nameOf: Naming): string {
+function writesText(pending: readonly PendingWrite[], nameOf: Naming): string {
   const writes = pending.map(({ entries, write }) => {
     const { term, votedFor } = write.hardState;
     const vote = votedFor === undefined ? 'none' : nameOf(placeOf(votedFor));

@@ -1,7 +1,7 @@
 // A state of the whole cluster, as numbers from the catalog, and as a text for a set of known
 // states.
 
-export interface World {
+export interface ExploredWorld {
   readonly members: readonly number[];
   readonly history: number;
   readonly spent: Spent;
@@ -38,7 +38,7 @@ export const NOTHING_SPENT: Spent = {
  * A text that is different for each state, with two characters for each number. It is exact, where
  * a hash could collide.
  */
-export function encodeWorld({ history, members, network, spent }: World): string {
+export function encodeWorld({ history, members, network, spent }: ExploredWorld): string {
   const { changes, crashes, heartbeats, proposals, reads, repeats, transfers } = spent;
   const bounded = proposals + 16 * crashes + 256 * repeats + 4096 * heartbeats;
   const units: number[] = [bounded, changes + 256 * transfers + 4096 * reads];
@@ -48,7 +48,7 @@ export function encodeWorld({ history, members, network, spent }: World): string
   return String.fromCharCode(...units);
 }
 
-export function decodeWorld(text: string, size: number): World {
+export function decodeWorld(text: string, size: number): ExploredWorld {
   const bounded = text.charCodeAt(0);
   const reconfigured = text.charCodeAt(1);
   const numberAt = (at: number) => text.charCodeAt(at) + text.charCodeAt(at + 1) * 0x1_0000;

@@ -1,7 +1,7 @@
 // A run of the playground as the end of an address, so that it can be sent to somebody.
 import { ACT_NAMES, type Act, LONGEST_MS, SUBJECTS } from './world.ts';
 
-export interface Run {
+export interface PlaygroundRun {
   readonly seed: number;
   readonly acts: readonly Act[];
   /** The moment at which the run is paused. */
@@ -11,7 +11,7 @@ export interface Run {
 const ACT = /^(\d+)\.([^.]+)\.([^.]+)$/;
 const MAX_SEED = 2 ** 32 - 1;
 
-export function writeRun({ acts, atMs, seed }: Run): string {
+export function writeRun({ acts, atMs, seed }: PlaygroundRun): string {
   const words = acts.map(({ atMs, member, name }) => `${atMs}.${name}.${member}`);
   const fields = new URLSearchParams({ seed: String(seed), acts: words.join('-') });
   if (atMs !== undefined) fields.set('at', String(Math.round(atMs)));
@@ -22,7 +22,7 @@ export function writeRun({ acts, atMs, seed }: Run): string {
  * Returns undefined for an address without a run. Throws a `RangeError` that names the part that
  * makes no sense: another run than the one that was sent would only confuse.
  */
-export function readRun(hash: string): Run | undefined {
+export function readRun(hash: string): PlaygroundRun | undefined {
   const fields = new URLSearchParams(hash.slice(1));
   if (!fields.has('seed') && !fields.has('acts')) return undefined;
   const words = fields.get('acts') ?? '';

@@ -9,7 +9,7 @@ import { Model } from '../../inspector/page/model.ts';
 import { type Chosen, ring } from '../../inspector/page/ring.ts';
 import { storiesOf } from '../../inspector/page/stories.ts';
 import { type ClusterView, viewOf } from '../../inspector/page/view.ts';
-import { type Run, readRun, writeRun } from './address.ts';
+import { type PlaygroundRun, readRun, writeRun } from './address.ts';
 import { storiesOfDeeds } from './deeds.ts';
 import { drawFlight, LEGEND } from './flights.ts';
 import { TALES, type Tale } from './tales.ts';
@@ -36,14 +36,14 @@ const OWN =
   'address of this page holds the run.';
 
 /** A cluster to which nothing happens by itself, and another one each time. */
-function ownRun(): Run {
+function ownRun(): PlaygroundRun {
   return { seed: Math.ceil(Math.random() * 9999), acts: [] };
 }
 
 class Playground {
   readonly #app: HTMLElement;
   readonly #ring = document.createElement('div');
-  #run: Run = ownRun();
+  #run: PlaygroundRun = ownRun();
   #tale: Tale | undefined;
   #world = new World(this.#run);
   #model = new Model();
@@ -71,7 +71,7 @@ class Playground {
   /** Begins the run in the address, or else the first story. */
   #open(): void {
     this.#problem = '';
-    let run: Run | undefined;
+    let run: PlaygroundRun | undefined;
     try {
       run = readRun(location.hash);
     } catch (error) {
@@ -80,7 +80,7 @@ class Playground {
     this.#begin(run ?? TALES[0] ?? ownRun());
   }
 
-  #begin(run: Run): void {
+  #begin(run: PlaygroundRun): void {
     const { acts, atMs, seed } = run;
     this.#run = { seed, acts };
     const address = writeRun(this.#run);

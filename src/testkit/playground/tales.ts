@@ -1,5 +1,5 @@
 // What can go wrong in a cluster, as runs of the playground with a sentence for each step.
-import type { Run } from './address.ts';
+import type { PlaygroundRun } from './address.ts';
 import type { ActName } from './world.ts';
 
 export interface Scene {
@@ -7,19 +7,23 @@ export interface Scene {
   readonly text: string;
 }
 
-export interface Tale extends Run {
+export interface Tale extends PlaygroundRun {
   readonly name: string;
   readonly scenes: readonly Scene[];
 }
 
-type Step = readonly [atMs: number, text: string, ...acts: readonly (readonly [ActName, string])[]];
+type TaleStep = readonly [
+  atMs: number,
+  text: string,
+  ...acts: readonly (readonly [ActName, string])[],
+];
 
 /** Acts of one step follow each other by as much, so that each finds what the last one left. */
 const APART_MS = 200;
 const WRITE = ['write', 'leader'] as const;
 
 /** The times of the steps fit the elections that this seed gives. */
-function tale(name: string, seed: number, steps: readonly Step[]): Tale {
+function tale(name: string, seed: number, steps: readonly TaleStep[]): Tale {
   const start: Scene = {
     atMs: 0,
     text: 'A new cluster has no leader. The first member whose timeout expires asks for votes.',

@@ -19,7 +19,7 @@ export type {
 } from './plan/plan.ts';
 export { Random } from './plan/random.ts';
 export type { Only, SimulateOptions } from './plan/simulate-options.ts';
-export type { AnyMachine, Subject, Workload } from './plan/subject.ts';
+export type { SimulatedMachine, Subject, Workload } from './plan/subject.ts';
 export type { Tuning } from './plan/tuning.ts';
 export type { RunReport, Violation } from './run.ts';
 export { minimize, replay, simulate, simulateWith } from './simulate.ts';

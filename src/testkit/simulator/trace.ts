@@ -87,7 +87,7 @@ function lineOf(
   };
 }
 
-interface Sent {
+interface SentMessage {
   readonly from: string;
   readonly to: string;
   readonly message: Message;
@@ -96,7 +96,7 @@ interface Sent {
 
 function messageLine(
   verb: 'Send' | 'Receive',
-  sent: Sent,
+  sent: SentMessage,
   member: SimMember,
   atMs: number,
 ): RunLine {

@@ -39,7 +39,7 @@ const SOURCE: SourceDescription = {
   ],
 };
 
-interface Trial {
+interface SinkFixture {
   readonly sink: ChangeSink;
   readonly hasRows: boolean;
   /** Another sink, prepared for the table. */
@@ -47,7 +47,7 @@ interface Trial {
   expectRows(rows: Readonly<Record<string, ColumnValue>>, message: string): Promise<void>;
 }
 
-type Body = (trial: Trial) => Promise<void>;
+type SinkTest = (trial: SinkFixture) => Promise<void>;
 
 export function changeSinkSuite(make: () => Promise<ChangeSinkUnderTest>): readonly Case[] {
   return cases.map(([name, body]) => ({
@@ -58,7 +58,7 @@ export function changeSinkSuite(make: () => Promise<ChangeSinkUnderTest>): reado
         await sink.prepare(SOURCE, signal);
         return sink;
       };
-      const trial: Trial = {
+      const trial: SinkFixture = {
         sink: under.sink,
         hasRows: under.rows !== undefined,
         next: async () => prepared(await under.reopen()),
@@ -80,7 +80,7 @@ export function changeSinkSuite(make: () => Promise<ChangeSinkUnderTest>): reado
 const { signal } = new AbortController();
 const STREAM = 'suite';
 
-const cases: readonly (readonly [string, Body])[] = [
+const cases: readonly (readonly [string, SinkTest])[] = [
   ['prepare returns the names of the tables', namesTables],
   ['a new stream has no cursor and no refused rows', beginsAnew],
   ['rows, cursor and progress are there after the sink is opened again', keepsBatches],
@@ -112,18 +112,18 @@ function batch(from: string | undefined, to: string, ...changes: readonly Change
   return { from, to, progress: '[]', changes };
 }
 
-async function namesTables({ sink }: Trial): Promise<void> {
+async function namesTables({ sink }: SinkFixture): Promise<void> {
   expectEqual(await sink.prepare(SOURCE, signal), ['items'], 'the names of the tables');
 }
 
-async function beginsAnew({ sink }: Trial): Promise<void> {
+async function beginsAnew({ sink }: SinkFixture): Promise<void> {
   const { cursor, fencingToken, progress, rejected } = await sink.open(STREAM, undefined, signal);
   expectEqual([cursor, progress, rejected], [undefined, undefined, 0], 'a new stream');
   expectTrue(Number.isSafeInteger(fencingToken), 'the fencing token is a whole number');
   expectEqual(await sink.readRejected(STREAM, signal), [], 'refused rows');
 }
 
-async function keepsBatches({ expectRows, next, sink }: Trial): Promise<void> {
+async function keepsBatches({ expectRows, next, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   const progress = '[{"table":"items","phase":"rows"}]';
   const first = { ...batch(undefined, 'a', put(1, 'one'), put(2, 'two')), progress };
@@ -135,14 +135,14 @@ async function keepsBatches({ expectRows, next, sink }: Trial): Promise<void> {
   await expectRows({ 1: 'one', 2: 'two', 3: 'three' }, 'the rows');
 }
 
-async function replacesRows({ expectRows, sink }: Trial): Promise<void> {
+async function replacesRows({ expectRows, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   await sink.apply(batch(undefined, 'a', put(1, 'one'), put(2, 'two'), put(3, 'three')), signal);
   await sink.apply(batch('a', 'b', put(1, 'new'), remove(2), remove(9)), signal);
   await expectRows({ 1: 'new', 3: 'three' }, 'the rows');
 }
 
-async function keepsValues({ expectRows, sink }: Trial): Promise<void> {
+async function keepsValues({ expectRows, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   const names = [null, '', ' ', 'null', '007', `'"\\ \n\t{,} <b> 😀`, 'é'.repeat(50_000)];
   const changes = names.map((name, at) => put(at, name));
@@ -152,7 +152,7 @@ async function keepsValues({ expectRows, sink }: Trial): Promise<void> {
   expectEqual(cursor, `a'"\\😀`, 'the cursor');
 }
 
-async function truncates({ expectRows, sink }: Trial): Promise<void> {
+async function truncates({ expectRows, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   await sink.apply(batch(undefined, 'a', put(1, 'one'), put(2, 'two')), signal);
   const truncate: Change = { type: 'truncate', table: 'items' };
@@ -160,21 +160,21 @@ async function truncates({ expectRows, sink }: Trial): Promise<void> {
   await expectRows({ 2: 'new' }, 'the rows after the truncate');
 }
 
-async function appliesLast({ expectRows, sink }: Trial): Promise<void> {
+async function appliesLast({ expectRows, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   const changes = [put(1, 'old'), remove(1), put(1, 'new'), put(2, 'two'), remove(2)];
   await sink.apply(batch(undefined, 'a', ...changes), signal);
   await expectRows({ 1: 'new' }, 'the rows');
 }
 
-async function appliesMany({ expectRows, sink }: Trial): Promise<void> {
+async function appliesMany({ expectRows, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   const ids = Array.from({ length: 1000 }, (_, at) => at);
   await sink.apply(batch(undefined, 'a', ...ids.map((id) => put(id, `n${id}`))), signal);
   await expectRows(Object.fromEntries(ids.map((id) => [id, `n${id}`])), 'the rows');
 }
 
-async function movesCursor({ next, sink }: Trial): Promise<void> {
+async function movesCursor({ next, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   await sink.apply(batch(undefined, 'a'), signal);
   const further = '[{"table":"items","phase":"rows","after":{"id":"7"}}]';
@@ -183,7 +183,7 @@ async function movesCursor({ next, sink }: Trial): Promise<void> {
   expectEqual([cursor, progress], ['a', further], 'the cursor and the progress');
 }
 
-async function refusesRepeats({ expectRows, next, sink }: Trial): Promise<void> {
+async function refusesRepeats({ expectRows, next, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   const first = batch(undefined, 'a', put(1, 'one'));
   await sink.apply(first, signal);
@@ -194,7 +194,7 @@ async function refusesRepeats({ expectRows, next, sink }: Trial): Promise<void> 
   expectEqual(cursor, 'b', 'the cursor after the refusal');
 }
 
-async function refusesGaps({ expectRows, next, sink }: Trial): Promise<void> {
+async function refusesGaps({ expectRows, next, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   await expectRefusal(sink, batch('x', 'y', put(1, 'one')), 'a batch after an unknown cursor');
   await sink.apply(batch(undefined, 'a', put(1, 'one')), signal);
@@ -212,7 +212,7 @@ async function expectRefusal(sink: ChangeSink, refused: Batch, what: string): Pr
   expectTrue(isRefused, `the sink has accepted ${what}`);
 }
 
-async function fences({ expectRows, next, sink }: Trial): Promise<void> {
+async function fences({ expectRows, next, sink }: SinkFixture): Promise<void> {
   const before = await sink.open(STREAM, undefined, signal);
   await sink.apply(batch(undefined, 'a', put(1, 'one')), signal);
   const later = await next();
@@ -223,7 +223,7 @@ async function fences({ expectRows, next, sink }: Trial): Promise<void> {
   await expectRows({ 1: 'one', 2: 'two' }, 'the rows');
 }
 
-async function comparesTokens({ next, sink }: Trial): Promise<void> {
+async function comparesTokens({ next, sink }: SinkFixture): Promise<void> {
   const { fencingToken } = await sink.open(STREAM, 7, signal);
   expectEqual(fencingToken, 7, 'the token that was given');
   await expectCode((await next()).open(STREAM, 6, signal), 'ERR_FENCED');
@@ -234,7 +234,7 @@ async function comparesTokens({ next, sink }: Trial): Promise<void> {
   expectEqual(larger.fencingToken, 90, 'the next leader');
 }
 
-async function abortsWhole({ expectRows, next }: Trial): Promise<void> {
+async function abortsWhole({ expectRows, next }: SinkFixture): Promise<void> {
   let from: string | undefined;
   const rows: Record<string, ColumnValue> = {};
   for (let turns = 0; turns < 12; turns++) {
@@ -260,7 +260,7 @@ async function abortsWhole({ expectRows, next }: Trial): Promise<void> {
   }
 }
 
-async function readsKeys({ expectRows, hasRows, sink }: Trial): Promise<void> {
+async function readsKeys({ expectRows, hasRows, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   const ids = Array.from({ length: 25 }, (_, at) => at * 5);
   await sink.apply(batch(undefined, 'a', ...ids.map((id) => put(id, 'x'))), signal);
@@ -278,7 +278,7 @@ async function readsKeys({ expectRows, hasRows, sink }: Trial): Promise<void> {
   expectEqual(sorted, ids, 'the keys of all pages');
 }
 
-async function forgets({ expectRows, next, sink }: Trial): Promise<void> {
+async function forgets({ expectRows, next, sink }: SinkFixture): Promise<void> {
   await sink.open(STREAM, undefined, signal);
   await sink.apply(batch(undefined, 'a', put(1, 'one')), signal);
   expectEqual(await sink.forget(STREAM, signal), 'a', 'the last cursor');

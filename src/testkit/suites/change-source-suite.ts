@@ -133,9 +133,9 @@ class Reader {
   }
 }
 
-type Body = (reader: Reader, under: ChangeSourceUnderTest) => Promise<void>;
+type SourceTest = (reader: Reader, under: ChangeSourceUnderTest) => Promise<void>;
 
-const cases: readonly (readonly [string, Body])[] = [
+const cases: readonly (readonly [string, SourceTest])[] = [
   ['a new stream has every table to copy, and a known one none', namesIncomplete],
   ['read returns each changed row', readsChanges],
   ['read returns present values only, and never an older one after them', readsPresent],

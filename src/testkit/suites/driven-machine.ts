@@ -26,13 +26,13 @@ export interface MachineSamples<C, Q = never> {
 }
 
 /** How far a machine has come. */
-export interface Place {
+export interface AppliedPosition {
   /** The last entry that it has applied. */
   readonly index: number;
   readonly timeMs: number;
 }
 
-export interface MachineState {
+export interface ObservedState {
   readonly digest: string | undefined;
   /** What `nextDeadlineMs` returns. */
   readonly dueMs: number | undefined;
@@ -49,7 +49,7 @@ const APART_MS = 90_000_000;
 export type Machine = StateMachine<unknown, unknown, unknown, unknown>;
 export type Samples = MachineSamples<unknown, unknown>;
 
-export class DrivenMachine implements Place {
+export class DrivenMachine implements AppliedPosition {
   readonly machine: Machine;
   index = 0;
   timeMs: number = START_MS;
@@ -106,7 +106,7 @@ export class DrivenMachine implements Place {
     return this.#run('snapshot', () => this.machine.snapshot());
   }
 
-  async restore(pieces: readonly Uint8Array[], at: Place): Promise<void> {
+  async restore(pieces: readonly Uint8Array[], at: AppliedPosition): Promise<void> {
     this.index = at.index;
     this.timeMs = at.timeMs;
     const { index, machineVersion, term, timeMs } = this.#context();
@@ -114,7 +114,7 @@ export class DrivenMachine implements Place {
     await this.#run('restore', () => this.machine.restore(each(pieces), meta));
   }
 
-  async state(): Promise<MachineState> {
+  async state(): Promise<ObservedState> {
     const { machine } = this;
     return {
       digest: await this.#run('digest', () => machine.digest?.()),

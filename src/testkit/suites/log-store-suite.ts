@@ -11,7 +11,7 @@ export interface LogStoreUnderTest {
   dispose(): Promise<void>;
 }
 
-type Body = (under: LogStoreUnderTest) => Promise<void>;
+type LogStoreTest = (under: LogStoreUnderTest) => Promise<void>;
 
 export function logStoreSuite(make: () => Promise<LogStoreUnderTest>): readonly Case[] {
   return cases.map(([name, body]) => ({
@@ -29,7 +29,7 @@ export function logStoreSuite(make: () => Promise<LogStoreUnderTest>): readonly 
 
 const ALL = 1 << 30;
 
-const cases: readonly (readonly [string, Body])[] = [
+const cases: readonly (readonly [string, LogStoreTest])[] = [
   ['a new store is empty', emptyAtFirst],
   ['written data is still there after the store is opened again', keepsWrites],
   ['a new hard state replaces the old one', replacesHardState],

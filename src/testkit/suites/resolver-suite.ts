@@ -23,7 +23,7 @@ export interface ResolverSamples<V> {
   readonly converges?: boolean | undefined;
 }
 
-interface Trial {
+interface ResolverFixture {
   readonly converges: boolean;
   conflicts(): readonly Conflict<unknown>[];
   make(): ConflictResolver<unknown>;
@@ -33,7 +33,7 @@ export function resolverSuite<V>(
   make: () => ConflictResolver<V>,
   { contents = ODD_CONTENTS as readonly V[], converges = false }: ResolverSamples<NoInfer<V>> = {},
 ): readonly Case[] {
-  const trial: Trial = {
+  const trial: ResolverFixture = {
     converges,
     conflicts: () => conflictsOf(contents),
     make: () => make() as ConflictResolver<unknown>,
@@ -41,7 +41,7 @@ export function resolverSuite<V>(
   return cases.map(([name, body]) => ({ name, run: () => body(trial) }));
 }
 
-const cases: readonly (readonly [string, (trial: Trial) => Promise<void>])[] = [
+const cases: readonly (readonly [string, (trial: ResolverFixture) => Promise<void>])[] = [
   ['every conflict is answered with a resolution', answersAll],
   ['the resolver does not change the conflict', keepsConflicts],
   ['a deterministic resolver decides at once, and always the same', isDeterministic],
@@ -49,7 +49,7 @@ const cases: readonly (readonly [string, (trial: Trial) => Promise<void>])[] = [
   ['equal contents are kept as they are', keepsEqual],
 ];
 
-async function answersAll({ conflicts, make }: Trial): Promise<void> {
+async function answersAll({ conflicts, make }: ResolverFixture): Promise<void> {
   const resolver = make();
   await checkEach(conflicts(), async (conflict) => {
     const decision = await decide(resolver, conflict);
@@ -65,7 +65,7 @@ const NEEDED: Readonly<Partial<Record<Decision<unknown>['type'], string>>> = {
   passed: 'reason',
 };
 
-async function keepsConflicts({ conflicts, make }: Trial): Promise<void> {
+async function keepsConflicts({ conflicts, make }: ResolverFixture): Promise<void> {
   const resolver = make();
   await checkEach(conflicts(), async (conflict) => {
     const before = structuredClone(conflict);
@@ -74,7 +74,7 @@ async function keepsConflicts({ conflicts, make }: Trial): Promise<void> {
   });
 }
 
-async function isDeterministic({ conflicts, make }: Trial): Promise<void> {
+async function isDeterministic({ conflicts, make }: ResolverFixture): Promise<void> {
   const [one, other] = [make(), make()];
   if (!one.deterministic) return;
   const [here, there] = [new Sandbox(1, 'here'), new Sandbox(2, 'there')];
@@ -98,7 +98,7 @@ async function isDeterministic({ conflicts, make }: Trial): Promise<void> {
   });
 }
 
-async function decidesAlike({ conflicts, converges, make }: Trial): Promise<void> {
+async function decidesAlike({ conflicts, converges, make }: ResolverFixture): Promise<void> {
   if (!converges) return;
   const [one, other] = [make(), make()];
   await checkEach(conflicts(), async (conflict) => {
@@ -108,7 +108,7 @@ async function decidesAlike({ conflicts, converges, make }: Trial): Promise<void
   });
 }
 
-async function keepsEqual({ conflicts, make }: Trial): Promise<void> {
+async function keepsEqual({ conflicts, make }: ResolverFixture): Promise<void> {
   const resolver = make();
   const equal = conflicts().filter(({ source, target }) => source.checksum === target.checksum);
   await checkEach(equal, async (conflict) => {

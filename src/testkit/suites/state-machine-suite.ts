@@ -2,18 +2,18 @@
 import type { SnapshotSource, StateMachine } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
 import {
+  type AppliedPosition,
   cut,
   DrivenMachine,
   type Machine,
   type MachineSamples,
-  type MachineState,
-  type Place,
+  type ObservedState,
   readSource,
   type Samples,
 } from './driven-machine.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
-interface Trial {
+interface MachineFixture {
   readonly samples: Samples;
   /** The index of the last sample. */
   readonly last: number;
@@ -41,7 +41,7 @@ export function stateMachineSuite<C, R, Q, A>(
   }));
 }
 
-const cases: readonly (readonly [string, (trial: Trial) => Promise<void>])[] = [
+const cases: readonly (readonly [string, (trial: MachineFixture) => Promise<void>])[] = [
   [
     'two machines with the same log are equal, whatever clock and random numbers they see',
     isDeterministic,
@@ -59,7 +59,7 @@ const cases: readonly (readonly [string, (trial: Trial) => Promise<void>])[] = [
   ['tick expires everything that is due', fallsDue],
 ];
 
-async function isDeterministic({ last, start }: Trial): Promise<void> {
+async function isDeterministic({ last, start }: MachineFixture): Promise<void> {
   const [one, other] = [await start(), await start()];
   for (let index = 1; index <= last; index++) {
     const [results, others] = [await one.applyTo(index), await other.applyTo(index)];
@@ -68,7 +68,7 @@ async function isDeterministic({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function keepsCommands({ last, samples, start }: Trial): Promise<void> {
+async function keepsCommands({ last, samples, start }: MachineFixture): Promise<void> {
   const codec = samples.codec ?? msgpack<unknown>();
   const one = await start();
   await one.applyTo(last);
@@ -82,7 +82,7 @@ async function keepsCommands({ last, samples, start }: Trial): Promise<void> {
   }
 }
 
-async function dividesAnyhow({ last, start }: Trial): Promise<void> {
+async function dividesAnyhow({ last, start }: MachineFixture): Promise<void> {
   const one = await start();
   if (one.machine.applyBatch === undefined) return;
   const results = await one.applyTo(last);
@@ -95,7 +95,7 @@ async function dividesAnyhow({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function isUnmovedByQuestions({ last, start }: Trial): Promise<void> {
+async function isUnmovedByQuestions({ last, start }: MachineFixture): Promise<void> {
   const [quiet, asked] = [await start(), await start()];
   for (let index = 0; index <= last; index++) {
     const results = await quiet.applyTo(index);
@@ -107,7 +107,7 @@ async function isUnmovedByQuestions({ last, start }: Trial): Promise<void> {
   expectSame(await asked.state(), await quiet.state(), 'one machine was queried, and one was not');
 }
 
-async function answersRefused({ last, samples, start }: Trial): Promise<void> {
+async function answersRefused({ last, samples, start }: MachineFixture): Promise<void> {
   for (const index of [0, last]) {
     const [one, other] = [await start(), await start()];
     await one.applyTo(index);
@@ -125,7 +125,7 @@ async function answersRefused({ last, samples, start }: Trial): Promise<void> {
   }
 }
 
-async function goesOnRestored({ last, start }: Trial): Promise<void> {
+async function goesOnRestored({ last, start }: MachineFixture): Promise<void> {
   const first = await start();
   let next = await start();
   for (let index = 0; index <= last; index++) {
@@ -140,7 +140,7 @@ async function goesOnRestored({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function takesAnyPieces({ last, start }: Trial): Promise<void> {
+async function takesAnyPieces({ last, start }: MachineFixture): Promise<void> {
   for (const index of [0, last]) {
     const first = await start();
     await first.applyTo(index);
@@ -152,7 +152,7 @@ async function takesAnyPieces({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function keepsPieces({ last, start }: Trial): Promise<void> {
+async function keepsPieces({ last, start }: MachineFixture): Promise<void> {
   const first = await start();
   await first.applyTo(last >> 1);
   const snapshot = await readSource(await first.snapshot());
@@ -166,7 +166,7 @@ async function keepsPieces({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function replacesAll({ last, start }: Trial): Promise<void> {
+async function replacesAll({ last, start }: MachineFixture): Promise<void> {
   for (const index of [0, last >> 1]) {
     const [first, used] = [await start(), await start()];
     await first.applyTo(index);
@@ -178,9 +178,12 @@ async function replacesAll({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function isReadLate({ last, start }: Trial): Promise<void> {
+async function isReadLate({ last, start }: MachineFixture): Promise<void> {
   const first = await start();
-  const taken: (Place & { readonly source: SnapshotSource; readonly state: MachineState })[] = [];
+  const taken: (AppliedPosition & {
+    readonly source: SnapshotSource;
+    readonly state: ObservedState;
+  })[] = [];
   for (let index = 0; index <= last; index++) {
     await first.applyTo(index);
     const [state, source] = [await first.state(), await first.snapshot()];
@@ -196,10 +199,10 @@ async function isReadLate({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function tellsApart({ last, start }: Trial): Promise<void> {
+async function tellsApart({ last, start }: MachineFixture): Promise<void> {
   const machine = await start();
   if (machine.machine.digest === undefined) return;
-  const states = new Map<string | undefined, MachineState & { readonly index: number }>();
+  const states = new Map<string | undefined, ObservedState & { readonly index: number }>();
   for (let index = 0; index <= last; index++) {
     await machine.applyTo(index);
     const state = { ...(await machine.state()), index };
@@ -209,7 +212,7 @@ async function tellsApart({ last, start }: Trial): Promise<void> {
   }
 }
 
-async function fallsDue({ last, start }: Trial): Promise<void> {
+async function fallsDue({ last, start }: MachineFixture): Promise<void> {
   const first = await start();
   await first.applyTo(last);
   const next = await restored(await start(), await first.snapshot(), first);
@@ -233,7 +236,7 @@ async function fallsDue({ last, start }: Trial): Promise<void> {
 async function restored(
   machine: DrivenMachine,
   source: SnapshotSource,
-  place: Place,
+  place: AppliedPosition,
   size: number = 1000,
 ): Promise<DrivenMachine> {
   await machine.restore(cut(await readSource(source), size), place);
@@ -241,7 +244,7 @@ async function restored(
 }
 
 /** Compares one part after the other, so that the error says which one differs. */
-function expectSame(actual: MachineState, expected: MachineState, where: string): void {
+function expectSame(actual: ObservedState, expected: ObservedState, where: string): void {
   expectEqual(actual.seen, expected.seen, `${where}: the state differs`);
   expectEqual(actual.dueMs, expected.dueMs, `${where}: nextDeadlineMs differs`);
   expectEqual(actual.digest, expected.digest, `${where}: the digest differs`);

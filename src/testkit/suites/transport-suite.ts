@@ -12,13 +12,13 @@ export interface TransportsUnderTest {
   dispose(): Promise<void>;
 }
 
-interface Pair extends TransportsUnderTest {
+interface TransportPair extends TransportsUnderTest {
   /** What each member has received, with the id of the sender. */
-  readonly atA: Received[];
-  readonly atB: Received[];
+  readonly atA: ReceivedFrame[];
+  readonly atB: ReceivedFrame[];
 }
 
-interface Received {
+interface ReceivedFrame {
   readonly from: string;
   readonly frame: Uint8Array;
 }
@@ -38,7 +38,7 @@ export function transportSuite(make: () => Promise<TransportsUnderTest>): readon
   }));
 }
 
-const cases: readonly (readonly [string, (pair: Pair) => Promise<void>])[] = [
+const cases: readonly (readonly [string, (pair: TransportPair) => Promise<void>])[] = [
   ['a frame arrives whole, with the id of its sender', delivers],
   ['the parts of a frame are joined in order', joinsParts],
   ['frames of every size up to the limit arrive', deliversSizes],
@@ -51,7 +51,7 @@ const cases: readonly (readonly [string, (pair: Pair) => Promise<void>])[] = [
   ['a closed transport neither sends nor receives', staysClosed],
 ];
 
-async function delivers({ a, atA, atB, b, settle }: Pair): Promise<void> {
+async function delivers({ a, atA, atB, b, settle }: TransportPair): Promise<void> {
   expectTrue(a.send('b', [bytes(1, 2, 3)], 'control'), 'accepted');
   expectTrue(b.send('a', [bytes(4)], 'entries'), 'accepted');
   await settle();
@@ -59,13 +59,13 @@ async function delivers({ a, atA, atB, b, settle }: Pair): Promise<void> {
   expectEqual(shown(atA), ['b: 4'], 'at a');
 }
 
-async function joinsParts({ a, atB, settle }: Pair): Promise<void> {
+async function joinsParts({ a, atB, settle }: TransportPair): Promise<void> {
   a.send('b', [bytes(1), bytes(), bytes(2, 3), bytes(4)], 'entries');
   await settle();
   expectEqual(shown(atB), ['a: 1,2,3,4'], 'joined');
 }
 
-async function deliversSizes({ a, atB, settle }: Pair): Promise<void> {
+async function deliversSizes({ a, atB, settle }: TransportPair): Promise<void> {
   const { maxFrameBytes } = a.supports;
   const sizes = [1, 2, 255, 256, 65_535, 65_536, maxFrameBytes].filter((n) => n <= maxFrameBytes);
   for (const size of sizes) {
@@ -80,7 +80,7 @@ async function deliversSizes({ a, atB, settle }: Pair): Promise<void> {
   );
 }
 
-async function keepsFrames({ a, atB, settle }: Pair): Promise<void> {
+async function keepsFrames({ a, atB, settle }: TransportPair): Promise<void> {
   for (let round = 0; round < 20; round++) {
     a.send('b', [bytes(round, round, round)], 'entries');
     await settle();
@@ -94,7 +94,7 @@ async function keepsFrames({ a, atB, settle }: Pair): Promise<void> {
   expectEqual(new Set(seen.map(([first]) => first)).size, 20, 'all different');
 }
 
-async function neverReenters({ a, atB, settle }: Pair): Promise<void> {
+async function neverReenters({ a, atB, settle }: TransportPair): Promise<void> {
   for (let round = 0; round < 10; round++) {
     const before = atB.length;
     a.send('b', [bytes(round)], 'control');
@@ -104,12 +104,12 @@ async function neverReenters({ a, atB, settle }: Pair): Promise<void> {
   expectEqual(atB.length, 10, 'all received later');
 }
 
-async function dropsStrangers({ a, settle }: Pair): Promise<void> {
+async function dropsStrangers({ a, settle }: TransportPair): Promise<void> {
   expectEqual(a.send('nobody', [bytes(1)], 'control'), false, 'dropped at once');
   await settle();
 }
 
-async function dropsOversized({ a, atB, settle }: Pair): Promise<void> {
+async function dropsOversized({ a, atB, settle }: TransportPair): Promise<void> {
   const over = new Uint8Array(a.supports.maxFrameBytes + 1);
   expectEqual(a.send('b', [over], 'entries'), false, 'dropped at once');
   a.send('b', [bytes(7)], 'entries');
@@ -117,7 +117,7 @@ async function dropsOversized({ a, atB, settle }: Pair): Promise<void> {
   expectEqual(shown(atB), ['a: 7'], 'the next one arrives');
 }
 
-async function followsPeers({ a, addresses, atB, settle }: Pair): Promise<void> {
+async function followsPeers({ a, addresses, atB, settle }: TransportPair): Promise<void> {
   a.setPeers([]);
   expectEqual(a.send('b', [bytes(1)], 'control'), false, 'no peer, no frame');
   a.setPeers([{ id: 'b', address: addresses.b }]);
@@ -128,7 +128,7 @@ async function followsPeers({ a, addresses, atB, settle }: Pair): Promise<void> 
 }
 
 /** A member that has just been added hears from its peers before it is told about them. */
-async function answersStrangers({ a, atA, b, settle }: Pair): Promise<void> {
+async function answersStrangers({ a, atA, b, settle }: TransportPair): Promise<void> {
   b.setPeers([]);
   expectEqual(b.send('a', [bytes(1)], 'control'), false, 'nobody was heard of');
   a.send('b', [bytes(2)], 'control');
@@ -138,7 +138,7 @@ async function answersStrangers({ a, atA, b, settle }: Pair): Promise<void> {
   expectEqual(shown(atA), ['b: 3'], 'at a');
 }
 
-async function staysClosed({ a, atA, atB, b, settle }: Pair): Promise<void> {
+async function staysClosed({ a, atA, atB, b, settle }: TransportPair): Promise<void> {
   await b.close();
   await b.close();
   expectEqual(b.send('a', [bytes(1)], 'control'), false, 'closed');
@@ -147,10 +147,10 @@ async function staysClosed({ a, atA, atB, b, settle }: Pair): Promise<void> {
   expectEqual([atA.length, atB.length], [0, 0], 'nothing arrived');
 }
 
-async function openBoth(under: TransportsUnderTest): Promise<Pair> {
+async function openBoth(under: TransportsUnderTest): Promise<TransportPair> {
   const { a, addresses, b } = under;
-  const atA: Received[] = [];
-  const atB: Received[] = [];
+  const atA: ReceivedFrame[] = [];
+  const atB: ReceivedFrame[] = [];
   await a.open(identity('a', addresses.a), (from, frame) => void atA.push({ from, frame }));
   await b.open(identity('b', addresses.b), (from, frame) => void atB.push({ from, frame }));
   a.setPeers([{ id: 'b', address: addresses.b }]);
@@ -168,6 +168,6 @@ function bytes(...values: number[]): Uint8Array {
   return Uint8Array.from(values);
 }
 
-function shown(received: readonly Received[]): string[] {
+function shown(received: readonly ReceivedFrame[]): string[] {
   return received.map(({ from, frame }) => `${from}: ${[...frame].join(',')}`).sort();
 }

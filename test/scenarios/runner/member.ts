@@ -21,7 +21,7 @@ import {
   step,
   summarize,
   termAt,
-  type Write,
+  type WriteEffect,
 } from '../../../src/raft/index.ts';
 import type { Entry } from './entry.ts';
 import { nameOf } from './names.ts';
@@ -48,7 +48,7 @@ export interface Envelope {
 }
 
 interface PendingWrite {
-  readonly write: Write;
+  readonly write: WriteEffect;
   readonly entries: readonly Entry[];
 }
 
@@ -58,7 +58,7 @@ export interface StepResult {
 }
 
 interface Completed {
-  readonly writes: readonly Write[];
+  readonly writes: readonly WriteEffect[];
   readonly result: StepResult;
 }
 
@@ -169,7 +169,7 @@ export class ScriptedMember {
     return nextDeadline(this.state);
   }
 
-  #persist(count: number): Write[] {
+  #persist(count: number): WriteEffect[] {
     return this.pending.splice(0, count).map(({ entries, write }) => {
       this.disk.hardState = write.hardState;
       this.disk.known = write.known ?? this.disk.known;

@@ -6,7 +6,7 @@ import type {
   RaftEvent,
   SnapshotEffect,
   SnapshotHead,
-  Write,
+  WriteEffect,
 } from '../../../src/raft/index.ts';
 import type { Entry } from './entry.ts';
 import type { Envelope, ScriptedMember } from './member.ts';
@@ -82,7 +82,7 @@ export function printEvent(id: string, event: RaftEvent, what: string): string {
   return event.type === 'receive' ? `${id} receives from ${event.from}: ${what}` : `${id} ${what}`;
 }
 
-export function printWrite(write: Write): string {
+export function printWrite(write: WriteEffect): string {
   const { hardState, truncateFrom, from, until } = write;
   const parts = [`term ${hardState.term}`, `vote ${hardState.votedFor ?? 'none'}`];
   if (write.reset !== undefined) parts.push(`begin after ${write.reset.index}@${write.reset.term}`);

@@ -1,7 +1,7 @@
 // The snapshots of a scripted member: those on its disk, the one that is arriving, and the work of
 // the store and the machine that is not done yet.
 import { assert } from '../../../src/lib/assert.ts';
-import type { Effect, SnapshotEvent, SnapshotHead } from '../../../src/raft/index.ts';
+import type { Effect, RaftSnapshotEvent, SnapshotHead } from '../../../src/raft/index.ts';
 import type { Entry } from './entry.ts';
 
 export interface Snapshot {
@@ -17,7 +17,7 @@ export interface SnapshotDisk {
 }
 
 export interface Done {
-  readonly event: SnapshotEvent;
+  readonly event: RaftSnapshotEvent;
   /** The same in the words of the trace. */
   readonly what: string;
 }

@@ -3,7 +3,7 @@ import type { Membership, MembershipChange } from '../../../src/contracts/index.
 import { CoxswainError, type ErrorCode } from '../../../src/errors.ts';
 import { membershipOf } from '../../../src/node/observe/known-members.ts';
 import { Roster } from '../../../src/node/peers/roster.ts';
-import type { Call } from '../../../src/node/requests/call.ts';
+import type { PendingCall } from '../../../src/node/requests/call.ts';
 import type { Successor } from '../../../src/node/requests/handover-call.ts';
 import { Operations } from '../../../src/node/requests/operations.ts';
 import { Waiter, Waiters } from '../../../src/node/requests/waiters.ts';
@@ -20,7 +20,7 @@ export class OperationsBench {
   readonly waiters = new Waiters();
   readonly clock = new ManualClock();
   /** What was begun, so that a test can let its time run out. */
-  readonly calls: Call<never>[] = [];
+  readonly calls: PendingCall<never>[] = [];
   /** Members to whom there is no way. */
   readonly gone = new Set<string>();
   /** Events that the core is to be handed in the next turn. */

@@ -29,7 +29,7 @@ import {
   summarize,
   type TermRun,
   versionOf,
-  type Write,
+  type WriteEffect,
 } from '../../../src/raft/index.ts';
 
 export const testOptions: RaftOptions = {
@@ -87,7 +87,7 @@ export class TestMember {
   now = 1000;
   /** The effects of the latest step. */
   effects: readonly Effect[] = [];
-  readonly waiting: Write[] = [];
+  readonly waiting: WriteEffect[] = [];
   /** The configurations in its log. */
   readonly configAt = new Map<number, Configuration>();
 
@@ -171,7 +171,7 @@ export class TestMember {
   }
 
   /** Completes the oldest waiting write. */
-  writeOne(): Write {
+  writeOne(): WriteEffect {
     const write = this.waiting.shift();
     if (write === undefined) throw new Error('no write waits');
     const { lastIndex, lastTerm } = write;

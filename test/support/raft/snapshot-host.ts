@@ -3,10 +3,10 @@
 import {
   type ConfigurationAt,
   type Effect,
-  type SnapshotEvent,
+  type RaftSnapshotEvent,
   type SnapshotHead,
   termAt,
-  type Write,
+  type WriteEffect,
 } from '../../../src/raft/index.ts';
 import { type Letter, lettersOf } from './exchange.ts';
 import { type MemberInit, TestMember } from './member.ts';
@@ -64,7 +64,7 @@ export class SnapshotHost {
   #held: { readonly after: number; readonly letter: Letter }[] = [];
   /** What each part still has to do, in order: disk, machine, incoming snapshot, saves. */
   #queues: Record<'disk' | 'machine' | 'place' | 'save', Work[]> = newQueues();
-  #events: SnapshotEvent[] = [];
+  #events: RaftSnapshotEvent[] = [];
   /** The contents of the snapshot that is being saved, and whether it is still wanted. */
   #capture: { readonly content: Content; isWanted: boolean } | undefined;
   #made = 0;
@@ -191,7 +191,7 @@ export class SnapshotHost {
     }
   }
 
-  #queueWrite(write: Write): void {
+  #queueWrite(write: WriteEffect): void {
     const { configAt, state } = this.member;
     const terms: number[] = [];
     const configs: ConfigurationAt[] = [];
@@ -212,7 +212,11 @@ export class SnapshotHost {
     });
   }
 
-  #persist(write: Write, terms: readonly number[], configs: readonly ConfigurationAt[]): void {
+  #persist(
+    write: WriteEffect,
+    terms: readonly number[],
+    configs: readonly ConfigurationAt[],
+  ): void {
     const disk = this.#disk;
     Object.assign(disk, write.hardState);
     const cut = (from: number) => {

@@ -4,7 +4,13 @@ import { ManualClock } from 'coxswain/testkit';
 import { joinBytes } from '../../../src/lib/bytes.ts';
 import { Connection } from '../../../src/tcp/connection.ts';
 import { MessageReader } from '../../../src/tcp/message-reader.ts';
-import { encodeHello, type Hello, KINDS, type Kind, messageOf } from '../../../src/tcp/messages.ts';
+import {
+  encodeHello,
+  type Hello,
+  KINDS,
+  messageOf,
+  type TcpMessageKind,
+} from '../../../src/tcp/messages.ts';
 import { FakeSocket } from './fake-socket.ts';
 
 export type State = 'handshake' | 'choosing' | 'open' | 'ending' | 'over';
@@ -55,9 +61,9 @@ export class Talk {
   }
 
   /** The kinds of the messages that it has sent since the last call. */
-  said(): Kind[] {
-    const kinds: Kind[] = [];
-    const names = Object.keys(KINDS) as Kind[];
+  said(): TcpMessageKind[] {
+    const kinds: TcpMessageKind[] = [];
+    const names = Object.keys(KINDS) as TcpMessageKind[];
     new MessageReader(MAX_FRAME_BYTES).push(joinBytes(this.socket.written), (kind) => {
       kinds.push(names.find((name) => KINDS[name] === kind) ?? 'frame');
       return true;

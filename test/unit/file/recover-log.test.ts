@@ -2,8 +2,8 @@
 // there, or the damage is named. An unfinished write is never taken for damage.
 import { expect, test } from 'vitest';
 import type { LogRecord } from '../../../src/file/record.ts';
-import { type Link, recordBytes, writeRecord } from '../../../src/file/record.ts';
-import { type Mark, recoverLog } from '../../../src/file/recover-log.ts';
+import { type ChainLink, recordBytes, writeRecord } from '../../../src/file/record.ts';
+import { type RecoveryMark, recoverLog } from '../../../src/file/recover-log.ts';
 import { encodeHeader, HEADER_BYTES } from '../../../src/file/segment.ts';
 import { sectionOf } from '../../../src/formats/entries.ts';
 import { loadChecksum } from '../../../src/lib/checksum.ts';
@@ -20,8 +20,8 @@ class Writer {
   readonly files: { name: string; bytes: Uint8Array }[] = [];
   /** The places of the records in their files. */
   readonly places: { file: number; at: number; end: number }[] = [];
-  last: Link = { sequence: 0, checksum: 0n };
-  mark: Mark | undefined;
+  last: ChainLink = { sequence: 0, checksum: 0n };
+  mark: RecoveryMark | undefined;
   #seed = 0n;
   #end = HEADER_BYTES;
 

@@ -16,7 +16,7 @@ import {
   type Append,
   type ConfigurationAt,
   createConfiguration,
-  type Write,
+  type WriteEffect,
 } from '../../../src/raft/index.ts';
 import {
   chunk,
@@ -174,7 +174,7 @@ describe('a configuration', () => {
 });
 
 describe('a log that begins after a snapshot', () => {
-  const write: Write = {
+  const write: WriteEffect = {
     type: 'write',
     write: 1,
     known: undefined,

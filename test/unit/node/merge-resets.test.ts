@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { LogEntry, LogWrite } from '../../../src/contracts/index.ts';
 import { MemoryLogStore } from '../../../src/memory/memory-log-store.ts';
 import { mergeWrites } from '../../../src/node/log/writer.ts';
-import type { LogPosition, Write } from '../../../src/raft/index.ts';
+import type { LogPosition, WriteEffect } from '../../../src/raft/index.ts';
 import { entryOf } from '../../support/node/entries.ts';
 
 interface Change {
@@ -17,7 +17,7 @@ interface Change {
 
 let numbers = 0;
 
-function writeOf({ compactTo = 0, from, reset, truncateFrom = 0, until }: Change): Write {
+function writeOf({ compactTo = 0, from, reset, truncateFrom = 0, until }: Change): WriteEffect {
   return {
     type: 'write',
     write: ++numbers,
@@ -117,7 +117,7 @@ class Log {
   }
 
   /** One step: of what is not committed some goes, and some comes. */
-  append(keep: number, add: number, committed: number): Write {
+  append(keep: number, add: number, committed: number): WriteEffect {
     const end = this.last;
     const cut = Math.max(this.commit, this.base.index);
     const last = cut + Math.ceil((end - cut) * keep);
@@ -132,7 +132,7 @@ class Log {
   }
 
   /** A snapshot of an entry that is not here stands for everything. */
-  reset(beyond: number): Write {
+  reset(beyond: number): WriteEffect {
     const index = this.commit + 1 + beyond;
     this.base = { index, term: ++this.#term };
     this.entries = [];
@@ -141,7 +141,7 @@ class Log {
   }
 
   /** A snapshot of something committed is there: some of what is before it goes. */
-  compact(share: number): Write | undefined {
+  compact(share: number): WriteEffect | undefined {
     const to = Math.ceil(this.base.index + (this.commit - this.base.index) * share);
     const entry = this.entries[to - this.base.index - 1];
     if (entry === undefined) return undefined;
@@ -152,7 +152,7 @@ class Log {
 }
 
 /** As the writer makes a batch of it, from all entries that were ever of the log. */
-function batchOf(write: Write, entryAt: (index: number) => LogEntry | undefined): LogWrite {
+function batchOf(write: WriteEffect, entryAt: (index: number) => LogEntry | undefined): LogWrite {
   const { compactTo, hardState, reset, truncateFrom } = write;
   const entries: LogEntry[] = [];
   for (let index = write.from; index < write.until; index++) {
@@ -195,9 +195,9 @@ describe('a chain of merged writes with snapshots', () => {
         // Compacted entries stay in the window until they are on disk, as eviction has it.
         const window = new Map<number, LogEntry>();
         for (const group of groups) {
-          let waiting: Write | undefined;
+          let waiting: WriteEffect | undefined;
           for (const each of group) {
-            let write: Write | undefined;
+            let write: WriteEffect | undefined;
             if (each[0] === 'append') write = log.append(each[1], each[2], each[3]);
             else if (each[0] === 'reset') write = log.reset(each[1]);
             else write = log.compact(each[1]);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mergeWrites } from '../../../src/node/log/writer.ts';
-import type { Write } from '../../../src/raft/index.ts';
+import type { WriteEffect } from '../../../src/raft/index.ts';
 
 interface Range {
   readonly truncateFrom?: number;
@@ -11,7 +11,7 @@ interface Range {
 
 let numbers = 0;
 
-function writeOf({ truncateFrom = 0, from, until }: Range, term = 1): Write {
+function writeOf({ truncateFrom = 0, from, until }: Range, term = 1): WriteEffect {
   return {
     type: 'write',
     write: ++numbers,
@@ -90,7 +90,7 @@ describe('whom the member has met', () => {
   const later = { admitted: true, pins: new Map([['b', 98]]) };
 
   it('is written with the merged write, whichever of the two had it', () => {
-    const known = (first: Write['known'], second: Write['known']) =>
+    const known = (first: WriteEffect['known'], second: WriteEffect['known']) =>
       mergeWrites({ ...writeOf(range), known: first }, { ...writeOf(range), known: second }).known;
     expect(known(met, undefined)).toBe(met);
     expect(known(undefined, met)).toBe(met);
@@ -103,7 +103,7 @@ describe('whom the member has met', () => {
 type Disk = string[];
 
 /** What a store does with a batch: it refuses entries that do not follow its log. */
-function store(disk: Disk, { truncateFrom, from, until }: Write, log: Disk): void {
+function store(disk: Disk, { truncateFrom, from, until }: WriteEffect, log: Disk): void {
   if (truncateFrom > 0 && truncateFrom <= disk.length) disk.length = truncateFrom - 1;
   const entries = log.slice(from - 1, until - 1);
   if (entries.length !== until - from) throw new Error('an entry to write is gone');
@@ -132,7 +132,7 @@ describe('a chain of merged writes', () => {
         const alone: Disk = [...log];
         const merged: Disk = [...log];
         for (const group of groups) {
-          let waiting: Write | undefined;
+          let waiting: WriteEffect | undefined;
           for (const { keep, add } of group) {
             const cut = keep === undefined ? log.length : Math.floor(keep * log.length);
             const truncateFrom = cut < log.length ? cut + 1 : 0;

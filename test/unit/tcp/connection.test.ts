@@ -1,6 +1,6 @@
 // Which messages one side of a connection accepts in which state.
 import { describe, expect, test } from 'vitest';
-import { KINDS, type Kind, messageOf } from '../../../src/tcp/messages.ts';
+import { KINDS, messageOf, type TcpMessageKind } from '../../../src/tcp/messages.ts';
 import { helloOf, MAX_FRAME_BYTES, SILENCE_MS, type State, Talk } from '../../support/tcp/talk.ts';
 
 const sides = [
@@ -11,7 +11,7 @@ const sides = [
 ];
 
 /** Any other message ends the connection. */
-const TAKEN: Readonly<Record<State, readonly Kind[]>> = {
+const TAKEN: Readonly<Record<State, readonly TcpMessageKind[]>> = {
   handshake: ['hello', 'refusal'],
   choosing: ['keep', 'refusal'],
   open: ['refusal', 'ping', 'pong', 'frame'],
@@ -50,7 +50,7 @@ describe.each(sides)('a member that $side', ({ isDialler, peer }) => {
     expect(talk.said()).toEqual(isDialler ? ['hello'] : []);
     expect(talk.connection.send([Uint8Array.of(1)], 'control')).toBe(false);
     talk.hear(helloOf(peer, 'm'));
-    const answer: Kind[] = isDialler ? [] : ['hello'];
+    const answer: TcpMessageKind[] = isDialler ? [] : ['hello'];
     expect(talk.said()).toEqual(peer < 'm' ? answer : [...answer, 'keep']);
     expect(talk.opened).toBe(peer < 'm' ? 0 : 1);
     if (peer < 'm') talk.hear(messageOf('keep'));

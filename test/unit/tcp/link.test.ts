@@ -1,6 +1,6 @@
 // Which of two connections with a member stays open, without sockets.
 import { expect, test } from 'vitest';
-import { Link } from '../../../src/tcp/link.ts';
+import { TcpLink } from '../../../src/tcp/link.ts';
 import { Talk } from '../../support/tcp/talk.ts';
 
 test.each([
@@ -11,7 +11,7 @@ test.each([
   const [{ clock }] = talks as [Talk];
   const call = () => undefined;
   const parts = { call, clock, logger: undefined, random: () => 0, reconnectMs: [1, 2] as const };
-  const link = new Link(peer, 'm', parts);
+  const link = new TcpLink(peer, 'm', parts);
   for (const { connection } of talks) link.opened(connection, false);
   expect(talks.map(({ connection }) => connection.isOpen)).toEqual(stay);
   expect(link.status().connected).toBe(true);

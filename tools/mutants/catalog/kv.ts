@@ -10,7 +10,7 @@ export const KV: readonly Mutant[] = [
     name: 'watchers-not-woken-by-a-snapshot',
     bug: 'a member that got a snapshot tells its watchers nothing of what that has changed',
     source: 'etcd#8411',
-    edits: [{ file: MACHINE, find: '    this.#watchers.tellAll(seen);\n', replace: '' }],
+    edits: [{ file: MACHINE, find: '    this.#watchers.notifyAll(seen);\n', replace: '' }],
   },
   {
     name: 'slow-watcher-goes-on-from-now',
@@ -142,7 +142,7 @@ export const KV: readonly Mutant[] = [
     name: 'marks-not-in-the-snapshot',
     bug: 'a member that starts from a snapshot no longer knows the history that others remember',
     source: '389ds/389-ds-base#6035',
-    edits: [{ file: SNAPSHOT, find: 'mark: log.marks?.first', replace: 'mark: undefined' }],
+    edits: [{ file: SNAPSHOT, find: 'mark: log.hashes?.first', replace: 'mark: undefined' }],
   },
   {
     name: 'decision-lost-in-a-copy',

@@ -5,7 +5,7 @@ import { holdsLease } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';
 
-export class Leases {
+export class LeaseJudge {
   readonly #members: readonly SimMember[];
   /** How fast the slowest clock is, relative to the fastest. */
   readonly #spread: number;

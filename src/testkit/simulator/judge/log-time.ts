@@ -5,8 +5,8 @@ import { assert } from '../../../lib/assert.ts';
 import type { Configuration } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { ClusterView } from './cluster-view.ts';
 import { isQuorum } from './quorums.ts';
-import type { Standing } from './standing.ts';
 
 /** By which share a leader's log time may run faster or slower than its monotonic clock. */
 const MAX_CORRECTION = 0.01;
@@ -23,8 +23,8 @@ interface Jump {
   readonly byMs: number;
 }
 
-export class LogTime {
-  readonly #standing: Standing;
+export class LogTimeJudge {
+  readonly #standing: ClusterView;
   /** The largest offset that any member was ever allowed. */
   #offsetMs: number;
   /** How long news about a clock can be on its way, or wait for the next heartbeat. */
@@ -35,7 +35,7 @@ export class LogTime {
   #worstMs = 0;
   #highestMs = 0;
 
-  constructor({ clock, network, options }: Plan, standing: Standing) {
+  constructor({ clock, network, options }: Plan, standing: ClusterView) {
     this.#standing = standing;
     this.#offsetMs = options.maxClockOffsetMs;
     const slowestMs = (options.electionMaxMs * (1 + clock.optionSpread)) / (1 - clock.rateSpread);

@@ -4,8 +4,8 @@
 import type { SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Want } from '../plan/want.ts';
-import type { Call } from '../world/clients.ts';
-import type { Leases } from './leases.ts';
+import type { ClientCall } from '../world/clients.ts';
+import type { LeaseJudge } from './leases.ts';
 import type { Referee } from './referee.ts';
 
 export interface Floor {
@@ -16,11 +16,11 @@ export interface Floor {
 }
 
 /** One attempt of a read, on one member, in one of its lives. */
-export interface Read<C = unknown, R = unknown> {
+export interface ReadAttempt<C = unknown, R = unknown> {
   readonly member: SimMember;
   readonly life: number;
   /** Undefined for a read that only tests whether reads are answered. */
-  readonly call: Call<C, R> | undefined;
+  readonly call: ClientCall<C, R> | undefined;
   readonly floor: Floor;
   /** The number of the read; 0 before the core was told about it. */
   number: number;
@@ -35,10 +35,10 @@ const HIDDEN_MS = 5;
 
 export class ReadOracle {
   readonly #referee: Referee;
-  readonly #leases: Leases;
+  readonly #leases: LeaseJudge;
   readonly #options: Plan['options'];
 
-  constructor({ options }: Plan, referee: Referee, leases: Leases) {
+  constructor({ options }: Plan, referee: Referee, leases: LeaseJudge) {
     this.#options = options;
     this.#referee = referee;
     this.#leases = leases;

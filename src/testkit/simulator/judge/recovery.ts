@@ -8,8 +8,8 @@ import type { SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
 import type { Simulation } from '../world/simulation.ts';
+import { type ClusterView, doClocksAgree, isAdmitted } from './cluster-view.ts';
 import { checkSnapshotsAtRest } from './recovery-snapshots.ts';
-import { doClocksAgree, isAdmitted, type Standing } from './standing.ts';
 
 /**
  * How many election timeouts a healed cluster has to elect a leader and to commit a new command.
@@ -112,7 +112,11 @@ function settleClocks<C, R, M>(simulation: Simulation<C, R, M>, alive: readonly 
 }
 
 /** The members that stay dead: at most `most`, and never so many that no majority is left. */
-function drawDead(shuffled: readonly SimMember[], most: number, standing: Standing): SimMember[] {
+function drawDead(
+  shuffled: readonly SimMember[],
+  most: number,
+  standing: ClusterView,
+): SimMember[] {
   const open = standing.open();
   const dead: SimMember[] = [];
   for (const member of shuffled) {
@@ -153,7 +157,7 @@ function checkPeace<C, R, M>(
 }
 
 /** The leader of the newest term that any of its members knows. */
-function leaderOf(alive: readonly SimMember[], standing: Standing): SimMember | undefined {
+function leaderOf(alive: readonly SimMember[], standing: ClusterView): SimMember | undefined {
   const leaders = alive.filter(({ state, up }) => up && state.role === 'leader');
   return leaders.find((leader) => {
     const others = [...leaders, ...coreOf(leader, alive, standing)];
@@ -165,7 +169,7 @@ function leaderOf(alive: readonly SimMember[], standing: Standing): SimMember | 
 function coreOf(
   leader: SimMember,
   alive: readonly SimMember[],
-  standing: Standing,
+  standing: ClusterView,
 ): readonly SimMember[] {
   const { config } = leader.state;
   return alive.filter(
@@ -178,7 +182,7 @@ function coreOf(
 }
 
 /** Is every change complete, except what waits for members that are down? */
-function isSettled(leader: SimMember, alive: readonly SimMember[], standing: Standing): boolean {
+function isSettled(leader: SimMember, alive: readonly SimMember[], standing: ClusterView): boolean {
   const { commit, config, id } = leader.state;
   if (versionOf(leader.state) > commit || isJoint(config)) return false;
   if (!membersOf(config).includes(id)) return false;

@@ -14,15 +14,15 @@ import { checkMatching, isSame, type SimDisk } from '../member/sim-disk.ts';
 import type { SimEntry } from '../member/sim-entry.ts';
 import { incarnationAt, type Letter, type SimMember } from '../member/sim-member.ts';
 import type { SimSnapshot } from '../member/sim-snapshot.ts';
+import type { ClusterView } from './cluster-view.ts';
 import { Contacts } from './contacts.ts';
 import { doOverlap, isQuorum } from './quorums.ts';
-import type { Standing } from './standing.ts';
 import { LettingGo } from './stepping-down.ts';
 import { Tenures } from './tenures.ts';
 
 export class Referee {
   readonly #members: readonly SimMember[];
-  readonly #standing: Standing;
+  readonly #standing: ClusterView;
   /** By store number: every store, including lost ones as they were at the end. */
   readonly #stores = new Map<number, SimDisk>();
   /** By term: the store of the leader. */
@@ -43,7 +43,7 @@ export class Referee {
   /** The configuration in force on each member. */
   readonly #inForce: (Configuration | undefined)[] = [];
 
-  constructor(members: readonly SimMember[], standing: Standing) {
+  constructor(members: readonly SimMember[], standing: ClusterView) {
     this.#members = members;
     this.#standing = standing;
     this.#compared = members.map(() => 0);

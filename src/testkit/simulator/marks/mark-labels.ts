@@ -101,3 +101,6 @@ export type Mark =
   | (typeof expectedMarks)[number]
   | 'so many stores are gone that nothing can be expected'
   | 'no majority of clocks agrees: they are set right';
+
+/** Records that a run has reached this mark. */
+export type RecordMark = (mark: Mark) => void;

@@ -10,18 +10,16 @@ import {
   versionOf,
 } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
-import type { Mark } from './mark-labels.ts';
-
-type Say = (mark: Mark) => void;
+import type { RecordMark } from './mark-labels.ts';
 
 export class MembersWatch {
-  readonly #say: Say;
+  readonly #say: RecordMark;
   /** By place: the term in which a member campaigns because its leader asked it to. */
   readonly #asked = new Map<number, number>();
   /** By place: the leaders that are transferring their leadership, and since which term. */
   readonly #yielding = new Map<number, number>();
 
-  constructor(say: Say) {
+  constructor(say: RecordMark) {
     this.#say = say;
   }
 

@@ -1,20 +1,19 @@
 // Marks for reads, leases and clocks.
 import { type Effect, isEstablished, type RaftEvent, type Summary } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
-import type { Mark } from './mark-labels.ts';
+import type { RecordMark } from './mark-labels.ts';
 
-type Say = (mark: Mark) => void;
 /** Does a read wait for an index at this member while another member leads a newer term? */
 type IsCutOff = (member: SimMember, term: number) => boolean;
 
 export class ReadsWatch {
-  readonly #say: Say;
+  readonly #say: RecordMark;
   readonly #isCutOff: IsCutOff;
   /** By member: the last request that left it, and the last read that was answered before. */
   readonly #asked = new Map<SimMember, string>();
   readonly #granted = new Map<SimMember, number>();
 
-  constructor(say: Say, isCutOff: IsCutOff) {
+  constructor(say: RecordMark, isCutOff: IsCutOff) {
     this.#say = say;
     this.#isCutOff = isCutOff;
   }

@@ -8,25 +8,23 @@ import {
   versionOf,
 } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
-import type { Mark } from './mark-labels.ts';
-
-type Say = (mark: Mark) => void;
+import type { RecordMark } from './mark-labels.ts';
 
 /** A chunk that was sent: its snapshot, the term of its sender, and where it ends. */
-interface Sent {
+interface SentChunk {
   readonly id: string;
   readonly term: number;
   readonly until: number;
 }
 
 export class SnapshotsWatch {
-  readonly #say: Say;
+  readonly #say: RecordMark;
   /** By receiver: the chunk that came furthest. */
-  readonly #sent = new Map<string, Sent>();
+  readonly #sent = new Map<string, SentChunk>();
   /** By place: in which life and term the member received which snapshot. */
   readonly #received = new Map<number, { id: string; life: number; term: number }>();
 
-  constructor(say: Say) {
+  constructor(say: RecordMark) {
     this.#say = say;
   }
 

@@ -7,18 +7,16 @@ import {
   type Summary,
 } from '../../../raft/index.ts';
 import type { SimMember } from '../member/sim-member.ts';
-import type { Mark } from './mark-labels.ts';
-
-type Say = (mark: Mark) => void;
+import type { RecordMark } from './mark-labels.ts';
 
 export class StallsWatch {
-  readonly #say: Say;
+  readonly #say: RecordMark;
   /** By place: the term in which a member campaigns because a stalled leader asked it to. */
   readonly #targets = new Map<number, number>();
   /** By place: until when the member's lease held. */
   readonly #leases = new Map<number, number>();
 
-  constructor(say: Say) {
+  constructor(say: RecordMark) {
     this.#say = say;
   }
 

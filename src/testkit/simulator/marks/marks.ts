@@ -3,9 +3,7 @@
 // and after a step, so that the core carries no test code.
 import type { Effect, Message, RaftEvent, RaftState, Summary } from '../../../raft/index.ts';
 import { committedIndex, isPlausibleClock, termAt } from '../../../raft/index.ts';
-import type { Mark } from './mark-labels.ts';
-
-type Say = (mark: Mark) => void;
+import type { RecordMark } from './mark-labels.ts';
 
 /** Looks at one step: a summary of the state before it, the state after it, and its effects. */
 export function observeStep(
@@ -13,7 +11,7 @@ export function observeStep(
   event: RaftEvent,
   state: RaftState,
   effects: readonly Effect[],
-  say: Say,
+  say: RecordMark,
 ): void {
   if (event.type === 'receive') observeMessage(before, event.message, state, effects, say);
   else if (event.type === 'propose') {
@@ -39,7 +37,7 @@ function observeMessage(
   message: Message,
   state: RaftState,
   effects: readonly Effect[],
-  say: Say,
+  say: RecordMark,
 ): void {
   const isNewer = message.term > before.term;
   if (isNewer && before.role === 'leader') say('a leader steps down for a newer term');
@@ -81,7 +79,7 @@ function observeAck(
   match: number,
   before: Summary,
   { leading }: RaftState,
-  say: Say,
+  say: RecordMark,
 ): void {
   for (const progress of leading?.progress.values() ?? []) {
     if (progress.stream > stream) say('an answer to an earlier stream is ignored');
@@ -91,7 +89,7 @@ function observeAck(
   }
 }
 
-function observeLeader(before: Summary, state: RaftState, say: Say): void {
+function observeLeader(before: Summary, state: RaftState, say: RecordMark): void {
   const { config, leading, log, options } = state;
   if (before.role !== 'leader') {
     if (config.voters.length === 1) say('a cluster of one elects itself');
@@ -108,7 +106,7 @@ function observeLeader(before: Summary, state: RaftState, say: Say): void {
   if (reached > state.commit) say('entries of an earlier term are at a quorum and wait');
 }
 
-function observeSend(event: RaftEvent, message: Message, state: RaftState, say: Say): void {
+function observeSend(event: RaftEvent, message: Message, state: RaftState, say: RecordMark): void {
   if (message.type === 'stale-term') say('a leader of a past term is told so');
   else if (message.type === 'append-reject') say('an append is refused');
   else if (message.type === 'pre-vote-reply') {

@@ -1,6 +1,6 @@
 // Everything that looks for marks, in single steps and across several.
 import { type Effect, isMember, type RaftEvent, type Summary } from '../../../raft/index.ts';
-import type { Standing } from '../judge/standing.ts';
+import type { ClusterView } from '../judge/cluster-view.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { SimReads } from '../member/sim-reads.ts';
 import type { Mark } from './mark-labels.ts';
@@ -11,22 +11,22 @@ import { SnapshotsWatch } from './marks-snapshots.ts';
 import { StallsWatch } from './marks-stalls.ts';
 
 /** What the marks see of a run. */
-export interface Watched {
+export interface WatchedRun {
   readonly members: readonly SimMember[];
-  readonly standing: Standing;
+  readonly standing: ClusterView;
   readonly reads: Pick<SimReads<unknown, unknown>, 'isAsked'>;
   mark(label: Mark): void;
 }
 
 export class Watches {
-  readonly #watched: Watched;
+  readonly #watched: WatchedRun;
   readonly #say: (label: Mark) => void;
   readonly #changes: MembersWatch;
   readonly #reads: ReadsWatch;
   readonly #snapshots: SnapshotsWatch;
   readonly #stalls: StallsWatch;
 
-  constructor(watched: Watched) {
+  constructor(watched: WatchedRun) {
     this.#watched = watched;
     this.#say = (label) => watched.mark(label);
     this.#changes = new MembersWatch(this.#say);

@@ -2,7 +2,7 @@
 // history is checked for linearizability.
 import { type CellOutput, type KvInput, models } from '../../checkers/index.ts';
 import type { Random } from '../plan/random.ts';
-import type { AnyMachine, Subject } from '../plan/subject.ts';
+import type { SimulatedMachine, Subject } from '../plan/subject.ts';
 
 /**
  * After that many turns of each client, a new key is used: long histories of one key are slow to
@@ -11,7 +11,7 @@ import type { AnyMachine, Subject } from '../plan/subject.ts';
 const TURNS_PER_KEY = 40;
 const VALUES = 5;
 
-class Registers implements AnyMachine<KvInput, CellOutput> {
+class Registers implements SimulatedMachine<KvInput, CellOutput> {
   readonly #values = new Map<string, CellOutput>();
 
   apply(command: KvInput): CellOutput {

@@ -5,7 +5,7 @@ import type { Codec } from '../../../contracts/index.ts';
 import { msgpack } from '../../../formats/index.ts';
 import { isThenable } from '../../../host/index.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
-import { type AnyMachine, type Subject, SubjectError } from '../plan/subject.ts';
+import { type SimulatedMachine, type Subject, SubjectError } from '../plan/subject.ts';
 import { show } from '../show.ts';
 import { Sandbox } from './sandbox.ts';
 
@@ -15,7 +15,7 @@ const DIGEST_EVERY = 16;
 /** The machine did something that no state machine may do. */
 class MachineViolation extends Error {}
 
-interface Applied {
+interface AppliedEntry {
   readonly index: number;
   readonly term: number;
   readonly timeMs: number;
@@ -27,7 +27,7 @@ interface Querying<C, R> {
   readonly query?: (command: C) => R | PromiseLike<R>;
 }
 
-interface Told {
+interface ReportedResult {
   readonly at: number;
   readonly value: unknown;
 }
@@ -43,12 +43,12 @@ export class Replicas<C, R, M> {
   readonly #codec: Codec<C>;
   readonly #names: readonly string[];
   readonly #sandboxes: readonly Sandbox[];
-  readonly #machines: (M & AnyMachine<C, R>)[];
+  readonly #machines: (M & SimulatedMachine<C, R>)[];
   /** The members whose machines have diverged. Their answers are not compared. */
   readonly #distrusted = new Set<number>();
   /** By index: the answer of the first member, and its digest after that. */
-  readonly #answers = new Map<number, Told>();
-  readonly #digests = new Map<number, Told>();
+  readonly #answers = new Map<number, ReportedResult>();
+  readonly #digests = new Map<number, ReportedResult>();
   readonly #results: Codec<R> = msgpack<R>();
 
   /** `wallMs` is the time of day on each member when it starts. */
@@ -78,7 +78,7 @@ export class Replicas<C, R, M> {
   }
 
   /** Applies an entry, and returns a copy of the answer. Throws MachineViolation. */
-  apply(at: number, entry: Applied, wallMs: number): R {
+  apply(at: number, entry: AppliedEntry, wallMs: number): R {
     const machine = this.#machineAt(at);
     const where = `at index ${entry.index} on ${this.#names[at]}`;
     const command = ask('the codec', () => this.#codec.decode(entry.body.slice()));
@@ -94,7 +94,7 @@ export class Replicas<C, R, M> {
 
   /** Returns a copy of the machine's answer to a command that changes nothing. */
   query(at: number, command: C, wallMs: number): R {
-    const machine = this.#machineAt(at) as AnyMachine<C, R> & Querying<C, R>;
+    const machine = this.#machineAt(at) as SimulatedMachine<C, R> & Querying<C, R>;
     if (typeof machine.query !== 'function') {
       throw new SubjectError('simulate: the machine has no query, and workload.isRead needs one');
     }
@@ -122,11 +122,11 @@ export class Replicas<C, R, M> {
     }
   }
 
-  #machineAt(at: number): M & AnyMachine<C, R> {
-    return this.#machines[at] as M & AnyMachine<C, R>;
+  #machineAt(at: number): M & SimulatedMachine<C, R> {
+    return this.#machines[at] as M & SimulatedMachine<C, R>;
   }
 
-  #create(at: number, wallMs: number): M & AnyMachine<C, R> {
+  #create(at: number, wallMs: number): M & SimulatedMachine<C, R> {
     const sandbox = this.#sandboxes[at] as Sandbox;
     return ask('machine()', () => sandbox.run(wallMs, () => this.#subject.machine()));
   }
@@ -140,7 +140,13 @@ export class Replicas<C, R, M> {
     }
   }
 
-  #compare(known: Map<number, Told>, at: number, index: number, what: string, value: unknown) {
+  #compare(
+    known: Map<number, ReportedResult>,
+    at: number,
+    index: number,
+    what: string,
+    value: unknown,
+  ) {
     if (this.#distrusted.has(at)) return;
     const first = known.get(index);
     if (first === undefined) known.set(index, { at, value });

@@ -9,19 +9,19 @@ import {
   type KnownMembers,
   type LogPosition,
   type MemberId,
-  type Write,
+  type WriteEffect,
 } from '../../../raft/index.ts';
 import type { SimEntry } from './sim-entry.ts';
 import type { KeptSnapshot, Reception, SimSnapshot } from './sim-snapshot.ts';
 
 /** The contents of a new store. */
-export interface Origin {
+export interface InitialStore {
   readonly entries: readonly SimEntry[];
   readonly admitted: boolean;
 }
 
 /** The store of a member that waits to be added to a cluster. */
-export const JOINER: Origin = { entries: [], admitted: true };
+export const JOINER: InitialStore = { entries: [], admitted: true };
 
 /** The number of a first member's first store. */
 export function storeOf(at: number): number {
@@ -32,14 +32,14 @@ export function storeOf(at: number): number {
  * The store of a first member. It has to introduce itself to the others, unless all know each other
  * from the start.
  */
-export function firstOrigin(voters: readonly MemberId[], isFormed: boolean): Origin {
+export function firstOrigin(voters: readonly MemberId[], isFormed: boolean): InitialStore {
   const known = isFormed ? voters.map((id, at): [MemberId, number] => [id, storeOf(at)]) : [];
   const config = createConfiguration({ voters, incarnations: new Map(known) });
   return { entries: [{ term: 1, timeMs: 0, size: 4, serial: 0, config }], admitted: isFormed };
 }
 
-interface Batch {
-  readonly write: Write;
+interface DiskWrite {
+  readonly write: WriteEffect;
   readonly entries: readonly SimEntry[];
   /** What replaces the log when it is reset. */
   readonly prefix: readonly SimEntry[];
@@ -65,17 +65,21 @@ export class SimDisk {
   repairFrom = 0;
   /** The last entry whose effects the machine itself had stored, as far as it has said. */
   machineDurable: number = Number.POSITIVE_INFINITY;
-  #inFlight: readonly Batch[] = [];
-  #waiting: Batch[] = [];
+  #inFlight: readonly DiskWrite[] = [];
+  #waiting: DiskWrite[] = [];
 
-  constructor({ admitted, entries }: Origin) {
+  constructor({ admitted, entries }: InitialStore) {
     const first = entries.length;
     this.hardState = { term: first, votedFor: undefined, commit: first };
     this.known = { admitted, pins: new Map() };
     this.entries = [...entries];
   }
 
-  ask(write: Write, entries: readonly SimEntry[], prefix: readonly SimEntry[] = NO_ENTRIES): void {
+  ask(
+    write: WriteEffect,
+    entries: readonly SimEntry[],
+    prefix: readonly SimEntry[] = NO_ENTRIES,
+  ): void {
     this.#waiting.push({ write, entries, prefix });
   }
 
@@ -147,7 +151,7 @@ export class SimDisk {
   }
 
   /** Completes the write in progress. Returns the last of the writes that were merged into it. */
-  complete(): Write | undefined {
+  complete(): WriteEffect | undefined {
     const last = this.#inFlight.at(-1)?.write;
     for (const batch of this.#inFlight) this.#put(batch);
     this.#inFlight = [];
@@ -165,7 +169,7 @@ export class SimDisk {
     this.#waiting = [];
   }
 
-  #put({ entries, prefix, write }: Batch): void {
+  #put({ entries, prefix, write }: DiskWrite): void {
     this.hardState = write.hardState;
     this.known = write.known ?? this.known;
     const latest = this.latest?.snapshot.head.index ?? 0;

@@ -14,11 +14,11 @@ import {
   type RaftState,
   type Send,
   step,
-  type Write,
+  type WriteEffect,
 } from '../../../raft/index.ts';
-import { configurationsOf, type Origin, SimDisk, storeOf } from './sim-disk.ts';
+import { configurationsOf, type InitialStore, SimDisk, storeOf } from './sim-disk.ts';
 import type { SimEntry } from './sim-entry.ts';
-import type { Piece } from './sim-snapshot.ts';
+import type { SimChunk } from './sim-snapshot.ts';
 
 export interface Envelope {
   readonly from: number;
@@ -26,7 +26,7 @@ export interface Envelope {
   readonly message: Message;
   readonly entries: readonly SimEntry[];
   /** The piece of a snapshot, if the message is a chunk. */
-  readonly piece?: Piece | undefined;
+  readonly piece?: SimChunk | undefined;
 }
 
 /** An envelope with the number of its sender's store. */
@@ -73,7 +73,7 @@ export class SimMember {
    */
   isRefused = false;
   /** What its store held when it was created. */
-  origin: Origin;
+  origin: InitialStore;
   /** When the store was created. */
   storeUs = 0;
   /** Increases with every crash. What was planned for an earlier life does not happen. */
@@ -114,7 +114,7 @@ export class SimMember {
     ids: readonly MemberId[],
     optionsOf: (life: number) => RaftOptions,
     clock: MemberClock,
-    origin: Origin,
+    origin: InitialStore,
   ) {
     this.at = at;
     this.id = ids[at] ?? '';
@@ -130,7 +130,7 @@ export class SimMember {
     this.state = this.#load(0);
   }
 
-  #numberOf({ entries }: Origin): number {
+  #numberOf({ entries }: InitialStore): number {
     return storeOf(this.at) + NEXT_STORE * this.emptied + (entries.length > 0 ? 0 : 1);
   }
 
@@ -228,7 +228,7 @@ export class SimMember {
   }
 
   /** Replaces the store of a member that is down with a new one. */
-  wipe(origin: Origin, nowUs: number): void {
+  wipe(origin: InitialStore, nowUs: number): void {
     this.disk = new SimDisk(origin);
     this.origin = origin;
     this.emptied++;
@@ -273,7 +273,7 @@ export class SimMember {
     }
   }
 
-  ask(write: Write): void {
+  ask(write: WriteEffect): void {
     const { compactTo, reset } = write;
     const isStored = compactTo <= this.disk.machineDurable;
     assert(isStored, `the log of ${this.id} holds what its machine has not stored itself`);
@@ -319,7 +319,7 @@ export class SimMember {
     return undefined;
   }
 
-  #pieceOf(id: string): Piece {
+  #pieceOf(id: string): SimChunk {
     const kept = this.disk.snapshots.get(id);
     assert(kept !== undefined, `${this.id} has the snapshot that it sends, ${id}`);
     return { snapshot: kept.snapshot, isDamaged: kept.isRotten };

@@ -9,11 +9,11 @@ import {
   type RaftEvent,
   type ReadIndex,
 } from '../../../raft/index.ts';
-import type { Read, ReadOracle } from '../judge/read-oracle.ts';
+import type { ReadAttempt, ReadOracle } from '../judge/read-oracle.ts';
 import type { Mark } from '../marks/mark-labels.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
-import type { Call, Clients } from '../world/clients.ts';
+import type { ClientCall, Clients } from '../world/clients.ts';
 import type { Happening } from '../world/happening.ts';
 import type { Op, SimMember } from './sim-member.ts';
 
@@ -35,19 +35,19 @@ export interface ReadSite<C, R> {
 }
 
 /** The reads of one member in one life. */
-interface Desk<C, R> {
+interface ReadsOfMember<C, R> {
   readonly life: number;
   issued: number;
   told: number;
   /** The reads that wait for an index, in the order of their numbers. */
-  asked: Read<C, R>[];
+  asked: ReadAttempt<C, R>[];
   /** The reads that wait until the machine has reached their index. */
-  awaited: Read<C, R>[];
+  awaited: ReadAttempt<C, R>[];
 }
 
 export class SimReads<C, R> {
   readonly #site: ReadSite<C, R>;
-  readonly #desks = new Map<SimMember, Desk<C, R>>();
+  readonly #desks = new Map<SimMember, ReadsOfMember<C, R>>();
   /** One for each member. */
   readonly #draws: readonly Random[];
 
@@ -60,13 +60,13 @@ export class SimReads<C, R> {
    * A client asks a member that is up and awake. Without a call, it is only a test whether reads
    * are answered.
    */
-  ask(member: SimMember, call: Call<C, R> | undefined): Read<C, R> {
+  ask(member: SimMember, call: ClientCall<C, R> | undefined): ReadAttempt<C, R> {
     const { nowUs, oracle } = this.#site;
     const { life, state } = member;
     const want = call?.read ?? { level: 'linearizable', amount: 0 };
     const floor = oracle.floorOf(member, want, nowUs);
     const none = { number: 0, index: 0, isByLease: false, isAnswered: false };
-    const read: Read<C, R> = { member, life, call, floor, ...none };
+    const read: ReadAttempt<C, R> = { member, life, call, floor, ...none };
     const desk = this.#deskOf(member);
     switch (want.level) {
       case 'local':
@@ -96,7 +96,7 @@ export class SimReads<C, R> {
   grant(member: SimMember, { index, upTo }: ReadIndex): void {
     const desk = this.#deskOf(member);
     while ((desk.asked[0]?.number ?? Number.POSITIVE_INFINITY) <= upTo) {
-      const read = desk.asked.shift() as Read<C, R>;
+      const read = desk.asked.shift() as ReadAttempt<C, R>;
       read.index = index;
       desk.awaited.push(read);
     }
@@ -121,7 +121,7 @@ export class SimReads<C, R> {
   }
 
   /** The machine has answered. By now another member may lead. */
-  queried(read: Read<C, R>, answer: R | undefined, applied: number): void {
+  queried(read: ReadAttempt<C, R>, answer: R | undefined, applied: number): void {
     const { clients, nowUs, oracle } = this.#site;
     const { call, floor, member } = read;
     if (call !== undefined && call.state !== 'open') return;
@@ -144,14 +144,14 @@ export class SimReads<C, R> {
     clients.answerRead(call, answer as R, nowUs, isExact && isJudged);
   }
 
-  #beginLease(desk: Desk<C, R>, read: Read<C, R>): void {
+  #beginLease(desk: ReadsOfMember<C, R>, read: ReadAttempt<C, R>): void {
     if (!this.#holdsLease(read.member)) return issue(desk, read);
     read.isByLease = true;
     read.index = read.member.state.commit;
     this.#await(desk, read);
   }
 
-  #beginFresh(desk: Desk<C, R>, read: Read<C, R>, maxMs: number): void {
+  #beginFresh(desk: ReadsOfMember<C, R>, read: ReadAttempt<C, R>, maxMs: number): void {
     const { member } = read;
     const { state } = member;
     const { nowUs } = this.#site;
@@ -166,12 +166,12 @@ export class SimReads<C, R> {
     this.#answer(read);
   }
 
-  #await(desk: Desk<C, R>, read: Read<C, R>): void {
+  #await(desk: ReadsOfMember<C, R>, read: ReadAttempt<C, R>): void {
     if (read.member.state.applied >= read.index) this.#answer(read);
     else desk.awaited.push(read);
   }
 
-  #answer(read: Read<C, R>): void {
+  #answer(read: ReadAttempt<C, R>): void {
     const { call, member } = read;
     if (call !== undefined && call.state !== 'open') return;
     const { applied } = member.state;
@@ -199,17 +199,17 @@ export class SimReads<C, R> {
     return holdsLease(member.state, member.localMs(nowUs), member.wallMs(nowUs));
   }
 
-  #deskOf(member: SimMember): Desk<C, R> {
+  #deskOf(member: SimMember): ReadsOfMember<C, R> {
     const known = this.#desks.get(member);
     if (known?.life === member.life) return known;
     const { life } = member;
-    const desk: Desk<C, R> = { life, issued: 0, told: 0, asked: [], awaited: [] };
+    const desk: ReadsOfMember<C, R> = { life, issued: 0, told: 0, asked: [], awaited: [] };
     this.#desks.set(member, desk);
     return desk;
   }
 }
 
-function issue<C, R>(desk: Desk<C, R>, read: Read<C, R>): void {
+function issue<C, R>(desk: ReadsOfMember<C, R>, read: ReadAttempt<C, R>): void {
   read.number = ++desk.issued;
   desk.asked.push(read);
 }

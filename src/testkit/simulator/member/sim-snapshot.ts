@@ -26,7 +26,7 @@ export interface Reception {
 }
 
 /** The contents of a chunk. */
-export interface Piece {
+export interface SimChunk {
   readonly snapshot: SimSnapshot;
   readonly isDamaged: boolean;
 }
@@ -39,7 +39,7 @@ export type SnapshotWork =
   | {
       readonly kind: 'stored';
       readonly visit: number;
-      readonly piece: Piece;
+      readonly piece: SimChunk;
       readonly from: number;
       readonly until: number;
     }

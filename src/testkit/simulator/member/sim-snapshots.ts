@@ -8,7 +8,7 @@ import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
 import type { Happening } from '../world/happening.ts';
 import type { Letter, Op, SimMember } from './sim-member.ts';
-import type { KeptSnapshot, Piece, SimSnapshot, SnapshotWork } from './sim-snapshot.ts';
+import type { KeptSnapshot, SimChunk, SimSnapshot, SnapshotWork } from './sim-snapshot.ts';
 
 /** The simulation that the snapshots are part of. */
 export interface SnapshotSite {
@@ -32,7 +32,7 @@ export interface SnapshotSite {
 }
 
 /** What one member is doing in one life. */
-interface Desk {
+interface SnapshotsOfMember {
   readonly life: number;
   /** The core wants a snapshot as soon as the machine applies no entries. */
   isAsked: boolean;
@@ -50,7 +50,7 @@ const NO_OPS: readonly Op[] = [];
 
 export class SimSnapshots {
   readonly #site: SnapshotSite;
-  readonly #desks = new Map<SimMember, Desk>();
+  readonly #desks = new Map<SimMember, SnapshotsOfMember>();
   /** One for each member, and one for faults of messages. */
   readonly #draws: readonly Random[];
   readonly #way: Random;
@@ -148,7 +148,7 @@ export class SimSnapshots {
     disk.repairFrom = state.snapshots.repairFrom;
   }
 
-  #take(member: SimMember, desk: Desk): void {
+  #take(member: SimMember, desk: SnapshotsOfMember): void {
     const { id, incarnation, isBad, life, log, machine: index, state, versions } = member;
     assert(index === state.applied, `the machine of ${id} is at rest where the core thinks it is`);
     const entry = log[index - 1];
@@ -169,7 +169,12 @@ export class SimSnapshots {
     this.#plan(member, { kind: 'saved', kept: desk.saving, machineDurable }, this.#saveUs(draw));
   }
 
-  #saved(member: SimMember, desk: Desk, kept: KeptSnapshot, machineDurable: number): void {
+  #saved(
+    member: SimMember,
+    desk: SnapshotsOfMember,
+    kept: KeptSnapshot,
+    machineDurable: number,
+  ): void {
     if (desk.saving !== kept || this.#site.injector.failsSave(member)) return;
     desk.saving = undefined;
     const { disk } = member;
@@ -180,7 +185,12 @@ export class SimSnapshots {
     this.#tell(member, { type: 'snapshot-taken', head, machineDurable });
   }
 
-  #open(member: SimMember, desk: Desk, head: SnapshotHead, piece: Piece | undefined): void {
+  #open(
+    member: SimMember,
+    desk: SnapshotsOfMember,
+    head: SnapshotHead,
+    piece: SimChunk | undefined,
+  ): void {
     assert(piece?.snapshot.head === head, `${member.id} receives what it is sent`);
     const { disk } = member;
     const { reception } = disk;
@@ -190,7 +200,7 @@ export class SimSnapshots {
     this.#afterChunks(member, desk, { kind: 'opened', visit: desk.visit });
   }
 
-  #store(member: SimMember, desk: Desk, id: string, letter: Letter | undefined): void {
+  #store(member: SimMember, desk: SnapshotsOfMember, id: string, letter: Letter | undefined): void {
     const { message, piece } = letter ?? {};
     assert(message?.type === 'snapshot-chunk' && piece !== undefined, 'a chunk comes in a message');
     const isOfIt = message.head.id === id && id === member.disk.reception?.snapshot.head.id;
@@ -200,7 +210,7 @@ export class SimSnapshots {
     this.#afterChunks(member, desk, { kind: 'stored', visit, piece, from, until });
   }
 
-  #stored(member: SimMember, { isDamaged, snapshot }: Piece, from: number, until: number): void {
+  #stored(member: SimMember, { isDamaged, snapshot }: SimChunk, from: number, until: number): void {
     const { id } = member;
     const { reception } = member.disk;
     assert(reception?.snapshot === snapshot, `${id} stores chunks of one snapshot at a time`);
@@ -217,7 +227,7 @@ export class SimSnapshots {
     this.#tell(member, { type: 'snapshot-progress', id, stored });
   }
 
-  #kept(member: SimMember, desk: Desk): void {
+  #kept(member: SimMember, desk: SnapshotsOfMember): void {
     const { disk } = member;
     const { reception } = disk;
     assert(reception !== undefined, 'what is kept is here');
@@ -233,7 +243,7 @@ export class SimSnapshots {
     if (member.state.snapshots.installing !== undefined) this.#site.injector.beforeReset(member);
   }
 
-  #prune(member: SimMember, desk: Desk, keep: readonly string[]): void {
+  #prune(member: SimMember, desk: SnapshotsOfMember, keep: readonly string[]): void {
     const { disk, id, state } = member;
     const used = desk.restoring?.snapshot.head.id;
     for (const name of disk.snapshots.keys()) {
@@ -245,7 +255,7 @@ export class SimSnapshots {
     assert(index >= state.log.base.index, `${id} keeps the snapshot that its log follows upon`);
   }
 
-  #restore(member: SimMember, desk: Desk, head: SnapshotHead): void {
+  #restore(member: SimMember, desk: SnapshotsOfMember, head: SnapshotHead): void {
     const kept = member.disk.snapshots.get(head.id);
     assert(kept !== undefined, `${member.id} has the snapshot that it restores, ${head.id}`);
     this.#site.machines.interrupt(member);
@@ -261,7 +271,7 @@ export class SimSnapshots {
     this.#plan(member, { kind: 'restored', kept, run }, this.#saveUs(draw));
   }
 
-  #restored(member: SimMember, desk: Desk, kept: KeptSnapshot): void {
+  #restored(member: SimMember, desk: SnapshotsOfMember, kept: KeptSnapshot): void {
     const { at, disk } = member;
     const { index } = kept.snapshot.head;
     desk.restoring = undefined;
@@ -277,7 +287,7 @@ export class SimSnapshots {
   }
 
   /** The disk works on one chunk after the other. */
-  #afterChunks(member: SimMember, desk: Desk, work: SnapshotWork): void {
+  #afterChunks(member: SimMember, desk: SnapshotsOfMember, work: SnapshotWork): void {
     const { nowUs } = this.#site;
     const takesUs = this.#chunkUs(this.#drawOf(member));
     desk.busyUntilUs = Math.max(desk.busyUntilUs, nowUs) + takesUs;
@@ -311,11 +321,11 @@ export class SimSnapshots {
     return this.#draws[at] as Random;
   }
 
-  #deskOf(member: SimMember): Desk {
+  #deskOf(member: SimMember): SnapshotsOfMember {
     const known = this.#desks.get(member);
     if (known?.life === member.life) return known;
     const none = { isAsked: false, saving: undefined, restoring: undefined };
-    const desk: Desk = { life: member.life, ...none, visit: 0, busyUntilUs: 0 };
+    const desk: SnapshotsOfMember = { life: member.life, ...none, visit: 0, busyUntilUs: 0 };
     this.#desks.set(member, desk);
     return desk;
   }

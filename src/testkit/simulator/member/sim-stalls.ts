@@ -13,7 +13,7 @@ export interface StallSite {
   step(member: SimMember, event: RaftEvent, ops: readonly Op[]): void;
 }
 
-interface Watch {
+interface SimStallWatch {
   /** What the member is working on; undefined for nothing. */
   at: string | undefined;
   /** Since when, by the member's own clock. */
@@ -21,10 +21,10 @@ interface Watch {
 }
 
 /** What is known about one member in one life. */
-interface Desk {
+interface StallsOfMember {
   readonly life: number;
-  readonly store: Watch;
-  readonly machine: Watch;
+  readonly store: SimStallWatch;
+  readonly machine: SimStallWatch;
   isKnown: boolean;
   /** When to look again, in simulated time. */
   lookUs: number;
@@ -34,7 +34,7 @@ const NO_OPS: readonly Op[] = [];
 
 export class SimStalls {
   readonly #site: StallSite;
-  readonly #desks = new Map<SimMember, Desk>();
+  readonly #desks = new Map<SimMember, StallsOfMember>();
 
   constructor(site: StallSite) {
     this.#site = site;
@@ -74,13 +74,13 @@ export class SimStalls {
     if (member.up && member.life === life) this.look(member);
   }
 
-  #tell(member: SimMember, desk: Desk, stalled: boolean): void {
+  #tell(member: SimMember, desk: StallsOfMember, stalled: boolean): void {
     if (desk.isKnown === stalled) return;
     desk.isKnown = stalled;
     this.#site.step(member, { type: 'stall', stalled }, NO_OPS);
   }
 
-  #plan(member: SimMember, desk: Desk, dueMs: number): void {
+  #plan(member: SimMember, desk: StallsOfMember, dueMs: number): void {
     const { nowUs } = this.#site;
     const atUs = Math.max(nowUs + 1, member.simulatedUs(dueMs));
     if (desk.lookUs <= atUs) return;
@@ -88,13 +88,13 @@ export class SimStalls {
     this.#site.schedule(atUs - nowUs, { type: 'look', member, life: member.life });
   }
 
-  #deskOf(member: SimMember): Desk {
+  #deskOf(member: SimMember): StallsOfMember {
     const known = this.#desks.get(member);
     if (known?.life === member.life) return known;
-    const none = (): Watch => ({ at: undefined, sinceMs: Number.POSITIVE_INFINITY });
+    const none = (): SimStallWatch => ({ at: undefined, sinceMs: Number.POSITIVE_INFINITY });
     const { life } = member;
     const lookUs = Number.POSITIVE_INFINITY;
-    const desk: Desk = { life, store: none(), machine: none(), isKnown: false, lookUs };
+    const desk: StallsOfMember = { life, store: none(), machine: none(), isKnown: false, lookUs };
     this.#desks.set(member, desk);
     return desk;
   }
@@ -104,12 +104,12 @@ function boundOf({ state }: SimMember, { stalls }: Plan): number {
   return stalls.bound * state.options.electionMinMs;
 }
 
-function note(watch: Watch, at: string | undefined, nowMs: number): void {
+function note(watch: SimStallWatch, at: string | undefined, nowMs: number): void {
   if (watch.at === at) return;
   watch.at = at;
   watch.sinceMs = nowMs;
 }
 
-function dueOf({ at, sinceMs }: Watch): number {
+function dueOf({ at, sinceMs }: SimStallWatch): number {
   return at === undefined ? Number.POSITIVE_INFINITY : sinceMs;
 }

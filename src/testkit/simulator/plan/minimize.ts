@@ -14,7 +14,7 @@ export interface Minimized<C = unknown, R = unknown> {
   readonly trials: number;
 }
 
-interface Choice {
+interface ReducedPlan {
   readonly plan: Plan;
   readonly only: Only;
 }
@@ -24,10 +24,10 @@ const MAX_TRIALS = 1000;
 
 /** Throws ERR_INVALID_OPTION when the run does not fail. */
 export function minimizePlan<C, R>(
-  start: Choice,
-  run: (choice: Choice) => RunReport<C, R>,
+  start: ReducedPlan,
+  run: (choice: ReducedPlan) => RunReport<C, R>,
 ): Minimized<C, R> {
-  const search = new Search(start, run);
+  const search = new Minimizer(start, run);
   search.shorten();
   for (const family of faultFamilies) search.tryPlan((plan) => withoutFamily(plan, family));
   for (let members = 1; members < start.plan.members; members++) {
@@ -57,14 +57,14 @@ export function minimizePlan<C, R>(
   return search.result();
 }
 
-class Search<C, R> {
-  #choice: Choice;
+class Minimizer<C, R> {
+  #choice: ReducedPlan;
   #report: RunReport<C, R>;
   #trials = 1;
-  readonly #run: (choice: Choice) => RunReport<C, R>;
+  readonly #run: (choice: ReducedPlan) => RunReport<C, R>;
   readonly #kind: string;
 
-  constructor(start: Choice, run: (choice: Choice) => RunReport<C, R>) {
+  constructor(start: ReducedPlan, run: (choice: ReducedPlan) => RunReport<C, R>) {
     this.#choice = start;
     this.#run = run;
     this.#report = run(start);
@@ -123,7 +123,7 @@ class Search<C, R> {
   }
 
   /** Keeps the smaller run if it fails in the same way. */
-  #try(choice: Choice): boolean {
+  #try(choice: ReducedPlan): boolean {
     if (this.#trials >= MAX_TRIALS) return false;
     this.#trials++;
     const report = this.#run(choice);

@@ -8,14 +8,14 @@ import type { Random } from './random.ts';
  * The part of a state machine that is simulated. Snapshots are not, and `query` only if
  * `workload.isRead` is defined.
  */
-export type AnyMachine<C, R> = Pick<StateMachine<C, R>, 'apply' | 'digest'>;
+export type SimulatedMachine<C, R> = Pick<StateMachine<C, R>, 'apply' | 'digest'>;
 
-export interface Subject<C, R, M = AnyMachine<C, R>> {
+export interface Subject<C, R, M = SimulatedMachine<C, R>> {
   /**
    * Creates a state machine without any state. It is called for each member, and again at each
    * restart, after which the whole log is applied.
    */
-  readonly machine: () => M & AnyMachine<C, R>;
+  readonly machine: () => M & SimulatedMachine<C, R>;
   readonly workload: Workload<NoInfer<C>>;
   /**
    * Called after every command on every member. It reports a violation by throwing or by returning

@@ -3,7 +3,7 @@ import type { RaftEvent } from '../../../raft/index.ts';
 import type { Op, SimMember } from '../member/sim-member.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
-import type { Call, Clients } from './clients.ts';
+import type { ClientCall, Clients } from './clients.ts';
 import type { Happening, Own } from './happening.ts';
 import type { Injector } from './injector.ts';
 
@@ -27,7 +27,7 @@ export class Callers<C, R> {
   readonly #injector: Injector;
   /** One for each client. */
   readonly #draws: readonly Random[];
-  #last: Call<C, R> | undefined;
+  #last: ClientCall<C, R> | undefined;
 
   constructor(site: CallSite, clients: Clients<C, R>, injector: Injector) {
     const { seed, workload } = site.plan;
@@ -71,7 +71,7 @@ export class Callers<C, R> {
   }
 
   /** Asks one member. A client that waits for an answer also checks the clock. */
-  #try(call: Call<C, R>): void {
+  #try(call: ClientCall<C, R>): void {
     if (call.read !== undefined) return this.#read(call);
     const { members, nowUs, plan } = this.#site;
     const { blind } = plan.workload;
@@ -85,7 +85,7 @@ export class Callers<C, R> {
   }
 
   /** Reads from any member, even from one that is cut off or is a learner. */
-  #read(call: Call<C, R>): void {
+  #read(call: ClientCall<C, R>): void {
     const { draw, place } = call;
     call.attempts++;
     const member = this.#readerFor(draw);
@@ -111,7 +111,7 @@ export class Callers<C, R> {
   }
 
   /** Returns true if the member is a leader and appends the command to its log. */
-  #propose(member: SimMember, call: Call<C, R>): boolean {
+  #propose(member: SimMember, call: ClientCall<C, R>): boolean {
     const { nowUs, plan } = this.#site;
     const serial = this.#clients.attempt(call, nowUs);
     if (member.state.role !== 'leader') return false;
@@ -131,7 +131,7 @@ export class Callers<C, R> {
     return true;
   }
 
-  #planPatience({ attempts: attempt, place }: Call<C, R>): void {
+  #planPatience({ attempts: attempt, place }: ClientCall<C, R>): void {
     if (this.#clients.isPatient) return;
     const inUs = Math.ceil(this.#site.plan.workload.patienceMs * 1000);
     this.#site.schedule(inUs, { type: 'patience', place, attempt });

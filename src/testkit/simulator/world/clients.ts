@@ -11,7 +11,7 @@ import { drawWant, type Want } from '../plan/want.ts';
 /** The most attempts of one call. */
 const MAX_ATTEMPTS = 5;
 
-export interface Call<C, R> {
+export interface ClientCall<C, R> {
   /** The client and its turn, so the same call has the same id in a smaller run. */
   readonly id: string;
   /** Its place among all calls. */
@@ -35,8 +35,8 @@ export interface Call<C, R> {
 }
 
 /** Attempts are numbered from 1, and entries carry that number. */
-interface Attempt<C, R> {
-  readonly call: Call<C, R>;
+interface ClientAttempt<C, R> {
+  readonly call: ClientCall<C, R>;
   readonly atUs: number;
   /** A leader has appended it to its log. */
   taken: boolean;
@@ -50,8 +50,8 @@ export class Clients<C, R> {
   readonly #codec: Codec<C>;
   readonly #concurrency: number;
   readonly #only: ReadonlySet<string> | undefined;
-  readonly #calls: Call<C, R>[] = [];
-  readonly #attempts: Attempt<C, R>[] = [];
+  readonly #calls: ClientCall<C, R>[] = [];
+  readonly #attempts: ClientAttempt<C, R>[] = [];
   readonly #open: number[] = [];
   readonly #plan: Plan;
   readonly #turns: number[] = [];
@@ -77,7 +77,7 @@ export class Clients<C, R> {
     return this.#workload.retry !== true && this.#concurrency === Number.POSITIVE_INFINITY;
   }
 
-  get calls(): readonly Call<C, R>[] {
+  get calls(): readonly ClientCall<C, R>[] {
     return this.#calls;
   }
 
@@ -85,7 +85,7 @@ export class Clients<C, R> {
    * The next call of a client; undefined if the client is busy, or the call is left out of this
    * run.
    */
-  next(client: number, nowUs: number): Call<C, R> | undefined {
+  next(client: number, nowUs: number): ClientCall<C, R> | undefined {
     const turn = this.#nextTurn(client);
     const isBusy = (this.#open[client] ?? 0) >= this.#concurrency;
     if (isBusy || this.#only?.has(idOf(client, turn)) === false) return undefined;
@@ -96,13 +96,13 @@ export class Clients<C, R> {
    * A call that shows that commands commit again. The first client makes it, and does not wait any
    * more.
    */
-  last(nowUs: number): Call<C, R> {
+  last(nowUs: number): ClientCall<C, R> {
     for (const call of this.#calls) if (call.client === 0) this.giveUp(call);
     return this.#create(0, this.#nextTurn(0), nowUs, false);
   }
 
   /** Returns the number of a new attempt. */
-  attempt(call: Call<C, R>, nowUs: number): number {
+  attempt(call: ClientCall<C, R>, nowUs: number): number {
     call.attempts++;
     return this.#attempts.push({ call, atUs: nowUs, taken: false, index: 0, knownUs: 0 });
   }
@@ -128,16 +128,16 @@ export class Clients<C, R> {
   }
 
   /** May the client try again? */
-  mayRetry(call: Call<C, R>): boolean {
+  mayRetry(call: ClientCall<C, R>): boolean {
     return this.#workload.retry === true && call.attempts < MAX_ATTEMPTS;
   }
 
   /** Is another attempt harmless? */
-  mayRepeat(call: Call<C, R>): boolean {
+  mayRepeat(call: ClientCall<C, R>): boolean {
     return this.#workload.retry === true || call.taken === 0;
   }
 
-  giveUp(call: Call<C, R>): void {
+  giveUp(call: ClientCall<C, R>): void {
     if (call.state !== 'open') return;
     call.state = 'given-up';
     this.#close(call);
@@ -159,7 +159,7 @@ export class Clients<C, R> {
   }
 
   /** A member answers a read. Only linearizable reads are part of the history: `counts`. */
-  answerRead(call: Call<C, R>, result: R, nowUs: number, counts: boolean): void {
+  answerRead(call: ClientCall<C, R>, result: R, nowUs: number, counts: boolean): void {
     call.state = 'answered';
     call.counts = counts;
     call.result = result;
@@ -187,7 +187,7 @@ export class Clients<C, R> {
    * happened. Before that, only an attempt that no leader has accepted has not happened.
    */
   history(committed: readonly { readonly serial: number }[], isOver: boolean): Operation<C, R>[] {
-    const happened = new Set<Call<C, R>>();
+    const happened = new Set<ClientCall<C, R>>();
     for (const { serial } of committed) {
       if (serial > 0) happened.add(this.#attemptOf(serial).call);
     }
@@ -202,8 +202,8 @@ export class Clients<C, R> {
     });
   }
 
-  #placesOf(committed: readonly { readonly serial: number }[]): Map<Attempt<C, R>, number> {
-    const places = new Map<Attempt<C, R>, number>();
+  #placesOf(committed: readonly { readonly serial: number }[]): Map<ClientAttempt<C, R>, number> {
+    const places = new Map<ClientAttempt<C, R>, number>();
     for (const [place, { serial }] of committed.entries()) {
       if (serial === 0) continue;
       const attempt = this.#attemptOf(serial);
@@ -220,12 +220,12 @@ export class Clients<C, R> {
     return turn;
   }
 
-  #create(client: number, turn: number, nowUs: number, mayRead: boolean): Call<C, R> {
+  #create(client: number, turn: number, nowUs: number, mayRead: boolean): ClientCall<C, R> {
     const id = idOf(client, turn);
     const draw = new Random(this.#plan.seed, `call ${id}`);
     const { body, command, isRead } = this.#draw(draw, client, turn);
     const read = isRead && mayRead ? drawWant(id, this.#plan) : undefined;
-    const call: Call<C, R> = {
+    const call: ClientCall<C, R> = {
       id,
       place: this.#calls.length,
       client,
@@ -262,11 +262,11 @@ export class Clients<C, R> {
     }
   }
 
-  #close({ client }: Call<C, R>): void {
+  #close({ client }: ClientCall<C, R>): void {
     this.#open[client] = (this.#open[client] ?? 1) - 1;
   }
 
-  #attemptOf(serial: number): Attempt<C, R> {
+  #attemptOf(serial: number): ClientAttempt<C, R> {
     const attempt = this.#attempts[serial - 1];
     assert(attempt !== undefined, `attempt ${serial} was made`);
     return attempt;

@@ -1,6 +1,6 @@
 // The events that can be planned in a simulation.
 
-import type { Read } from '../judge/read-oracle.ts';
+import type { ReadAttempt } from '../judge/read-oracle.ts';
 import type { Letter, SimMember } from '../member/sim-member.ts';
 import type { SnapshotWork } from '../member/sim-snapshot.ts';
 import type { DrawnFamily, Fault, Link } from '../plan/faults.ts';
@@ -28,7 +28,7 @@ export type Own =
       readonly type: 'queried';
       readonly member: SimMember;
       readonly life: number;
-      readonly read: Read;
+      readonly read: ReadAttempt;
       /** The answer of the machine, and the number of entries that it had applied by then. */
       readonly answer: unknown;
       readonly applied: number;

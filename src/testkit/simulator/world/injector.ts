@@ -23,7 +23,7 @@ import { Operator, type Site } from './operator.ts';
 import type { SimNetwork } from './sim-network.ts';
 
 /** The simulation in which the faults happen. */
-export interface Field extends Site {
+export interface FaultTarget extends Site {
   readonly network: SimNetwork;
   readonly isCalm: boolean;
   schedule(inUs: number, what: Happening): void;
@@ -50,13 +50,13 @@ export class Injector {
   readonly struck: Struck[] = [];
   /** The longest time for which a member was stalled or suspended. */
   longestPauseUs = 0;
-  readonly #field: Field;
+  readonly #field: FaultTarget;
   readonly #only: ReadonlySet<string> | undefined;
   readonly #draws: ReadonlyMap<DrawnFamily, Random>;
   readonly #operator: Operator;
   readonly #drawn = new Map<DrawnFamily, number>();
 
-  constructor(field: Field, only: readonly string[] | undefined) {
+  constructor(field: FaultTarget, only: readonly string[] | undefined) {
     this.#field = field;
     this.#only = only === undefined ? undefined : new Set(only);
     this.#operator = new Operator(field);

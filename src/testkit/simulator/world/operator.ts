@@ -12,9 +12,9 @@ import {
   type RaftEvent,
   versionOf,
 } from '../../../raft/index.ts';
-import { attempted, type Standing } from '../judge/standing.ts';
+import { attempted, type ClusterView } from '../judge/cluster-view.ts';
 import type { Mark } from '../marks/mark-labels.ts';
-import { firstOrigin, JOINER, type Origin } from '../member/sim-disk.ts';
+import { firstOrigin, type InitialStore, JOINER } from '../member/sim-disk.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import type { OperatorFamily, OperatorFault } from '../plan/faults.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -25,12 +25,12 @@ import { drawTuning, type Tuning } from '../plan/tuning.ts';
 export interface Site {
   readonly plan: Plan;
   readonly members: readonly SimMember[];
-  readonly standing: Standing;
+  readonly standing: ClusterView;
   readonly nowUs: number;
   /** Passes an event to a member that is up. */
   tell(member: SimMember, event: RaftEvent): void;
   /** Stops the member and gives it a new store. */
-  wipe(member: SimMember, origin: Origin): void;
+  wipe(member: SimMember, origin: InitialStore): void;
   /** The member's state machine is found to have diverged. */
   spoil(member: SimMember): void;
   restartIn(member: SimMember, inUs: number): void;
@@ -40,7 +40,7 @@ export interface Site {
 const REFUSALS = ['ERR_NOT_LEADER', 'ERR_MEMBERS_BUSY', 'ERR_INVALID_OPTION'];
 
 /** What a random change chooses from. */
-interface Choice {
+interface ChangeCandidates {
   readonly config: Configuration;
   readonly draw: Random;
   readonly self: MemberId;
@@ -48,7 +48,7 @@ interface Choice {
   readonly spares: readonly MemberId[];
 }
 
-type Change = Record<'add' | 'learners' | 'promote' | 'demote' | 'remove', MemberId[]> & {
+type OperatorChange = Record<'add' | 'learners' | 'promote' | 'demote' | 'remove', MemberId[]> & {
   replace: { id: MemberId; by: MemberId }[];
 };
 
@@ -164,7 +164,7 @@ export class Operator {
     const choice = { config, draw, self: asked.id, spares: spares.map(({ id }) => id) };
     const lost = known.filter((id) => !standing.isBearer(config, id));
     const anew = spares.filter(({ emptied }) => emptied > 0);
-    const change: Change = noChange();
+    const change: OperatorChange = noChange();
     if (lost.length > 0 && draw.chance(0.6)) change.remove.push(draw.pick(lost));
     else if (anew.length > 0 && draw.chance(0.4)) change.add.push(draw.pick(anew).id);
     else alter(change, choice);
@@ -213,7 +213,7 @@ export class Operator {
 }
 
 /** Adds one thing to a change. Combinations that are not allowed are refused later. */
-function alter(change: Change, { config, draw, self, spares }: Choice): void {
+function alter(change: OperatorChange, { config, draw, self, spares }: ChangeCandidates): void {
   const { learners, voters } = config;
   const any = (ids: readonly MemberId[]) => (ids.length === 0 ? [] : [draw.pick(ids)]);
   switch (draw.integer(0, 9)) {
@@ -248,7 +248,7 @@ function alter(change: Change, { config, draw, self, spares }: Choice): void {
   }
 }
 
-function noChange(): Change {
+function noChange(): OperatorChange {
   return { add: [], learners: [], promote: [], demote: [], remove: [], replace: [] };
 }
 

@@ -13,16 +13,16 @@ import {
   type RaftEvent,
   summarize,
 } from '../../../raft/index.ts';
-import { Leases } from '../judge/leases.ts';
-import { LogTime } from '../judge/log-time.ts';
-import { type Read, ReadOracle } from '../judge/read-oracle.ts';
+import { ClusterView } from '../judge/cluster-view.ts';
+import { LeaseJudge } from '../judge/leases.ts';
+import { LogTimeJudge } from '../judge/log-time.ts';
+import { type ReadAttempt, ReadOracle } from '../judge/read-oracle.ts';
 import { Referee } from '../judge/referee.ts';
-import { Standing } from '../judge/standing.ts';
 import type { Mark } from '../marks/mark-labels.ts';
 import { Watches } from '../marks/watches.ts';
 import { createMembers } from '../member/create-members.ts';
 import { Replicas } from '../member/replicas.ts';
-import type { Origin } from '../member/sim-disk.ts';
+import type { InitialStore } from '../member/sim-disk.ts';
 import type { SimEntry } from '../member/sim-entry.ts';
 import { type MachineSite, SimMachines } from '../member/sim-machines.ts';
 import { isTurnedAway, type Letter, type Op, type SimMember } from '../member/sim-member.ts';
@@ -38,7 +38,7 @@ import { Callers, type CallSite } from './callers.ts';
 import { Clients } from './clients.ts';
 import { EventHeap } from './event-heap.ts';
 import type { Calm, Happening, Own } from './happening.ts';
-import { type Field, Injector } from './injector.ts';
+import { type FaultTarget, Injector } from './injector.ts';
 import { SimNetwork } from './sim-network.ts';
 
 const FULL_CHECK_EVERY = 4096;
@@ -46,12 +46,12 @@ const MAX_INBOX = 1000;
 const NO_OPS: readonly Op[] = [];
 
 export class Simulation<C, R, M>
-  implements Field, CallSite, ReadSite<C, R>, MachineSite<C, R>, SnapshotSite
+  implements FaultTarget, CallSite, ReadSite<C, R>, MachineSite<C, R>, SnapshotSite
 {
   readonly plan: Plan;
   readonly members: readonly SimMember[];
   readonly network: SimNetwork;
-  readonly standing: Standing;
+  readonly standing: ClusterView;
   readonly referee: Referee;
   readonly clients: Clients<C, R>;
   readonly callers: Callers<C, R>;
@@ -76,8 +76,8 @@ export class Simulation<C, R, M>
   readonly #witness: Witness | undefined;
   #calmUs = Number.POSITIVE_INFINITY;
   readonly #watches: Watches;
-  readonly #leases: Leases;
-  readonly #logTime: LogTime;
+  readonly #leases: LeaseJudge;
+  readonly #logTime: LogTimeJudge;
 
   constructor(plan: Plan, subject: Subject<C, R, M>, only: Only, witness: Witness | undefined) {
     this.plan = plan;
@@ -91,14 +91,14 @@ export class Simulation<C, R, M>
     this.#replicas = new Replicas(subject, codec, names, wallMs, plan.seed);
     this.clients = new Clients(subject.workload, codec, only.calls, plan);
     this.network = new SimNetwork(plan.network, places.length, plan.seed);
-    this.standing = new Standing(this.members);
+    this.standing = new ClusterView(this.members);
     this.referee = new Referee(this.members, this.standing);
     this.injector = new Injector(this, only.faults);
     this.machines = new SimMachines(this, this.#replicas);
     this.snapshots = new SimSnapshots(this);
     this.stalls = new SimStalls(this);
-    this.#leases = new Leases(plan, this.members);
-    this.#logTime = new LogTime(plan, this.standing);
+    this.#leases = new LeaseJudge(plan, this.members);
+    this.#logTime = new LogTimeJudge(plan, this.standing);
     this.oracle = new ReadOracle(plan, this.referee, this.#leases);
     this.reads = new SimReads(this);
     this.#watches = new Watches(this);
@@ -144,7 +144,7 @@ export class Simulation<C, R, M>
     this.snapshots.spoil(member);
   }
 
-  wipe(member: SimMember, origin: Origin): void {
+  wipe(member: SimMember, origin: InitialStore): void {
     if (member.up) this.crash(member, false, false);
     member.wipe(origin, this.nowUs);
     this.referee.stored(member);
@@ -292,7 +292,7 @@ export class Simulation<C, R, M>
       case 'snapshot':
         return this.snapshots.complete(what.member, what.work);
       case 'queried':
-        return this.reads.queried(what.read as Read<C, R>, what.answer as R, what.applied);
+        return this.reads.queried(what.read as ReadAttempt<C, R>, what.answer as R, what.applied);
       case 'asked':
         this.reads.ask(what.member, this.clients.calls[what.place]);
         return;

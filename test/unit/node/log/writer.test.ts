@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../../src/errors.ts';
 import { LogWindow } from '../../../../src/node/log/log-window.ts';
 import { Writer } from '../../../../src/node/log/writer.ts';
-import type { KnownMembers, Write, Written } from '../../../../src/raft/index.ts';
+import type { KnownMembers, WriteEffect, WrittenEvent } from '../../../../src/raft/index.ts';
 import { type AskedWrite, DeferredStore, macrotask } from '../../../support/node/deferred.ts';
 import { entriesOf, entryOf } from '../../../support/node/entries.ts';
 
 class Bench {
   readonly store = new DeferredStore();
   readonly window = new LogWindow(1, { memoryWindowBytes: 1 << 20 });
-  readonly written: Written[] = [];
+  readonly written: WrittenEvent[] = [];
   readonly failed: CoxswainError[] = [];
   /** What the identity record must hold by then, of each write that is started. */
   readonly asks: (KnownMembers | undefined)[] = [];
@@ -38,7 +38,7 @@ class Bench {
 
   /** Entries [from, until) of the window are to be written, the log cut before. */
   add(from: number, until: number, truncateFrom = 0, known?: KnownMembers): void {
-    const write: Write = {
+    const write: WriteEffect = {
       type: 'write',
       write: ++this.#number,
       truncateFrom,

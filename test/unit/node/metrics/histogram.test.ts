@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram, latencyHistogram } from '../../../../src/node/metrics/histogram.ts';
-import { Marks } from '../../../../src/node/metrics/marks.ts';
+import { IndexTimes } from '../../../../src/node/metrics/index-times.ts';
 
 function histogramOf(samples: readonly number[], unit = 0.001): Histogram {
   const histogram = new Histogram(unit);
@@ -70,7 +70,7 @@ describe('a histogram', () => {
 
 describe('marks', () => {
   it('are samples once their index is reached, each with its own time', () => {
-    const marks = new Marks(4);
+    const marks = new IndexTimes(4);
     const histogram = latencyHistogram();
     marks.add(3, 10);
     marks.add(5, 12);
@@ -81,7 +81,7 @@ describe('marks', () => {
   });
 
   it('that find no room are not measured, and the others are', () => {
-    const marks = new Marks(2);
+    const marks = new IndexTimes(2);
     const histogram = latencyHistogram();
     for (const index of [1, 2, 3]) marks.add(index, index);
     marks.reach(3, 10, histogram);

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Consistency } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
-import type { Call } from '../../../../src/node/requests/call.ts';
+import type { PendingCall } from '../../../../src/node/requests/call.ts';
 import { Reads } from '../../../../src/node/requests/reads.ts';
 import { leaseUntil } from '../../../../src/raft/index.ts';
 import { fateOf, WAITS } from '../../../support/node/fate.ts';
@@ -17,7 +17,7 @@ const WALL_MS = 1_000_000_000_000;
 class Bench {
   readonly member: TestMember;
   readonly reads: Reads<string, string>;
-  readonly deadlines: Call<string>[] = [];
+  readonly deadlines: PendingCall<string>[] = [];
   turns = 0;
   applied = 0;
   /** Queries that the machine has not answered; it answers at once when `isSlow` is false. */

@@ -7,13 +7,13 @@ import {
   NO_SNAPSHOTS,
   type Summary,
 } from '../../../../src/raft/index.ts';
+import { ClusterView } from '../../../../src/testkit/simulator/judge/cluster-view.ts';
 import {
   doOverlap,
   heardByQuorum,
   isQuorum,
 } from '../../../../src/testkit/simulator/judge/quorums.ts';
 import { Referee } from '../../../../src/testkit/simulator/judge/referee.ts';
-import { Standing } from '../../../../src/testkit/simulator/judge/standing.ts';
 import { MembersWatch } from '../../../../src/testkit/simulator/marks/marks-members.ts';
 import { firstOrigin, JOINER } from '../../../../src/testkit/simulator/member/sim-disk.ts';
 import type { SimEntry } from '../../../../src/testkit/simulator/member/sim-entry.ts';
@@ -101,7 +101,7 @@ describe('the referee', () => {
     const members = cluster(3, 1);
     const [a] = members;
     if (a === undefined) throw new Error('there is a member');
-    const referee = new Referee(members, new Standing(members));
+    const referee = new Referee(members, new ClusterView(members));
     for (const member of members.slice(0, 3)) {
       const votedFor = voters.includes(member.id) ? 'a' : undefined;
       member.disk.hardState = { term: 2, votedFor, commit: 1 };
@@ -236,7 +236,7 @@ describe('the members that can still take part', () => {
 
   test('are those with the stores of the configuration', () => {
     const members = cluster(3);
-    const standing = new Standing(members);
+    const standing = new ClusterView(members);
     standing.committed = members[0]?.versions[0];
     expect(standing.canProgress(nobody)).toBe(true);
     expect(standing.canProgress(({ id }) => id === 'c')).toBe(true);
@@ -247,7 +247,7 @@ describe('the members that can still take part', () => {
 
   test('are those that can still be introduced, before a cluster is formed', () => {
     const members = cluster(3, 0, false);
-    const standing = new Standing(members);
+    const standing = new ClusterView(members);
     standing.committed = members[0]?.versions[0];
     expect(standing.canProgress(nobody)).toBe(true);
     // Two others make up a majority of two.
@@ -256,10 +256,10 @@ describe('the members that can still take part', () => {
 
   test('do not include one that would be left alone', () => {
     const alone = cluster(1);
-    expect(new Standing(alone).mayBeEmptied(alone[0] as SimMember, ['a'], true)).toBe(false);
+    expect(new ClusterView(alone).mayBeEmptied(alone[0] as SimMember, ['a'], true)).toBe(false);
     const members = cluster(3);
     const ids = ['a', 'b', 'c'];
-    expect(new Standing(members).mayBeEmptied(members[0] as SimMember, ids, true)).toBe(true);
+    expect(new ClusterView(members).mayBeEmptied(members[0] as SimMember, ids, true)).toBe(true);
   });
 });
 

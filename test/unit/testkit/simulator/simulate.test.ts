@@ -1,6 +1,5 @@
 // What simulate() finds in machines of all kinds, and what it refuses.
 import {
-  type AnyMachine,
   drawPlan,
   type Model,
   minimize,
@@ -8,6 +7,7 @@ import {
   REFUSED,
   type RegisterInput,
   replay,
+  type SimulatedMachine,
   type SimulateOptions,
   simulate,
   type Workload,
@@ -19,7 +19,7 @@ const SEEDS = howMany(3, 20);
 
 const adding: Workload<number> = { next: (draw) => draw.integer(1, 9) };
 
-class Sum implements AnyMachine<number, number> {
+class Sum implements SimulatedMachine<number, number> {
   #sum = 0;
 
   apply(command: number): number {
@@ -30,9 +30,9 @@ class Sum implements AnyMachine<number, number> {
 
 /** The first violation among some seeds. */
 function findWith<C, R>(
-  machine: () => AnyMachine<C, R>,
+  machine: () => SimulatedMachine<C, R>,
   workload: Workload<C>,
-  more: Partial<SimulateOptions<C, R, AnyMachine<C, R>>> = {},
+  more: Partial<SimulateOptions<C, R, SimulatedMachine<C, R>>> = {},
 ): string | undefined {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { violation } = simulate({ machine, workload, seed, ...more });
@@ -109,7 +109,7 @@ describe('a machine', () => {
   });
 
   test('that breaks the invariant is found', () => {
-    const invariant = (machine: AnyMachine<number, number>) => {
+    const invariant = (machine: SimulatedMachine<number, number>) => {
       const sum = machine.digest?.() ?? '';
       if (String(sum).length > 1) throw new Error(`two digits: ${String(sum)}`);
     };
@@ -240,7 +240,7 @@ describe('reads', () => {
 
   test('need a machine with a synchronous query that does not throw', () => {
     const apply = () => 0;
-    const run = (machine: () => AnyMachine<Command, number>) => () => {
+    const run = (machine: () => SimulatedMachine<Command, number>) => () => {
       for (let seed = 1; seed <= 20; seed++) {
         const { violation } = simulate({ machine, workload, seed });
         if (violation !== undefined) throw violation.error;
@@ -316,7 +316,7 @@ describe('a smaller run', () => {
       let sum = 0;
       return { apply: (command: number) => (sum += command), digest: () => String(sum) };
     };
-    const invariant = (machine: AnyMachine<number, number>) => {
+    const invariant = (machine: SimulatedMachine<number, number>) => {
       const sum = Number(machine.digest?.());
       if (sum > 5 && sum < 12) throw new Error('small');
       if (sum > 60) throw new Error('large');

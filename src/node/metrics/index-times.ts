@@ -2,7 +2,7 @@
 // are more than fit, the ones that come late are not measured.
 import type { Histogram } from './histogram.ts';
 
-export class Marks {
+export class IndexTimes {
   readonly #indexes: Float64Array;
   readonly #times: Float64Array;
   #head = 0;

@@ -1,38 +1,38 @@
-// Opens commands that carry versions from another site in the form in which they were sent. A first
-// copy has a thousand versions in each command, and as objects they take three times as many bytes
-// in the log, and much longer to pack and to unpack.
+// Expands and compacts commands that carry versions from another site in their wire format (the
+// field `taken`). An initial sync has a thousand versions in each command. As objects they would
+// take three times as many bytes in the log, and much longer to encode and decode.
 //
-// Results must be equal on every member, whatever its release, so these texts must not change, and
-// blocks of a newer format need a new machine version.
+// Results must be equal on every member, whatever its release, so these messages must not change,
+// and a newer block format needs a new machine version.
 import type { Checksum } from '../../lib/checksum.ts';
 import { shortLived } from '../../lib/short-lived.ts';
 import { readVersions, type Version } from '../../versions/index.ts';
-import type { KvCommand, Received, TakenVersions, Write } from './commands.ts';
+import type { KvCommand, Received, TakenVersions, Write, WriteCommand } from './commands.ts';
 
-/** In `TakenVersions.seen`: the version is in the block, but is not taken. */
+/** In `TakenVersions.seen`: the version is in the block, but is skipped. */
 const LEFT_OUT = -1;
-/** Roughly what a version takes less in a block than as a write. */
+/** Roughly how many bytes a version saves in a block, compared with a write. */
 const SAVED_BYTES = 300;
-/** Contents share memory of this length. One that stays for long keeps no more than that. */
+/** Contents share slabs of this size, so a long-lived one retains no more than that. */
 const SLAB_BYTES = 8 * 1024;
 
-type WriteCommand = KvCommand & { readonly type: 'write' };
-
-export interface Opened {
+export interface ExpandedCommand {
   readonly command: KvCommand;
-  /** So many of the first writes have a version that was read from the block, and is no copy. */
+  /**
+   * The number of leading writes whose versions were decoded from the block, and are not shared.
+   */
   readonly own: number;
 }
 
 /**
- * Returns the same command with a write for each taken version, before the other writes, or a text
- * that says why it is invalid. Before machine version 5, `taken` is an unknown field.
+ * Returns the same command with a write for each version in `taken`, before the other writes, or a
+ * message that says why it is invalid. Before machine version 5, `taken` is an unknown field.
  */
-export function openCommand(
+export function expandCommand(
   command: KvCommand,
   machineVersion: number,
   checksum: Checksum,
-): Opened | string {
+): ExpandedCommand | string {
   const isWrite = typeof command === 'object' && command !== null && command.type === 'write';
   const hasTaken = machineVersion >= 5 && isWrite && 'taken' in command;
   if (!hasTaken || !Array.isArray(command.writes)) return { command, own: 0 };
@@ -62,8 +62,10 @@ export function openCommand(
 }
 
 /**
- * The opposite: moves the first writes into `taken`, as far as they take versions from `block`
- * unchanged. `versions` are those in the block. Only for machine version 5 or later.
+ * The inverse of `expandCommand`: moves the leading writes into `taken`, as long as they apply
+ * versions from `block` unchanged. `versions` are those in the block. Needs machine version 5.
+ *
+ * @internal
  */
 export function closeCommand(
   command: WriteCommand,
@@ -76,19 +78,23 @@ export function closeCommand(
   let unusedBytes = 0;
   for (const version of versions) {
     const write = writes[count];
-    const isTaken = write !== undefined && takesUnchanged(write, version);
+    const isTaken = write !== undefined && appliesUnchanged(write, version);
     seen.push(isTaken ? (write.received?.seen ?? 0) : LEFT_OUT);
     if (isTaken) count++;
     else unusedBytes += version.content?.length ?? 0;
   }
-  // Versions that are not taken would only make the command longer.
+  // Skipped versions would only make the command longer.
   if (count * 2 <= versions.length || unusedBytes > count * SAVED_BYTES) return command;
-  // Anything behind the block would make the encoder double its memory, which the log then keeps.
+  // A field after the block would make the encoder double its buffer, which the log then retains.
   const taken: TakenVersions = { seen, versions: block };
   return { ...command, taken, writes: writes.slice(count) };
 }
 
-/** The write that carries out a decision about a version from another site. */
+/**
+ * Builds the write that applies a version from another site.
+ *
+ * @internal
+ */
 export function receivedWrite(version: Version, take: Received['take'], seen: number): Write {
   const received = shortLived<Received>();
   received.version = version;
@@ -101,7 +107,7 @@ export function receivedWrite(version: Version, take: Received['take'], seen: nu
   return write;
 }
 
-function takesUnchanged(write: Write, version: Version): boolean {
+function appliesUnchanged(write: Write, version: Version): boolean {
   const { key, namespace, received } = write;
   return (
     received?.version === version &&

@@ -1,34 +1,34 @@
-// A running fingerprint of what was written: one number for each revision that is stored. A site
-// that was restored from an old copy is recognised by it, because its history goes on in another
-// way than other sites remember.
+// The history hashes: a hash chain over all writes, with one number for each stored revision. It
+// reveals a site that was restored from a backup, because its history diverges from the one that
+// other sites remember. Snapshots and messages call a history hash a `mark`.
 import type { SiteId, Version } from '../../versions/index.ts';
 
 const [HIGH, LOW] = [0x9e3779b1, 0x5f356495];
 /** A power of two. */
-const FIRST_ROOM = 64;
+const INITIAL_CAPACITY = 64;
 
-/** The revision from which marks are known, and its mark. All later ones follow from the writes. */
-export interface FirstMark {
+/** The first known history hash and its revision. All later ones follow from the writes. */
+export interface FirstHistoryHash {
   readonly revision: number;
   readonly mark: number;
 }
 
-export class Marks {
-  /** Each mark is at its revision, modulo the length. */
-  #ring = new Float64Array(FIRST_ROOM);
+export class HistoryHashes {
+  /** A ring buffer, indexed by revision modulo its length. */
+  #ring = new Float64Array(INITIAL_CAPACITY);
   #from: number;
   #to: number;
-  /** The site of the last write and its hash: mostly the next write is from the same one. */
+  /** Caches the hash of the last write's site. The next write is usually from the same one. */
   #site: SiteId = '';
   #hash = 0;
 
-  constructor({ mark, revision }: FirstMark) {
+  constructor({ mark, revision }: FirstHistoryHash) {
     this.#from = revision;
     this.#to = revision;
     this.#set(revision, mark);
   }
 
-  get first(): FirstMark {
+  get first(): FirstHistoryHash {
     return { revision: this.#from, mark: this.#get(this.#from) };
   }
 
@@ -44,17 +44,17 @@ export class Marks {
   push(version: Version): void {
     const { site } = version.stamp.dot;
     if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
-    const mark = nextMark(this.last, this.#hash, version);
+    const mark = nextHash(this.last, this.#hash, version);
     if (this.#to - this.#from + 1 === this.#ring.length) this.#grow();
     this.#set(++this.#to, mark);
   }
 
-  /** Forgets the marks before `revision`. */
+  /** Drops the hashes before `revision`. */
   shiftUpTo(revision: number): void {
     this.#from = Math.max(this.#from, Math.min(revision, this.#to));
   }
 
-  /** Forgets the marks after `revision`, except for the first one. */
+  /** Drops the hashes after `revision`, except for the first one. */
   cutAfter(revision: number): void {
     this.#to = Math.max(this.#from, Math.min(revision, this.#to));
   }
@@ -77,10 +77,10 @@ export class Marks {
 }
 
 /**
- * Returns 52 bits. Other sites store marks and compare them with those of later releases, so this
- * function and `hashOf` must never change.
+ * Returns 52 bits. Other sites store history hashes and compare them with those of later releases,
+ * so this function and `hashOf` must never change.
  */
-function nextMark(last: number, site: number, { checksum, stamp }: Version): number {
+function nextHash(last: number, site: number, { checksum, stamp }: Version): number {
   const { dot, hlc } = stamp;
   let high = mixed(Math.floor(last / 0x1_0000_0000), site, HIGH);
   let low = mixed(last, site, LOW);

@@ -1,6 +1,6 @@
 // Where a record is: in which segment, and behind how many bytes.
 
-export interface Place {
+export interface RecordLocation {
   /** The number of the segment. */
   readonly segment: number;
   readonly at: number;
@@ -10,6 +10,9 @@ export interface Place {
 const STRETCH_BYTES = 64 * 1024;
 
 /** True if a reader that begins at `before`, a remembered place, soon gets to the other one. */
-export function isNear(before: Place | undefined, { at, segment }: Place): boolean {
+export function isNear(
+  before: RecordLocation | undefined,
+  { at, segment }: RecordLocation,
+): boolean {
   return before?.segment === segment && at - before.at < STRETCH_BYTES;
 }

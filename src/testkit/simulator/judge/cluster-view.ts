@@ -10,7 +10,7 @@ import { configurationsOf } from '../member/sim-disk.ts';
 import type { SimMember } from '../member/sim-member.ts';
 import { isQuorum } from './quorums.ts';
 
-export class Standing {
+export class ClusterView {
   readonly #members: readonly SimMember[];
   readonly #byId: ReadonlyMap<MemberId, SimMember>;
   /** When an id was last added to a configuration. */
@@ -146,7 +146,7 @@ const CLOCK_MARGIN_MS = 300;
 /** Are the times of day of enough members so close that any of them would vote for any other? */
 export function doClocksAgree(
   alive: readonly SimMember[],
-  standing: Standing,
+  standing: ClusterView,
   nowUs: number,
 ): boolean {
   const offsets = alive.map(({ state }) => state.options.maxClockOffsetMs);

@@ -1,4 +1,4 @@
-// Leases, claims to locks, pins and epochs, which a state holds besides versions.
+// The records that a KvState holds besides versions: leases, lock claims, pins and epochs.
 import type { ClosedEpoch, Version } from '../../versions/index.ts';
 
 /** Ends at `expiresMs`, by the clock of the log, unless it is renewed before. */
@@ -10,15 +10,15 @@ export interface Lease {
   readonly isEvicted?: true;
 }
 
-/** Somebody's claim to a place in a lock. */
+/** A client's claim to a lock. It either holds a permit or waits for one. */
 export interface Claim {
   readonly lock: string;
-  /** The name that its owner gave it, so that the same request can come twice. */
+  /** The id that its owner chose, which makes `acquire` idempotent. */
   readonly claim: string;
   readonly lease: number;
-  /** Who it is, or what for. */
+  /** Describes the holder or its purpose. */
   readonly about: string;
-  /** Larger than that of every earlier holder. 0: it waits. */
+  /** The fencing token, larger than that of every earlier holder. 0 while the claim waits. */
   readonly token: number;
 }
 
@@ -30,7 +30,7 @@ export interface Pin {
 
 /** The epochs of this site. */
 export interface Epochs {
-  /** Its former names, in the order in which they ended. */
+  /** The former site ids, in the order in which their epochs ended. */
   readonly closed: readonly ClosedEpoch[];
   /** The cluster in which the present epoch began. Undefined before the first one. */
   readonly cluster: string | undefined;
