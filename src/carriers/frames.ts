@@ -4,7 +4,7 @@
 // part:   kind u8 · number u53 · ms u32 · length u32 · at u32 · bytes
 // signal: kind u8 · number u53
 import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
-import { tooLarge } from './packing.ts';
+import { tooLarge } from './compression.ts';
 
 export type MessageKind = 'question' | 'answer' | 'error';
 

@@ -3,17 +3,17 @@
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { parsePeerAddress } from './address.ts';
-import { Answering } from './answering.ts';
-import { ask } from './asking.ts';
-import { createFetchCaller } from './fetch-caller.ts';
+import { MAX_MESSAGE_BYTES } from './compression.ts';
+import { createFetchCaller } from './fetch-client.ts';
 import { answerFetch } from './fetch-handler.ts';
+import { Answering } from './http-responder.ts';
 import type { Caller } from './messages.ts';
-import { NodeCaller } from './node-caller.ts';
+import { NodeCaller } from './node-client.ts';
 import { createNodeHandler, type NodeHandler } from './node-handler.ts';
 import { OpenCalls } from './open-calls.ts';
 import { checkCarrierOptions, DEFAULT_PATH, type HttpCarrierOptions } from './options.ts';
-import { MAX_MESSAGE_BYTES } from './packing.ts';
 import { Secrets } from './secrets.ts';
+import { ask } from './send-request.ts';
 import { checkSite } from './site-name.ts';
 
 /**

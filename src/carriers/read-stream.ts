@@ -2,8 +2,8 @@
 import type { Readable } from 'node:stream';
 import { CoxswainError } from '../errors.ts';
 import { whenAborted } from '../host/index.ts';
+import { tooLarge } from './compression.ts';
 import type { BodyLimits } from './messages.ts';
-import { tooLarge } from './packing.ts';
 
 /** Joins chunks as they arrive. A list of them would take a hundred bytes for a chunk of one. */
 class BodyBuffer {

@@ -10,13 +10,13 @@ import type {
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { checkFunctions, checkKnown, checkObject, systemClock } from '../host/index.ts';
-import { FrameAnswering } from './frame-answering.ts';
-import { FrameAsking } from './frame-asking.ts';
+import { MAX_MESSAGE_BYTES } from './compression.ts';
+import { FrameAsking } from './frame-client.ts';
 import { FrameSender } from './frame-sender.ts';
+import { FrameAnswering } from './frame-server.ts';
 import { decodeFrame, type Part, type Signal } from './frames.ts';
 import { checkMemberAddress, parseMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
-import { MAX_MESSAGE_BYTES } from './packing.ts';
 
 export interface TransportCarrierOptions {
   /**

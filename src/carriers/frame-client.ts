@@ -2,10 +2,10 @@
 import { randomInt } from 'node:crypto';
 import type { Clock, Member, MemberId } from '../contracts/index.ts';
 import { whenAborted } from '../host/index.ts';
+import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
 import { type FrameSender, unreachable } from './frame-sender.ts';
 import { type Part, PartCollector } from './frames.ts';
 import { readError } from './http-error.ts';
-import { MAX_MESSAGE_BYTES, tooLarge } from './packing.ts';
 
 interface Waiting {
   readonly to: MemberId;

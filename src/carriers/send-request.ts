@@ -1,8 +1,8 @@
 // Asks other sites, and makes sense of what comes back, which need not be from a site at all.
 import { CoxswainError, type ErrorDetails } from '../errors.ts';
+import { MAX_MESSAGE_BYTES, pack, tooLarge, unpackAnswer } from './compression.ts';
 import { MAX_ERROR_BYTES, readError, readRetryAfter } from './http-error.ts';
 import type { Answer, Caller } from './messages.ts';
-import { MAX_MESSAGE_BYTES, pack, tooLarge, unpackAnswer } from './packing.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
 
 const MAX_SHOWN = 200;

@@ -3,12 +3,12 @@
 import type { Cancel, Clock, MemberId, SyncAnswer } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { whenAborted } from '../host/index.ts';
+import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
 import type { FrameSender } from './frame-sender.ts';
 import { type Message, type Part, PartCollector, type Signal } from './frames.ts';
 import { errorReply } from './http-error.ts';
 import { siteOfMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
-import { MAX_MESSAGE_BYTES, tooLarge } from './packing.ts';
 import { RequestBudget, type Share } from './request-budget.ts';
 
 /** Each may be 8 MiB long. A site asks two at a time, and those of a leader that was replaced. */

@@ -1,11 +1,11 @@
 // Answers questions from other sites, whichever server has received them.
 import type { SyncAnswer } from '../contracts/index.ts';
 import { backgroundClock, whenAborted } from '../host/index.ts';
+import { acceptsBrotli, MAX_MESSAGE_BYTES, pack, tooLarge, unpack } from './compression.ts';
 import { errorReply, HttpError, unavailable } from './http-error.ts';
 import type { Body, Incoming, Reply } from './messages.ts';
 import { OpenCalls } from './open-calls.ts';
-import { acceptsBrotli, MAX_MESSAGE_BYTES, pack, tooLarge, unpack } from './packing.ts';
-import { mediaTypeOf, questionOfGet, questionOfPost, wrongMethod } from './questions.ts';
+import { mediaTypeOf, questionOfGet, questionOfPost, wrongMethod } from './parse-request.ts';
 import { RequestBudget, type Share } from './request-budget.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
 
