@@ -1,20 +1,20 @@
-// The addresses at which other sites are called.
+// Parses and validates the URLs of other sites.
 import { CoxswainError } from '../errors.ts';
 import { invalidOption } from '../host/index.ts';
 import { DEFAULT_PATH } from './options.ts';
 
 const ACCEPTED =
   "an address such as 'https://us.example.org', without user, query and fragment; 'http:' only " +
-  "for this machine, or, if you trust everybody on the way, with 'insecure: true'";
+  "for this machine, or, if you trust the whole network path, with 'insecure: true'";
 
 /**
- * An address names the place where the other site has its carrier. Without a path that is `/sync`.
- * A path stays as it is: to a proxy, `/sync/` is another location than `/sync`.
- * Throws ERR_INVALID_OPTION.
+ * An address is the URL at which the other site mounts its carrier. The default path is `/sync`. A
+ * given path is not normalised: to a proxy, `/sync/` and `/sync` are different locations. Throws
+ * ERR_INVALID_OPTION.
  */
 export function parsePeerAddress(address: string, isInsecureAllowed: boolean): URL {
   const url = URL.canParse(address) ? new URL(address) : undefined;
-  // An address that cannot be parsed may still have a password in it.
+  // An address that cannot be parsed may still contain a password.
   const shown = typeof address === 'string' ? address.replace(/[^/]*@/, '…@') : address;
   if (url === undefined) throw invalidOption('address', shown, ACCEPTED);
   if (url.username !== '' || url.password !== '') {
@@ -29,7 +29,7 @@ export function parsePeerAddress(address: string, isInsecureAllowed: boolean): U
   return url;
 }
 
-/** `hostname` comes from a URL, which has brought numbers into their usual form. */
+/** `hostname` comes from a `URL`, so an IP address is already in canonical form. */
 function isLoopback(hostname: string): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127(?:\.\d+){3}$/.test(hostname);
 }

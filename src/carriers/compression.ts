@@ -1,42 +1,42 @@
-// Packs bodies with Brotli, in the threads of Node.js. Quality 1 makes versions three to four times
-// smaller; higher ones cost more time than the network does.
+// Compresses bodies with Brotli, in the Node.js thread pool. Quality 1 makes a batch of versions
+// three to four times smaller; higher qualities cost more time than they save on the network.
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
 import { CoxswainError } from '../errors.ts';
 import { frameError } from '../lib/bytes.ts';
 import { HttpError } from './http-error.ts';
-import type { Body } from './messages.ts';
+import type { EncodedBody } from './messages.ts';
 
-/** The longest question or answer, packed and unpacked. */
+/** The maximum size of a request or response, both compressed and decompressed. */
 export const MAX_MESSAGE_BYTES: number = 8 * 1024 * 1024;
 
-/** Shorter bodies fit into one packet, packed or not. */
-const MIN_PACKED = 1024;
+/** A shorter body fits into one packet without compression. */
+const MIN_COMPRESSED_BYTES = 1024;
 const CHUNK_BYTES = 64 * 1024;
 
-const compress = promisify(brotliCompress);
-const decompress = promisify(brotliDecompress);
+const compressBrotli = promisify(brotliCompress);
+const decompressBrotli = promisify(brotliDecompress);
 const unzip = promisify(gunzip);
 
-/** Packs the body if that makes it smaller. */
-export async function pack(bytes: Uint8Array): Promise<Body> {
+/** Compresses the body if that makes it smaller. */
+export async function compress(bytes: Uint8Array): Promise<EncodedBody> {
   const plain = { bytes, encoding: undefined };
-  if (bytes.length <= MIN_PACKED) return plain;
+  if (bytes.length <= MIN_COMPRESSED_BYTES) return plain;
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: 1,
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
   };
-  const packed = await compress(bytes, { params, chunkSize: CHUNK_BYTES });
-  return packed.length < bytes.length ? { bytes: packed, encoding: 'br' } : plain;
+  const compressed = await compressBrotli(bytes, { params, chunkSize: CHUNK_BYTES });
+  return compressed.length < bytes.length ? { bytes: compressed, encoding: 'br' } : plain;
 }
 
-/**
- * Rejects with ERR_COMMAND_TOO_LARGE, without having unpacked the rest, when the body becomes
- * longer than `maxBytes`.
- */
-export async function unpack({ bytes, encoding }: Body, maxBytes: number): Promise<Uint8Array> {
+/** Stops and rejects with ERR_COMMAND_TOO_LARGE as soon as the output exceeds `maxBytes`. */
+export async function decompress(
+  { bytes, encoding }: EncodedBody,
+  maxBytes: number,
+): Promise<Uint8Array> {
   if (encoding === undefined || encoding === 'identity') {
-    // A body parser of the host may have another limit.
+    // The host's body parser may have a different limit.
     if (bytes.length > maxBytes) throw tooLarge('body', maxBytes);
     return bytes;
   }
@@ -44,16 +44,18 @@ export async function unpack({ bytes, encoding }: Body, maxBytes: number): Promi
     const text = `the content-encoding is ${JSON.stringify(encoding)}; accepted: br, identity`;
     throw new HttpError(415, 'ERR_FRAME', text, { headers: { 'accept-encoding': 'br' } });
   }
-  return expand(decompress, bytes, maxBytes);
+  return decompressWith(decompressBrotli, bytes, maxBytes);
 }
 
-/** Like `unpack`. Some proxies compress answers with gzip, whatever the caller accepts. */
-export function unpackAnswer(body: Body, maxBytes: number): Promise<Uint8Array> {
-  return body.encoding === 'gzip' ? expand(unzip, body.bytes, maxBytes) : unpack(body, maxBytes);
+/** Also accepts gzip, which some proxies apply to responses regardless of `accept-encoding`. */
+export function decompressResponse(body: EncodedBody, maxBytes: number): Promise<Uint8Array> {
+  return body.encoding === 'gzip'
+    ? decompressWith(unzip, body.bytes, maxBytes)
+    : decompress(body, maxBytes);
 }
 
-async function expand(
-  method: typeof decompress | typeof unzip,
+async function decompressWith(
+  method: typeof decompressBrotli | typeof unzip,
   bytes: Uint8Array,
   maxBytes: number,
 ): Promise<Uint8Array> {
@@ -61,7 +63,9 @@ async function expand(
     return await method(bytes, { maxOutputLength: maxBytes, chunkSize: CHUNK_BYTES });
   } catch (cause) {
     const isLong = cause instanceof RangeError;
-    throw isLong ? tooLarge('unpacked body', maxBytes) : frameError('the body is damaged', cause);
+    throw isLong
+      ? tooLarge('decompressed body', maxBytes)
+      : frameError('the body is damaged', cause);
   }
 }
 

@@ -1,8 +1,8 @@
-// Calls other sites with a `fetch` of the host, which may know a proxy or certificates.
-import type { Caller } from './messages.ts';
+// An HTTP client that uses the host's `fetch`, which may be set up with a proxy or certificates.
+import type { HttpClient } from './messages.ts';
 import { readWebStream } from './read-stream.ts';
 
-export function createFetchCaller(call: typeof fetch): Caller {
+export function createFetchClient(call: typeof fetch): HttpClient {
   return {
     async post(url, headers, body, signal) {
       const request = { method: 'POST', redirect: 'manual', headers, body, signal } as const;
@@ -10,7 +10,7 @@ export function createFetchCaller(call: typeof fetch): Caller {
       return {
         status: response.status,
         header: (name) => response.headers.get(name) ?? undefined,
-        // `fetch` has unpacked the body, and still shows the header.
+        // `fetch` has decompressed the body, although it still shows `content-encoding`.
         read: async (maxBytes) => ({
           bytes: await readWebStream(response.body, { maxBytes }),
           encoding: undefined,

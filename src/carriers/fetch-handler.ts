@@ -1,29 +1,35 @@
-// Receives questions from servers that pass a `Request` and expect a `Response`.
+// The adapter for servers with the Fetch API, which pass a `Request` and expect a `Response`.
 import { systemClock } from '../host/index.ts';
-import { errorReply, HttpError } from './http-error.ts';
-import { type BodyLimits, headersOf, type Incoming, type Reply } from './messages.ts';
+import { errorResponse, HttpError } from './http-error.ts';
+import {
+  type BodyLimits,
+  headersOf,
+  type IncomingRequest,
+  type OutgoingResponse,
+} from './messages.ts';
 import { notFound } from './node-handler.ts';
 import { readWebStream } from './read-stream.ts';
 import { findRoute } from './routes.ts';
 
 /**
- * A `Request` does not tell that its server is closing, and long polling would keep a connection
- * busy for ever. So a request that lasts from one such period into the next ends its connection.
+ * A `Request` does not reveal that its server is closing, and long polling would keep a connection
+ * busy for ever. So time is divided into periods of this length, and a request that spans two of
+ * them gets `connection: close`.
  */
 const CONNECTION_MS = 10_000;
 
-export async function answerFetch(
+export async function handleFetch(
   path: string,
   request: Request,
-  reply: (incoming: Incoming) => Promise<Reply>,
+  respond: (incoming: IncomingRequest) => Promise<OutgoingResponse>,
 ): Promise<Response> {
   const { pathname, search } = new URL(request.url);
   const target = findRoute(path, pathname + search, undefined);
-  if (target === undefined) return responseOf(errorReply(notFound(path)));
+  if (target === undefined) return responseOf(errorResponse(notFound(path)));
   const header = (name: string) => request.headers.get(name) ?? undefined;
   const read = async (limits: BodyLimits) => {
     if (request.bodyUsed) {
-      const text = 'something else has read the question: pass the request on as it arrived';
+      const text = 'the request body was already read: pass the request on unread';
       throw new HttpError(500, 'ERR_TRANSPORT', text);
     }
     const bytes = await readWebStream(request.body, limits, header('content-length'));
@@ -35,16 +41,16 @@ export async function answerFetch(
   const ended = new Promise<void>((resolve) => {
     end = resolve;
   });
-  const ready = await reply({ ...target, method, header, read, gone, ended });
+  const response = await respond({ ...target, method, header, read, gone, ended });
   end();
-  if (periodNow() === period) return responseOf(ready);
-  return responseOf({ ...ready, headers: { ...ready.headers, connection: 'close' } });
+  if (periodNow() === period) return responseOf(response);
+  return responseOf({ ...response, headers: { ...response.headers, connection: 'close' } });
 }
 
 function periodNow(): number {
   return Math.floor(systemClock.now() / CONNECTION_MS);
 }
 
-function responseOf(reply: Reply): Response {
-  return new Response(reply.body, { status: reply.status, headers: headersOf(reply) });
+function responseOf(response: OutgoingResponse): Response {
+  return new Response(response.body, { status: response.status, headers: headersOf(response) });
 }

@@ -1,27 +1,27 @@
-// The questions that TransportCarrier has asked, until they are answered.
+// The client side of TransportCarrier: sends requests and matches responses to them by number.
 import { randomInt } from 'node:crypto';
 import type { Clock, Member, MemberId } from '../contracts/index.ts';
 import { whenAborted } from '../host/index.ts';
 import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
 import { type FrameSender, unreachable } from './frame-sender.ts';
-import { type Part, PartCollector } from './frames.ts';
+import { type Fragment, Reassembler } from './frames.ts';
 import { readError } from './http-error.ts';
 
-interface Waiting {
+interface OutgoingRequest {
   readonly to: MemberId;
-  readonly parts: PartCollector;
-  readonly resolve: (answer: Uint8Array) => void;
+  readonly fragments: Reassembler;
+  readonly resolve: (response: Uint8Array) => void;
   readonly reject: (reason: unknown) => void;
 }
 
-/** How often a member is asked whether it still knows a question. */
+/** The interval between probes, which check that the server still has a pending request. */
 const PROBE_MS = 1000;
 
-export class FrameAsking {
+export class FrameClient {
   readonly #sender: FrameSender;
   readonly #clock: Clock;
-  readonly #waiting = new Map<number, Waiting>();
-  /** It starts at random: answers to an earlier run of this member must not match new questions. */
+  readonly #pending = new Map<number, OutgoingRequest>();
+  /** Starts at random, so that a response from before a restart cannot match a new request. */
   #next: number = randomInt(2 ** 47);
 
   constructor(sender: FrameSender, clock: Clock) {
@@ -29,85 +29,85 @@ export class FrameAsking {
     this.#clock = clock;
   }
 
-  /** `signal` has to abort after `timeoutMs`. The call then rejects with its reason. */
-  async ask(
+  /** `signal` must abort after `timeoutMs`. The call then rejects with the signal's reason. */
+  async request(
     member: Member,
-    question: Uint8Array,
+    request: Uint8Array,
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    if (question.length > MAX_MESSAGE_BYTES) throw tooLarge('question', MAX_MESSAGE_BYTES);
+    if (request.length > MAX_MESSAGE_BYTES) throw tooLarge('request', MAX_MESSAGE_BYTES);
     const { id: to } = member;
     const number = this.#next++;
-    const answer = new Promise<Uint8Array>((resolve, reject) => {
-      const parts = new PartCollector('answer', MAX_MESSAGE_BYTES);
-      this.#waiting.set(number, { to, parts, resolve, reject });
+    const response = new Promise<Uint8Array>((resolve, reject) => {
+      const fragments = new Reassembler('response', MAX_MESSAGE_BYTES);
+      this.#pending.set(number, { to, fragments, resolve, reject });
     });
-    // It may fail while the question is being sent. The rest of the question is not sent then.
+    // If the request fails while it is being sent, its remaining fragments are not sent.
     const failed = new AbortController();
-    answer.catch((error: unknown) => failed.abort(error));
-    const leave = whenAborted(signal, () => this.#waiting.get(number)?.reject(signal.reason));
-    this.#sender.use(member);
+    response.catch((error: unknown) => failed.abort(error));
+    const unsubscribe = whenAborted(signal, () => this.#pending.get(number)?.reject(signal.reason));
+    this.#sender.retain(member);
     let stopProbing = () => {};
     try {
-      const message = { kind: 'question', number, ms: timeoutMs, bytes: question } as const;
+      const message = { kind: 'request', number, ms: timeoutMs, bytes: request } as const;
       await this.#sender.send(to, message, failed.signal);
-      // A transport may accept frames for a member that it knows to be gone.
+      // A transport may accept frames for a member that it knows to be unreachable.
       const fault = this.#sender.faultOf(to);
       if (fault !== undefined) throw unreachable(to, fault);
       stopProbing = this.#probe(number, to);
-      return await answer;
+      return await response;
     } catch (error) {
-      // The member may hold parts that have arrived after its refusal.
-      this.#sender.signal(to, { kind: 'leave', number });
+      // The server may still hold fragments that arrived after it rejected the request.
+      this.#sender.sendControl(to, { kind: 'cancel', number });
       throw error;
     } finally {
-      leave();
+      unsubscribe();
       stopProbing();
-      this.#waiting.delete(number);
+      this.#pending.delete(number);
       this.#sender.release(member);
     }
   }
 
-  /** Takes a part of an answer or of an error. */
-  take(from: MemberId, part: Part): void {
-    const waiting = this.#waitingFor(from, part.number);
-    if (waiting === undefined) return;
+  /** Handles one fragment of a response or of an error. */
+  onFragment(from: MemberId, fragment: Fragment): void {
+    const pending = this.#pendingTo(from, fragment.number);
+    if (pending === undefined) return;
     try {
-      const whole = waiting.parts.add(part);
+      const whole = pending.fragments.add(fragment);
       if (whole === undefined) return;
-      if (part.kind === 'answer') waiting.resolve(whole);
-      else waiting.reject(readError(whole, part.ms || undefined) ?? unclear(from));
+      if (fragment.kind === 'response') pending.resolve(whole);
+      else pending.reject(readError(whole, fragment.ms || undefined) ?? unreadableError(from));
     } catch (error) {
-      waiting.reject(error);
+      pending.reject(error);
     }
   }
 
-  /** The member does not know the question, or not all of it. */
-  lose(from: MemberId, number: number): void {
-    const reason = 'it was started anew, or a part of the question or of the answer was lost';
-    this.#waitingFor(from, number)?.reject(unreachable(from, reason));
+  /** Fails a request that the server has reported as unknown or incomplete. */
+  onLost(from: MemberId, number: number): void {
+    const reason = 'it has restarted, or a fragment of the request or response was lost';
+    this.#pendingTo(from, number)?.reject(unreachable(from, reason));
   }
 
-  /** Only the member that was asked may answer. */
-  #waitingFor(from: MemberId, number: number): Waiting | undefined {
-    const waiting = this.#waiting.get(number);
-    return waiting?.to === from ? waiting : undefined;
+  /** Only the member that the request was sent to may respond. */
+  #pendingTo(from: MemberId, number: number): OutgoingRequest | undefined {
+    const pending = this.#pending.get(number);
+    return pending?.to === from ? pending : undefined;
   }
 
-  /** An answer may take half a minute. Without this, a lost one would take as long. */
+  /** A long poll may take 30 s. Without probes, a lost response would go unnoticed for as long. */
   #probe(number: number, to: MemberId): () => void {
-    const look = () => {
+    const probe = () => {
       const fault = this.#sender.faultOf(to);
-      if (fault !== undefined) this.#waiting.get(number)?.reject(unreachable(to, fault));
-      else this.#sender.signal(to, { kind: 'probe', number });
-      cancel = this.#clock.after(PROBE_MS, look);
+      if (fault !== undefined) this.#pending.get(number)?.reject(unreachable(to, fault));
+      else this.#sender.sendControl(to, { kind: 'probe', number });
+      cancel = this.#clock.after(PROBE_MS, probe);
     };
-    let cancel = this.#clock.after(PROBE_MS, look);
+    let cancel = this.#clock.after(PROBE_MS, probe);
     return () => cancel();
   }
 }
 
-function unclear(from: MemberId): Error {
+function unreadableError(from: MemberId): Error {
   return unreachable(from, 'it has sent an error that this release cannot read');
 }

@@ -1,105 +1,108 @@
-// Hands frames to the transport of TransportCarrier, and knows which members it has to reach.
+// Sends the frames of TransportCarrier, with backoff while the transport is busy, and keeps the
+// transport's peer list up to date.
 import type { Cancel, Clock, Member, MemberId, Transport } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { pause } from '../host/index.ts';
-import { encodeSignal, framesOf, type Message, type Signal } from './frames.ts';
+import { type ControlFrame, encodeControl, type FrameMessage, framesOf } from './frames.ts';
 
-/** `TcpTransport` has no lower limit, so a peer with another setting takes these frames as well. */
+/** The smallest limit that `TcpTransport` allows, so every peer accepts frames of this size. */
 const MAX_FRAME_BYTES = 8192;
-/** The time until a frame is offered again that the transport has no room or connection for. */
-const FIRST_WAIT_MS = 1;
-const LONGEST_WAIT_MS = 64;
-/** A connection without questions is kept for so long. */
+/** The backoff while the transport has no buffer space or no connection for a frame. */
+const MIN_BACKOFF_MS = 1;
+const MAX_BACKOFF_MS = 64;
+/** An idle connection stays open for this long. */
 const IDLE_MS = 60_000;
 
-interface Use {
+interface PeerUsage {
   member: Member;
-  /** How many questions wait for an answer from there. */
-  questions: number;
-  cancelEnd: Cancel | undefined;
+  /** The number of pending requests to this member. */
+  requests: number;
+  cancelIdle: Cancel | undefined;
 }
 
 export class FrameSender {
   readonly #transport: Transport;
   readonly #clock: Clock;
-  readonly #uses = new Map<MemberId, Use>();
+  readonly #usages = new Map<MemberId, PeerUsage>();
 
   constructor(transport: Transport, clock: Clock) {
     this.#transport = transport;
     this.#clock = clock;
   }
 
-  /** Connects with a member until `release` was called as often as this. */
-  use(member: Member): void {
-    const use = this.#uses.get(member.id) ?? { member, questions: 0, cancelEnd: undefined };
-    const isKnown = this.#uses.has(member.id) && use.member.address === member.address;
-    use.member = member;
-    use.questions++;
-    use.cancelEnd?.();
-    this.#uses.set(member.id, use);
-    if (!isKnown) this.#namePeers();
+  /** Keeps a connection to the member until each `retain` is matched by a `release`. */
+  retain(member: Member): void {
+    const usage = this.#usages.get(member.id) ?? { member, requests: 0, cancelIdle: undefined };
+    const isKnown = this.#usages.has(member.id) && usage.member.address === member.address;
+    usage.member = member;
+    usage.requests++;
+    usage.cancelIdle?.();
+    this.#usages.set(member.id, usage);
+    if (!isKnown) this.#updatePeers();
   }
 
   release({ id }: Member): void {
-    const use = this.#uses.get(id);
-    if (use === undefined || --use.questions > 0) return;
+    const usage = this.#usages.get(id);
+    if (usage === undefined || --usage.requests > 0) return;
     const end = () => {
-      this.#uses.delete(id);
-      this.#namePeers();
+      this.#usages.delete(id);
+      this.#updatePeers();
     };
-    // The next question then connects at once, instead of after the transport's pause.
+    // Dropping the peer makes the next request connect at once, without the transport's backoff.
     if (this.faultOf(id) !== undefined) end();
-    else use.cancelEnd = this.#clock.after(IDLE_MS, end);
+    else usage.cancelIdle = this.#clock.after(IDLE_MS, end);
   }
 
-  /** Says why a member cannot be reached, if the transport knows. */
+  /** Returns why a member is unreachable, if the transport knows. */
   faultOf(id: MemberId): string | undefined {
     const reach = this.#transport.reachability?.().find((each) => each.id === id);
     return reach?.connected === false ? reach.fault : undefined;
   }
 
-  /** A lost signal does no harm. */
-  signal(to: MemberId, signal: Signal): void {
-    this.#transport.send(to, [encodeSignal(signal)], 'bulk');
+  /** Best effort: losing a control frame does no harm. */
+  sendControl(to: MemberId, control: ControlFrame): void {
+    this.#transport.send(to, [encodeControl(control)], 'bulk');
   }
 
-  /** Offers a short message once. Without room for it, nothing is kept. */
-  offer(to: MemberId, message: Message): void {
+  /** Tries once to send a short message. If the transport has no room, the message is dropped. */
+  trySend(to: MemberId, message: FrameMessage): void {
     for (const parts of this.#framesOf(message)) this.#transport.send(to, parts, 'bulk');
   }
 
   /**
-   * Resolves when the transport has accepted all of the message. Until then it is offered again and
-   * again: there may be no connection yet, or too much on its way. Rejects with the reason of
-   * `signal`, or with ERR_TRANSPORT when the member cannot be reached.
+   * Resolves when the transport has accepted the whole message. Retries until then, as there may be
+   * no connection yet, or too much data in flight. Rejects with the reason of `signal`, or with
+   * ERR_TRANSPORT if the member is unreachable.
    */
-  async send(to: MemberId, message: Message, signal: AbortSignal): Promise<void> {
+  async send(to: MemberId, message: FrameMessage, signal: AbortSignal): Promise<void> {
     for (const parts of this.#framesOf(message)) {
-      let waitMs = FIRST_WAIT_MS;
+      let waitMs = MIN_BACKOFF_MS;
       while (!this.#transport.send(to, parts, 'bulk')) {
         const fault = this.faultOf(to);
         if (fault !== undefined) throw unreachable(to, fault);
         await pause(this.#clock, waitMs, signal);
         signal.throwIfAborted();
-        waitMs = Math.min(waitMs * 2, LONGEST_WAIT_MS);
+        waitMs = Math.min(waitMs * 2, MAX_BACKOFF_MS);
       }
     }
   }
 
   close(): void {
-    for (const { cancelEnd } of this.#uses.values()) cancelEnd?.();
-    this.#uses.clear();
+    for (const { cancelIdle } of this.#usages.values()) cancelIdle?.();
+    this.#usages.clear();
   }
 
-  #framesOf(message: Message): Iterable<Uint8Array[]> {
+  #framesOf(message: FrameMessage): Iterable<Uint8Array[]> {
     return framesOf(message, Math.min(this.#transport.supports.maxFrameBytes, MAX_FRAME_BYTES));
   }
 
-  #namePeers(): void {
-    this.#transport.setPeers([...this.#uses.values()].map(({ member }) => member));
+  #updatePeers(): void {
+    this.#transport.setPeers([...this.#usages.values()].map(({ member }) => member));
   }
 }
 
 export function unreachable(id: MemberId, reason: string): CoxswainError {
-  return new CoxswainError('ERR_TRANSPORT', `no answer from ${id}: ${reason}`, { retryable: true });
+  return new CoxswainError('ERR_TRANSPORT', `no response from ${id}: ${reason}`, {
+    retryable: true,
+  });
 }

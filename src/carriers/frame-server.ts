@@ -1,49 +1,52 @@
-// The questions that other members have asked a TransportCarrier, from their first part until they
-// are answered.
+// The server side of TransportCarrier: tracks each incoming request from its first fragment until
+// its response has been sent.
 import type { Cancel, Clock, MemberId, SyncAnswer } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { whenAborted } from '../host/index.ts';
 import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
 import type { FrameSender } from './frame-sender.ts';
-import { type Message, type Part, PartCollector, type Signal } from './frames.ts';
-import { errorReply } from './http-error.ts';
+import { type ControlFrame, type Fragment, type FrameMessage, Reassembler } from './frames.ts';
+import { errorResponse } from './http-error.ts';
 import { siteOfMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
-import { RequestBudget, type Share } from './request-budget.ts';
+import { RequestBudget, type Reservation } from './request-budget.ts';
 
-/** Each may be 8 MiB long. A site asks two at a time, and those of a leader that was replaced. */
-const MAX_QUESTIONS = 64;
-/** The memory for a part, beside its bytes. */
-const PART_BYTES = 512;
-/** A question of which nothing more arrives for so long is dropped. */
+/**
+ * Pending requests per member, each up to 8 MiB. A site sends two at a time, and those of a
+ * replaced leader may still be pending.
+ */
+const MAX_PENDING = 64;
+/** The memory overhead of one fragment. */
+const FRAGMENT_OVERHEAD_BYTES = 512;
+/** An incomplete request is dropped if no fragment arrives for this long. */
 const STALL_MS = 60_000;
 
-interface Asked {
+interface ServerRequest {
   readonly from: MemberId;
   readonly site: string;
   readonly number: number;
-  readonly parts: PartCollector;
-  /** Is aborted when nobody waits for the answer any more. */
+  readonly fragments: Reassembler;
+  /** Aborted when the client no longer waits for the response. */
   readonly gone: AbortController;
-  readonly share: Share;
-  readonly cancelEnd: Cancel;
+  readonly reservation: Reservation;
+  readonly cancelTimeout: Cancel;
   cancelStall: Cancel | undefined;
-  isWhole: boolean;
+  isComplete: boolean;
 }
 
-export class FrameAnswering {
+export class FrameServer {
   readonly #site: string;
-  readonly #answer: SyncAnswer;
+  readonly #handler: SyncAnswer;
   readonly #sender: FrameSender;
   readonly #clock: Clock;
   readonly #calls: OpenCalls;
   readonly #budget = new RequestBudget();
-  readonly #asked = new Map<MemberId, Map<number, Asked>>();
+  readonly #pending = new Map<MemberId, Map<number, ServerRequest>>();
 
   /** `site` is the name of this site. */
-  constructor(site: string, answer: SyncAnswer, sender: FrameSender, clock: Clock) {
+  constructor(site: string, handler: SyncAnswer, sender: FrameSender, clock: Clock) {
     this.#site = site;
-    this.#answer = answer;
+    this.#handler = handler;
     this.#sender = sender;
     this.#clock = clock;
     const closing = () =>
@@ -51,120 +54,124 @@ export class FrameAnswering {
     this.#calls = new OpenCalls(closing, clock);
   }
 
-  /** Takes a part of a question. */
-  take(from: MemberId, part: Part): void {
-    const known = this.#asked.get(from)?.get(part.number);
-    // A transport may repeat frames.
-    if (known?.isWhole === true) return;
-    const asked = known ?? this.#begin(from, part);
-    if (asked === undefined) return;
-    asked.cancelStall?.();
+  /** Handles one fragment of a request. */
+  onFragment(from: MemberId, fragment: Fragment): void {
+    const known = this.#pending.get(from)?.get(fragment.number);
+    // A transport may duplicate frames.
+    if (known?.isComplete === true) return;
+    const pending = known ?? this.#begin(from, fragment);
+    if (pending === undefined) return;
+    pending.cancelStall?.();
     try {
-      asked.share.add(part.bytes.length + PART_BYTES);
-      const question = asked.parts.add(part);
-      if (question === undefined) {
-        asked.cancelStall = this.#clock.after(STALL_MS, () => asked.gone.abort());
+      pending.reservation.add(fragment.bytes.length + FRAGMENT_OVERHEAD_BYTES);
+      const request = pending.fragments.add(fragment);
+      if (request === undefined) {
+        pending.cancelStall = this.#clock.after(STALL_MS, () => pending.gone.abort());
         return;
       }
-      asked.isWhole = true;
-      const call = (until: AbortSignal) => this.#answerTo(asked, question, until);
-      void this.#reply(asked, this.#calls.answer(asked.gone.signal, call));
+      pending.isComplete = true;
+      const call = (until: AbortSignal) => this.#handle(pending, request, until);
+      void this.#respond(pending, this.#calls.incoming(pending.gone.signal, call));
     } catch (error) {
-      asked.isWhole = true;
-      void this.#reply(asked, Promise.reject(error));
+      pending.isComplete = true;
+      void this.#respond(pending, Promise.reject(error));
     }
   }
 
-  hear(from: MemberId, { kind, number }: Signal): void {
-    const asked = this.#asked.get(from)?.get(number);
-    if (kind === 'probe' && asked?.isWhole === true) return;
-    if (kind === 'probe') this.#sender.signal(from, { kind: 'lost', number });
-    asked?.gone.abort();
+  onControl(from: MemberId, { kind, number }: ControlFrame): void {
+    const pending = this.#pending.get(from)?.get(number);
+    if (kind === 'probe' && pending?.isComplete === true) return;
+    if (kind === 'probe') this.#sender.sendControl(from, { kind: 'lost', number });
+    pending?.gone.abort();
   }
 
-  /** Whoever still waits is told that this site is closing. */
+  /** Responds to each pending request that this site is closing. */
   async close(): Promise<void> {
     this.#calls.close();
     await new Promise<void>((resolve) => this.#clock.soon(resolve));
-    for (const questions of this.#asked.values()) {
-      for (const { gone } of questions.values()) gone.abort();
+    for (const requests of this.#pending.values()) {
+      for (const { gone } of requests.values()) gone.abort();
     }
   }
 
-  /** Undefined if the question is refused. Nothing is kept of it then, not even the refusal. */
-  #begin(from: MemberId, { ms, number }: Part): Asked | undefined {
+  /** Returns undefined if the request is rejected. No state is kept then, not even the error. */
+  #begin(from: MemberId, { ms, number }: Fragment): ServerRequest | undefined {
     const site = siteOfMember(from) ?? '';
-    let share: Share;
+    let reservation: Reservation;
     try {
-      this.#checkBeginning(from, site);
-      share = this.#budget.open(site);
+      this.#checkAdmission(from, site);
+      reservation = this.#budget.open(site);
     } catch (error) {
-      this.#sender.offer(from, errorMessage(number, error));
+      this.#sender.trySend(from, errorMessage(number, error));
       return undefined;
     }
     const gone = new AbortController();
-    const asked: Asked = {
+    const pending: ServerRequest = {
       from,
       site,
       number,
       gone,
-      share,
-      isWhole: false,
-      parts: new PartCollector('question', MAX_MESSAGE_BYTES),
-      cancelEnd: this.#clock.after(ms, () => gone.abort()),
+      reservation,
+      isComplete: false,
+      fragments: new Reassembler('request', MAX_MESSAGE_BYTES),
+      cancelTimeout: this.#clock.after(ms, () => gone.abort()),
       cancelStall: undefined,
     };
-    const questions = this.#asked.get(from) ?? new Map<number, Asked>();
-    this.#asked.set(from, questions.set(number, asked));
-    whenAborted(gone.signal, () => this.#forget(asked));
-    return asked;
+    const requests = this.#pending.get(from) ?? new Map<number, ServerRequest>();
+    this.#pending.set(from, requests.set(number, pending));
+    whenAborted(gone.signal, () => this.#forget(pending));
+    return pending;
   }
 
-  /** The transport has proved the name of the member, and so that of its site. */
-  #checkBeginning(from: MemberId, site: string): void {
+  /** The transport has authenticated the member's name, and with it the site's name. */
+  #checkAdmission(from: MemberId, site: string): void {
     if (site === '' || site === this.#site) {
-      const text = `'${from}' is no member of another site; accepted: names such as 'us/a'`;
+      const text = `'${from}' is not a member of another site; accepted: names such as 'us/a'`;
       throw new CoxswainError('ERR_PEER_REFUSED', text);
     }
-    if ((this.#asked.get(from)?.size ?? 0) < MAX_QUESTIONS) return;
-    const text = `${from} has ${MAX_QUESTIONS} questions here already`;
+    if ((this.#pending.get(from)?.size ?? 0) < MAX_PENDING) return;
+    const text = `${from} already has ${MAX_PENDING} pending requests here`;
     throw new CoxswainError('ERR_QUEUE_FULL', text, { retryable: true, retryAfterMs: 1000 });
   }
 
-  async #answerTo(asked: Asked, question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    const answer = await this.#answer(asked.site, question, signal);
-    if (answer.length > MAX_MESSAGE_BYTES) throw tooLarge('answer', MAX_MESSAGE_BYTES);
-    asked.share.hold(answer.length);
-    return answer;
+  async #handle(
+    pending: ServerRequest,
+    request: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const response = await this.#handler(pending.site, request, signal);
+    if (response.length > MAX_MESSAGE_BYTES) throw tooLarge('response', MAX_MESSAGE_BYTES);
+    pending.reservation.hold(response.length);
+    return response;
   }
 
-  async #reply(asked: Asked, answer: Promise<Uint8Array>): Promise<void> {
-    const { from, gone, number } = asked;
-    const message = await answer.then(
-      (bytes): Message => ({ kind: 'answer', number, ms: 0, bytes }),
-      (error: unknown): Message => errorMessage(number, error),
+  async #respond(pending: ServerRequest, response: Promise<Uint8Array>): Promise<void> {
+    const { from, gone, number } = pending;
+    const message = await response.then(
+      (bytes): FrameMessage => ({ kind: 'response', number, ms: 0, bytes }),
+      (error: unknown): FrameMessage => errorMessage(number, error),
     );
-    // The member that asked finds out by itself if it cannot be reached.
+    // A failed send is ignored: the client's probes detect the loss.
     if (!gone.signal.aborted) {
       await this.#sender.send(from, message, gone.signal).catch(() => undefined);
     }
-    this.#forget(asked);
+    this.#forget(pending);
   }
 
-  #forget(asked: Asked): void {
-    const { cancelEnd, cancelStall, from, number, share } = asked;
-    cancelEnd();
+  #forget(pending: ServerRequest): void {
+    const { cancelTimeout, cancelStall, from, number, reservation } = pending;
+    cancelTimeout();
     cancelStall?.();
-    share.release();
-    const questions = this.#asked.get(from);
-    // A repeated frame may have begun the question again.
-    if (questions?.get(number) === asked) questions.delete(number);
-    if (questions?.size === 0) this.#asked.delete(from);
+    reservation.release();
+    const requests = this.#pending.get(from);
+    // A duplicated frame may have started the request again.
+    if (requests?.get(number) === pending) requests.delete(number);
+    if (requests?.size === 0) this.#pending.delete(from);
   }
 }
 
-/** Errors travel as HttpCarrier sends them, without what is nobody's business. */
-function errorMessage(number: number, error: unknown): Message {
+/** Errors are encoded as HttpCarrier encodes them, without internal details. */
+function errorMessage(number: number, error: unknown): FrameMessage {
   const ms = error instanceof CoxswainError ? (error.retryAfterMs ?? 0) : 0;
-  return { kind: 'error', number, ms, bytes: errorReply(error).body };
+  return { kind: 'error', number, ms, bytes: errorResponse(error).body };
 }

@@ -1,55 +1,56 @@
-// The frames of TransportCarrier. A message travels in parts, because a transport limits the length
-// of a frame, and urgent frames must not wait for long behind others.
+// The wire format of TransportCarrier. A message is split into fragments, because a transport
+// limits the size of a frame, and urgent frames must not queue for long behind large ones.
 //
-// part:   kind u8 · number u53 · ms u32 · length u32 · at u32 · bytes
-// signal: kind u8 · number u53
+// fragment: kind u8 · number u53 · ms u32 · length u32 · at u32 · bytes
+// control:  kind u8 · number u53
 import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
 import { tooLarge } from './compression.ts';
 
-export type MessageKind = 'question' | 'answer' | 'error';
+export type MessageKind = 'request' | 'response' | 'error';
 
-export interface Message {
+export interface FrameMessage {
   readonly kind: MessageKind;
-  /** The number of the question, which its answer repeats. */
+  /** The request's number, which its response repeats. */
   readonly number: number;
   /**
-   * With a question: how long its sender waits for the answer. With an error: how long to wait
-   * before the next question; 0 if that is not known.
+   * In a request: the client's timeout. In an error: how long to wait before the next request, or 0
+   * if that is unknown.
    */
   readonly ms: number;
   readonly bytes: Uint8Array;
 }
 
-export interface Part extends Message {
-  /** The length of the whole message, and where in it `bytes` begin. */
+export interface Fragment extends FrameMessage {
+  /** The length of the whole message; `at` is the offset of `bytes` in it. */
   readonly length: number;
   readonly at: number;
 }
 
 /**
- * - `leave`: the sender of a question does not wait for the answer any more.
- * - `probe`: it still waits. A member that does not know the question, or lacks a part of it, says
- *   `lost`.
+ * - `cancel`: the client no longer waits for the response.
+ * - `probe`: the client is still waiting.
+ * - `lost`: the reply to a probe, if the server does not know the request or lacks a fragment.
  */
-export interface Signal {
-  readonly kind: 'leave' | 'probe' | 'lost';
+export interface ControlFrame {
+  readonly kind: 'cancel' | 'probe' | 'lost';
   readonly number: number;
 }
 
-const KINDS = ['question', 'answer', 'error', 'leave', 'probe', 'lost'] as const;
-/** Each part costs memory, however short it is. The longest message has about a thousand. */
-const MAX_PARTS = 65_536;
-/** A shorter part is copied, or it would keep all the bytes that arrived with it. */
+/** The index is the code on the wire. */
+const KINDS = ['request', 'response', 'error', 'cancel', 'probe', 'lost'] as const;
+/** Each fragment costs memory, however short it is. The longest message has about 1,000. */
+const MAX_FRAGMENTS = 65_536;
+/** A shorter fragment is copied, so that it does not retain the whole receive buffer. */
 const SHORT_BYTES = 4096;
-const HEAD_BYTES = 1 + 8 + 3 * 4;
+const HEADER_BYTES = 1 + 8 + 3 * 4;
 
-/** Returns the parts of a message as frames of at most `maxFrameBytes`. */
-export function* framesOf(message: Message, maxFrameBytes: number): Generator<Uint8Array[]> {
+/** Splits a message into frames of at most `maxFrameBytes`. */
+export function* framesOf(message: FrameMessage, maxFrameBytes: number): Generator<Uint8Array[]> {
   const { bytes, kind, ms, number } = message;
-  const step = maxFrameBytes - HEAD_BYTES;
-  // An empty message has one part.
+  const step = maxFrameBytes - HEADER_BYTES;
+  // An empty message has one fragment.
   for (let at = 0; at === 0 || at < bytes.length; at += step) {
-    const writer = new ByteWriter(new Uint8Array(HEAD_BYTES));
+    const writer = new ByteWriter(new Uint8Array(HEADER_BYTES));
     writer.u8(KINDS.indexOf(kind));
     writer.u53(number);
     for (const field of [ms, bytes.length, at]) writer.u32(field);
@@ -57,7 +58,7 @@ export function* framesOf(message: Message, maxFrameBytes: number): Generator<Ui
   }
 }
 
-export function encodeSignal({ kind, number }: Signal): Uint8Array {
+export function encodeControl({ kind, number }: ControlFrame): Uint8Array {
   const writer = new ByteWriter(new Uint8Array(1 + 8));
   writer.u8(KINDS.indexOf(kind));
   writer.u53(number);
@@ -65,13 +66,13 @@ export function encodeSignal({ kind, number }: Signal): Uint8Array {
 }
 
 /** Throws ERR_FRAME. */
-export function decodeFrame(frame: Uint8Array): Part | Signal {
+export function decodeFrame(frame: Uint8Array): Fragment | ControlFrame {
   const reader = new ByteReader(frame);
   const code = reader.u8();
   const kind = KINDS[code];
   if (kind === undefined) throw frameError(`a frame has the unknown kind ${code}`);
   const number = reader.u53();
-  if (kind === 'leave' || kind === 'probe' || kind === 'lost') {
+  if (kind === 'cancel' || kind === 'probe' || kind === 'lost') {
     reader.end();
     return { kind, number };
   }
@@ -79,11 +80,11 @@ export function decodeFrame(frame: Uint8Array): Part | Signal {
   return { kind, number, ms, length, at, bytes: reader.bytes(reader.remaining) };
 }
 
-/** Joins the parts of one message, which may arrive in any order, and more than once. */
-export class PartCollector {
+/** Reassembles one message from fragments, which may arrive in any order and more than once. */
+export class Reassembler {
   readonly #what: string;
   readonly #maxBytes: number;
-  readonly #parts = new Map<number, Uint8Array>();
+  readonly #fragments = new Map<number, Uint8Array>();
   #bytes = 0;
 
   /** `what` names the message in errors. */
@@ -93,25 +94,27 @@ export class PartCollector {
   }
 
   /**
-   * Returns the message when its last part has arrived. Throws ERR_COMMAND_TOO_LARGE when it is, or
-   * says that it is, longer than the limit, and ERR_FRAME when the parts do not fit together.
+   * Returns the message once it is complete. Throws ERR_COMMAND_TOO_LARGE if its actual or declared
+   * length exceeds the limit, and ERR_FRAME if the fragments do not fit together.
    */
-  add({ at, bytes, length }: Part): Uint8Array | undefined {
+  add({ at, bytes, length }: Fragment): Uint8Array | undefined {
     if (length > this.#maxBytes) throw tooLarge(this.#what, this.#maxBytes);
-    if (this.#parts.has(at)) return undefined;
-    if (at + bytes.length > length || this.#parts.size === MAX_PARTS) throw this.#misfit();
+    if (this.#fragments.has(at)) return undefined;
+    if (at + bytes.length > length || this.#fragments.size === MAX_FRAGMENTS)
+      throw this.#mismatch();
     const isKept = bytes.length < length && bytes.length < SHORT_BYTES;
-    this.#parts.set(at, isKept ? new Uint8Array(bytes) : bytes);
+    this.#fragments.set(at, isKept ? new Uint8Array(bytes) : bytes);
     this.#bytes += bytes.length;
     if (this.#bytes < length) return undefined;
-    const parts = [...this.#parts].sort(([a], [b]) => a - b);
+    const fragments = [...this.#fragments].sort(([a], [b]) => a - b);
     let end = 0;
-    for (const [start, part] of parts) end = start === end ? end + part.length : Number.NaN;
-    if (end !== length) throw this.#misfit();
-    return parts.length === 1 ? bytes : joinBytes(parts.map(([, part]) => part));
+    for (const [start, fragment] of fragments)
+      end = start === end ? end + fragment.length : Number.NaN;
+    if (end !== length) throw this.#mismatch();
+    return fragments.length === 1 ? bytes : joinBytes(fragments.map(([, fragment]) => fragment));
   }
 
-  #misfit(): Error {
-    return frameError(`the parts of the ${this.#what} do not fit together`);
+  #mismatch(): Error {
+    return frameError(`the fragments of the ${this.#what} do not fit together`);
   }
 }

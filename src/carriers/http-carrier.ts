@@ -1,30 +1,36 @@
-// Carries questions and answers between sites by HTTP, for which proxies, load balancers and curl
-// need no explanation.
+// Carries requests and responses between sites over plain HTTP, so that proxies, load balancers and
+// curl work with it.
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { parsePeerAddress } from './address.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
-import { createFetchCaller } from './fetch-client.ts';
-import { answerFetch } from './fetch-handler.ts';
-import { Answering } from './http-responder.ts';
-import type { Caller } from './messages.ts';
-import { NodeCaller } from './node-client.ts';
+import { createFetchClient } from './fetch-client.ts';
+import { handleFetch } from './fetch-handler.ts';
+import { HttpResponder } from './http-responder.ts';
+import type { HttpClient } from './messages.ts';
+import { NodeHttpClient } from './node-client.ts';
 import { createNodeHandler, type NodeHandler } from './node-handler.ts';
 import { OpenCalls } from './open-calls.ts';
 import { checkCarrierOptions, DEFAULT_PATH, type HttpCarrierOptions } from './options.ts';
 import { Secrets } from './secrets.ts';
-import { ask } from './send-request.ts';
+import { sendRequest } from './send-request.ts';
 import { checkSite } from './site-name.ts';
 
 /**
- * Connects sites by HTTP. It has no server of its own: mount `handler` or `fetch` in the server of
- * the host, which may also be behind a proxy that ends TLS.
+ * Connects sites over HTTP. It has no server of its own: mount `handler` or `fetch` in your server,
+ * which may be behind a proxy that terminates TLS.
+ *
+ * ```ts
+ * const carrier = new HttpCarrier({ secrets: { us: secret } });
+ * createServer(carrier.handler).listen(8080);
+ * const peers = [{ site: 'us', addresses: ['https://us.example.org'] }];
+ * ```
  *
  * The address of a site is the URL at which its carrier is mounted, such as
  * `https://us.example.org/api/sync`. Without a path, `https://us.example.org` means
  * `https://us.example.org/sync`.
  *
- * Each answer to `GET` is JSON, so people can look at what a site says:
+ * Every response to a `GET` is JSON, so you can inspect a site by hand:
  *
  * ```sh
  * curl -H "authorization: Bearer $SECRET" 'https://us.example.org/sync/pull?after=0&limit=10'
@@ -33,8 +39,8 @@ import { checkSite } from './site-name.ts';
 export class HttpCarrier implements SyncCarrier {
   readonly supports: SyncCarrier['supports'] = { maxMessageBytes: MAX_MESSAGE_BYTES };
   /**
-   * Answers questions that a server of Node.js receives. Requests for other paths are for `next`,
-   * or get status 404 when there is none.
+   * The request handler for a Node.js server. Requests for other paths go to `next`, or get status
+   * 404 if there is no `next`.
    *
    * ```ts
    * createServer(carrier.handler).listen(8080);
@@ -47,8 +53,8 @@ export class HttpCarrier implements SyncCarrier {
    * app.use('/sync', carrier.handler);
    * ```
    *
-   * Fastify reads bodies before it calls a route, and refuses the type of these. So the routes need
-   * a scope in which bodies are left alone:
+   * Fastify reads bodies before it calls a route, and rejects this content type. So the routes need
+   * a scope without body parsing:
    *
    * ```ts
    * app.register((scope, _options, done) => {
@@ -64,13 +70,13 @@ export class HttpCarrier implements SyncCarrier {
    * });
    * ```
    *
-   * When it is mounted at another path, such as `/api/replication`, name the last part of it, or
-   * all, in the option `path`. Fastify needs all.
+   * To mount it at another path, such as `/api/replication`, set the option `path` to that path or
+   * to its last segments. Fastify needs the full path.
    */
   readonly handler: NodeHandler;
-  readonly #answering: Answering;
-  readonly #asked = new OpenCalls(closed);
-  readonly #caller: Caller;
+  readonly #responder: HttpResponder;
+  readonly #calls = new OpenCalls(closed);
+  readonly #client: HttpClient;
   readonly #isInsecureAllowed: boolean;
   readonly #path: string;
   readonly #secrets = new Secrets();
@@ -81,19 +87,19 @@ export class HttpCarrier implements SyncCarrier {
     checkCarrierOptions(options);
     const { fetch, insecure = false, path = DEFAULT_PATH, secrets } = options;
     this.#secrets.set(secrets);
-    this.#answering = new Answering(this.#secrets);
-    this.#caller = fetch === undefined ? new NodeCaller() : createFetchCaller(fetch);
+    this.#responder = new HttpResponder(this.#secrets);
+    this.#client = fetch === undefined ? new NodeHttpClient() : createFetchClient(fetch);
     this.#isInsecureAllowed = insecure;
     this.#path = path;
-    this.handler = createNodeHandler(path, (incoming) => this.#answering.reply(incoming));
+    this.handler = createNodeHandler(path, (incoming) => this.#responder.respond(incoming));
   }
 
   /**
-   * Answers questions that any other server receives, such as Hono, Bun or Deno:
+   * The request handler for servers with the Fetch API, such as Hono, Bun or Deno:
    * `app.all('/sync/*', (context) => carrier.fetch(context.req.raw))`.
    */
   fetch(request: Request): Promise<Response> {
-    return answerFetch(this.#path, request, (incoming) => this.#answering.reply(incoming));
+    return handleFetch(this.#path, request, (incoming) => this.#responder.respond(incoming));
   }
 
   /**
@@ -108,48 +114,48 @@ export class HttpCarrier implements SyncCarrier {
     this.#secrets.set(secrets);
   }
 
-  /** Throws ERR_INVALID_OPTION for an address that `ask` would refuse. */
+  /** Throws ERR_INVALID_OPTION for an address that `ask` would reject. */
   checkAddress(_site: string, address: string): void {
     parsePeerAddress(address, this.#isInsecureAllowed);
   }
 
-  /** Questions that arrive earlier get status 503. */
-  async open(site: string, answer: SyncAnswer): Promise<void> {
+  /** Starts to handle requests. Requests that arrive earlier get status 503. */
+  async open(site: string, handler: SyncAnswer): Promise<void> {
     checkSite('site', site);
     if (this.#site !== undefined) {
       const text = 'this HttpCarrier was opened before: create a new one for each engine';
       throw new CoxswainError('ERR_TRANSPORT', text);
     }
     this.#site = site;
-    this.#answering.open(site, answer);
+    this.#responder.open(site, handler);
   }
 
   /**
-   * Rejects with ERR_INVALID_OPTION, before anything is sent, for an address that is neither
-   * `https:` nor on this machine, unless `insecure` is set.
+   * Sends a request to another site. Rejects with ERR_INVALID_OPTION, before anything is sent, if
+   * the address is neither `https:` nor on this machine, unless `insecure` is set.
    */
   async ask(
     site: string,
     address: string,
-    question: Uint8Array,
+    request: Uint8Array,
     options: AskOptions,
   ): Promise<Uint8Array> {
     const self = this.#site;
     if (self === undefined) throw new CoxswainError('ERR_CLOSED', 'this HttpCarrier is not open');
     const url = parsePeerAddress(address, this.#isInsecureAllowed);
     const peer = { site, url, secrets: this.#secrets };
-    const call = (until: AbortSignal) => ask(this.#caller, self, peer, question, until);
-    return this.#asked.ask(url.href, options, call);
+    const call = (until: AbortSignal) => sendRequest(this.#client, self, peer, request, until);
+    return this.#calls.outgoing(url.href, options, call);
   }
 
   /**
-   * Ends all questions in both directions. Other sites get status 503 from now on. The server
-   * belongs to the host, who closes it.
+   * Aborts all pending requests in both directions. From now on, other sites get status 503. The
+   * HTTP server is yours to close.
    */
   async close(): Promise<void> {
-    this.#answering.close();
-    this.#asked.close();
-    this.#caller.close();
+    this.#responder.close();
+    this.#calls.close();
+    this.#client.close();
   }
 }
 

@@ -1,11 +1,12 @@
-// Errors as answers: the status tells the kind, and the body is JSON. `readError` is the way back.
+// Error responses: the status gives the kind of error, and the body is JSON. `errorResponse`
+// encodes an error, and `readError` decodes it.
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
-import type { Headers, Reply } from './messages.ts';
+import type { HttpHeaders, OutgoingResponse } from './messages.ts';
 
-/** Errors are short. A proxy's page may be long, and is of no use. */
+/** A site's errors are short. A proxy's error page may be long, and is of no use. */
 export const MAX_ERROR_BYTES: number = 64 * 1024;
-/** A message may quote a name from the request, which has any length. */
+/** A message may quote a name from the request, which can be of any length. */
 const MAX_MESSAGE = 4096;
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
@@ -22,14 +23,14 @@ const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
 };
 
 export interface HttpErrorDetails {
-  readonly headers?: Headers;
+  readonly headers?: HttpHeaders;
   readonly retryable?: boolean;
 }
 
-/** An error with another status than the one that its code has, and with headers of its own. */
+/** An error that overrides the default status for its code, and may add headers. */
 export class HttpError extends CoxswainError {
   readonly status: number;
-  readonly headers: Headers;
+  readonly headers: HttpHeaders;
 
   constructor(
     status: number,
@@ -44,18 +45,20 @@ export class HttpError extends CoxswainError {
 }
 
 export function unavailable(text: string): HttpError {
-  // A connection that stays open would keep the server from closing.
+  // A keep-alive connection would prevent the server from closing.
   const headers = { connection: 'close' };
   return new HttpError(503, 'ERR_CLOSED', text, { headers, retryable: true });
 }
 
-export function errorReply(thrown: unknown): Reply {
+export function errorResponse(thrown: unknown): OutgoingResponse {
   const error = thrown instanceof CoxswainError ? thrown : unexpected();
   const { code, retryable, retryAfterMs } = error;
   const status = error instanceof HttpError ? error.status : (STATUSES[code] ?? otherStatus(error));
-  // What went wrong inside may name files and hosts, which are none of the other site's business.
+  // An internal error may name files and hosts, which must not leak to the other site.
   const isInternal = status === 500 && !(error instanceof HttpError);
-  const message = isInternal ? `the site failed to answer: ${code}` : clipped(error.message);
+  const message = isInternal
+    ? `the site failed to handle the request: ${code}`
+    : clipped(error.message);
   return {
     status,
     headers: {
@@ -72,14 +75,16 @@ function otherStatus({ retryable }: CoxswainError): number {
 }
 
 function unexpected(): CoxswainError {
-  return new HttpError(500, 'ERR_TRANSPORT', 'the site failed to answer', { retryable: true });
+  return new HttpError(500, 'ERR_TRANSPORT', 'the site failed to handle the request', {
+    retryable: true,
+  });
 }
 
 function inSeconds(ms: number): string {
   return String(Math.ceil(ms / 1000));
 }
 
-/** Returns undefined when the body is not what `errorReply` writes. */
+/** Returns undefined if the body was not written by `errorResponse`. */
 export function readError(
   body: Uint8Array,
   retryAfterMs: number | undefined,
@@ -90,7 +95,7 @@ export function readError(
   const { code, message, retryable } = error;
   if (typeof code !== 'string' || !/^ERR_[A-Z_]{1,60}$/.test(code)) return undefined;
   if (typeof message !== 'string' || typeof retryable !== 'boolean') return undefined;
-  // A newer release may have more codes. They say more than any code that this release knows.
+  // A newer release may send an unknown code. It is passed on, as no known code would be as exact.
   return new CoxswainError(code as ErrorCode, clipped(message), { retryable, retryAfterMs });
 }
 
@@ -108,8 +113,8 @@ function parse(body: Uint8Array): unknown {
 }
 
 /**
- * Reads `retry-after`, which has seconds or a date. `date` is the time at the other side, whose
- * clock may be wrong.
+ * Parses `retry-after`, which holds seconds or a date. A date is compared with `date`, the time on
+ * the other side, because that side's clock may be wrong.
  */
 export function readRetryAfter(
   retryAfter: string | undefined,

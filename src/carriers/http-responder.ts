@@ -1,97 +1,100 @@
-// Answers questions from other sites, whichever server has received them.
+// The server side of HttpCarrier, independent of the web framework: authenticates a request, reads
+// and decompresses its body, calls the site's handler, and builds the response.
 import type { SyncAnswer } from '../contracts/index.ts';
 import { backgroundClock, whenAborted } from '../host/index.ts';
-import { acceptsBrotli, MAX_MESSAGE_BYTES, pack, tooLarge, unpack } from './compression.ts';
-import { errorReply, HttpError, unavailable } from './http-error.ts';
-import type { Body, Incoming, Reply } from './messages.ts';
+import { acceptsBrotli, compress, decompress, MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
+import { errorResponse, HttpError, unavailable } from './http-error.ts';
+import type { EncodedBody, IncomingRequest, OutgoingResponse } from './messages.ts';
 import { OpenCalls } from './open-calls.ts';
-import { mediaTypeOf, questionOfGet, questionOfPost, wrongMethod } from './parse-request.ts';
-import { RequestBudget, type Share } from './request-budget.ts';
+import { mediaTypeOf, parseGet, parsePost, wrongMethod } from './parse-request.ts';
+import { RequestBudget, type Reservation } from './request-budget.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
 
-/** A body of which nothing arrives for so long is refused. */
+/** A request is rejected if no byte of its body arrives for this long. */
 const STALL_MS = 60_000;
 
-interface Opened {
+interface ServedSite {
   readonly site: string;
-  readonly answer: SyncAnswer;
+  readonly handler: SyncAnswer;
 }
 
-export class Answering {
+export class HttpResponder {
   readonly #secrets: Secrets;
   readonly #calls = new OpenCalls(() => unavailable('the site is closing'));
   readonly #budget = new RequestBudget();
-  #opened: Opened | undefined;
+  #opened: ServedSite | undefined;
 
   constructor(secrets: Secrets) {
     this.#secrets = secrets;
   }
 
-  open(site: string, answer: SyncAnswer): void {
-    this.#opened = { site, answer };
+  open(site: string, handler: SyncAnswer): void {
+    this.#opened = { site, handler };
   }
 
   close(): void {
     this.#calls.close();
   }
 
-  /** Never rejects: errors are replies, too. */
-  async reply(incoming: Incoming): Promise<Reply> {
-    const reply = await this.#answerOrError(incoming);
-    if (this.#opened === undefined) return reply;
+  /** Never rejects: an error becomes an error response. */
+  async respond(incoming: IncomingRequest): Promise<OutgoingResponse> {
+    const response = await this.#responseOrError(incoming);
+    if (this.#opened === undefined) return response;
     const named = { [SITE_HEADER]: encodeURIComponent(this.#opened.site) };
-    return { ...reply, headers: { ...reply.headers, ...named } };
+    return { ...response, headers: { ...response.headers, ...named } };
   }
 
-  async #answerOrError(incoming: Incoming): Promise<Reply> {
+  async #responseOrError(incoming: IncomingRequest): Promise<OutgoingResponse> {
     try {
-      const answer = await this.#calls.answer(incoming.gone, (until) => this.#ask(incoming, until));
-      const isPacked = acceptsBrotli(incoming.header('accept-encoding'));
-      const { bytes, encoding } = isPacked ? await pack(answer) : { bytes: answer };
-      const type = { 'content-type': mediaTypeOf(answer) };
+      const body = await this.#calls.incoming(incoming.gone, (until) =>
+        this.#handle(incoming, until),
+      );
+      const isCompressed = acceptsBrotli(incoming.header('accept-encoding'));
+      const { bytes, encoding } = isCompressed ? await compress(body) : { bytes: body };
+      const type = { 'content-type': mediaTypeOf(body) };
       return {
         status: 200,
         headers: encoding === undefined ? type : { ...type, 'content-encoding': encoding },
         body: bytes,
       };
     } catch (error) {
-      return errorReply(error);
+      return errorResponse(error);
     }
   }
 
-  async #ask(incoming: Incoming, signal: AbortSignal): Promise<Uint8Array> {
+  async #handle(incoming: IncomingRequest, signal: AbortSignal): Promise<Uint8Array> {
     if (this.#opened === undefined) throw unavailable('the site is starting');
-    const { answer, site } = this.#opened;
+    const { handler, site } = this.#opened;
     const identify = () =>
       this.#secrets.siteOf(incoming.header('authorization'), incoming.header(SITE_HEADER), site);
     const from = identify();
-    const share = this.#budget.open(from);
-    void incoming.ended.then(share.release);
-    const body = await bodyOf(incoming, share, signal);
-    const { answering } = await share.inTurn(async () => {
+    const reservation = this.#budget.open(from);
+    void incoming.ended.then(reservation.release);
+    const body = await bodyOf(incoming, reservation, signal);
+    const { pending } = await reservation.inTurn(async () => {
       signal.throwIfAborted();
-      // Answers to earlier requests may have used up the room meanwhile.
-      share.add(0);
-      const question = await questionOf(incoming, body);
-      if (question.buffer !== body?.bytes.buffer) share.add(question.length);
+      // Responses to earlier requests may have used up the budget in the meantime.
+      reservation.add(0);
+      const request = await parseRequest(incoming, body);
+      if (request.buffer !== body?.bytes.buffer) reservation.add(request.length);
       signal.throwIfAborted();
-      return { answering: answer(from, question, signal) };
+      return { pending: handler(from, request, signal) };
     });
-    const answered = await answering;
-    if (answered.length > MAX_MESSAGE_BYTES) throw tooLarge('answer', MAX_MESSAGE_BYTES);
-    // The secret may have been withdrawn while the request waited.
+    const response = await pending;
+    if (response.length > MAX_MESSAGE_BYTES) throw tooLarge('response', MAX_MESSAGE_BYTES);
+    // The secret may have been revoked while the request waited.
     identify();
-    share.hold(answered.length);
-    return answered;
+    reservation.hold(response.length);
+    return response;
   }
 }
 
-/** Undefined for `GET`. */
+/** Resolves with undefined for `GET`. */
 async function bodyOf(
-  incoming: Incoming,
-  share: Share,
+  incoming: IncomingRequest,
+  reservation: Reservation,
   signal: AbortSignal,
-): Promise<Body | undefined> {
+): Promise<EncodedBody | undefined> {
   const { method, route } = incoming;
   if (method === 'GET') return undefined;
   if (method !== 'POST') throw wrongMethod(route === '/push' ? 'POST' : 'GET, POST');
@@ -101,24 +104,27 @@ async function bodyOf(
   const onChunk = (bytes: number) => {
     cancel();
     cancel = watch();
-    share.add(bytes);
+    reservation.add(bytes);
   };
-  const leave = whenAborted(signal, () => reading.abort(signal.reason));
+  const unsubscribe = whenAborted(signal, () => reading.abort(signal.reason));
   try {
     return await incoming.read({ maxBytes: MAX_MESSAGE_BYTES, onChunk, signal: reading.signal });
   } finally {
     cancel();
-    leave();
+    unsubscribe();
   }
 }
 
-async function questionOf(incoming: Incoming, body: Body | undefined): Promise<Uint8Array> {
-  if (body === undefined) return questionOfGet(incoming.route, incoming.query);
-  return questionOfPost(incoming.header('content-type'), await unpack(body, MAX_MESSAGE_BYTES));
+async function parseRequest(
+  incoming: IncomingRequest,
+  body: EncodedBody | undefined,
+): Promise<Uint8Array> {
+  if (body === undefined) return parseGet(incoming.route, incoming.query);
+  return parsePost(incoming.header('content-type'), await decompress(body, MAX_MESSAGE_BYTES));
 }
 
 function stalled(): HttpError {
-  const text = `nothing of the body has arrived for ${STALL_MS} ms`;
+  const text = `the request body has stalled for ${STALL_MS} ms`;
   const headers = { connection: 'close' };
   return new HttpError(408, 'ERR_TIMEOUT', text, { headers, retryable: true });
 }

@@ -18,12 +18,12 @@ export function parseMember(site: string, address: string): Member {
   return member;
 }
 
-/** Throws ERR_INVALID_OPTION unless this is the address of a member, at whichever site. */
+/** Throws ERR_INVALID_OPTION unless this has the form of a member's address. */
 export function checkMemberAddress(address: string): void {
   partsOf(address);
 }
 
-/** Returns undefined if this cannot be a member of a site. */
+/** Returns undefined if the ID does not have the form `site/name`. */
 export function siteOfMember(id: MemberId): string | undefined {
   const site = id.slice(0, Math.max(0, id.lastIndexOf('/')));
   return isSite(site) ? site : undefined;

@@ -1,65 +1,70 @@
-// What the carrier knows of HTTP, whichever server or client has the connection.
+// The carrier's view of HTTP requests and responses, independent of any server or client library.
 
-export type Headers = Readonly<Record<string, string>>;
+export type HttpHeaders = Readonly<Record<string, string>>;
 
-/** A question, as a server has received it. */
-export interface Incoming {
+/** A request that a server has received. */
+export interface IncomingRequest {
   readonly method: string;
-  readonly route: Route;
+  readonly route: SyncRoute;
   readonly query: string;
   header(name: string): string | undefined;
   /** Rejects with ERR_COMMAND_TOO_LARGE, before it has read the whole body. */
-  read(limits: BodyLimits): Promise<Body>;
-  /** Is aborted when nobody waits for the reply any more. */
+  read(limits: BodyLimits): Promise<EncodedBody>;
+  /** Aborted when the client no longer waits for the response. */
   readonly gone: AbortSignal;
-  /** Resolves when the reply has left this process, or never will. */
+  /** Resolves when the response has been sent, or can no longer be sent. */
   readonly ended: Promise<void>;
 }
 
 export interface BodyLimits {
   readonly maxBytes: number;
-  /** Is called with the length of each chunk. It throws to refuse the body. */
+  /** Called with the length of each chunk. It throws to reject the body. */
   readonly onChunk?: (bytes: number) => void;
-  /** Ends the reading with its reason. */
+  /** Aborts the read with its reason. */
   readonly signal?: AbortSignal;
 }
 
-/** What follows the path of the carrier. */
-export type Route = '' | '/pull' | '/push';
+/** The part of the path that follows the carrier's mount path. */
+export type SyncRoute = '' | '/pull' | '/push';
 
-export interface Body {
+export interface EncodedBody {
   readonly bytes: Uint8Array;
-  /** Undefined when the bytes are not packed, or no longer. */
+  /** Undefined if the bytes were not compressed, or are already decompressed. */
   readonly encoding: string | undefined;
 }
 
-export interface Reply {
+export interface OutgoingResponse {
   readonly status: number;
-  readonly headers: Headers;
+  readonly headers: HttpHeaders;
   readonly body: Uint8Array;
 }
 
-/** What every reply says about itself, besides its own headers. */
-export function headersOf({ body, headers }: Reply): Headers {
+/** Returns the response's own headers, plus those that every response has. */
+export function headersOf({ body, headers }: OutgoingResponse): HttpHeaders {
   return {
     'content-length': String(body.length),
     'cache-control': 'no-store',
-    // Browsers would otherwise guess, and could take a text for a page.
+    // Otherwise a browser might sniff the type, and render the body as a page.
     'x-content-type-options': 'nosniff',
     ...headers,
   };
 }
 
-/** Calls another site. */
-export interface Caller {
-  /** Follows no redirect. Rejects with any error when there is no answer. */
-  post(url: URL, headers: Headers, body: Uint8Array, signal: AbortSignal): Promise<Answer>;
+/** Sends HTTP requests to other sites. */
+export interface HttpClient {
+  /** Does not follow redirects. If there is no response, it may reject with any error. */
+  post(
+    url: URL,
+    headers: HttpHeaders,
+    body: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<IncomingResponse>;
   close(): void;
 }
 
-export interface Answer {
+export interface IncomingResponse {
   readonly status: number;
   header(name: string): string | undefined;
-  /** Rejects with ERR_COMMAND_TOO_LARGE, and ends the connection, when the body is longer. */
-  read(maxBytes: number): Promise<Body>;
+  /** If the body is longer, rejects with ERR_COMMAND_TOO_LARGE and closes the connection. */
+  read(maxBytes: number): Promise<EncodedBody>;
 }

@@ -1,4 +1,4 @@
-// Calls other sites with node:http and node:https, over connections that stay open.
+// An HTTP client that uses node:http and node:https, with keep-alive connections.
 import {
   type ClientRequest,
   Agent as HttpAgent,
@@ -7,25 +7,30 @@ import {
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { systemClock } from '../host/index.ts';
-import type { Answer, Caller, Headers } from './messages.ts';
+import type { HttpClient, HttpHeaders, IncomingResponse } from './messages.ts';
 import { readStream } from './read-stream.ts';
 
-/** A later reset has another cause, such as a proxy's idle limit, which the caller must learn. */
+/** A later reset has another cause, such as a proxy's idle timeout, and must be reported. */
 const STALE_MS = 400;
 
-export class NodeCaller implements Caller {
+export class NodeHttpClient implements HttpClient {
   readonly #http = new HttpAgent({ keepAlive: true });
   readonly #https = new HttpsAgent({ keepAlive: true });
 
-  async post(url: URL, headers: Headers, body: Uint8Array, signal: AbortSignal): Promise<Answer> {
+  async post(
+    url: URL,
+    headers: HttpHeaders,
+    body: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<IncomingResponse> {
     for (;;) {
       const request = this.#request(url, headers, signal);
       const startMs = systemClock.now();
       try {
-        return answerOf(await send(request, body));
+        return toIncomingResponse(await send(request, body));
       } catch (error) {
-        // The other side closes idle connections, perhaps just as a question leaves. It has then
-        // not been heard, and questions may be repeated. A new connection ends this loop.
+        // The server may close an idle connection just as a request is sent. It has then not seen
+        // the request, and requests are idempotent. The loop ends once a new connection is used.
         const isStale = request.reusedSocket && systemClock.now() - startMs < STALE_MS;
         if (!isStale || !isReset(error)) throw error;
       }
@@ -37,7 +42,7 @@ export class NodeCaller implements Caller {
     this.#https.destroy();
   }
 
-  #request(url: URL, headers: Headers, signal: AbortSignal): ClientRequest {
+  #request(url: URL, headers: HttpHeaders, signal: AbortSignal): ClientRequest {
     const options = { method: 'POST', headers: { 'accept-encoding': 'br', ...headers }, signal };
     return url.protocol === 'https:'
       ? httpsRequest(url, { ...options, agent: this.#https })
@@ -48,13 +53,13 @@ export class NodeCaller implements Caller {
 function send(request: ClientRequest, body: Uint8Array): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request.once('response', resolve);
-    // It stays: sending may also fail after the answer has begun.
+    // This listener stays: sending can still fail after the response has started.
     request.on('error', reject);
     request.end(body);
   });
 }
 
-function answerOf(response: IncomingMessage): Answer {
+function toIncomingResponse(response: IncomingMessage): IncomingResponse {
   const { headers, statusCode: status = 0 } = response;
   return {
     status,

@@ -1,15 +1,15 @@
-// Looks after the connection of a request in a server of Node.js: it lets a closing server close,
-// stops reading a body that was refused, and gives up on a caller that does not read its answer.
+// Connection handling for a Node.js server: lets the server shut down despite long polls, stops
+// reading a rejected body, and disconnects a client that does not read its response.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cancel } from '../contracts/index.ts';
 import { backgroundClock, whenAborted } from '../host/index.ts';
-import { headersOf, type Reply } from './messages.ts';
+import { headersOf, type OutgoingResponse } from './messages.ts';
 
-/** A server has no event for the beginning of `close`, so a request that waits looks this often. */
-const LOOK_MS = 1000;
-/** The rest of a body up to this length is read and dropped, which keeps the connection usable. */
+/** A server emits no event when `close` is called, so a pending request polls at this interval. */
+const POLL_MS = 1000;
+/** An unread body up to this length is drained, which keeps the connection usable. */
 const SHORT_BYTES = 64 * 1024;
-/** The time for a caller that is still sending to read its refusal, before a reset discards it. */
+/** Lets a client that is still sending read the error response, before a reset discards it. */
 const LINGER_MS = 1000;
 const UNREAD_MS = 60_000;
 
@@ -18,31 +18,34 @@ interface Server {
 }
 
 export class Connections {
-  /** A server that only gets its sockets from another one never listens, and is not closing. */
+  /** A server that is handed its sockets by another one never listens, but is not closing. */
   readonly #listeners = new WeakSet<Server>();
   readonly #closed = new WeakMap<object, AbortSignal>();
 
-  /** Calls `callback` when the server of this request is found to be closing. */
+  /** Calls `callback` once the request's server is closing. */
   whenClosing(request: IncomingMessage, callback: () => void): Cancel {
     const server = serverOf(request);
     if (server?.listening === true) this.#listeners.add(server);
     if (server === undefined || !this.#listeners.has(server)) return () => undefined;
-    const look = () => {
-      if (server.listening === true) cancel = backgroundClock.after(LOOK_MS, look);
+    const poll = () => {
+      if (server.listening === true) cancel = backgroundClock.after(POLL_MS, poll);
       else callback();
     };
-    let cancel = backgroundClock.after(LOOK_MS, look);
+    let cancel = backgroundClock.after(POLL_MS, poll);
     return () => cancel();
   }
 
-  /** Resolves when the response was sent, or its connection is gone. */
+  /** Resolves when the response has been sent, or its connection is closed. */
   ended({ socket }: IncomingMessage, response: ServerResponse): Promise<void> {
     return new Promise((resolve) => {
       if (response.destroyed) return resolve();
-      // A response that waits behind another one has no socket yet, and never hears of its end.
-      const leave = whenAborted(response.socket ? undefined : this.#closedOf(socket), resolve);
+      // A pipelined response that is still queued has no socket, and never emits `close`.
+      const unsubscribe = whenAborted(
+        response.socket ? undefined : this.#closedOf(socket),
+        resolve,
+      );
       response.once('close', () => {
-        leave();
+        unsubscribe();
         resolve();
       });
     });
@@ -60,21 +63,27 @@ export class Connections {
   }
 }
 
-export function send(request: IncomingMessage, response: ServerResponse, reply: Reply): void {
-  // A time limit of the host's framework may have answered already.
+export function send(
+  request: IncomingMessage,
+  response: ServerResponse,
+  outgoing: OutgoingResponse,
+): void {
+  // A timeout in the host's framework may have responded already.
   if (response.destroyed || response.headersSent) return;
-  const { connection, ...headers } = headersOf(reply);
+  const { connection, ...headers } = headersOf(outgoing);
   const isUnread = hasLongRest(request);
   const isLast = connection === 'close' || serverOf(request)?.listening === false;
   const isHttp2 = request.httpVersionMajor === 2;
   const closes = (isLast || isUnread) && !isHttp2;
-  response.writeHead(reply.status, closes ? { ...headers, connection: 'close' } : headers);
+  response.writeHead(outgoing.status, closes ? { ...headers, connection: 'close' } : headers);
   if (isLast && isHttp2) sessionOf(request)?.close();
-  if (reply.body.length > SHORT_BYTES) response.setTimeout?.(UNREAD_MS, () => response.destroy());
-  if (!isUnread) return void response.end(reply.body);
-  // The reply is complete by its length. Ending it would make Node.js read the rest of the body.
+  if (outgoing.body.length > SHORT_BYTES)
+    response.setTimeout?.(UNREAD_MS, () => response.destroy());
+  if (!isUnread) return void response.end(outgoing.body);
+  // `content-length` tells the client that the response is complete. Calling `end` now would make
+  // Node.js read the rest of the request body.
   request.pause();
-  response.write(reply.body);
+  response.write(outgoing.body);
   const cancel = backgroundClock.after(LINGER_MS, () => response.end(() => request.destroy()));
   response.once('close', cancel);
 }

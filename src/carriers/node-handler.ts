@@ -1,21 +1,21 @@
-// Receives questions from node:http, Express and other servers that pass on its requests.
+// The adapter for node:http, Express and other servers that pass on Node.js requests.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { frameError } from '../lib/bytes.ts';
-import { errorReply, HttpError, unavailable } from './http-error.ts';
-import type { Body, BodyLimits, Incoming, Reply } from './messages.ts';
+import { errorResponse, HttpError, unavailable } from './http-error.ts';
+import type { BodyLimits, EncodedBody, IncomingRequest, OutgoingResponse } from './messages.ts';
 import { Connections, send } from './node-connection.ts';
 import { readStream } from './read-stream.ts';
 import { findRoute } from './routes.ts';
 
-/** A request as frameworks leave it. */
-interface Handled extends IncomingMessage {
-  /** The URL before the path of a mount was taken off. */
+/** A request with the fields that frameworks add. */
+interface FrameworkRequest extends IncomingMessage {
+  /** The URL before the mount path was stripped. */
   readonly originalUrl?: string;
-  /** What a body parser has made of the body. */
+  /** The result of a body parser. */
   readonly body?: unknown;
 }
 
-/** Fits `createServer` of Node.js, and as middleware Express. */
+/** A request listener for `createServer` from node:http, which is also Express middleware. */
 export type NodeHandler = (
   request: IncomingMessage,
   response: ServerResponse,
@@ -24,27 +24,27 @@ export type NodeHandler = (
 
 export function createNodeHandler(
   path: string,
-  reply: (incoming: Incoming) => Promise<Reply>,
+  respond: (incoming: IncomingRequest) => Promise<OutgoingResponse>,
 ): NodeHandler {
   const connections = new Connections();
-  return (request: Handled, response, next) => {
+  return (request: FrameworkRequest, response, next) => {
     const target = findRoute(path, request.url ?? '', request.originalUrl);
     if (target === undefined) {
-      if (next === undefined) send(request, response, errorReply(notFound(path)));
+      if (next === undefined) send(request, response, errorResponse(notFound(path)));
       else next();
       return;
     }
     const gone = new AbortController();
     if (response.destroyed) gone.abort();
     const cancel = connections.whenClosing(request, () => {
-      send(request, response, errorReply(unavailable('the server is closing')));
+      send(request, response, errorResponse(unavailable('the server is closing')));
       gone.abort();
     });
     const ended = connections.ended(request, response).then(() => {
       cancel();
       if (!response.writableFinished) gone.abort();
     });
-    const incoming: Incoming = {
+    const incoming: IncomingRequest = {
       ...target,
       method: request.method ?? '',
       header: (name) => request.headers[name]?.toString(),
@@ -52,29 +52,29 @@ export function createNodeHandler(
       gone: gone.signal,
       ended,
     };
-    reply(incoming)
-      .then((ready) => send(request, response, ready))
-      // Something in front of this has changed the response. The process must survive that.
+    respond(incoming)
+      .then((outgoing) => send(request, response, outgoing))
+      // Earlier middleware has changed the response. That must not crash the process.
       .catch(() => void response.destroy());
   };
 }
 
 export function notFound(path: string): HttpError {
-  const text = `nothing is here; accepted: ${path}, ${path}/pull, ${path}/push`;
+  const text = `unknown path; accepted: ${path}, ${path}/pull, ${path}/push`;
   return new HttpError(404, 'ERR_INVALID_OPTION', text);
 }
 
-async function readBody(request: Handled, limits: BodyLimits): Promise<Body> {
+async function readBody(request: FrameworkRequest, limits: BodyLimits): Promise<EncodedBody> {
   const { 'content-encoding': encoding, 'content-length': length } = request.headers;
   if (!request.readableDidRead && !request.readableEnded) {
     return { bytes: await readStream(request, limits, length), encoding };
   }
-  // A body parser, such as express.json(), has read and unpacked the body.
+  // A body parser, such as express.json(), has read and decompressed the body.
   const { body } = request;
   if (body instanceof Uint8Array) return { bytes: body, encoding: undefined };
   const text = typeof body === 'string' ? body : textOf(body);
   if (text !== undefined) return { bytes: Buffer.from(text), encoding: undefined };
-  const reason = 'a body parser has read the question and left nothing in request.body';
+  const reason = 'a body parser has read the request and left nothing in request.body';
   throw new HttpError(500, 'ERR_TRANSPORT', `${reason}: mount HttpCarrier before it`);
 }
 
@@ -82,6 +82,6 @@ function textOf(body: unknown): string | undefined {
   try {
     return JSON.stringify(body);
   } catch (cause) {
-    throw frameError('the question is nested too deeply', cause);
+    throw frameError('the request is nested too deeply', cause);
   }
 }

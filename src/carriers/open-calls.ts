@@ -1,39 +1,41 @@
-// Ends calls that wait: when nobody waits for them any more, when their time is over, or all at
-// once.
+// Aborts pending requests: when their caller cancels, when they time out, or when the carrier
+// closes.
 import type { AskOptions, Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { checkInteger, checkObject, systemClock, withDeadline } from '../host/index.ts';
 import { checkArgument, MAX_TIMER_MS, SIGNAL } from '../lib/check-arguments.ts';
 
-type Call<T> = (signal: AbortSignal) => Promise<T>;
+type AbortableCall<T> = (signal: AbortSignal) => Promise<T>;
 
 export class OpenCalls {
   readonly #closing = new AbortController();
   readonly #closed: () => CoxswainError;
   readonly #clock: Pick<Clock, 'after'>;
 
-  /** `closed` creates the error for calls after `close`, and for those that it ends. */
+  /** `closed` creates the error for requests that `close` aborts, and for later ones. */
   constructor(closed: () => CoxswainError, clock: Pick<Clock, 'after'> = systemClock) {
     this.#closed = closed;
     this.#clock = clock;
   }
 
-  /** Rejects as soon as `signal` ends the call, whether or not `call` listens to its own. */
-  answer<T>(signal: AbortSignal, call: Call<T>): Promise<T> {
+  /** Runs an incoming request. Rejects as soon as `signal` aborts, even if `call` ignores that. */
+  incoming<T>(signal: AbortSignal, call: AbortableCall<T>): Promise<T> {
     const [clock, closing] = [this.#clock, this.#closing.signal];
     const deadline = { aborted, clock, closing, late: this.#closed, ms: undefined, signal };
     return withDeadline(deadline, call);
   }
 
-  /** The same with the options of `SyncCarrier.ask`. `who` names the other side in a timeout. */
-  async ask<T>(who: string, options: AskOptions, call: Call<T>): Promise<T> {
+  /**
+   * Runs an outgoing request in the same way, with a timeout. `who` names the peer in the error.
+   */
+  async outgoing<T>(who: string, options: AskOptions, call: AbortableCall<T>): Promise<T> {
     checkObject('options', options);
     const { signal, timeoutMs: ms } = options;
     checkInteger('timeoutMs', ms, 1, MAX_TIMER_MS);
     if (signal !== undefined) checkArgument('signal', signal, SIGNAL);
     const [clock, closing] = [this.#clock, this.#closing.signal];
     const late = () => {
-      const text = `${who} did not answer within ${ms} ms`;
+      const text = `${who} did not respond within ${ms} ms`;
       return new CoxswainError('ERR_TIMEOUT', text, { retryable: true });
     };
     return await withDeadline({ aborted, clock, closing, late, ms, signal }, call);
@@ -45,6 +47,6 @@ export class OpenCalls {
 }
 
 function aborted(cause: unknown): CoxswainError {
-  const text = 'nobody waits for the answer any more';
+  const text = 'the caller has aborted the request';
   return new CoxswainError('ERR_ABORTED', text, { cause, retryable: true });
 }

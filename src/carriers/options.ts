@@ -1,24 +1,25 @@
-// The options of HttpCarrier and their checks.
+// The options of HttpCarrier and their validation.
 import { checkBoolean, checkKnown, checkObject, checkText, invalidOption } from '../host/index.ts';
 
+/** The options of `HttpCarrier`. */
 export interface HttpCarrierOptions {
   /**
-   * The secret shared with each site, by the site's name: `{ us: S }` at the site `eu`, and
-   * `{ eu: S }` at `us`. A secret is a random string of 16 characters or more. To replace one
-   * without a pause, give a list: calls try them in order, and all are accepted. `setSecrets`
-   * changes them later.
+   * The secret shared with each site, by site name: `{ us: S }` at the site `eu`, and `{ eu: S }`
+   * at `us`. A secret is a random string of at least 16 characters. To rotate one without downtime,
+   * pass a list: outgoing requests try its secrets in order, and incoming requests may use any of
+   * them. `setSecrets` changes them later.
    */
   readonly secrets: Readonly<Record<string, string | readonly string[]>>;
   /**
-   * Calls other sites, for example through a proxy. Default: `node:http` and `node:https` with
-   * connections that stay open, which takes less than half the CPU time.
+   * Sends the requests to other sites, for example through a proxy. Default: `node:http` and
+   * `node:https` with keep-alive connections, which need less than half the CPU time.
    */
   readonly fetch?: typeof fetch;
-  /** Where the server has this carrier. Default `/sync`. */
+  /** The path at which the carrier is mounted. Default `/sync`. */
   readonly path?: string;
   /**
-   * True: also calls `http:` addresses on other machines. Everybody on the way can then read the
-   * secret and the data. Default false.
+   * Allows `http:` addresses on other machines. Anyone on the network path can then read the secret
+   * and the data. Default false.
    */
   readonly insecure?: boolean;
 }
@@ -30,7 +31,7 @@ const PATH = /^(?:\/[^/?#\s]+)+$/;
 /** Throws ERR_INVALID_OPTION. `Secrets` checks the secrets. */
 export function checkCarrierOptions(options: HttpCarrierOptions): void {
   checkObject('options', options);
-  // A secret may stand under a misspelt name, so the error shows no values.
+  // A misspelt option may hold a secret, so the error shows no values.
   const names = Object.fromEntries(Object.keys(options).map((name) => [name, '(not shown)']));
   checkKnown('', names, ['secrets', 'fetch', 'path', 'insecure']);
   const { fetch, insecure, path } = options;

@@ -1,17 +1,17 @@
-// Reads a whole body, up to a limit. It stops reading as soon as the body is refused.
+// Reads a whole body, up to a size limit. Reading stops as soon as the body is rejected.
 import type { Readable } from 'node:stream';
 import { CoxswainError } from '../errors.ts';
 import { whenAborted } from '../host/index.ts';
 import { tooLarge } from './compression.ts';
 import type { BodyLimits } from './messages.ts';
 
-/** Joins chunks as they arrive. A list of them would take a hundred bytes for a chunk of one. */
+/** Copies chunks into one buffer. In a list, a 1-byte chunk would cost about 100 bytes. */
 class BodyBuffer {
   readonly #limits: BodyLimits;
   #bytes: Uint8Array = new Uint8Array(0);
   #length = 0;
 
-  /** Throws ERR_COMMAND_TOO_LARGE if the announced length is over the limit. */
+  /** Throws ERR_COMMAND_TOO_LARGE if the declared length exceeds the limit. */
   constructor(limits: BodyLimits, contentLength: string | undefined) {
     if (Number(contentLength) > limits.maxBytes) throw tooLarge('body', limits.maxBytes);
     this.#limits = limits;
@@ -38,7 +38,7 @@ class BodyBuffer {
 
 /**
  * Rejects with ERR_COMMAND_TOO_LARGE as soon as the body is known to be too long. The stream is
- * paused then, and its owner has to end it.
+ * then paused, and the caller must close it.
  */
 export function readStream(
   stream: Readable,
@@ -50,31 +50,31 @@ export function readStream(
     let body: BodyBuffer | undefined = new BodyBuffer(limits, contentLength);
     const refuse = (error: unknown) => {
       body = undefined;
-      stream.off('data', take).pause();
+      stream.off('data', onData).pause();
       reject(error);
     };
-    const take = (chunk: Uint8Array) => {
+    const onData = (chunk: Uint8Array) => {
       try {
         body?.add(chunk);
       } catch (error) {
         refuse(error);
       }
     };
-    stream.on('data', take);
-    const leave = whenAborted(limits.signal, () => refuse(limits.signal?.reason));
+    stream.on('data', onData);
+    const unsubscribe = whenAborted(limits.signal, () => refuse(limits.signal?.reason));
     stream.once('end', () => {
-      leave();
+      unsubscribe();
       if (body !== undefined) resolve(body.bytes);
     });
     stream.once('close', () => {
-      leave();
+      unsubscribe();
       if (stream.readableEnded) return;
       reject(new CoxswainError('ERR_TRANSPORT', 'the connection was closed', { retryable: true }));
     });
   });
 }
 
-/** The same for the body of a `Request` or `Response`, which is cancelled when it is refused. */
+/** Like `readStream`, for the body of a `Request` or `Response`. Cancels a rejected body. */
 export async function readWebStream(
   stream: ReadableStream<Uint8Array> | null,
   limits: BodyLimits,
@@ -84,7 +84,7 @@ export async function readWebStream(
   if (stream === null) return body.bytes;
   const reader = stream.getReader();
   const cancel = () => void reader.cancel().catch(() => undefined);
-  const leave = whenAborted(limits.signal, cancel);
+  const unsubscribe = whenAborted(limits.signal, cancel);
   try {
     for (let next = await reader.read(); !next.done; next = await reader.read()) {
       body.add(next.value);
@@ -95,6 +95,6 @@ export async function readWebStream(
     cancel();
     throw error;
   } finally {
-    leave();
+    unsubscribe();
   }
 }

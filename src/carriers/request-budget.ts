@@ -1,15 +1,16 @@
-// Limits the bytes that requests in progress hold: their bodies, finished or not, and answers that
-// nobody has read yet. The limit is for each name, so that one reader cannot keep the peers out.
+// Limits the memory of requests in progress: their bodies, complete or not, and responses that the
+// client has not read yet. Each client name has its own quota, so one reader cannot starve the
+// peers.
 import { CoxswainError } from '../errors.ts';
 import { systemClock } from '../host/index.ts';
 
 const MIB = 1024 * 1024;
-/** Enough for the longest message, packed and unpacked, and for others beside it. */
+/** Enough for the longest message, both compressed and decompressed, plus some others. */
 const MAX_BYTES_OF_NAME = 32 * MIB;
 const MAX_BYTES = 128 * MIB;
-/** Each name may hold this much, whatever the others hold. */
+/** Each name may use this much, regardless of what the others use. */
 const RESERVED_BYTES = 2 * MIB;
-/** What a request costs without a body. So at most 2,048 of one name are in progress. */
+/** The fixed cost of a request. It limits each name to 2,048 requests in progress. */
 const REQUEST_BYTES = 16 * 1024;
 
 interface Account {
@@ -17,18 +18,18 @@ interface Account {
   turn: Promise<void>;
 }
 
-/** What one request holds. */
-export interface Share {
-  /** Throws a retryable ERR_QUEUE_FULL if these bytes are over a limit. */
+/** The memory that one request has reserved. */
+export interface Reservation {
+  /** Throws a retryable ERR_QUEUE_FULL if these bytes exceed a limit. */
   add(bytes: number): void;
-  /** Counts bytes that exist already, such as an answer. Later requests are refused for them. */
+  /** Counts bytes that already exist, such as a response. Only later requests are rejected. */
   hold(bytes: number): void;
   /**
-   * Runs work that expands a request, for one request of a name in each turn of the event loop. So
-   * each is counted before the next one expands.
+   * Runs work that decompresses a request, for one request per name and event loop turn. So each
+   * request is counted before the next one is decompressed.
    */
   inTurn<T>(work: () => Promise<T>): Promise<T>;
-  /** Frees everything. Later calls count nothing. */
+  /** Frees the reservation. Later calls count nothing. */
   release(): void;
 }
 
@@ -37,7 +38,7 @@ export class RequestBudget {
   #bytes = 0;
 
   /** Throws a retryable ERR_QUEUE_FULL if there is no room for another request of this name. */
-  open(name: string): Share {
+  open(name: string): Reservation {
     const account = this.#accounts.get(name) ?? { bytes: 0, turn: Promise.resolve() };
     let own = 0;
     let isReleased = false;
@@ -74,6 +75,6 @@ function nextTurn(): Promise<void> {
 }
 
 function full(name: string): CoxswainError {
-  const text = `too many requests from '${name}', or too long ones, are in progress here`;
+  const text = `too many requests from '${name}' are in progress, or they are too large`;
   return new CoxswainError('ERR_QUEUE_FULL', text, { retryable: true, retryAfterMs: 1000 });
 }

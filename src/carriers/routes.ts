@@ -1,22 +1,22 @@
-// Finds out which of the carrier's routes a URL means, wherever the server has mounted it.
-import type { Route } from './messages.ts';
+// Matches a URL against the carrier's routes, wherever the carrier is mounted.
+import type { SyncRoute } from './messages.ts';
 
-const ROUTES: readonly string[] = ['', '/pull', '/push'] satisfies readonly Route[];
+const ROUTES: readonly string[] = ['', '/pull', '/push'] satisfies readonly SyncRoute[];
 
-export interface Target {
-  readonly route: Route;
+export interface RouteMatch {
+  readonly route: SyncRoute;
   readonly query: string;
 }
 
 /**
- * Frameworks such as Express take the path of a mount off `url`, and keep the whole in `original`.
- * Returns undefined when the URL belongs to somebody else.
+ * Frameworks such as Express strip the mount path from `url`, and keep the full URL in `original`.
+ * Returns undefined if the URL is not one of the carrier's.
  */
 export function findRoute(
   path: string,
   url: string,
   original: string | undefined,
-): Target | undefined {
+): RouteMatch | undefined {
   const [inside, query] = split(url);
   // `path` begins with a slash, so this compares whole segments.
   const isStripped = mountOf(split(original ?? url)[0], inside).endsWith(path);
@@ -26,7 +26,7 @@ export function findRoute(
   return isRoute(route) ? { route, query } : undefined;
 }
 
-/** What was taken off: `/api/sync` for `/api/sync/pull` and `/pull`, or for `/api/sync` and `/`. */
+/** The stripped prefix: `/api/sync` for `/api/sync/pull` and `/pull`, or `/api/sync` and `/`. */
 function mountOf(original: string, inside: string): string {
   if (original.endsWith(inside)) return original.slice(0, original.length - inside.length);
   return inside === '/' ? original : '';
@@ -37,6 +37,6 @@ function split(url: string): readonly [path: string, query: string] {
   return at < 0 ? [url, ''] : [url.slice(0, at), url.slice(at + 1)];
 }
 
-function isRoute(text: string): text is Route {
+function isRoute(text: string): text is SyncRoute {
   return ROUTES.includes(text);
 }

@@ -1,4 +1,4 @@
-// Tells which site asks, by a secret that it shares with this one.
+// Authenticates sites by shared secrets, which are sent as bearer tokens.
 import { createHash } from 'node:crypto';
 import { CoxswainError } from '../errors.ts';
 import { checkSecrets, invalidOption } from '../host/index.ts';
@@ -6,22 +6,22 @@ import { isObject } from '../lib/check-arguments.ts';
 import { HttpError } from './http-error.ts';
 import { checkSite } from './site-name.ts';
 
-/** Names the site that asks or answers, percent-encoded. */
+/** Holds the percent-encoded name of the site that sends the request or response. */
 export const SITE_HEADER = 'coxswain-site';
 
-/** A secret that any header can hold. */
+/** Matches a secret that is valid in any header. */
 const PLAIN = /^[\x21-\x7e]{1,1024}$/;
 const BEARER = /^bearer +(?=\S)/i;
 
 type SecretsBySite = Readonly<Record<string, string | readonly string[]>>;
 
 export class Secrets {
-  /** For each site, the one that was last accepted there comes first. */
+  /** The tokens for each site. The one that the site last accepted comes first. */
   #tokens = new Map<string, readonly string[]>();
-  /** Sites by the hash of a token, so the time of a lookup says nothing about a secret. */
+  /** Sites by token hash, so that the timing of a lookup reveals nothing about a secret. */
   #sites = new Map<string, Set<string>>();
 
-  /** Replaces all secrets, or none. Throws ERR_INVALID_OPTION, which shows no secret. */
+  /** Replaces all secrets atomically. Throws ERR_INVALID_OPTION, without revealing a secret. */
   set(secrets: SecretsBySite): void {
     if (!isObject(secrets) || Array.isArray(secrets) || secrets instanceof Map) {
       throw invalidOption('secrets', '(not shown)', 'an object with the secrets of each site');
@@ -32,7 +32,7 @@ export class Secrets {
       checkSite('the name of a site in secrets', site);
       const list = checkSecrets(`secrets.${site}`, given);
       tokens.set(site, [...new Set(list.map(tokenOf))]);
-      // A person with curl sends a secret as it is, also one with spaces.
+      // A curl user sends the secret verbatim, even one with spaces.
       for (const text of list.flatMap((secret) => [secret, tokenOf(secret)])) {
         const digest = digestOf(text, 'utf8');
         sites.set(digest, (sites.get(digest) ?? new Set<string>()).add(site));
@@ -41,14 +41,14 @@ export class Secrets {
     [this.#tokens, this.#sites] = [tokens, sites];
   }
 
-  /** What to send to a site, in the order to try. Throws ERR_INVALID_OPTION if it has no secret. */
+  /** Returns a site's tokens in the order to try. Throws ERR_INVALID_OPTION if it has none. */
   tokensOf(site: string): readonly string[] {
     const tokens = this.#tokens.get(site);
     if (tokens !== undefined) return tokens;
     throw invalidOption('site', site, 'a site that has a secret, from `secrets` or `setSecrets`');
   }
 
-  /** The site has accepted this token. */
+  /** Moves a token that the site has accepted to the front. */
   prefer(site: string, token: string): void {
     const tokens = this.#tokens.get(site) ?? [];
     if (tokens.indexOf(token) <= 0) return;
@@ -56,16 +56,16 @@ export class Secrets {
   }
 
   /**
-   * Returns the site that asks `self`. `named` is how it calls itself, because several sites may
-   * share a secret. Throws an error of status 401 or 403.
+   * Returns the site that sent a request to `self`. `named` is the name that it claims, which is
+   * needed because several sites may share a secret. Throws an error with status 401 or 403.
    */
   siteOf(authorization: string | undefined, named: string | undefined, self: string): string {
     const scheme = BEARER.exec(authorization ?? '')?.[0];
     const given = scheme && authorization?.slice(scheme.length).replace(/(?<! ) +$/, '');
-    // Servers pass each byte of a header on as one character.
+    // Servers decode headers as Latin-1: one character per byte.
     const known = given === undefined ? undefined : this.#sites.get(digestOf(given, 'latin1'));
     if (known === undefined) {
-      const reason = given === undefined ? 'the question has no secret' : 'the secret is unknown';
+      const reason = given === undefined ? 'the request has no secret' : 'the secret is unknown';
       const text = `${reason}; accepted: 'authorization: Bearer SECRET', with the secret of a site`;
       throw new HttpError(401, 'ERR_PEER_REFUSED', text, {
         headers: { 'www-authenticate': 'Bearer' },
@@ -78,13 +78,13 @@ export class Secrets {
     if (site !== undefined) return site;
     const text =
       named === undefined
-        ? `name your site in the header ${SITE_HEADER}: this secret is not that of one other site`
-        : `this secret is not the one of the site that the header ${SITE_HEADER} names`;
+        ? `name your site in the header ${SITE_HEADER}: this secret identifies no single peer`
+        : `this secret does not belong to the site named in the header ${SITE_HEADER}`;
     throw new CoxswainError('ERR_PEER_REFUSED', text);
   }
 }
 
-/** A secret that a header may not hold unchanged travels as a hash. */
+/** A secret that might not survive in a header is sent as its hash. */
 function tokenOf(secret: string): string {
   return PLAIN.test(secret) ? secret : digestOf(`coxswain http 1 ${secret}`, 'utf8');
 }

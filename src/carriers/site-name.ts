@@ -1,4 +1,4 @@
-// The names of sites, without an epoch, as carriers accept them.
+// Validates site names, which carriers use without an epoch.
 import { invalidOption } from '../host/index.ts';
 import { isSiteId } from '../versions/index.ts';
 

@@ -1,5 +1,5 @@
-// Carries questions and answers between clusters that reach each other's members, over connections
-// that stay open.
+// Carries requests and responses over persistent connections, between clusters whose members can
+// reach each other directly.
 import type {
   AskOptions,
   Clock,
@@ -11,30 +11,31 @@ import type {
 import { CoxswainError } from '../errors.ts';
 import { checkFunctions, checkKnown, checkObject, systemClock } from '../host/index.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
-import { FrameAsking } from './frame-client.ts';
+import { FrameClient } from './frame-client.ts';
 import { FrameSender } from './frame-sender.ts';
-import { FrameAnswering } from './frame-server.ts';
-import { decodeFrame, type Part, type Signal } from './frames.ts';
+import { FrameServer } from './frame-server.ts';
+import { type ControlFrame, decodeFrame, type Fragment } from './frames.ts';
 import { checkMemberAddress, parseMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
 
+/** The options of `TransportCarrier`. */
 export interface TransportCarrierOptions {
   /**
-   * The name of this member, and where other sites reach its transport: `a@10.1.0.1:7100`. They
-   * have the same text in the `addresses` of this site.
+   * The name of this member, and the address at which other sites reach its transport:
+   * `a@10.1.0.1:7100`. Other sites list the same string in their `addresses` for this site.
    */
   readonly address: string;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Clock;
 }
 
-/** Members only connect with their own cluster. This is the one of all carriers. */
+/** A transport only connects members of the same cluster, so all carriers share this ID. */
 const CLUSTER_ID = 'c0c5'.repeat(4);
 
 /**
- * Connects sites over a `Transport`, such as a `TcpTransport`. It belongs to the carrier: a node
- * needs another one. To the transport, the member `a` of the site `eu` is called `eu/a`, and
- * whatever the transport accepts as proof of that name proves the site.
+ * Connects sites over a `Transport`, such as a `TcpTransport`. The carrier owns the transport, so a
+ * node needs a separate one. The transport knows the member `a` of the site `eu` as `eu/a`, and by
+ * authenticating that name it authenticates the site.
  *
  * ```ts
  * const tls = { cert, key, ca }; // the certificate has the DNS name `eu/a`
@@ -48,9 +49,9 @@ export class TransportCarrier implements SyncCarrier {
   readonly #address: string;
   readonly #clock: Clock;
   readonly #sender: FrameSender;
-  readonly #asking: FrameAsking;
+  readonly #client: FrameClient;
   readonly #calls: OpenCalls;
-  #answering: FrameAnswering | undefined;
+  #server: FrameServer | undefined;
   #isOpen = false;
 
   /** Throws ERR_INVALID_OPTION. */
@@ -65,31 +66,31 @@ export class TransportCarrier implements SyncCarrier {
     this.#address = address;
     this.#clock = clock;
     this.#sender = new FrameSender(transport, clock);
-    this.#asking = new FrameAsking(this.#sender, clock);
+    this.#client = new FrameClient(this.#sender, clock);
     this.#calls = new OpenCalls(closed, clock);
   }
 
   /**
-   * Opens the transport. Rejects with its error, for example when the port is taken. It can then be
-   * called again.
+   * Opens the transport. If that fails, for example because the port is in use, it rejects with the
+   * transport's error and can be called again.
    */
-  async open(site: string, answer: SyncAnswer): Promise<void> {
+  async open(site: string, handler: SyncAnswer): Promise<void> {
     const { address, id } = parseMember(site, this.#address);
-    if (this.#answering !== undefined) {
+    if (this.#server !== undefined) {
       const text = 'this TransportCarrier was opened before: create a new one for each engine';
       throw new CoxswainError('ERR_TRANSPORT', text);
     }
-    const answering = new FrameAnswering(site, answer, this.#sender, this.#clock);
-    this.#answering = answering;
+    const server = new FrameServer(site, handler, this.#sender, this.#clock);
+    this.#server = server;
     const self = { clusterId: CLUSTER_ID, id, address, incarnation: '0'.repeat(14) };
     const receive = (from: MemberId, frame: Uint8Array) => {
       const content = decode(frame);
-      if (content !== undefined) this.#take(answering, from, content);
+      if (content !== undefined) this.#dispatch(server, from, content);
     };
     try {
       await this.#transport.open({ ...self, protocolVersion: 1 }, receive);
     } catch (error) {
-      this.#answering = undefined;
+      this.#server = undefined;
       throw error;
     }
     this.#isOpen = true;
@@ -102,41 +103,41 @@ export class TransportCarrier implements SyncCarrier {
   }
 
   /**
-   * `address` names a member of the site, and where it is: `a@10.2.0.1:7100`. Rejects with
-   * ERR_TRANSPORT when the transport cannot connect with that member, or when one of the two
-   * refuses the other one. The message says why.
+   * Sends a request to the member that `address` names: `a@10.2.0.1:7100`. Rejects with
+   * ERR_TRANSPORT if the transport cannot connect to that member, or if either side refuses the
+   * other. The message says why.
    */
   async ask(
     site: string,
     address: string,
-    question: Uint8Array,
+    request: Uint8Array,
     options: AskOptions,
   ): Promise<Uint8Array> {
     if (!this.#isOpen) throw new CoxswainError('ERR_CLOSED', 'this TransportCarrier is not open');
     const member = parseMember(site, address);
     const call = (until: AbortSignal) =>
-      this.#asking.ask(member, question, options.timeoutMs, until);
-    return this.#calls.ask(member.id, options, call);
+      this.#client.request(member, request, options.timeoutMs, until);
+    return this.#calls.outgoing(member.id, options, call);
   }
 
-  /** Ends all questions in both directions, and closes the transport. */
+  /** Aborts all pending requests in both directions, and closes the transport. */
   async close(): Promise<void> {
     this.#calls.close();
-    await this.#answering?.close();
+    await this.#server?.close();
     this.#sender.close();
     await this.#transport.close();
   }
 
-  #take(answering: FrameAnswering, from: MemberId, content: Part | Signal): void {
-    if (content.kind === 'lost') this.#asking.lose(from, content.number);
-    else if (content.kind === 'leave' || content.kind === 'probe') answering.hear(from, content);
-    else if (content.kind === 'question') answering.take(from, content as Part);
-    else this.#asking.take(from, content as Part);
+  #dispatch(server: FrameServer, from: MemberId, content: Fragment | ControlFrame): void {
+    if (content.kind === 'lost') this.#client.onLost(from, content.number);
+    else if (content.kind === 'cancel' || content.kind === 'probe') server.onControl(from, content);
+    else if (content.kind === 'request') server.onFragment(from, content as Fragment);
+    else this.#client.onFragment(from, content as Fragment);
   }
 }
 
-/** A frame that cannot be read is a lost one: a later release may have more kinds of them. */
-function decode(frame: Uint8Array): Part | Signal | undefined {
+/** An unreadable frame is treated as lost: a later release may add kinds of frames. */
+function decode(frame: Uint8Array): Fragment | ControlFrame | undefined {
   try {
     return decodeFrame(frame);
   } catch {

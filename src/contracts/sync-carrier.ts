@@ -1,49 +1,46 @@
-// Carries questions from one site to another, and the answers back: by HTTP, or by whatever
-// connects the two sites.
+// The request/response transport between sites. It can be HTTP, or anything else that connects
+// them.
 
 /**
- * Answers a question. It may take as long as the question allows. Rejects with a `CoxswainError`.
+ * The request handler that a site passes to its carrier. It may take as long as the request allows
+ * (long polling). Rejects with a `CoxswainError`.
  */
 export type SyncAnswer = (
-  /** The name of the site that asks, without its epoch. The carrier vouches for it. */
+  /** The name of the requesting site, without its epoch. The carrier has authenticated it. */
   from: string,
-  question: Uint8Array,
-  /** Is aborted when nobody waits for the answer any more. */
+  request: Uint8Array,
+  /** Aborted when the client no longer waits for the response. */
   signal: AbortSignal,
 ) => Promise<Uint8Array>;
 
+/** The timeout and the abort signal of one request. */
 export interface AskOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * Questions and answers are bytes. A question that begins with `{` is JSON in UTF-8, and so is its
- * answer.
+ * Carries requests and responses between sites, as bytes. A request that starts with `{` is UTF-8
+ * JSON, and so is its response.
  */
 export interface SyncCarrier {
   readonly supports: {
-    /** The longest question or answer, in bytes. */
+    /** The maximum size of a request or response, in bytes. */
     readonly maxMessageBytes: number;
   };
-  /** Is called once, before `ask`. `site` is the name of this site, without its epoch. */
-  open(site: string, answer: SyncAnswer): Promise<void>;
+  /** Called once, before `ask`. `site` is the name of this site, without its epoch. */
+  open(site: string, handler: SyncAnswer): Promise<void>;
   /**
-   * Throws ERR_INVALID_OPTION for an address that `ask` could never call. It is called when a peer
-   * is added, which may be before `open`.
+   * Throws ERR_INVALID_OPTION for an address that `ask` could never use. Called when a peer is
+   * added, which may be before `open`.
    */
   checkAddress?(site: string, address: string): void;
   /**
-   * Asks a member of another site. Rejects with the error that the other side answered with. Other
-   * errors of the way there are ERR_TRANSPORT, and retryable. An error may say in `retryAfterMs`
-   * how long to wait.
+   * Sends a request to a member of another site, and resolves with the response. If that site
+   * responds with an error, rejects with that error. Network failures are a retryable
+   * ERR_TRANSPORT. An error may set `retryAfterMs` to say when to retry.
    */
-  ask(
-    site: string,
-    address: string,
-    question: Uint8Array,
-    options: AskOptions,
-  ): Promise<Uint8Array>;
-  /** Ends all questions. Later ones are refused with ERR_CLOSED. */
+  ask(site: string, address: string, request: Uint8Array, options: AskOptions): Promise<Uint8Array>;
+  /** Aborts all pending requests. Later requests are rejected with ERR_CLOSED. */
   close(): Promise<void>;
 }

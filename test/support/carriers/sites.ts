@@ -12,9 +12,9 @@ import { onTestFinished } from 'vitest';
 
 export const SECRET = 'a-secret-that-eu-and-us-share';
 
-/** Answers with who has asked what. */
-const echo: SyncAnswer = async (from, question) =>
-  Buffer.from(JSON.stringify({ from, question: Buffer.from(question).toString() }));
+/** Echoes the sender and the request. */
+const echo: SyncAnswer = async (from, message) =>
+  Buffer.from(JSON.stringify({ from, message: Buffer.from(message).toString() }));
 
 /** Returns the server's address. */
 export async function listen(server: Server): Promise<string> {
@@ -64,13 +64,13 @@ export async function curl(
   });
 }
 
-/** What `eu` asks `us` at this address. */
+/** Sends a request from `eu` to `us` at this address. */
 export function askUs(
   eu: SyncCarrier,
   address: string,
-  question: string | Uint8Array = 'question',
+  message: string | Uint8Array = 'question',
   { signal = new AbortController().signal, timeoutMs = 50_000 } = {},
 ): Promise<string> {
-  const asked = eu.ask('us', address, Buffer.from(question), { signal, timeoutMs });
+  const asked = eu.ask('us', address, Buffer.from(message), { signal, timeoutMs });
   return asked.then((answer) => Buffer.from(answer).toString());
 }

@@ -60,8 +60,8 @@ export const WAYS: Readonly<Record<string, () => Way>> = {
   },
 };
 
-const echo: SyncAnswer = async (from, question) =>
-  Buffer.from(JSON.stringify({ from, question: Buffer.from(question).toString() }));
+const echo: SyncAnswer = async (from, message) =>
+  Buffer.from(JSON.stringify({ from, message: Buffer.from(message).toString() }));
 
 export async function openSite(
   way: Way,

@@ -67,7 +67,7 @@ test('with `insecure`, plain HTTP goes to other machines, but no other protocol 
   expect(called).toEqual(['http://us.example.org/sync']);
 });
 
-test('a site without a secret is not asked', async () => {
+test('no request is sent to a site without a secret', async () => {
   const { called, eu } = await recording({ secrets: { asia: SECRET } });
   await expect(askUs(eu, 'https://us.example.org')).rejects.toThrow("site is 'us'; accepted: a");
   expect(called).toEqual([]);

@@ -9,10 +9,10 @@ import { openSite, WAYS } from '../../support/carriers/ways.ts';
 const MIB = 1024 * 1024;
 
 describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
-  test('carries questions and answers of up to 8 MiB, byte by byte', async () => {
+  test('carries requests and responses of up to 8 MiB, byte by byte', async () => {
     const way = begin();
     const { carrier } = await openSite(way, 'eu');
-    const { address } = await openSite(way, 'us', async (_from, question) => question);
+    const { address } = await openSite(way, 'us', async (_from, message) => message);
     for (const bytes of [1, 1024, 1025, 8171, 8172, 300_000, 8 * MIB]) {
       for (const content of [randomBytes(bytes), Buffer.alloc(bytes, 'abc')]) {
         const { signal } = new AbortController();
@@ -22,13 +22,13 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     }
   });
 
-  test('gives each of many questions at once its own answer', async () => {
+  test('gives each of many requests at once its own response', async () => {
     const way = begin();
     const [eu, us] = [await openSite(way, 'eu'), await openSite(way, 'us')];
-    const questions = Array.from({ length: 50 }, (_, at) => `${at} `.repeat(at * 100 + 1));
-    const answers = questions.map((question) => askUs(eu.carrier, us.address, question));
+    const messages = Array.from({ length: 50 }, (_, at) => `${at} `.repeat(at * 100 + 1));
+    const answers = messages.map((message) => askUs(eu.carrier, us.address, message));
     for (const [at, answer] of (await Promise.all(answers)).entries()) {
-      expect(JSON.parse(answer)).toEqual({ from: 'eu', question: questions[at] });
+      expect(JSON.parse(answer)).toEqual({ from: 'eu', message: messages[at] });
     }
   });
 
@@ -70,7 +70,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     });
   });
 
-  test('does not tell other sites what broke inside of one', async () => {
+  test('does not reveal internal errors to other sites', async () => {
     for (const failure of [
       new TypeError('in /home/me'),
       new CoxswainError('ERR_STORE_FAILED', 'in /home/me'),
@@ -79,12 +79,12 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
       const { carrier } = await openSite(way, 'eu');
       const { address } = await openSite(way, 'us', () => Promise.reject(failure));
       const error = await askUs(carrier, address).catch((reason) => reason);
-      expect(error.message).toMatch(/^the site failed to answer/);
+      expect(error.message).toMatch(/^the site failed to handle the request/);
       expect(inspect(error)).not.toContain('/home/me');
     }
   });
 
-  test('refuses a question over the limit before it is sent, and an answer over it', async () => {
+  test('refuses a request over the limit before it is sent, and a response over it', async () => {
     const way = begin();
     const { carrier } = await openSite(way, 'eu');
     let asked = 0;
@@ -99,7 +99,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     expect(asked).toBe(1);
   });
 
-  test('ends a question with its time limit, and the other site hears of that', async () => {
+  test('ends a request at its timeout, and notifies the other site', async () => {
     const way = begin();
     const { carrier } = await openSite(way, 'eu');
     const signals: AbortSignal[] = [];
@@ -113,7 +113,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     await expect(askUs(carrier, address, 'x', { timeoutMs: 2 ** 31 })).rejects.toThrow('timeoutMs');
   });
 
-  test('ends a question when its caller leaves, and the other site hears of that', async () => {
+  test('ends a request when its caller aborts, and notifies the other site', async () => {
     const way = begin();
     const { carrier } = await openSite(way, 'eu');
     const caller = new AbortController();
@@ -131,7 +131,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     expect(signals).toHaveLength(1);
   });
 
-  test('says at once that nobody is at an address, and asks there again later', async () => {
+  test('fails at once for an address where nothing listens, and reaches it later', async () => {
     const way = begin();
     const { carrier } = await openSite(way, 'eu');
     const address = await way.nowhere();
@@ -141,7 +141,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     }
   });
 
-  test('ends the questions that wait in both directions when it is closed', async () => {
+  test('ends pending requests in both directions when it is closed', async () => {
     const way = begin();
     const signals: AbortSignal[] = [];
     const wait = (_from: string, _question: Uint8Array, signal: AbortSignal) => {
@@ -168,7 +168,7 @@ describe.each(Object.entries(WAYS))('%s', (_name, begin) => {
     await us.carrier.close();
   });
 
-  test('is opened once, with the name of a site, and asks nothing before', async () => {
+  test('is opened once, with the name of a site, and sends nothing before that', async () => {
     const way = begin();
     const { address } = await openSite(way, 'us');
     const { carrier } = await way.make('eu');

@@ -9,7 +9,7 @@ import { Authority } from '../../support/tcp/authority.ts';
 
 const programs = await bundle(['test/unit/carriers/closing-process.ts']);
 
-test('closing ends the questions that wait, in both directions', async () => {
+test('closing ends pending requests, in both directions', async () => {
   const eu = await openCarrier('eu');
   let hears: () => void = () => undefined;
   const heard = new Promise<void>((resolve) => {
@@ -40,7 +40,7 @@ test('closing ends the questions that wait, in both directions', async () => {
   await eu.close();
 });
 
-test('connections that stay open between questions do not keep the process alive', async () => {
+test('connections that stay open between requests do not keep the process alive', async () => {
   const authority = new Authority();
   const { cert, key } = authority.issue(['localhost']);
   const [certFile, keyFile] = [join(authority.folder, 'us.pem'), join(authority.folder, 'us.key')];

@@ -1,5 +1,4 @@
-// What HttpCarrier answers to requests of all kinds, as people, proxies and other languages send
-// them.
+// The responses of HttpCarrier to all kinds of requests from people, proxies and other languages.
 import { EventEmitter, once } from 'node:events';
 import { connect } from 'node:net';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
@@ -26,11 +25,11 @@ test.each([
     '{"type":"list","namespace":"a/b","behind":"x&y ü","limit":5}',
   ],
   ['/sync/pull?wait=25&limit=10&after=7', '{"type":"pull","after":7,"limit":10,"wait":25}'],
-])('GET %s asks %s', async (path, question) => {
+])('GET %s is parsed as %s', async (path, message) => {
   const { body, headers, status } = await curl(`${await serveUs()}${path}`);
   expect({ status, body: JSON.parse(body) }).toEqual({
     status: 200,
-    body: { from: 'eu', question },
+    body: { from: 'eu', message },
   });
   expect(headers).toMatchObject({
     'content-type': 'application/json',
@@ -63,7 +62,7 @@ test.each([
 });
 
 test('bytes and JSON reach the site as they were sent, at each path', async () => {
-  const us = await serveUs(async (_from, question) => question);
+  const us = await serveUs(async (_from, message) => message);
   for (const path of ['/sync', '/sync/pull', '/sync/push']) {
     expect((await curl(us + path, post('\u0001bytes'))).body).toBe('\u0001bytes');
     const spaced = '{ "type": "push" }';
@@ -80,7 +79,7 @@ test.each([
   ['without a body', post(''), 400],
   ['that is a list', post('[1]', json), 400],
   ['by PUT', { method: 'PUT' }, 405],
-])('a question %s is refused', async (_title, sent, status) => {
+])('a request %s is refused', async (_title, sent, status) => {
   const received = await curl(`${await serveUs()}/sync`, sent);
   expect(received.status).toBe(status);
   expect(JSON.parse(received.body).error.message).toMatch(/accept|empty|damaged|not a JSON/);
@@ -93,7 +92,7 @@ test.each([
   ['another scheme', { authorization: `Basic ${SECRET}` }, 401],
   ['the name of another site', { 'coxswain-site': 'asia' }, 403],
   ['the name of this site', { 'coxswain-site': 'us' }, 403],
-])('a question with %s is not answered', async (_title, headers, status) => {
+])('a request with %s is rejected', async (_title, headers, status) => {
   let asked = 0;
   const us = await serveUs(async () => Buffer.from(`${asked++}`), {
     secrets: { eu: SECRET, asia: 'the-secret-of-asia' },
@@ -105,14 +104,14 @@ test.each([
   expect(asked).toBe(0);
 });
 
-test('sites that share a secret have to say which one asks', async () => {
+test('sites that share a secret must name themselves', async () => {
   const us = await serveUs(undefined, { secrets: { eu: SECRET, asia: SECRET } });
   expect((await curl(`${us}/sync`)).status).toBe(403);
   const { body } = await curl(`${us}/sync`, { headers: { 'coxswain-site': 'asia' } });
   expect(JSON.parse(body).from).toBe('asia');
 });
 
-test('a small question that unpacks to more than the limit is refused', async () => {
+test('a small request that decompresses to more than the limit is refused', async () => {
   const bomb = brotliCompressSync(Buffer.alloc(64 * MIB));
   const sent = post(bomb, { 'content-encoding': 'br' });
   expect((await curl(`${await serveUs()}/sync`, sent)).status).toBe(413);
@@ -137,7 +136,7 @@ test.each(['content-length: 99999999999', 'transfer-encoding: chunked'])(
   },
 );
 
-test('long answers are packed for those who accept Brotli, and for nobody else', async () => {
+test('long responses are compressed only for clients that accept Brotli', async () => {
   const long = `{${' '.repeat(5000)}}`;
   const us = await serveUs(async () => Buffer.from(long));
   for (const accepted of ['br', 'gzip, BR;q=0.5', 'gzip,br']) {
@@ -158,7 +157,7 @@ test('long answers are packed for those who accept Brotli, and for nobody else',
   }
 });
 
-test('the site hears when nobody waits for its answer any more', async () => {
+test('the handler is aborted when the client disconnects', async () => {
   const [caller, heard] = [new AbortController(), new EventEmitter()];
   const us = await serveUs((_from, _question, signal) => {
     signal.addEventListener('abort', () => heard.emit('left'));
@@ -171,7 +170,7 @@ test('the site hears when nobody waits for its answer any more', async () => {
   await left;
 });
 
-test('a question is not asked when its sender leaves before it is complete', async () => {
+test('an incomplete request is dropped when its client disconnects', async () => {
   let asked = 0;
   const carrier = await openCarrier('us', async () => Buffer.from(`${asked++}`));
   const left = new EventEmitter();
@@ -188,7 +187,7 @@ test('a question is not asked when its sender leaves before it is complete', asy
   expect(asked).toBe(0);
 });
 
-test('a site that has not started yet says so, and asks for patience', async () => {
+test('a site that has not started yet responds with a retryable error', async () => {
   const us = await serve(new HttpCarrier({ secrets: { eu: SECRET } }).handler);
   const { body, status } = await curl(`${us}/sync`);
   expect(status).toBe(503);

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { HttpCarrier } from 'coxswain/carriers';
 import { afterEach, expect, test, vi } from 'vitest';
-import { PartCollector } from '../../../src/carriers/frames.ts';
+import { Reassembler } from '../../../src/carriers/frames.ts';
 import { RequestBudget } from '../../../src/carriers/request-budget.ts';
 import { askUs, curl, listen, openCarrier, SECRET, serve } from '../../support/carriers/sites.ts';
 
@@ -52,7 +52,7 @@ test('unfinished bodies of one name are limited, keep no other out, and end in t
   expect((await us.fetch(post(Buffer.alloc(5 * MIB, 'x')))).status).toBe(200);
 });
 
-test('small compressed requests that wait count with their unpacked length', async () => {
+test('small compressed requests that wait count with their decompressed length', async () => {
   let waiting = 0;
   const us = await openCarrier('us', () => {
     waiting++;
@@ -77,7 +77,7 @@ test('all names together are limited, but each keeps some room', () => {
   shares[0]?.add(4 * MIB);
 });
 
-test('answers that nobody reads stop further ones, until their connection ends', async () => {
+test('unread responses block further requests until their connection ends', async () => {
   let answered = 0;
   const long = Buffer.alloc(8 * MIB);
   const us = await openCarrier('us', async () => (answered++ < 20 ? long : Buffer.from('x')));
@@ -139,13 +139,13 @@ async function openOwn(): Promise<HttpCarrier> {
 test('a caller that is still sending a long body learns why it is refused', async () => {
   const eu = await openCarrier('eu', undefined, { secrets: { us: ASIA } });
   const address = await serve((await openCarrier('us')).handler);
-  const question = randomBytes(7 * MIB);
-  await expect(askUs(eu, address, question)).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
+  const message = randomBytes(7 * MIB);
+  await expect(askUs(eu, address, message)).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
 });
 
-test('a message between members cannot have endless parts, or parts beyond its length', () => {
+test('a message between members cannot have endless or overlong fragments', () => {
   const part = { kind: 'answer', number: 1, ms: 0, length: MIB, bytes: new Uint8Array(0) } as const;
-  const parts = new PartCollector('answer', MIB);
+  const parts = new Reassembler('response', MIB);
   expect(() => parts.add({ ...part, at: MIB + 1 })).toThrow('do not fit together');
   for (let at = 0; at < 65_536; at++) parts.add({ ...part, at });
   expect(() => parts.add({ ...part, at: 65_536 })).toThrow('do not fit together');

@@ -7,19 +7,19 @@ import { expect, test } from 'vitest';
 import { askUs, curl, listen, openCarrier, serve } from '../../support/carriers/sites.ts';
 
 const MIB = 1024 * 1024;
-const mirror = async (_from, question) => question;
+const mirror = async (_from, message) => message;
 const json = (body) => ({ method: 'POST', body, headers: { 'content-type': 'application/json' } });
 
-/** Asks in every way: long and short bytes, JSON in either direction, and as a person. */
+/** Sends every kind of request: long and short bytes, JSON in either direction, and a GET. */
 async function expectAnswers(address, path = '/sync') {
   const eu = await openCarrier('eu');
   const mounted = address + path;
-  // A question that begins with a brace is sent as JSON, which body parsers limit to 100 kB.
+  // A request that starts with a brace is sent as JSON, which body parsers limit to 100 kB.
   const long = randomBytes(3 * MIB).fill(1, 0, 1);
   const [signal, timeoutMs] = [new AbortController().signal, 50_000];
   expect(long.equals(await eu.ask('us', mounted, long, { signal, timeoutMs }))).toBe(true);
-  for (const question of ['\u0001short', '\u0001packed'.repeat(1000), '{"type":"meet"}']) {
-    expect(await askUs(eu, mounted, question)).toBe(question);
+  for (const message of ['\u0001short', '\u0001packed'.repeat(1000), '{"type":"meet"}']) {
+    expect(await askUs(eu, mounted, message)).toBe(message);
   }
   const packed = `{"type":"${'long'.repeat(1000)}"}`;
   expect(await askUs(eu, mounted, packed)).toBe(packed);
@@ -29,7 +29,7 @@ async function expectAnswers(address, path = '/sync') {
   expect(JSON.parse((await curl(mounted)).body)).toEqual({ type: 'meet' });
 }
 
-test('node:http alone answers questions, and 404 at other paths', async () => {
+test('node:http alone handles requests, and 404 at other paths', async () => {
   const us = await openCarrier('us', mirror);
   const address = await serve(us.handler);
   await expectAnswers(address);
@@ -73,7 +73,7 @@ const mounts = {
 
 for (const [parsed, before] of Object.entries(parsers)) {
   for (const [mount, [path, use]] of Object.entries(mounts)) {
-    test(`Express answers questions with ${mount}, ${parsed}`, async () => {
+    test(`Express handles requests with ${mount}, ${parsed}`, async () => {
       const us = await openCarrier('us', mirror);
       const app = express();
       for (const parser of before) app.use(parser);
@@ -116,7 +116,7 @@ test('a response that middleware has broken ends the request, and not the proces
   await expect(curl(`${address}/sync`)).rejects.toThrow('hang up');
 });
 
-test('Fastify answers questions from a scope in which it leaves bodies alone', async () => {
+test('Fastify handles requests from a scope in which it leaves bodies alone', async () => {
   const us = await openCarrier('us', mirror);
   const app = fastify({ forceCloseConnections: true });
   app.register((scope, _options, done) => {
@@ -137,12 +137,12 @@ test('Fastify answers questions from a scope in which it leaves bodies alone', a
   expect((await curl(`${address}/other`, json('{"a":1}'))).body).toBe('{"a":1}');
 });
 
-test('a fetch handler answers questions, and 404 at other paths', async () => {
+test('a fetch handler handles requests, and 404 at other paths', async () => {
   const us = await openCarrier('us', mirror);
   const direct = (url, init) => us.fetch(new Request(url, init));
   const eu = await openCarrier('eu', undefined, { fetch: direct });
-  for (const question of ['\u0001short', '\u0001packed'.repeat(1000), '{"type":"meet"}']) {
-    expect(await askUs(eu, 'https://us.example.org', question)).toBe(question);
+  for (const message of ['\u0001short', '\u0001packed'.repeat(1000), '{"type":"meet"}']) {
+    expect(await askUs(eu, 'https://us.example.org', message)).toBe(message);
   }
   expect((await us.fetch(new Request('https://us.example.org/other'))).status).toBe(404);
   const used = new Request('https://us.example.org/sync', { method: 'POST', body: 'x' });

@@ -70,7 +70,7 @@ test('a site accepts each secret of a list, and a site that is added later', asy
   expect(all).toEqual([401, 'eu', 'asia']);
 });
 
-test('a request that waits gets no answer once its secret was withdrawn', async () => {
+test('a request that waits gets no response once its secret was withdrawn', async () => {
   const { address, eu, us } = await pair(OLD, OLD, async () => {
     us.setSecrets({ eu: NEW });
     return Buffer.from('written after the change');

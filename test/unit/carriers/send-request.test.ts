@@ -1,5 +1,5 @@
-// What a site gets when it asks another one by HTTP: its answer, its error, or word of who else is
-// at that address.
+// The outcomes of an HTTP request to another site: its response, its error, or an error that names
+// the other server at that address.
 import { inspect } from 'node:util';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
@@ -8,7 +8,7 @@ import { askUs, openCarrier, SECRET, serve } from '../../support/carriers/sites.
 const MIB = 1024 * 1024;
 const page = '<html><h1>502 Bad Gateway</h1></html>';
 
-/** A site `us` that answers every request in this way, whatever was asked. */
+/** A site `us` that gives this response to every request. */
 function fakeUs(status, headers, body = '') {
   return serve((request, response) => {
     request.resume();
@@ -16,13 +16,13 @@ function fakeUs(status, headers, body = '') {
   });
 }
 
-test('the site that asks is known by its secret', async () => {
+test('the requesting site is identified by its secret', async () => {
   const eu = await openCarrier('eu');
   const address = await serve((await openCarrier('us')).handler);
-  expect(JSON.parse(await askUs(eu, address))).toEqual({ from: 'eu', question: 'question' });
+  expect(JSON.parse(await askUs(eu, address))).toEqual({ from: 'eu', message: 'question' });
 });
 
-test('an answer in many small pieces arrives whole', async () => {
+test('a response in many small pieces arrives whole', async () => {
   const eu = await openCarrier('eu');
   const address = await serve((request, response) => {
     request.resume();
@@ -42,15 +42,15 @@ test.each([
   ['somebody else who speaks JSON', 500, { 'content-type': 'application/json' }, '{"error":"x"}'],
   ['a page without end', 503, { 'content-type': 'text/html' }, 'x'.repeat(MIB), undefined],
   ['an error without words', 500, {}, '', undefined],
-])('%s in place of an answer is an error of the way there', async (...row) => {
+])('%s instead of a response is a transport error', async (...row) => {
   const [, status, headers, body, retryAfterMs] = row;
   const address = await fakeUs(status, headers, body);
   const error = await askUs(await openCarrier('eu'), address).catch((reason) => reason);
   expect(error).toMatchObject({ code: 'ERR_TRANSPORT', retryable: true, retryAfterMs });
-  expect(error.message).toContain(`${address}/sync answered with status ${status} `);
+  expect(error.message).toContain(`${address}/sync responded with status ${status} `);
 });
 
-test('a proxy that refuses a long question is reported as such, so that less is sent', async () => {
+test('a proxy that refuses a long request is reported as such, so that less is sent', async () => {
   const address = await fakeUs(413, { 'content-type': 'text/html' }, page);
   const refusal = { code: 'ERR_COMMAND_TOO_LARGE', message: expect.stringContaining('a proxy') };
   await expect(askUs(await openCarrier('eu'), address)).rejects.toMatchObject(refusal);
@@ -65,7 +65,7 @@ test('the time of retry-after may be a date by the clock of the other side', asy
   await expect(asked).rejects.toMatchObject({ retryAfterMs: 20_000 });
 });
 
-test('an answer from another site than the one that was asked is refused', async () => {
+test('a response from another site than the requested one is refused', async () => {
   const eu = await openCarrier('eu');
   const asia = await openCarrier('asia', undefined, { secrets: { eu: SECRET } });
   const refusal = { code: 'ERR_PEER_REFUSED', message: expect.stringContaining('"asia", not of') };
@@ -100,15 +100,15 @@ test.each([
   await expect(askUs(await openCarrier('eu'), address)).rejects.toMatchObject(error);
 });
 
-test('a long question in JSON is sent as bytes, which body parsers leave alone', async () => {
+test('a long request in JSON is sent as bytes, which body parsers leave alone', async () => {
   const us = await openCarrier('us');
   const address = await serve((request, response) => {
     if (request.headers['content-type'] === 'application/json') response.writeHead(415).end();
     else us.handler(request, response);
   });
-  const question = JSON.stringify({ prefixes: Array.from({ length: 500 }, () => 'flag.') });
-  const answer = await askUs(await openCarrier('eu'), address, question);
-  expect(JSON.parse(answer)).toEqual({ from: 'eu', question });
+  const message = JSON.stringify({ prefixes: Array.from({ length: 500 }, () => 'flag.') });
+  const answer = await askUs(await openCarrier('eu'), address, message);
+  expect(JSON.parse(answer)).toEqual({ from: 'eu', message });
 });
 
 test('redirects are not followed, because the secret would go with them', async () => {
@@ -129,7 +129,7 @@ test('redirects are not followed, because the secret would go with them', async 
   expect(arrived).toBe(0);
 });
 
-test('a small answer that unpacks to more than the limit is refused', async () => {
+test('a small response that decompresses to more than the limit is refused', async () => {
   const headers = { 'coxswain-site': 'us', 'content-encoding': 'br' };
   const address = await fakeUs(200, headers, brotliCompressSync(Buffer.alloc(9 * MIB)));
   for (const options of [{}, { fetch }]) {
@@ -138,7 +138,7 @@ test('a small answer that unpacks to more than the limit is refused', async () =
   }
 });
 
-test('an answer without end is refused when it passes the limit', async () => {
+test('an endless response is refused when it passes the limit', async () => {
   const address = await serve((request, response) => {
     request.resume();
     response.writeHead(200, { 'coxswain-site': 'us' });
@@ -149,7 +149,7 @@ test('an answer without end is refused when it passes the limit', async () => {
   await expect(asked).rejects.toMatchObject({ code: 'ERR_COMMAND_TOO_LARGE' });
 });
 
-test('a damaged answer, and one that is cut off, are errors of the way there', async () => {
+test('a damaged response, and one that is cut off, are transport errors', async () => {
   const eu = await openCarrier('eu');
   const headers = { 'coxswain-site': 'us', 'content-encoding': 'br' };
   const damaged = await fakeUs(200, headers, 'this is not Brotli');
@@ -171,11 +171,11 @@ test('an address that hangs up is named in the error', async () => {
       (reason) => reason,
     );
     expect(error).toMatchObject({ code: 'ERR_TRANSPORT', retryable: true });
-    expect(error.message).toMatch(/^no answer from http:\/\/127.0.0.1:\d+\/sync: .{5,}/);
+    expect(error.message).toMatch(/^no response from http:\/\/127.0.0.1:\d+\/sync: .{5,}/);
   }
 });
 
-test('a question that meets a connection just as it is closed is sent again', async () => {
+test('a request that meets a connection just as it is closed is sent again', async () => {
   const us = await openCarrier('us');
   const used = new WeakSet();
   const address = await serve((request, response) => {
@@ -188,7 +188,7 @@ test('a question that meets a connection just as it is closed is sent again', as
   for (let times = 0; times < 5; times++) await askUs(eu, address);
 });
 
-test('a question over the limit is refused before anything is sent', async () => {
+test('a request over the limit is refused before anything is sent', async () => {
   let calls = 0;
   const eu = await openCarrier('eu', undefined, { fetch: async () => new Response(`${calls++}`) });
   const asked = askUs(eu, 'https://us.example.org', Buffer.alloc(8 * MIB + 1));
@@ -196,7 +196,7 @@ test('a question over the limit is refused before anything is sent', async () =>
   expect(calls).toBe(0);
 });
 
-test('a question ends with its time limit, and with the signal of the caller', async () => {
+test('a request ends with its time limit, and with the signal of the caller', async () => {
   const address = await serve(() => undefined);
   for (const options of [{}, { fetch }]) {
     const eu = await openCarrier('eu', undefined, options);
@@ -212,7 +212,7 @@ test('a question ends with its time limit, and with the signal of the caller', a
   }
 });
 
-test('the fetch of the host carries questions, also straight into another carrier', async () => {
+test('the fetch of the host carries requests, also straight into another carrier', async () => {
   const us = await openCarrier('us', async () => Buffer.alloc(100_000, 'versions '));
   const direct = (url, init) => us.fetch(new Request(url, init));
   const address = await serve(us.handler);

@@ -15,7 +15,7 @@ beforeEach(() => {
   network = new MemoryNetwork({ clock });
 });
 
-const echo = async (from, question) => Buffer.from(`${from}: ${Buffer.from(question)}`);
+const echo = async (from, message) => Buffer.from(`${from}: ${Buffer.from(message)}`);
 
 /** `id` is `eu/a`, for example. */
 async function open(id: string, answer = echo, transport = network.transport(id)) {
@@ -37,10 +37,10 @@ async function settled<T>(promise: Promise<T>, limitMs = 60_000): Promise<T> {
   return promise.catch((error) => error);
 }
 
-function ask(carrier, question: string | Uint8Array = 'question', to = 'us/a') {
+function ask(carrier, message: string | Uint8Array = 'question', to = 'us/a') {
   const [site, name] = to.split('/');
   const options = { signal: new AbortController().signal, timeoutMs: 55_000 };
-  return carrier.ask(site, `${name}@memory`, Buffer.from(question), options);
+  return carrier.ask(site, `${name}@memory`, Buffer.from(message), options);
 }
 
 /** A transport that passes on what `change` returns for each frame that is sent. */
@@ -59,7 +59,7 @@ function changing(id: string, change: (frame: Uint8Array) => readonly Uint8Array
   };
 }
 
-test.each([0, 1, 2])('a question that loses frame %i fails within seconds', async (lost) => {
+test.each([0, 1, 2])('a request that loses frame %i fails within seconds', async (lost) => {
   let sent = 0;
   const drop = (frame) => (sent++ === lost ? [] : [frame]);
   const eu = await open('eu/a', echo, changing('eu/a', drop));
@@ -71,7 +71,7 @@ test.each([0, 1, 2])('a question that loses frame %i fails within seconds', asyn
   expect(`${await settled(ask(eu))}`).toBe('eu: question');
 });
 
-test('an answer that loses a frame fails within seconds, not after half a minute', async () => {
+test('a response that loses a frame fails within seconds, not after half a minute', async () => {
   let sent = 0;
   const drop = (frame) => (sent++ === 1 ? [] : [frame]);
   const eu = await open('eu/a');
@@ -81,17 +81,17 @@ test('an answer that loses a frame fails within seconds, not after half a minute
   expect(clock.now() - startMs).toBeLessThan(3000);
 });
 
-test('frames that arrive twice and in another order are one question, and one answer', async () => {
+test('duplicated and reordered frames result in one request and one response', async () => {
   network.duplicate = 0.5;
   network.delayMs = [0, 20];
   const eu = await open('eu/a');
-  await open('us/a', async (_from, question) => question);
-  const question = Buffer.from(Array.from({ length: 100_000 }, (_, at) => at % 251));
-  const answer = await settled(ask(eu, question));
-  expect(question.equals(answer as Buffer)).toBe(true);
+  await open('us/a', async (_from, message) => message);
+  const message = Buffer.from(Array.from({ length: 100_000 }, (_, at) => at % 251));
+  const answer = await settled(ask(eu, message));
+  expect(message.equals(answer as Buffer)).toBe(true);
 });
 
-test('a question ends soon when the member that has it is started anew', async () => {
+test('a request ends soon when the member that has it restarts', async () => {
   const eu = await open('eu/a');
   const before = await open('us/a', () => new Promise(() => undefined));
   const asked = ask(eu);
@@ -103,13 +103,13 @@ test('a question ends soon when the member that has it is started anew', async (
   network.heal();
   await open('us/a');
   const startMs = clock.now();
-  const loss = { code: 'ERR_TRANSPORT', message: expect.stringContaining('started anew') };
+  const loss = { code: 'ERR_TRANSPORT', message: expect.stringContaining('has restarted') };
   expect(await settled(asked)).toMatchObject(loss);
   expect(clock.now() - startMs).toBeLessThan(1500);
   expect(`${await settled(ask(eu))}`).toBe('eu: question');
 });
 
-test('an answer to an earlier run of a member is no answer to its next question', async () => {
+test('a response from before a restart does not match the next request', async () => {
   const answers: ((answer: Uint8Array) => void)[] = [];
   const wait = () => new Promise<Uint8Array>((resolve) => void answers.push(resolve));
   await open('us/a', wait);
@@ -127,7 +127,7 @@ test('an answer to an earlier run of a member is no answer to its next question'
   expect(`${await settled(asked)}`).toBe('to the new question');
 });
 
-test('only the member that was asked can answer', async () => {
+test('only the member that got the request can respond', async () => {
   const numbers: Uint8Array[] = [];
   const note = (frame) => {
     numbers.push(frame.subarray(1, 9));
@@ -154,7 +154,7 @@ test('only the member that was asked can answer', async () => {
   expect(`${await settled(asked)}`).toBe('true');
 });
 
-test.each(['us/b', 'eu', '/a', 'a b/c'])('a question from %s is refused by us/a', async (id) => {
+test.each(['us/b', 'eu', '/a', 'a b/c'])('a request from %s is refused by us/a', async (id) => {
   let asked = 0;
   await open('us/a', async () => Buffer.from(`${asked++}`));
   const inner = network.transport(id);
@@ -165,7 +165,7 @@ test.each(['us/b', 'eu', '/a', 'a b/c'])('a question from %s is refused by us/a'
   expect(asked).toBe(0);
 });
 
-test('a member that asks without end is told to wait, and then answered again', async () => {
+test('a member with too many pending requests must back off, and is served later', async () => {
   const answers: (() => void)[] = [];
   const wait = () =>
     new Promise<Uint8Array>((resolve) => void answers.push(() => resolve(Buffer.from('x'))));
@@ -183,10 +183,10 @@ test('a member that asks without end is told to wait, and then answered again', 
   expect(`${await settled(next)}`).toBe('x');
 });
 
-test('nothing is left of questions that were answered, lost, aborted and left alone', async () => {
+test('nothing is left of requests that were answered, lost, aborted and left alone', async () => {
   const eu = await open('eu/a');
-  const us = await open('us/a', async (from, question) => {
-    return question.length === 3 ? new Promise(() => undefined) : echo(from, question);
+  const us = await open('us/a', async (from, message) => {
+    return message.length === 3 ? new Promise(() => undefined) : echo(from, message);
   });
   await settled(ask(eu));
   await settled(ask(eu, 'question', 'us/b'));
@@ -203,7 +203,7 @@ test('nothing is left of questions that were answered, lost, aborted and left al
   expect(clock.pendingTimers).toBe(0);
 });
 
-test('a member is only answered if its certificate has its name', async () => {
+test('a member is only served if its certificate has its name', async () => {
   const authority = new Authority();
   const make = async (id: string, names: readonly string[]) => {
     const [site, name] = id.split('/');
