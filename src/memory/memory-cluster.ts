@@ -22,6 +22,11 @@ import {
 import { MemoryNetwork } from './memory-network.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
+/**
+ * The options of `createMemoryCluster`.
+ *
+ * @category In-memory cluster
+ */
 export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>
   extends Pick<RaftNodeOptions<C, R, Q, A>, 'lease' | 'maxClockOffsetMs' | 'trace'> {
   /** The number of members, from 1 to 26. Default 3. */
@@ -55,7 +60,12 @@ export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachi
   readonly checkInvariants?: boolean;
 }
 
-/** `M` is the type of the state machine. */
+/**
+ * A whole cluster in one process, for tests and examples. `createMemoryCluster` creates it. `M` is
+ * the type of the state machine.
+ *
+ * @category In-memory cluster
+ */
 export class MemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>
   implements AsyncDisposable
 {
@@ -233,7 +243,21 @@ const known = [
 ];
 const patient: StallLimits = { storeMs: 10_000, applyMs: 10_000, loopMs: 10_000 };
 
-/** Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all. */
+/**
+ * Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all.
+ *
+ * ```ts
+ * import { createMemoryCluster } from 'coxswain';
+ * import { KvMachine } from 'coxswain/kv';
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
+ * await cluster.stop((await cluster.leader()).id);
+ * console.log((await cluster.leader()).id); // another member has taken over
+ * await cluster.close();
+ * ```
+ *
+ * @category Getting started
+ */
 export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
   options: MemoryClusterOptions<C, R, void, A, M> & {
     // Without this overload, `query()` without a parameter would leave `read()` without a type.
@@ -242,6 +266,14 @@ export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
       | PromiseLike<{ query(): A | PromiseLike<A> }>;
   },
 ): Promise<MemoryCluster<C, R, void, A, M>>;
+/** Creates a cluster whose state machines are created asynchronously. */
+export function createMemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>(
+  options: Omit<MemoryClusterOptions<C, R, Q, A, M>, 'stateMachine'> & {
+    // Without this overload, `M` would be inferred as the promise.
+    readonly stateMachine: (id: MemberId) => PromiseLike<M & StateMachine<C, R, Q, A>>;
+  },
+): Promise<MemoryCluster<C, R, Q, A, M>>;
+/** Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all. */
 export function createMemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>(
   options: MemoryClusterOptions<C, R, Q, A, M>,
 ): Promise<MemoryCluster<C, R, Q, A, M>>;

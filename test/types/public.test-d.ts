@@ -45,6 +45,11 @@ describe('a node', () => {
     expectTypeOf(node.read('sum')).resolves.toBeNumber();
   });
 
+  test('takes its types from a machine that is created asynchronously', () => {
+    const created = createMemoryCluster({ stateMachine: async () => counter });
+    expectTypeOf(created).resolves.toEqualTypeOf(cluster);
+  });
+
   test('refuses a command, a query or an option of another shape', () => {
     expectTypeOf(node.propose).parameter(0).toEqualTypeOf<Add>();
     expectTypeOf(node.read).parameter(0).toEqualTypeOf<'sum' | 'count'>();
