@@ -10,6 +10,8 @@
  *
  * Each code below says what happened, and then, for each outcome, when it has that outcome and what
  * to do. docs/reference/errors.md is generated from these comments by `npm run reference`.
+ *
+ * @category Getting started
  */
 export type ErrorCode =
   /**
@@ -331,9 +333,18 @@ export type ErrorCode =
    */
   | 'ERR_FENCED';
 
-/** What is known about the command of a call that failed: see the top of this file. */
+/**
+ * What is known about the command of a call that failed: see the top of this file.
+ *
+ * @category Requests and results
+ */
 export type Outcome = 'not-applied' | 'unknown';
 
+/**
+ * The optional fields of a `CoxswainError`.
+ *
+ * @category Requests and results
+ */
 export interface ErrorDetails {
   readonly outcome?: Outcome;
   readonly retryable?: boolean;
@@ -351,6 +362,8 @@ export interface ErrorDetails {
 /**
  * Every error that this library throws. `code` says which one; see `ErrorCode`. The message is one
  * line, in which control characters are written as escapes.
+ *
+ * @category Getting started
  */
 export class CoxswainError extends Error {
   override readonly name = 'CoxswainError';

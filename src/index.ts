@@ -1,4 +1,30 @@
-// coxswain: consensus and sync for Node.js. What a host needs, and nothing else.
+/**
+ * The Raft node, the interfaces that it is built on, and an in-memory cluster for tests. Start with
+ * {@link createMemoryCluster} and {@link StateMachine}; in production, each process opens a {@link
+ * RaftNode}.
+ *
+ * ```ts
+ * import { text } from 'node:stream/consumers';
+ * import { createMemoryCluster, type StateMachine } from 'coxswain';
+ *
+ * class Tickets implements StateMachine<'next', number> {
+ *   #last = 0;
+ *   apply = () => ++this.#last;
+ *   snapshot = () => Buffer.from(String(this.#last));
+ *   restore = async (chunks: AsyncIterable<Uint8Array>) => {
+ *     this.#last = Number(await text(chunks));
+ *   };
+ * }
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: () => new Tickets() });
+ * const leader = await cluster.leader();
+ * console.log((await leader.propose('next')).result); // 1
+ * await cluster.close();
+ * ```
+ *
+ * @module coxswain
+ */
+
 export {
   type AnswerOf,
   type AnyMachine,

@@ -14,6 +14,23 @@ import type { Parts, PartVersions } from './parts.ts';
  * before it: entries of the log are applied again with the versions that they had.
  *
  * Throws ERR_INVALID_OPTION for rows that do not fit the parts, and for a part with `lastApplied`.
+ *
+ * ```ts
+ * import { combineMachines, createMemoryCluster, partOf } from 'coxswain';
+ * import { KvClient, KvMachine } from 'coxswain/kv';
+ *
+ * const cluster = await createMemoryCluster({
+ *   stateMachine: async () => {
+ *     const parts = { config: await KvMachine.create(), jobs: await KvMachine.create() };
+ *     return combineMachines(parts, [{ config: 7, jobs: 7 }]);
+ *   },
+ * });
+ * const proposer = partOf(await cluster.leader(), 'config');
+ * await new KvClient({ proposer, namespace: 'flags' }).set('beta', true);
+ * await cluster.close();
+ * ```
+ *
+ * @category Getting started
  */
 export function combineMachines<P extends Parts>(
   parts: P,
@@ -33,12 +50,20 @@ const PARTS = {
   },
 };
 
-/** The names of the parts behind a proposer. */
+/**
+ * The names of the parts behind a proposer.
+ *
+ * @category Combined machines
+ */
 export type PartNames<N> = N extends { propose(command: infer C, ...more: never): unknown }
   ? (C & { readonly part: string })['part']
   : never;
 
-/** A proposer for one part: commands and queries as the part itself takes them. */
+/**
+ * A proposer for one part: commands and queries as the part itself takes them.
+ *
+ * @category Combined machines
+ */
 export type PartProposer<N, K> =
   N extends Proposer<infer C, infer R, infer Q, infer A>
     ? Proposer<
@@ -56,6 +81,8 @@ export type PartProposer<N, K> =
  *
  * `propose` rejects with ERR_VERSION_UNSUPPORTED while some member still runs code without this
  * part.
+ *
+ * @category Getting started
  */
 export function partOf<N extends Proposer<never, unknown, never, unknown>, K extends PartNames<N>>(
   node: N,

@@ -25,7 +25,11 @@ import type {
 type UntypedPart = StateMachine<unknown, unknown, unknown, unknown>;
 type PartEnvelope = { readonly part: string; readonly command: unknown };
 
-/** Several state machines in one log. `combineMachines` creates it, and `partOf` uses its parts. */
+/**
+ * Several state machines in one log. `combineMachines` creates it, and `partOf` uses its parts.
+ *
+ * @category Combined machines
+ */
 export class CombinedMachine<P extends Parts>
   implements StateMachine<PartCommand<P>, PartResult<P>, PartQuery<P>, PartAnswer<P>>
 {

@@ -12,7 +12,11 @@ export const RESOLVER: Rule = {
   },
 };
 
-/** Throws ERR_INVALID_OPTION. */
+/**
+ * Throws ERR_INVALID_OPTION.
+ *
+ * @internal
+ */
 export function checkResolver(name: string, value: unknown): void {
   checkArgument(name, value, RESOLVER);
 }

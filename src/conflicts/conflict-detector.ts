@@ -10,6 +10,7 @@ import {
 } from '../versions/index.ts';
 import type { Conflict, ConflictType } from './conflict.ts';
 
+/** The options of a `ConflictDetector`. */
 export interface ConflictDetectorOptions {
   /**
    * Makes a `versionConflict` of two versions although one of them knows the other, for example
@@ -23,6 +24,7 @@ export interface ConflictDetectorOptions {
   ) => boolean;
 }
 
+/** Decides whether two versions of a key conflict, by their version vectors and checksums. */
 export class ConflictDetector {
   readonly #forbids: NonNullable<ConflictDetectorOptions['forbids']>;
 

@@ -1,6 +1,7 @@
 // A conflict: two versions of one key, neither of which can simply replace the other.
 import type { Version } from '../versions/index.ts';
 
+/** The kind of a conflict. */
 export type ConflictType =
   /** One version knows the other, but `ConflictDetectorOptions.forbids` does not let it win. */
   | 'versionConflict'

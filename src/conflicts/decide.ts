@@ -12,8 +12,9 @@ export type Decision<V> = Resolution<V> & { readonly by: string };
 const TYPES: readonly unknown[] = ['source', 'target', 'merged', 'both', 'deferred', 'passed'];
 
 /**
- * Changes no data, so it can be repeated, for instance after a crash. Throws ERR_RESOLVER, or
- * rejects with it, when the resolver fails. Nothing is decided then.
+ * Runs a resolver on a conflict, and checks its decision. It changes no data, so it can be
+ * repeated, for instance after a crash. Throws ERR_RESOLVER, or rejects with it, when the resolver
+ * fails. Nothing is decided then.
  */
 export function decide<V>(resolver: DeterministicResolver<V>, conflict: Conflict<V>): Decision<V>;
 export function decide<V>(

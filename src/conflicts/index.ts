@@ -1,3 +1,18 @@
+/**
+ * Conflict detection and resolution between sites. {@link ConflictDetector} finds concurrent
+ * writes, and a {@link ConflictResolver} decides between them. Pass one to the `VersionReceiver`
+ * from `coxswain/sync`.
+ *
+ * ```ts
+ * import { resolvers } from 'coxswain/conflicts';
+ *
+ * // Merge the changed fields. If that is impossible, the later write wins.
+ * export const resolver = resolvers.chain(resolvers.threeWayJson(), resolvers.lastWriterWins());
+ * ```
+ *
+ * @module coxswain/conflicts
+ */
+
 export { checkResolver } from './check-resolver.ts';
 export type { Conflict, ConflictType } from './conflict.ts';
 export { ConflictDetector, type ConflictDetectorOptions } from './conflict-detector.ts';

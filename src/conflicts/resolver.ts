@@ -2,6 +2,7 @@
 // how long the resolver may take.
 import type { Conflict } from './conflict.ts';
 
+/** The decision of a `ConflictResolver`. */
 export type Resolution<V> =
   /** The received version wins. */
   | { readonly type: 'source' }
@@ -33,4 +34,21 @@ export interface NondeterministicResolver<V> {
   resolve(conflict: Conflict<V>): Resolution<V> | PromiseLike<Resolution<V>>;
 }
 
+/**
+ * Decides the outcome of a conflict between two versions of a key. `resolvers` has those that ship
+ * with the library, and `resolverSuite` from `coxswain/testkit` checks your own.
+ *
+ * ```ts
+ * import type { ConflictResolver } from 'coxswain/conflicts';
+ *
+ * export const largest: ConflictResolver<number> = {
+ *   name: 'largest',
+ *   deterministic: true,
+ *   resolve: ({ source, target }) => ({
+ *     type: 'merged',
+ *     value: Math.max(source.content ?? 0, target.content ?? 0),
+ *   }),
+ * };
+ * ```
+ */
 export type ConflictResolver<V> = DeterministicResolver<V> | NondeterministicResolver<V>;

@@ -9,6 +9,8 @@ import { newerSide, type Side } from './sides.ts';
  * Returns the side that the resolver would choose, or the later one if the resolver chooses neither
  * or is not deterministic. With a rule of its own instead, this could contradict a resolver that
  * prefers certain sites, and the sites would never agree.
+ *
+ * @internal
  */
 export function sideOfEqual<V>(
   resolver: ConflictResolver<V>,

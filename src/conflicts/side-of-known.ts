@@ -7,6 +7,8 @@ import { newerSide, type Side } from './sides.ts';
  * Returns the side that contains all writes of the other one, or the later version if both contain
  * the same writes. Returns undefined if each side has a write that the other one lacks: a resolver
  * has to decide then.
+ *
+ * @internal
  */
 export function sideOfKnown(source: Version<unknown>, target: Version<unknown>): Side | undefined {
   const isSourceKnown = isKnownTo(target, source);

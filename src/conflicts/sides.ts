@@ -2,12 +2,23 @@
 import { compareAges, type Version } from '../versions/index.ts';
 import type { Conflict } from './conflict.ts';
 
+/** One side of a conflict: `source` is the received version, and `target` the local one. */
 export type Side = 'source' | 'target';
 
+/**
+ * The side with the later version.
+ *
+ * @internal
+ */
 export function newerSide({ source, target }: Pick<Conflict<unknown>, 'source' | 'target'>): Side {
   return compareVersionAges(source, target) > 0 ? 'source' : 'target';
 }
 
+/**
+ * The opposite side.
+ *
+ * @internal
+ */
 export function otherSide(side: Side): Side {
   return side === 'source' ? 'target' : 'source';
 }

@@ -1,6 +1,11 @@
 // The clock that a node uses. Tests and simulators replace it to control time, and the order in
 // which callbacks run.
 
+/**
+ * The source of time and timers. Tests replace it with a `ManualClock` from `coxswain/testkit`.
+ *
+ * @category Pluggable interfaces
+ */
 export interface Clock {
   /** Milliseconds since any fixed moment. It must never go back, whatever the wall clock does. */
   now(): number;
@@ -26,5 +31,7 @@ export interface Clock {
 
 /**
  * Cancels a callback. It must do nothing when the callback has run, and when it is called twice.
+ *
+ * @category Options
  */
 export type Cancel = () => void;

@@ -1,5 +1,10 @@
 // Turns commands and results into bytes, and back.
 
+/**
+ * Converts values to bytes and back.
+ *
+ * @category Pluggable interfaces
+ */
 export interface Codec<T> {
   /**
    * Encodes a value. `decode` must return an equal value for these bytes. A value that cannot be
@@ -23,6 +28,8 @@ export interface Codec<T> {
 /**
  * The codecs for the commands and results of a state machine. They must be the same on every
  * member.
+ *
+ * @category State machines
  */
 export interface MachineCodec<C, R> {
   readonly command: Codec<C>;

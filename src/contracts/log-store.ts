@@ -14,6 +14,8 @@ export type { HardState, LogPosition, TermRun } from '../raft/index.ts';
  * - `tick`: tells the state machine that a deadline has passed.
  *
  * The other kinds belong to sessions, comparisons of state machines, and upgrades.
+ *
+ * @category Storage
  */
 export type EntryKind =
   | 'command'
@@ -27,7 +29,11 @@ export type EntryKind =
   | 'tick'
   | 'version';
 
-/** One log entry. Its `body` is encoded once, for the disk and the network, and never changes. */
+/**
+ * One log entry. Its `body` is encoded once, for the disk and the network, and never changes.
+ *
+ * @category Storage
+ */
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
@@ -37,7 +43,11 @@ export interface LogEntry {
   readonly body: Uint8Array;
 }
 
-/** Everything that a store holds, except the bodies of the entries. */
+/**
+ * Everything that a store holds, except the bodies of the entries.
+ *
+ * @category Storage
+ */
 export interface StoredLog {
   /** The node's own record (format, cluster, store number, starts). A store never interprets it. */
   readonly meta: Uint8Array | undefined;
@@ -66,6 +76,8 @@ export interface StoredLog {
  * - `entries` are added after the last entry. There is no gap between them.
  * - `compactTo` removes all entries up to and including this index, and makes it the new `base`,
  *   with its term.
+ *
+ * @category Storage
  */
 export interface LogWrite {
   readonly meta?: Uint8Array;
@@ -77,6 +89,15 @@ export interface LogWrite {
   readonly compactTo?: number;
 }
 
+/**
+ * Stores a member's log, term and vote. If a store loses what it has confirmed, the cluster can
+ * lose committed commands.
+ *
+ * `FileStorage`, `LevelStorage` and `MemoryStorage` each have one. `logStoreSuite` from
+ * `coxswain/testkit` checks your own.
+ *
+ * @category Pluggable interfaces
+ */
 export interface LogStore {
   /**
    * Returns what the store holds. It is called once, before anything else.
@@ -130,7 +151,11 @@ export interface LogStore {
   readonly supports: LogStoreSupports;
 }
 
-/** The condition of a disk. What is not known is undefined. */
+/**
+ * The condition of a disk. What is not known is undefined.
+ *
+ * @category Storage
+ */
 export interface LogStoreHealth {
   /** Free space in bytes. */
   readonly freeBytes?: number;
@@ -138,6 +163,11 @@ export interface LogStoreHealth {
   readonly lastSyncMs?: number;
 }
 
+/**
+ * The capabilities of a `LogStore`.
+ *
+ * @category Storage
+ */
 export interface LogStoreSupports {
   /** The contents survive the end of the process. */
   readonly durable: boolean;
@@ -149,7 +179,11 @@ export interface LogStoreSupports {
   readonly repair: boolean;
 }
 
-/** The storage of one member. The node loads it, uses it and closes it. */
+/**
+ * The storage of one member. The node loads it, uses it and closes it.
+ *
+ * @category Pluggable interfaces
+ */
 export interface Storage {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;

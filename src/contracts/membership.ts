@@ -2,14 +2,22 @@
 import type { MemberId } from '../raft/index.ts';
 import type { Member } from './transport.ts';
 
-/** A learner that becomes a voter as soon as it has caught up. */
+/**
+ * A learner that becomes a voter as soon as it has caught up.
+ *
+ * @category Membership
+ */
 export interface JoiningMember {
   readonly id: MemberId;
   /** The voter that it replaces, which leaves at the same moment; undefined if it replaces none. */
   readonly replaces: MemberId | undefined;
 }
 
-/** The members in one configuration. */
+/**
+ * The members in one configuration.
+ *
+ * @category Membership
+ */
 export interface Members {
   /** The index of the log entry that holds this configuration; 0 when no configuration is known. */
   readonly version: number;
@@ -25,6 +33,11 @@ export interface Members {
   readonly joining: readonly JoiningMember[];
 }
 
+/**
+ * The members of a cluster: those in effect, and those of the last committed change.
+ *
+ * @category Membership
+ */
 export interface Membership {
   /** The members in force: the latest configuration in this member's log, committed or not. */
   readonly effective: Members;
@@ -34,7 +47,11 @@ export interface Membership {
   readonly version: number;
 }
 
-/** A change of the members. Each member may be named once. */
+/**
+ * A change of the members. Each member may be named once.
+ *
+ * @category Membership
+ */
 export interface MembershipChange {
   /** New members. They start as learners and become voters as soon as they have caught up. */
   readonly add?: readonly Member[];

@@ -18,6 +18,8 @@
  * - `local`: whatever this member has applied. It waits for no other member. After a restart it
  *   waits until this member has replayed its own log: all that it had applied before an orderly
  *   close, or up to its stored commit index after a crash.
+ *
+ * @category Requests and results
  */
 export type Consistency =
   | 'linearizable'
@@ -26,6 +28,11 @@ export type Consistency =
   | { readonly maxStalenessMs: number }
   | { readonly atLeastIndex: number };
 
+/**
+ * Limits how long a call waits.
+ *
+ * @category Requests and results
+ */
 export interface WaitOptions {
   /** Ends the wait. It does not take the command back. */
   readonly signal?: AbortSignal | undefined;
@@ -33,18 +40,32 @@ export interface WaitOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+/**
+ * The options of a read.
+ *
+ * @category Requests and results
+ */
 export interface ReadOptions extends WaitOptions {
   /** Default: `linearizable`. */
   readonly consistency?: Consistency | undefined;
 }
 
-/** The result of a command that was applied, and the position of its log entry. */
+/**
+ * The result of a command that was applied, and the position of its log entry.
+ *
+ * @category Requests and results
+ */
 export interface Proposed<R> {
   readonly result: R;
   readonly index: number;
   readonly term: number;
 }
 
+/**
+ * Proposes commands to a replicated state machine, and reads from it. A `RaftNode` is one.
+ *
+ * @category Getting started
+ */
 export interface Proposer<C, R, Q = never, A = never> {
   propose(command: C, options?: WaitOptions): Promise<Proposed<R>>;
   read(query: Q, options?: ReadOptions): Promise<A>;

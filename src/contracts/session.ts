@@ -13,6 +13,8 @@ import type { Proposed, WaitOptions } from './proposer.ts';
  * unknown, unless `outcome` is being asked for them. They are never applied from then on, and
  * `outcome` can no longer tell whether they were. While the oldest command is in progress, the call
  * is refused with ERR_QUEUE_FULL instead.
+ *
+ * @category Requests and results
  */
 export interface Session<C, R> {
   /** The index of the log entry that opened the session. */
@@ -49,6 +51,8 @@ export interface Session<C, R> {
 
 /**
  * What became of a command. `result` is undefined when it could not be encoded, sent or decoded.
+ *
+ * @category Requests and results
  */
 export type SessionOutcome<R> =
   | { readonly applied: true; readonly index: number; readonly result?: R }

@@ -1,7 +1,11 @@
 // Where a member stores its snapshots. A snapshot is the state after some entry, so the log before
 // it can be removed. `snapshotStoreSuite` of the testkit checks an implementation.
 
-/** What is known about a snapshot before it has been written. */
+/**
+ * What is known about a snapshot before it has been written.
+ *
+ * @category Storage
+ */
 export interface SnapshotInfo {
   /**
    * A name that no other snapshot of any member has: 1 to 120 characters from a-z, 0-9 and `-`, so
@@ -16,12 +20,21 @@ export interface SnapshotInfo {
   readonly header: Uint8Array;
 }
 
-/** A complete snapshot. */
+/**
+ * A complete snapshot.
+ *
+ * @category Storage
+ */
 export interface StoredSnapshot extends SnapshotInfo {
   /** Its length in bytes. */
   readonly bytes: number;
 }
 
+/**
+ * Stores a member's snapshots. `snapshotStoreSuite` from `coxswain/testkit` checks your own.
+ *
+ * @category Pluggable interfaces
+ */
 export interface SnapshotStore {
   /**
    * Writes a new snapshot. One is saved at a time.
@@ -75,7 +88,11 @@ export interface SnapshotStore {
   close(): Promise<void>;
 }
 
-/** A snapshot that is being received. Each call comes after the previous one has resolved. */
+/**
+ * A snapshot that is being received. Each call comes after the previous one has resolved.
+ *
+ * @category Storage
+ */
 export interface SnapshotSink {
   /** The number of bytes that have arrived, from the beginning. */
   readonly received: number;

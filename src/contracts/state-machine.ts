@@ -1,12 +1,30 @@
-// The state machine: the host's own logic, which runs on every member. `testStateMachine` of the
+// The state machine: the host's own logic, which runs on every member. `stateMachineSuite` of the
 // testkit checks an implementation.
 import type { LogPosition } from '../raft/index.ts';
 
 /**
- * The host's own logic. `C` is a command and `R` its result, `Q` is a query and `A` its answer.
+ * The replicated state: your own logic, which runs on every member. `C` is a command and `R` its
+ * result, `Q` is a query and `A` its answer. `stateMachineSuite` from `coxswain/testkit` checks an
+ * implementation.
  *
  * **Quiescent point.** `query`, `digest`, `snapshot`, `restore` and `nextDeadlineMs` only run
  * between entries: every entry up to some index has been applied, and none after it has begun.
+ *
+ * ```ts
+ * import { text } from 'node:stream/consumers';
+ * import type { StateMachine } from 'coxswain';
+ *
+ * export class Counter implements StateMachine<number, number> {
+ *   #sum = 0;
+ *   apply = (amount: number) => (this.#sum += amount);
+ *   snapshot = () => Buffer.from(String(this.#sum));
+ *   restore = async (chunks: AsyncIterable<Uint8Array>) => {
+ *     this.#sum = Number(await text(chunks));
+ *   };
+ * }
+ * ```
+ *
+ * @category Pluggable interfaces
  */
 export interface StateMachine<C, R, Q = never, A = never> {
   /**
@@ -136,7 +154,11 @@ export interface StateMachine<C, R, Q = never, A = never> {
   readonly returnsCopies?: boolean;
 }
 
-/** What a machine may use to decide on a command of its own. */
+/**
+ * What a machine may use to decide on a command of its own.
+ *
+ * @category State machines
+ */
 export interface OwnCommandContext {
   /** `context.machineVersion` of the next entry. */
   readonly machineVersion: number;
@@ -144,13 +166,21 @@ export interface OwnCommandContext {
   readonly members: number;
 }
 
-/** One command in a batch. */
+/**
+ * One command in a batch.
+ *
+ * @category State machines
+ */
 export interface Committed<C> {
   readonly command: C;
   readonly context: ApplyContext;
 }
 
-/** Where in the log a snapshot was taken. */
+/**
+ * Where in the log a snapshot was taken.
+ *
+ * @category State machines
+ */
 export interface SnapshotMeta {
   readonly index: number;
   readonly term: number;
@@ -160,9 +190,18 @@ export interface SnapshotMeta {
   readonly machineVersion: number;
 }
 
+/**
+ * The bytes of a snapshot, whole or in chunks.
+ *
+ * @category State machines
+ */
 export type SnapshotSource = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
-/** What `apply` may depend on besides the state and the command. It is the same on every member. */
+/**
+ * What `apply` may depend on besides the state and the command. It is the same on every member.
+ *
+ * @category State machines
+ */
 export interface ApplyContext {
   readonly index: number;
   readonly term: number;

@@ -4,13 +4,21 @@ import type { MemberId } from '../raft/index.ts';
 
 export type { MemberId } from '../raft/index.ts';
 
-/** A member and its address. Only the transport interprets the address. */
+/**
+ * A member and its address. Only the transport interprets the address.
+ *
+ * @category Membership
+ */
 export interface Member {
   readonly id: MemberId;
   readonly address: string;
 }
 
-/** How a node identifies itself to its peers. */
+/**
+ * How a node identifies itself to its peers.
+ *
+ * @category Transport
+ */
 export interface Identity {
   /**
    * A hash of the cluster's name and first members: 16 hexadecimal digits. The last eight are zeros
@@ -28,10 +36,18 @@ export interface Identity {
   readonly protocolVersion: number;
 }
 
-/** The priority of a frame: `control` comes before `entries`, and `bulk` comes last. */
+/**
+ * The priority of a frame: `control` comes before `entries`, and `bulk` comes last.
+ *
+ * @category Transport
+ */
 export type Lane = 'control' | 'entries' | 'bulk';
 
-/** A member to connect to. */
+/**
+ * A member to connect to.
+ *
+ * @category Transport
+ */
 export interface Peer extends Member {
   /**
    * Other addresses to try: the host has configured another address for this member than the
@@ -40,7 +56,11 @@ export interface Peer extends Member {
   readonly alternatives?: readonly string[];
 }
 
-/** What a transport knows about its connection to one peer. */
+/**
+ * What a transport knows about its connection to one peer.
+ *
+ * @category Transport
+ */
 export interface PeerReach {
   readonly id: MemberId;
   /** Undefined when `setPeers` has not named this peer. */
@@ -50,6 +70,14 @@ export interface PeerReach {
   readonly fault: string | undefined;
 }
 
+/**
+ * Carries frames between the members of a cluster. It may lose, repeat and reorder them.
+ *
+ * `TcpTransport` is for production, and `MemoryNetwork` for tests. `transportSuite` from
+ * `coxswain/testkit` checks your own.
+ *
+ * @category Pluggable interfaces
+ */
 export interface Transport {
   /**
    * Starts to listen, and passes every received frame to `receive`, with the id of the peer that
@@ -99,6 +127,11 @@ export interface Transport {
   readonly supports: TransportSupports;
 }
 
+/**
+ * The capabilities of a `Transport`.
+ *
+ * @category Transport
+ */
 export interface TransportSupports {
   /** The longest frame that it can send, in bytes. */
   readonly maxFrameBytes: number;

@@ -48,12 +48,14 @@ export interface LogFiles extends Pick<Files, 'rename' | 'syncFolder'> {
   close(): Promise<void>;
 }
 
+/** An open file of the log. */
 export interface LogFile {
   /** Writes all bytes, which must be durable when it resolves. It is called again only then. */
   write(at: number, bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 
+/** An exclusive lock on a member's folder. */
 export interface FolderLock {
   /** Rejects with ERR_STORE_LOCKED if somebody else has opened the folder in spite of the lock. */
   check(): Promise<void>;
@@ -92,6 +94,7 @@ export interface Files {
   freeBytes(path: string): Promise<number>;
 }
 
+/** An open file, with reads and writes at any position. */
 export interface OpenFile {
   size(): Promise<number>;
   /** Returns fewer than `count` bytes only at the end of the file. */
@@ -127,4 +130,5 @@ export interface Database {
   close(): Promise<void>;
 }
 
+/** An entry of a LevelDB database. */
 export type Pair = readonly [key: Uint8Array, value: Uint8Array];

@@ -16,6 +16,7 @@ import { loadChecksum } from '../lib/checksum.ts';
 import { FileLogStore } from './file-log-store.ts';
 import { openVoteFile } from './vote-file.ts';
 
+/** The options of `FileStorage.open`. */
 export interface FileStorageOptions {
   /**
    * Files and time. Default: those of the operating system. Tests can pass one whose disks fail.

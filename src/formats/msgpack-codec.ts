@@ -43,11 +43,18 @@ export class MsgpackCodec<T> implements Codec<T> {
  * functions, symbols, maps, sets, class instances, keys named `__proto__`, strings with half a
  * surrogate pair, and values that are nested more than 64 levels deep. A hole in an array becomes
  * undefined.
+ *
+ * @category State machines
  */
 export function msgpack<T>(): Codec<T> {
   return new MsgpackCodec();
 }
 
+/**
+ * The default codec of a node: it encodes commands and results with `msgpack`.
+ *
+ * @category State machines
+ */
 export function msgpackCodec<C, R>(): MachineCodec<C, R> {
   return { command: msgpack<C>(), result: msgpack<R>() };
 }
@@ -60,5 +67,9 @@ const raw: Codec<Uint8Array> = {
   decode: (bytes) => bytes,
 };
 
-/** For state machines whose commands and results are bytes already. */
+/**
+ * For state machines whose commands and results are bytes already.
+ *
+ * @category State machines
+ */
 export const rawCodec: MachineCodec<Uint8Array, Uint8Array> = { command: raw, result: raw };

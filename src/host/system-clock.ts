@@ -3,6 +3,11 @@ import { performance } from 'node:perf_hooks';
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 
+/**
+ * The default `Clock`, which uses the time and timers of the process.
+ *
+ * @category Options
+ */
 export const systemClock: Clock = {
   now: () => performance.now(),
   wallMs: () => Date.now(),

@@ -1,3 +1,21 @@
+/**
+ * A replicated key-value store with history, transactions, leases and watches. {@link KvMachine} is
+ * its state machine, and {@link KvClient} reads and writes typed values.
+ *
+ * ```ts
+ * import { createMemoryCluster } from 'coxswain';
+ * import { KvClient, KvMachine } from 'coxswain/kv';
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
+ * const flags = new KvClient<boolean>({ proposer: await cluster.leader(), namespace: 'flags' });
+ * await flags.set('beta', true);
+ * console.log((await flags.get('beta'))?.content); // true
+ * await cluster.close();
+ * ```
+ *
+ * @module coxswain/kv
+ */
+
 export { changeSettings } from './client/change-settings.ts';
 export {
   type GetOptions,

@@ -1,3 +1,19 @@
+/**
+ * Durable storage in LevelDB. Pass a {@link LevelStorage} to `RaftNode.open` as `storage`. {@link
+ * LevelVersionStore} stores keys for a single process, without a cluster.
+ *
+ * ```ts
+ * import { KvClient } from 'coxswain/kv';
+ * import { LevelVersionStore } from 'coxswain/level';
+ *
+ * const store = await LevelVersionStore.open('./data');
+ * await new KvClient({ proposer: store, namespace: 'flags' }).set('beta', true);
+ * await store.close();
+ * ```
+ *
+ * @module coxswain/level
+ */
+
 export type {
   Database,
   DiskSystem,

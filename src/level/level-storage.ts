@@ -16,6 +16,7 @@ import { LevelLogStore } from './level-log-store.ts';
 import { nodeSystem } from './node-system.ts';
 import { type LevelVoteSlots, openVoteFile } from './vote-file.ts';
 
+/** The options of `LevelStorage.open`. */
 export interface LevelStorageOptions {
   /**
    * Files, LevelDB and time. Default: those of the operating system. Tests can pass one whose disks
@@ -24,7 +25,7 @@ export interface LevelStorageOptions {
   readonly system?: System;
 }
 
-/** Stores a member's log, vote and snapshots in a folder on disk. */
+/** Stores a member's log in LevelDB, and its vote and snapshots in files of the same folder. */
 export class LevelStorage extends FolderStorage {
   /**
    * Opens a member's folder, or creates it, readable for its owner only. One process at a time can

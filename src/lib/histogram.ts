@@ -1,7 +1,11 @@
 // A distribution of numbers in buckets with fixed bounds, eight for each doubling. A sample costs a
 // few operations and no memory.
 
-/** Percentiles are bounds of buckets, so they may be too high by up to an eighth. */
+/**
+ * Percentiles are bounds of buckets, so they may be too high by up to an eighth.
+ *
+ * @category Metrics
+ */
 export interface HistogramSnapshot {
   /** Number of samples. */
   readonly count: number;
@@ -17,6 +21,11 @@ export interface HistogramSnapshot {
   readonly buckets: readonly HistogramBucket[];
 }
 
+/**
+ * One bucket of a histogram.
+ *
+ * @category Metrics
+ */
 export interface HistogramBucket {
   /** Samples in this bucket are at most this, and above the bound of the bucket before. */
   readonly upTo: number;

@@ -1,6 +1,7 @@
 // A small, fast random generator with a seed (sfc32). Its whole state is four numbers, so it can be
 // part of plain data, and be copied and replayed. Do not use it for secrets.
 
+/** The state of a seeded pseudo-random number generator. */
 export interface Prng {
   a: number;
   b: number;

@@ -11,6 +11,7 @@ import { sourceOf } from './folder.ts';
 import { kindOf } from './folder-kind.ts';
 import { openMember, refused } from './stored-member.ts';
 
+/** The options of `convert`. */
 export interface ConvertOptions {
   /**
    * Removes the log that `LevelStorage` has written, once it was copied. It can also be removed

@@ -6,6 +6,7 @@ import { decodeBody } from './entry-body.ts';
 import { type MemberStore, sourceOf } from './folder.ts';
 import { openMember, readEntries } from './stored-member.ts';
 
+/** The options of `dump`. */
 export interface DumpOptions {
   /** The index of the first entry, from 1. Default: the first one that the log still has. */
   readonly from?: number;
@@ -17,6 +18,7 @@ export interface DumpOptions {
   readonly codec?: Codec<unknown>;
 }
 
+/** A log entry as `dump` returns it. */
 export interface DumpedEntry extends Omit<LogEntry, 'body'> {
   /** The length of the body. */
   readonly bytes: number;

@@ -1,3 +1,17 @@
+/**
+ * Offline tools for the folder of a stopped member: inspect, verify, back up, convert and recover
+ * it. The command `coxswain` offers the same.
+ *
+ * ```ts
+ * import { verify } from 'coxswain/maintenance';
+ *
+ * const { findings } = await verify('./data');
+ * for (const finding of findings) console.error(finding);
+ * ```
+ *
+ * @module coxswain/maintenance
+ */
+
 export { backup } from './backup.ts';
 export { type Conversion, type ConvertOptions, convert } from './convert.ts';
 export { type DumpedEntry, type DumpOptions, dump } from './dump.ts';

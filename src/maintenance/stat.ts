@@ -38,6 +38,7 @@ export interface StoreSummary {
   readonly snapshot: SnapshotSummary | undefined;
 }
 
+/** The member and cluster to which a store belongs. */
 export interface StoreOwner {
   readonly clusterId: string;
   readonly id: MemberId;
@@ -49,12 +50,14 @@ export interface StoreOwner {
   readonly isDiverged: boolean;
 }
 
+/** The number and size of the log entries of one kind. */
 export interface KindSummary {
   readonly count: number;
   /** The length of all bodies. */
   readonly bytes: number;
 }
 
+/** Describes a stored snapshot. */
 export interface SnapshotSummary extends Omit<StoredSnapshot, 'header'> {
   /** When its last entry was written, in ms since 1970. */
   readonly timeMs: number;

@@ -14,6 +14,11 @@ import { CoxswainError } from '../errors.ts';
 import { checkKnown, checkObject, invalidOption, systemClock } from '../host/index.ts';
 import { createPrng, nextFloat, type Prng } from '../lib/prng.ts';
 
+/**
+ * The options of a `MemoryNetwork`.
+ *
+ * @category In-memory cluster
+ */
 export interface MemoryNetworkOptions {
   /** Default: the system's clock. */
   readonly clock?: Clock;
@@ -35,6 +40,12 @@ interface Delivery {
   readonly frame: Uint8Array;
 }
 
+/**
+ * An in-memory network that gives each member a `Transport`. It can drop, duplicate and delay
+ * frames, and partition members.
+ *
+ * @category In-memory cluster
+ */
 export class MemoryNetwork {
   /** The share of frames that are lost, from 0 to 1. */
   drop = 0;

@@ -3,6 +3,11 @@ import type { LogStore, SnapshotStore, Storage } from '../contracts/index.ts';
 import { MemoryLogStore } from './memory-log-store.ts';
 import { MemorySnapshotStore } from './memory-snapshot-store.ts';
 
+/**
+ * Keeps a member's log, vote and snapshots in memory. They are lost when the process ends.
+ *
+ * @category In-memory cluster
+ */
 export class MemoryStorage implements Storage {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;

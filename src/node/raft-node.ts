@@ -42,14 +42,28 @@ import type { LeaderWork } from './requests/leaderships.ts';
 import type { Wait } from './requests/requests.ts';
 import { type Startup, startUp } from './startup/startup.ts';
 
-/** Conditions that `waitFor` can wait for. */
+/**
+ * Conditions that `waitFor` can wait for.
+ *
+ * @category Requests and results
+ */
 export type Awaited = 'leader' | { readonly applied: number } | { readonly role: Role };
 
+/**
+ * The options of a membership change.
+ *
+ * @category Membership
+ */
 export interface ChangeOptions extends WaitOptions {
   /** Make the change only if the membership still has this version. */
   readonly ifVersion?: number | undefined;
 }
 
+/**
+ * The options of `RaftNode.close`.
+ *
+ * @category Requests and results
+ */
 export interface CloseOptions {
   /**
    * A leader first hands over, for at most `requestTimeoutMs`. Before that, work under this
@@ -87,6 +101,27 @@ const roles: readonly string[] = [
 /**
  * One member of a Raft cluster. The type parameters are those of its state machine: the command `C`
  * and its result `R`, the query `Q` and its answer `A`.
+ *
+ * ```ts
+ * import { RaftNode } from 'coxswain';
+ * import { FileStorage } from 'coxswain/file';
+ * import { KvMachine } from 'coxswain/kv';
+ * import { TcpTransport } from 'coxswain/tcp';
+ *
+ * const self = { id: 'a', address: 'localhost:7400' };
+ * const node = await RaftNode.open({
+ *   ...self,
+ *   cluster: 'orders',
+ *   bootstrap: [self], // all founding members
+ *   stateMachine: await KvMachine.create(),
+ *   storage: await FileStorage.open('./data'),
+ *   transport: new TcpTransport({ secret: 'a random string that all members share' }),
+ * });
+ * await node.waitFor('leader');
+ * await node.close();
+ * ```
+ *
+ * @category Getting started
  */
 export class RaftNode<C, R, Q = never, A = never>
   extends EventEmitter<NodeEvents>

@@ -49,6 +49,8 @@ export function readClocks(state: RaftState, wallMs: number): void {
 /**
  * Do the clocks agree at this moment? If not, the process may have been suspended since the last
  * step.
+ *
+ * @internal
  */
 export function doClocksAgree({ clocks }: RaftState, nowMs: number, wallMs: number): boolean {
   if (clocks === undefined) return true;
@@ -60,7 +62,11 @@ export function wallNow({ clocks, now }: RaftState): number {
   return clocks === undefined ? 0 : Math.max(0, Math.floor(wallAt(clocks, now)));
 }
 
-/** May a member with this wall clock lead? Everybody's entries would get its time. */
+/**
+ * May a member with this wall clock lead? Everybody's entries would get its time.
+ *
+ * @internal
+ */
 export function isPlausibleClock(state: RaftState, wallMs: number): boolean {
   if (wallMs === 0 || state.clocks === undefined) return true;
   return Math.abs(wallMs - wallNow(state)) <= state.options.maxClockOffsetMs;

@@ -7,7 +7,11 @@ import { AWAY_TIMEOUTS } from './snapshot-sending.ts';
 import type { Snapshots } from './snapshots.ts';
 import type { Leading, RaftState } from './state.ts';
 
-/** A copy that shares nothing with the original that a step changes. It has no effects. */
+/**
+ * A copy that shares nothing with the original that a step changes. It has no effects.
+ *
+ * @internal
+ */
 export function cloneState(state: RaftState): RaftState {
   const { candidacy, leading, log } = state;
   return {
@@ -47,6 +51,8 @@ export function cloneState(state: RaftState): RaftState {
  * Not included is what is always set before it is read: the effects, the deadline of a leader, and
  * the random generator if the election timeout is not random. The lease is not included either,
  * because only the driver reads it.
+ *
+ * @internal
  */
 export function hashState(state: RaftState): number {
   const { id, leader, log, options, role, writes } = state;

@@ -12,11 +12,14 @@ import type { MemberId } from './member-id.ts';
 import type { Message } from './messages.ts';
 import type { SnapshotHead } from './snapshots.ts';
 
+/** The role of a member. */
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /**
  * What must be durable besides the log (fig. 2): term, vote, and a hint how far the log is
  * committed.
+ *
+ * @category Storage
  */
 export interface HardState {
   readonly term: number;
@@ -191,6 +194,7 @@ export interface ReadIndex {
   readonly index: number;
 }
 
+/** The effects that concern snapshots. */
 export type SnapshotEffect =
   | Restore
   | TakeSnapshotNow
@@ -199,6 +203,7 @@ export type SnapshotEffect =
   | KeepSnapshot
   | PruneSnapshots;
 
+/** An action that `step` requests from its driver, such as a write or a message. */
 export type Effect =
   | AppendEntries
   | AcceptEntries

@@ -179,6 +179,7 @@ export interface Repair {
   readonly index: number;
 }
 
+/** The events that concern snapshots. */
 export type RaftSnapshotEvent =
   | TakeSnapshot
   | SnapshotTaken
@@ -205,6 +206,7 @@ export interface Configure {
   readonly options: RaftOptions;
 }
 
+/** An input to `step`. */
 export type RaftEvent =
   | Start
   | Receive

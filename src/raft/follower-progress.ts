@@ -21,6 +21,7 @@ export type ProgressMode = 'probe' | 'replicate' | 'snapshot';
 /** The highest number of heartbeats to wait before entries are sent again. */
 const MAX_PATIENCE = 64;
 
+/** The leader's record of how far one follower has replicated. */
 export interface Progress {
   mode: ProgressMode;
   /**

@@ -1,3 +1,20 @@
+/**
+ * The Raft algorithm without I/O, clock or randomness. {@link step} takes an event, and returns the
+ * effects that its driver must carry out. `RaftNode` is such a driver, so you need this only to
+ * write your own.
+ *
+ * ```ts
+ * import { type Effect, nextDeadline, type RaftState, step } from 'coxswain/raft';
+ *
+ * export function tick(state: RaftState, nowMs: number, carryOut: (effect: Effect) => void): void {
+ *   if (nowMs < nextDeadline(state)) return;
+ *   for (const effect of step(state, { type: 'timeout' }, nowMs)) carryOut(effect);
+ * }
+ * ```
+ *
+ * @module coxswain/raft
+ */
+
 export type { Prng } from '../lib/prng.ts';
 export { changed, type MembersChange } from './changes.ts';
 export { doClocksAgree, isPlausibleClock } from './clocks.ts';

@@ -35,6 +35,8 @@ const UNSEEN_MS = 2 * CLOCK_TOLERANCE_MS;
 /**
  * Until when this leader holds its lease, in ms of the monotonic clock; -Infinity when it has none.
  * Each voter counts with what it has promised.
+ *
+ * @internal
  */
 export function leaseUntil(state: RaftState): number {
   const { config, id: self, leading } = state;
@@ -46,7 +48,11 @@ export function leaseUntil(state: RaftState): number {
   return until - UNSEEN_MS;
 }
 
-/** Does the lease hold at this moment? The driver asks just before an answer leaves. */
+/**
+ * Does the lease hold at this moment? The driver asks just before an answer leaves.
+ *
+ * @internal
+ */
 export function holdsLease(state: RaftState, nowMs: number, wallMs: number): boolean {
   return leaseUntil(state) > nowMs && doClocksAgree(state, nowMs, wallMs);
 }

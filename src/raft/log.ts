@@ -9,13 +9,21 @@ import { assert } from '../lib/assert.ts';
 /** The most that an entry takes beyond its body, in a message and against every limit in bytes. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
-/** A position in a log: an index, and the term of the entry there. */
+/**
+ * A position in a log: an index, and the term of the entry there.
+ *
+ * @category Storage
+ */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
 }
 
-/** The entries from `from` up to the next run have this term. */
+/**
+ * The entries from `from` up to the next run have this term.
+ *
+ * @category Storage
+ */
 export interface TermRun {
   readonly from: number;
   readonly term: number;
@@ -39,6 +47,7 @@ export interface Log {
   bytes: Float64Array;
 }
 
+/** The indexes, terms and sizes of the stored log, without the bodies of its entries. */
 export interface StoredPositions {
   readonly base: LogPosition;
   readonly runs: readonly TermRun[];
@@ -68,7 +77,11 @@ export function createLog(stored: StoredPositions): Log {
   return log;
 }
 
-/** The term of the entry at `index`; undefined outside [base, last]. */
+/**
+ * The term of the entry at `index`; undefined outside [base, last].
+ *
+ * @internal
+ */
 export function termAt(log: Log, index: number): number | undefined {
   if (index > log.last || index < log.base.index) return undefined;
   for (let at = log.runs.length - 1; at >= 0; at--) {
@@ -142,7 +155,11 @@ export function resetLog(log: Log, { index, term }: LogPosition, timeMs: number)
   log.runs.length = 0;
 }
 
-/** The bytes of entries [from, until), overhead included. Entries before the base do not count. */
+/**
+ * The bytes of entries [from, until), overhead included. Entries before the base do not count.
+ *
+ * @internal
+ */
 export function bytesOf(log: Log, from: number, until: number): number {
   const before = Math.max(from - 1, log.base.index);
   if (until - 1 <= before) return 0;

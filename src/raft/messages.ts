@@ -54,6 +54,7 @@ export interface VoteRequest {
   readonly wallMs: number;
 }
 
+/** The reply to a `VoteRequest`. */
 export interface VoteReply {
   readonly type: 'vote-reply';
   readonly term: number;
@@ -242,6 +243,7 @@ export interface StaleTerm {
   readonly term: number;
 }
 
+/** A message between two members. */
 export type Message =
   | PreVoteRequest
   | PreVoteReply

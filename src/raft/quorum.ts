@@ -11,16 +11,25 @@ export interface Voters {
   readonly outgoing: readonly MemberId[];
 }
 
+/** @internal */
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** The highest index that a majority has reached; Infinity when there are no voters. */
+/**
+ * The highest index that a majority has reached; Infinity when there are no voters.
+ *
+ * @internal
+ */
 export function committedIndex(config: Voters, matchOf: (id: MemberId) => number): number {
   const incoming = reachedByMajority(config.voters, matchOf);
   if (config.outgoing.length === 0) return incoming;
   return Math.min(incoming, reachedByMajority(config.outgoing, matchOf));
 }
 
-/** Counts votes. `voteOf` returns undefined for a voter that has not answered. */
+/**
+ * Counts votes. `voteOf` returns undefined for a voter that has not answered.
+ *
+ * @internal
+ */
 export function voteResult(
   config: Voters,
   voteOf: (id: MemberId) => boolean | undefined,

@@ -8,9 +8,14 @@
 // but never the fact that it was applied.
 import { fingerprint } from '../lib/fingerprint.ts';
 
-/** The number of sequences above its floor that a session can have in the table. */
+/**
+ * The number of sequences above its floor that a session can have in the table.
+ *
+ * @internal
+ */
 export const SESSION_WINDOW = 1024;
 
+/** @internal */
 export interface Sessions {
   /** By the index of the entry that opened the session. */
   readonly open: Map<number, SessionRecord>;
@@ -18,6 +23,7 @@ export interface Sessions {
   calmUntilMs: number;
 }
 
+/** @internal */
 export interface SessionRecord {
   readonly idleMs: number;
   /** The log time of the last entry that named the session. */
@@ -31,7 +37,11 @@ export interface SessionRecord {
   readonly kept: Map<number, Kept>;
 }
 
-/** A sequence that is decided: applied, or ruled out. */
+/**
+ * A sequence that is decided: applied, or ruled out.
+ *
+ * @internal
+ */
 export interface Kept {
   /** The index at which the command was applied; 0 when a fence has ruled it out. */
   readonly index: number;
@@ -44,20 +54,29 @@ export interface Kept {
   result: Uint8Array | undefined;
 }
 
-/** The position of an entry, and its time stamp. */
+/**
+ * The position of an entry, and its time stamp.
+ *
+ * @internal
+ */
 export interface LoggedAt {
   readonly index: number;
   readonly term: number;
   readonly timeMs: number;
 }
 
-/** Names one sequence of one session. The client has all results up to `floor`. */
+/**
+ * Names one sequence of one session. The client has all results up to `floor`.
+ *
+ * @internal
+ */
 export interface SequenceName {
   readonly session: number;
   readonly sequence: number;
   readonly floor: number;
 }
 
+/** @internal */
 export interface Opening {
   readonly index: number;
   readonly timeMs: number;
@@ -73,6 +92,8 @@ export interface Opening {
  * - `stale`: its sequence is at or below the floor.
  * - `ahead`: its sequence is beyond the window.
  * - `expired`: the session has expired or was closed.
+ *
+ * @internal
  */
 export type FenceVerdict =
   | { readonly type: 'closed' | 'stale' | 'ahead' | 'expired' }
@@ -81,6 +102,8 @@ export type FenceVerdict =
 /**
  * What to do with a command. `apply`: apply it; it counts as applied from now on. `reused`: another
  * command had the same sequence.
+ *
+ * @internal
  */
 export type Verdict = FenceVerdict | { readonly type: 'apply' | 'reused' };
 
@@ -95,6 +118,7 @@ const EXPIRED: Refused = Object.freeze({ type: 'expired' });
 const STALE: Refused = Object.freeze({ type: 'stale' });
 const AHEAD: Refused = Object.freeze({ type: 'ahead' });
 
+/** @internal */
 export function createSessions(): Sessions {
   return { open: new Map(), calmUntilMs: Number.POSITIVE_INFINITY };
 }
@@ -102,6 +126,8 @@ export function createSessions(): Sessions {
 /**
  * Opens a session. Returns false when there are `max` sessions already: none of them is given up
  * for a new one.
+ *
+ * @internal
  */
 export function openSession(sessions: Sessions, { idleMs, index, max, timeMs }: Opening): boolean {
   if (timeMs > sessions.calmUntilMs) sweep(sessions, timeMs);
@@ -111,7 +137,11 @@ export function openSession(sessions: Sessions, { idleMs, index, max, timeMs }: 
   return true;
 }
 
-/** Decides what to do with a command, just before it would be applied. */
+/**
+ * Decides what to do with a command, just before it would be applied.
+ *
+ * @internal
+ */
 export function judgeCommand(
   sessions: Sessions,
   name: SequenceName,
@@ -130,7 +160,11 @@ export function judgeCommand(
   return kept.checksum === checksum ? { type: 'repeat', kept } : REUSED;
 }
 
-/** Stores the result of a command that was applied. The table keeps these very bytes. */
+/**
+ * Stores the result of a command that was applied. The table keeps these very bytes.
+ *
+ * @internal
+ */
 export function recordResult(
   sessions: Sessions,
   { sequence, session }: Pick<SequenceName, 'session' | 'sequence'>,
@@ -140,7 +174,11 @@ export function recordResult(
   if (kept !== undefined) kept.result = result;
 }
 
-/** Decides a sequence: if its command has not been applied by now, it never will be. */
+/**
+ * Decides a sequence: if its command has not been applied by now, it never will be.
+ *
+ * @internal
+ */
 export function fenceSequence(
   sessions: Sessions,
   name: SequenceName,
@@ -154,7 +192,11 @@ export function fenceSequence(
   return CLOSED;
 }
 
-/** Does nothing when the session is gone already. */
+/**
+ * Does nothing when the session is gone already.
+ *
+ * @internal
+ */
 export function closeSession(sessions: Sessions, session: number): void {
   sessions.open.delete(session);
 }

@@ -50,7 +50,11 @@ export interface SnapshotOptions {
 
 const NEVER = Number.MAX_SAFE_INTEGER;
 
-/** Options with which no snapshot is ever taken. */
+/**
+ * Options with which no snapshot is ever taken.
+ *
+ * @internal
+ */
 export const NO_SNAPSHOTS: SnapshotOptions = {
   everyEntries: NEVER,
   everyBytes: NEVER,
@@ -62,6 +66,7 @@ export const NO_SNAPSHOTS: SnapshotOptions = {
   maxBytesPerSec: Number.POSITIVE_INFINITY,
 };
 
+/** The state of taking, sending and receiving snapshots. */
 export interface Snapshots {
   /** The latest snapshot that is complete and durable on this member. */
   latest: SnapshotHead | undefined;

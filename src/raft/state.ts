@@ -93,6 +93,7 @@ export interface Candidacy {
   readonly ownVoteWrite: number;
 }
 
+/** The state that only a leader has. */
 export interface Leading {
   readonly progress: Map<MemberId, Progress>;
   round: number;
@@ -171,6 +172,7 @@ export interface Unwritten {
   from: number;
 }
 
+/** The whole state of one member. `step` changes it in place. */
 export interface RaftState {
   readonly id: MemberId;
   options: RaftOptions;
@@ -216,6 +218,7 @@ export interface RaftState {
   readonly effects: Effect[];
 }
 
+/** The input of `createState`. */
 export interface RaftInit {
   readonly id: MemberId;
   /**
@@ -252,6 +255,7 @@ export interface RaftInit {
   readonly now: number;
 }
 
+/** Creates the state of a member from what its store holds. */
 export function createState(init: RaftInit): RaftState {
   const { hardState, options, now } = init;
   const configs = liveConfigurations(init.configs, hardState.commit);

@@ -11,6 +11,8 @@ import type { RaftState } from './state.ts';
 /**
  * The member to which a leader transfers its leadership: `to`, or the voter that is most up to
  * date. Throws ERR_NOT_LEADER, and ERR_INVALID_OPTION when there is no such voter.
+ *
+ * @internal
  */
 export function planTransfer(state: RaftState, to: MemberId | undefined): MemberId {
   if (state.role !== 'leader') throw notLeader(state, 'can transfer leadership');
@@ -66,6 +68,8 @@ export function sendTimeoutNow(state: RaftState, to: MemberId): void {
 /**
  * The transfer target: of the other voters that are fit, the one that holds most of the log. Of
  * equal ones it is the one that was heard last.
+ *
+ * @internal
  */
 export function heirOf(
   { config, id: self, leading }: RaftState,

@@ -8,6 +8,7 @@ import { ElementHash } from './element-hash.ts';
 import { peel } from './peel.ts';
 import { estimateOf, SUMMARY_BYTES, summaryOf } from './summary.ts';
 
+/** The options of a `RatelessSketch`. */
 export interface RatelessSketchOptions {
   /**
    * A secret number of 64 bits that both sides share. Without it, nobody can choose elements that
@@ -46,6 +47,10 @@ const SKETCH: Rule = {
 };
 const RULES = { seed: HASH, size: wholeNumber(1, MAX_SIZE) };
 
+/**
+ * A sketch of a set of keys and versions, from which a peer with a similar set finds the
+ * differences. It is a rateless invertible Bloom lookup table.
+ */
 export class RatelessSketch {
   readonly size: number;
   readonly #seed: bigint;

@@ -6,6 +6,7 @@ import type { MemberId } from '../contracts/index.ts';
 import { ready, type Secured, type Security } from './security.ts';
 import { acceptTls } from './tls-server.ts';
 
+/** The certificate and key of a member, and the authorities that it trusts, for mutual TLS. */
 export interface Certificates {
   /** This member's own certificate in PEM format, followed by any intermediate certificates. */
   readonly cert: string | Buffer;

@@ -1,3 +1,19 @@
+/**
+ * Tests for your own code: contract suites for state machines, transports, stores and resolvers, a
+ * deterministic fault simulator, a linearizability checker and a manual clock. They work with any
+ * test runner.
+ *
+ * ```ts
+ * import { test } from 'node:test';
+ * import { resolvers } from 'coxswain/conflicts';
+ * import { resolverSuite } from 'coxswain/testkit';
+ *
+ * for (const { name, run } of resolverSuite(() => resolvers.lastWriterWins())) test(name, run);
+ * ```
+ *
+ * @module coxswain/testkit
+ */
+
 export {
   type Answer,
   type CellOutput,

@@ -9,6 +9,7 @@ interface Timer {
 /** The most rounds of callbacks in one call of `settle`. */
 const MAX_ROUNDS = 100_000;
 
+/** A `Clock` that only advances when the test says so. */
 export class ManualClock implements Clock {
   #nowMs = 0;
   #soon: (() => void)[] = [];

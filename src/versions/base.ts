@@ -11,6 +11,7 @@ import {
   type Vector,
 } from './vector.ts';
 
+/** The result of `findBase`: the common ancestor, or the reason why there is none. */
 export type Base<V> =
   | { readonly type: 'found'; readonly version: V }
   /** A newer common ancestor may have been pruned, so none of those that are left can be used. */
@@ -30,7 +31,11 @@ export function findBase<V extends Labelled>(a: Stamp, b: Stamp, history: Iterab
   return newest === undefined ? { type: 'none' } : { type: 'found', version: newest };
 }
 
-/** The common ancestors of two versions. */
+/**
+ * The common ancestors of two versions.
+ *
+ * @internal
+ */
 export interface Shared<V> {
   /**
    * The versions that both know, the newest first. A version that another one includes is left out.
@@ -48,6 +53,8 @@ interface VersionWrites<V> {
 /**
  * `latest` has more than one version when both sides have merged the same versions, each on its
  * own.
+ *
+ * @internal
  */
 export function findShared<V extends Labelled>(
   a: Labelled,

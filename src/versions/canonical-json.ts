@@ -4,6 +4,7 @@ import { CoxswainError } from '../errors.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
 
+/** A value that JSON can hold. */
 export type JsonValue =
   | null
   | boolean
@@ -17,12 +18,19 @@ const DEPTH_MAX = 1000;
 /** The longest path that an error message shows, in characters. */
 const PLACE_MAX = 200;
 
-/** The UTF-8 bytes of `canonicalJson`. Undefined, the content of a deleted key, gives no bytes. */
+/**
+ * The UTF-8 bytes of `canonicalJson`. Undefined, the content of a deleted key, gives no bytes.
+ *
+ * @internal
+ */
 export function canonicalBytes(value: JsonValue | undefined): Uint8Array {
   return value === undefined ? new Uint8Array(0) : encodeUtf8(canonicalJson(value));
 }
 
-/** Is equal for equal values at every site. `checksum` is xxh64, or SHA-256 if peers may lie. */
+/**
+ * The checksum of a value's canonical JSON, which is equal at every site. `checksum` is xxh64, or
+ * SHA-256 if peers may lie.
+ */
 export function jsonChecksum<C>(
   value: JsonValue | undefined,
   checksum: (bytes: Uint8Array) => C,
@@ -31,9 +39,10 @@ export function jsonChecksum<C>(
 }
 
 /**
- * Sorts keys by their UTF-16 code units. Like JSON.stringify, it leaves out undefined fields and
- * writes undefined list items as null. Throws ERR_INVALID_OPTION, with the path to the part, when
- * JSON cannot hold a part of the value or the value is over 1000 levels deep.
+ * Serializes a value so that equal values give equal strings. It sorts keys by their UTF-16 code
+ * units. Like JSON.stringify, it leaves out undefined fields and writes undefined list items as
+ * null. Throws ERR_INVALID_OPTION, with the path to the part, when JSON cannot hold a part of the
+ * value or the value is over 1000 levels deep.
  */
 export function canonicalJson(value: JsonValue): string {
   return write(value, []);

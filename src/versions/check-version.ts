@@ -62,6 +62,8 @@ export function checkVersion(input: unknown): Version {
 /**
  * True only for a version that `checkVersion` accepts. It copies nothing, so it is much faster, but
  * it only knows the versions that are usual. Ask `checkVersion` about all others.
+ *
+ * @internal
  */
 export function isUsualVersion(input: Version): boolean {
   if (typeof input !== 'object' || input === null) return false;

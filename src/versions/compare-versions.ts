@@ -3,6 +3,7 @@ import { compareStamps, type Order } from './stamp.ts';
 import { isSameDot } from './vector.ts';
 import type { Version } from './version.ts';
 
+/** The result of `compareVersions`. */
 export type VersionDiff =
   /** The contents are equal, whatever the version numbers are. */
   | { readonly type: 'identical' }
@@ -18,6 +19,7 @@ export type VersionDiff =
   /** The versions belong to different keys. */
   | { readonly type: 'unrelated' };
 
+/** Compares two versions of a key, and says how they differ. */
 export function compareVersions(a: Version<unknown>, b: Version<unknown>): VersionDiff {
   if (a.key !== b.key || a.namespace !== b.namespace) return { type: 'unrelated' };
   if (hasSameContent(a, b)) return { type: 'identical' };
@@ -32,7 +34,11 @@ export function compareVersions(a: Version<unknown>, b: Version<unknown>): Versi
   };
 }
 
-/** Checksums from different algorithms cannot be compared. The bytes are compared instead. */
+/**
+ * Checksums from different algorithms cannot be compared. The bytes are compared instead.
+ *
+ * @internal
+ */
 export function hasSameContent(a: Version<unknown>, b: Version<unknown>): boolean {
   if (a.deleted || b.deleted) return a.deleted === b.deleted;
   if (a.checksumAlgorithm === b.checksumAlgorithm) return a.checksum === b.checksum;

@@ -8,6 +8,7 @@ import { assert } from '../lib/assert.ts';
  */
 export type HybridTime = string;
 
+/** The time at which every hybrid logical clock starts. */
 export const FIRST_HYBRID_TIME: HybridTime = '0000000000000000';
 
 const MS_DIGITS = 12;
@@ -20,7 +21,8 @@ export function isHybridTime(text: string): boolean {
 }
 
 /**
- * Remembers the last time as text, since most times differ from the one before only in the counter.
+ * A hybrid logical clock: it follows the wall clock, but never goes back. It caches the last time
+ * as a string, since most times differ from the one before only in the counter.
  */
 export class HybridClock {
   #ms: number;
@@ -67,7 +69,7 @@ export class HybridClock {
   }
 }
 
-/** The time that a clock at `last` gives next. */
+/** The next time of a hybrid logical clock that was last at `last`. */
 export function nextHybridTime(last: HybridTime, proposedMs: number): HybridTime {
   return new HybridClock(last).next(proposedMs);
 }
@@ -87,6 +89,7 @@ export function receiveHybridTime(
   return remote > last ? remote : last;
 }
 
+/** The wall-clock part of a hybrid time, in ms. */
 export function hybridTimeMs(time: HybridTime): number {
   return Number.parseInt(time.slice(0, MS_DIGITS), 16);
 }

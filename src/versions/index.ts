@@ -1,3 +1,21 @@
+/**
+ * Versions and their causal order: dots, version vectors, hybrid logical clocks and checksums.
+ * These are pure functions. `coxswain/kv` and `coxswain/sync` are built on them, and you need them
+ * only for a store of your own.
+ *
+ * ```ts
+ * import { compareStamps, createStamp, FIRST_HYBRID_TIME, nextHybridTime } from
+ * 'coxswain/versions';
+ *
+ * const now = nextHybridTime(FIRST_HYBRID_TIME, Date.now());
+ * const eu = createStamp({ site: 'eu@1', revision: 1 }, now, []);
+ * const us = createStamp({ site: 'us@1', revision: 1 }, now, []);
+ * console.log(compareStamps(eu, us)); // concurrent
+ * ```
+ *
+ * @module coxswain/versions
+ */
+
 export type { Checksum } from '../lib/checksum.ts';
 export { type Base, findBase, findShared, type Shared } from './base.ts';
 export type { ChargeMemory } from './block-reader.ts';

@@ -8,6 +8,8 @@ import type { Version } from './version.ts';
  *
  * A version is known as soon as its own write is. One that was settled also stands for writes of
  * other sites, so all of them must be known.
+ *
+ * @internal
  */
 export function knows(vector: Vector, { settled, stamp }: Version): boolean {
   return settled === true ? includes(vector, stamp.ctx) : covers(vector, stamp.dot);

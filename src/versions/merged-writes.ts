@@ -15,7 +15,11 @@ import {
 } from './vector.ts';
 import type { VersionKind } from './version.ts';
 
-/** The fields of a version that these functions need. */
+/**
+ * The fields of a version that these functions need.
+ *
+ * @internal
+ */
 export interface Labelled {
   readonly stamp: Stamp;
   readonly kind?: VersionKind;
@@ -28,7 +32,11 @@ const MAX_LABEL = 340;
 /** A star marks a write that none of the other writes in the label was based on. */
 const WRITES = /^(\S+@\S+:[1-9]\d{0,14}\*?( |$))+$/;
 
-/** All writes that a version stands for. A merge by a resolver is not one of its own writes. */
+/**
+ * All writes that a version stands for. A merge by a resolver is not one of its own writes.
+ *
+ * @internal
+ */
 export function writesIn(version: Labelled): Vector {
   const writes: Record<SiteId, number> = {};
   const texts = textsIn(version);
@@ -40,7 +48,11 @@ export function writesIn(version: Labelled): Vector {
   return writes;
 }
 
-/** Is `dot` a write in this version that none of its other writes was based on? */
+/**
+ * Is `dot` a write in this version that none of its other writes was based on?
+ *
+ * @internal
+ */
 export function isLastIn(version: Labelled, dot: Dot): boolean {
   const texts = textsIn(version);
   return texts === undefined
@@ -50,6 +62,8 @@ export function isLastIn(version: Labelled, dot: Dot): boolean {
 
 /**
  * The labels for a resolver's merge of `a` and `b`. It has none if its sites are too many for one.
+ *
+ * @internal
  */
 export function labelsOfMerge(a: Labelled, b: Labelled): Readonly<Record<string, string>> {
   const [ofA, ofB] = [writesIn(a), writesIn(b)];
@@ -67,6 +81,8 @@ export function labelsOfMerge(a: Labelled, b: Labelled): Readonly<Record<string,
 /**
  * The labels of a merge once its writes have other dots. A write is left out if `other` returns
  * undefined for it.
+ *
+ * @internal
  */
 export function withOtherWrites(
   labels: Readonly<Record<string, string>>,

@@ -10,7 +10,11 @@ export interface RetentionPolicy {
   readonly maxBytes?: number;
 }
 
-/** The fields of a version that decide how long it is kept. */
+/**
+ * The fields of a version that decide how long it is kept.
+ *
+ * @internal
+ */
 export interface RetainedVersion {
   readonly createdAt: number;
   readonly bytes: number;
@@ -20,6 +24,8 @@ export interface RetainedVersion {
  * Returns how many of the newest versions are kept. `history` holds the versions of one key, the
  * newest first. When one version exceeds a limit, all older ones go with it, so the rest has no
  * gaps.
+ *
+ * @internal
  */
 export function countRetained(
   history: Iterable<RetainedVersion>,

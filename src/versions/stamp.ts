@@ -11,6 +11,7 @@ import {
   type Vector,
 } from './vector.ts';
 
+/** The causal metadata of a version: its dot, its version vector and its hybrid time. */
 export interface Stamp {
   /** The write that made this version. */
   readonly dot: Dot;
@@ -53,7 +54,11 @@ export function absorbStamp(kept: Stamp, other: Stamp): Stamp {
   return { ...kept, ctx: joinVectors(kept.ctx, other.ctx) };
 }
 
-/** Orders stamps the same way at every site, and each write after all that its writer had seen. */
+/**
+ * Orders stamps the same way at every site, and each write after all that its writer had seen.
+ *
+ * @internal
+ */
 export function compareAges(a: Stamp, b: Stamp): number {
   if (a.hlc !== b.hlc) return a.hlc < b.hlc ? -1 : 1;
   if (a.dot.site !== b.dot.site) return a.dot.site < b.dot.site ? -1 : 1;

@@ -22,6 +22,11 @@ export type Vector = Readonly<Record<SiteId, number>>;
 
 const SITE = /^[^@\s]{1,60}@[^@\s]{1,60}$/;
 
+/**
+ * True for a string of the form `name@epoch`.
+ *
+ * @internal
+ */
 export function isSiteId(text: string): boolean {
   return SITE.test(text);
 }
@@ -39,21 +44,38 @@ export function siteNameOf(site: SiteId): string {
   return site.split('@', 1)[0] ?? site;
 }
 
-/** `name@epoch:revision`, which identifies the version with this dot. */
+/**
+ * `name@epoch:revision`, which identifies the version with this dot.
+ *
+ * @internal
+ */
 export function dotText({ revision, site }: Dot): string {
   return `${site}:${revision}`;
 }
 
+/**
+ * True if both dots identify the same write.
+ *
+ * @internal
+ */
 export function isSameDot(a: Dot, b: Dot): boolean {
   return a.revision === b.revision && a.site === b.site;
 }
 
-/** Is this write among those that `vector` knows? */
+/**
+ * Is this write among those that `vector` knows?
+ *
+ * @internal
+ */
 export function covers(vector: Vector, dot: Dot): boolean {
   return reached(vector, dot.site) >= dot.revision;
 }
 
-/** Does `vector` know all that `part` knows? */
+/**
+ * Does `vector` know all that `part` knows?
+ *
+ * @internal
+ */
 export function includes(vector: Vector, part: Vector): boolean {
   for (const site in part) {
     if (reached(vector, site) < reached(part, site)) return false;
@@ -61,7 +83,7 @@ export function includes(vector: Vector, part: Vector): boolean {
   return true;
 }
 
-/** All writes that at least one of the two knows. */
+/** Merges two version vectors: the result covers all writes that either one covers. */
 export function joinVectors(a: Vector, b: Vector): Vector {
   const joined: Record<SiteId, number> = {};
   addVector(joined, a);
@@ -69,7 +91,11 @@ export function joinVectors(a: Vector, b: Vector): Vector {
   return joined;
 }
 
-/** Adds what `vector` knows to `known`. Spreading both into a copy would take far longer. */
+/**
+ * Adds what `vector` knows to `known`. Spreading both into a copy would take far longer.
+ *
+ * @internal
+ */
 export function addVector(known: Record<SiteId, number>, vector: Vector): void {
   for (const site in vector) {
     const revision = reached(vector, site);

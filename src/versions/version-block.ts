@@ -44,12 +44,16 @@ interface PreviousRow {
   revision: number;
 }
 
-/** Throws ERR_VERSION_RECORD for a text that has half a surrogate pair. */
+/** Encodes versions as one block. Throws ERR_VERSION_RECORD for a string with a lone surrogate. */
 export function encodeVersions(versions: readonly Version[], checksum: Checksum): Uint8Array {
   return new VersionEncoder(checksum).encode(versions).slice();
 }
 
-/** Encodes one block after another in the same memory. */
+/**
+ * Encodes one block after another in the same memory.
+ *
+ * @internal
+ */
 export class VersionEncoder {
   readonly #checksum: Checksum;
   readonly #writer = new BlockWriter();
@@ -81,9 +85,9 @@ export class VersionEncoder {
 }
 
 /**
- * Contents are views of `block`. Throws ERR_FRAME when the block is damaged, of a newer format, or
- * expands to far more than valid versions can; and ERR_VERSION_RECORD when a version in it is
- * malformed.
+ * Decodes a block from `encodeVersions`. Contents are views of `block`. Throws ERR_FRAME when the
+ * block is damaged, of a newer format, or expands to far more than valid versions can; and
+ * ERR_VERSION_RECORD when a version in it is malformed.
  */
 export function decodeVersions(block: Uint8Array, checksum: Checksum): readonly Version[] {
   const allowed = ALLOWED.bytes + ALLOWED.perByte * block.length;
@@ -98,6 +102,8 @@ export function decodeVersions(block: Uint8Array, checksum: Checksum): readonly 
 /**
  * As `decodeVersions`, but a version may be malformed: `checkVersion` tells which. Keys share their
  * prefixes, so a short block can stand for gigabytes. Pass `charge` for a block from outside.
+ *
+ * @internal
  */
 export function readVersions(
   block: Uint8Array,

@@ -29,6 +29,7 @@ const FIELDS: readonly string[] = [
   'settled',
 ];
 
+/** Converts a version to plain JSON. `versionFromJson` reads it back. */
 export function versionToJson({ content, ...version }: Version): JsonValue {
   const fields: Record<string, JsonValue> = {};
   for (const [name, field] of Object.entries(version)) {
@@ -41,8 +42,9 @@ export function versionToJson({ content, ...version }: Version): JsonValue {
 }
 
 /**
- * Throws ERR_VERSION_RECORD, which names the field that is wrong, missing or unknown: a field that
- * is left out could change what the version means.
+ * Reads a version from the form that `versionToJson` writes. Throws ERR_VERSION_RECORD, which names
+ * the field that is wrong, missing or unknown: a field that is left out could change what the
+ * version means.
  */
 export function versionFromJson(input: unknown): Version {
   if (!isPlainObject(input)) throw refused('it', 'an object');

@@ -2,8 +2,10 @@
 import type { Stamp } from './stamp.ts';
 import type { Dot } from './vector.ts';
 
+/** The hash function for the checksums of values. */
 export type ChecksumAlgorithm = 'xxh64' | 'sha256';
 
+/** The operation that created a version. */
 export type VersionKind = 'write' | 'delete' | 'rollback' | 'merge' | 'import';
 
 /** `V` is bytes in stores and in transit, and the decoded value for clients and resolvers. */

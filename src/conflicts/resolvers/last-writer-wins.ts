@@ -3,6 +3,7 @@ import type { Conflict } from '../conflict.ts';
 import type { DeterministicResolver } from '../resolver.ts';
 import { newerSide, type Side } from '../sides.ts';
 
+/** The options of `lastWriterWins`. */
 export interface LastWriterWinsOptions<V> {
   /**
    * Returns a number for a version's content. The version with the greater number wins, and the

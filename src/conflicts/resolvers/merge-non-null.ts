@@ -3,6 +3,7 @@ import { fieldOf, isFields, mergeFields } from '../json.ts';
 import type { DeterministicResolver } from '../resolver.ts';
 import { newerSide, otherSide, type Side } from '../sides.ts';
 
+/** The options of `mergeNonNull`. */
 export interface MergeNonNullOptions {
   /**
    * Whose field wins if both sides have set it. Default: `newer`, which is the same side at every

@@ -4,6 +4,7 @@ import type { Conflict } from '../conflict.ts';
 import { decide } from '../decide.ts';
 import type { ConflictResolver, DeterministicResolver } from '../resolver.ts';
 
+/** A rule of `route`: the conflicts that match, and the resolver for them. */
 export interface Route<V, R extends ConflictResolver<V> = ConflictResolver<V>> {
   /** Must depend on the conflict only: on its key, its type and its versions. */
   readonly match: (conflict: Conflict<V>) => boolean;

@@ -7,6 +7,7 @@ import type { DeterministicResolver, Resolution } from '../resolver.ts';
 import { newerSide, otherSide, type Side } from '../sides.ts';
 import { type ArrayMerge, type MergeInputs, mergeParts } from '../three-way-merge.ts';
 
+/** The options of `threeWayJson`. */
 export interface ThreeWayJsonOptions {
   /** How to merge lists that both sides have changed. Default: `replace`. */
   readonly arrays?: ArrayMerge;

@@ -41,6 +41,7 @@ import {
   type WatchStart,
 } from './watch.ts';
 
+/** The options of a `KvClient`. */
 export interface KvClientOptions<V> {
   /** A node whose state machine is a `KvMachine`, or a `LevelVersionStore`. */
   readonly proposer: KvProposer;
@@ -54,6 +55,7 @@ export interface KvClientOptions<V> {
   readonly machine?: WatchedMachine;
 }
 
+/** The options of `set`, `update`, `delete` and `rollback`. */
 export interface WriteOptions extends WaitOptions {
   /** Write only if the key was last written at this revision. With 0: only if it does not exist. */
   readonly ifRevision?: number | undefined;
@@ -75,11 +77,13 @@ export interface Written {
   readonly index: number;
 }
 
+/** The options of `KvClient.get`. */
 export interface GetOptions extends ListOptions {
   /** Read the version with this number. Default: the current version. */
   readonly version?: number | undefined;
 }
 
+/** The options of `KvClient.history`. */
 export interface HistoryOptions extends ReadOptions {
   /** Only versions with lower numbers than this one. */
   readonly before?: number | undefined;
@@ -89,6 +93,7 @@ export interface HistoryOptions extends ReadOptions {
   readonly limit?: number | undefined;
 }
 
+/** The options of `KvClient.list`. */
 export interface ListOptions extends ReadOptions {
   /** Read the state as it was at this revision. Default: the present state. */
   readonly revision?: number | undefined;
@@ -97,6 +102,7 @@ export interface ListOptions extends ReadOptions {
 /** The subject of a watch: one key, or all keys with a prefix. */
 export type Watched = { readonly key: string } | { readonly prefix: string };
 
+/** The options of `KvClient.watch`. */
 export interface WatchOptions extends ReadOptions {
   /** Begin with the first change after this revision. Default: with changes after the call. */
   readonly after?: number | undefined;

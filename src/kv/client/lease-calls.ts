@@ -6,7 +6,9 @@ import { type KvProposer, refusalError } from './propose-writes.ts';
 /** The limit for one `renew` command. */
 const MAX_LEASES = 1024;
 
-/** Returns the id of the new lease. Rejects with ERR_QUEUE_FULL when there are too many leases. */
+/**
+ * Grants a lease, and returns its id. Rejects with ERR_QUEUE_FULL when there are too many leases.
+ */
 export async function grantLease(
   proposer: KvProposer,
   ttlMs: number,

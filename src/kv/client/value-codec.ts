@@ -66,7 +66,10 @@ export function decodeAmongOthers<V>(version: Version, codec: ValueCodec<V>): Kv
   }
 }
 
-/** Throws ERR_VERSION_RECORD when the content has another type or cannot be decoded. */
+/**
+ * Decodes the content of a version. Throws ERR_VERSION_RECORD when it has another type or cannot be
+ * decoded.
+ */
 export function decodeVersion<V>(version: Version, codec: ValueCodec<V>): Version<V> {
   return { ...version, content: decodeContent(version, codec) };
 }

@@ -71,6 +71,7 @@ export interface LockCondition {
   readonly token: number;
 }
 
+/** A precondition of a transaction. */
 export type Condition = KeyCondition | RoomCondition | LockCondition;
 
 /**
@@ -103,6 +104,7 @@ export interface ComposedContent {
   readonly parts: readonly ContentPart[];
 }
 
+/** A command of a `KvMachine`. `KvClient` and `proposeWrites` build the usual ones. */
 export type KvCommand =
   /**
    * A transaction: all writes happen, or none. Each key may occur once. It has at most 1024 writes,
@@ -253,6 +255,7 @@ export type KvRefusal =
   | { readonly reason: 'full'; readonly what: string }
   | { readonly reason: 'malformed' | 'invalid'; readonly message: string };
 
+/** The result of a `KvCommand`, or the reason why it was refused. */
 export type KvResult =
   | {
       readonly ok: true;
@@ -276,6 +279,7 @@ export type KvResult =
     }
   | ({ readonly ok: false } & KvRefusal);
 
+/** A query of a `KvMachine`. */
 export type KvQuery =
   /** Reads one key: the current version, the one at a revision, or the one with a number. */
   | ({

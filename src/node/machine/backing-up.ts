@@ -21,7 +21,11 @@ export interface BackupParts {
   readonly term: number;
 }
 
-/** Where a backup can go: a new folder, or any stream. */
+/**
+ * Where a backup can go: a new folder, or any stream.
+ *
+ * @category Requests and results
+ */
 export type BackupTarget = string | Writable;
 
 /** Only a newer snapshot removes one, so few attempts are needed even while many are taken. */

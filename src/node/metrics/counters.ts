@@ -1,17 +1,25 @@
 // The counters of a node. They start at 0 when the node is opened, and only rise.
 import { CoxswainError } from '../../errors.ts';
 
-/** The consistency that a caller asks for. */
+/**
+ * The consistency that a caller asks for.
+ *
+ * @category Metrics
+ */
 export type ReadKind = 'linearizable' | 'lease' | 'local' | 'maxStalenessMs' | 'atLeastIndex';
 
 /**
  * What made it safe to answer a read: an index from the leader, a lease, recent enough news from
  * the leader, the index that the caller gave, or nothing, as for a local read.
+ *
+ * @category Metrics
  */
 export type ReadBasis = 'index' | 'lease' | 'fresh' | 'awaited' | 'local';
 
 /**
  * Counts, unless the name ends in `Bytes`. Bytes of entries are those that they take on the wire.
+ *
+ * @category Metrics
  */
 export interface PlainCounters {
   /** Rounds of pre-votes that this member began. */

@@ -9,6 +9,11 @@ import {
 } from '../../raft/index.ts';
 import type { Disk } from '../log/disk.ts';
 
+/**
+ * The health of one member, in a word.
+ *
+ * @category Status and events
+ */
 export type NodeHealth = 'ok' | 'degraded' | 'stopped';
 
 /**
@@ -25,6 +30,8 @@ export type NodeHealth = 'ok' | 'degraded' | 'stopped';
  *   `limits.maxApplyLagBytes`.
  * - `machine-differs`: the state machine differs from the others and is not repaired yet.
  * - `closed`: the node was closed. If an error has stopped the node, the reason is its code.
+ *
+ * @category Status and events
  */
 export type HealthReason =
   | 'not-admitted'
@@ -39,6 +46,11 @@ export type HealthReason =
   | 'closed'
   | CoxswainError['code'];
 
+/**
+ * The health of the cluster, as one member sees it.
+ *
+ * @category Status and events
+ */
 export interface ClusterHealth {
   /** True on the leader, and on members that heard from it within `electionTimeoutMs[0]`. */
   readonly hasLeader: boolean;
@@ -60,6 +72,11 @@ export interface ClusterHealth {
   readonly faultTolerance: number | undefined;
 }
 
+/**
+ * The health of a member and of its cluster.
+ *
+ * @category Status and events
+ */
 export interface Health {
   readonly node: NodeHealth;
   /** Empty when it is `ok`. */

@@ -15,6 +15,11 @@ import type { HistogramSnapshot } from './histogram.ts';
 import { latencyHistogram } from './histogram.ts';
 import type { Meter } from './meter.ts';
 
+/**
+ * All metrics of a member at one moment.
+ *
+ * @category Metrics
+ */
 export interface MetricsSnapshot {
   /** Name of the cluster. */
   readonly cluster: string;
@@ -34,6 +39,11 @@ export interface MetricsSnapshot {
   readonly resources: ProcessResources;
 }
 
+/**
+ * The metrics of a member that only increase.
+ *
+ * @category Metrics
+ */
 export interface MetricsCounters extends PlainCounters {
   /** Proposals that failed, by error code. */
   readonly proposalsFailed: Readonly<Record<string, number>>;
@@ -48,6 +58,11 @@ export interface MetricsCounters extends PlainCounters {
   readonly staleFrames: number;
 }
 
+/**
+ * The metrics of a member that show a current value.
+ *
+ * @category Metrics
+ */
 export interface MetricsGauges {
   readonly uptimeMs: number;
   readonly term: number;
@@ -81,6 +96,11 @@ export interface MetricsGauges {
   readonly lastSyncMs: number | undefined;
 }
 
+/**
+ * The leader's metrics for one follower.
+ *
+ * @category Metrics
+ */
 export interface PeerMetrics {
   readonly id: MemberId;
   readonly mode: ProgressMode;
@@ -103,6 +123,11 @@ export interface PeerMetrics {
   readonly replicationMs: HistogramSnapshot;
 }
 
+/**
+ * The metrics of a member that are distributions.
+ *
+ * @category Metrics
+ */
 export interface MetricsHistograms {
   /** Time from the start of this member's campaign until it was elected, over several attempts. */
   readonly electionMs: HistogramSnapshot;
@@ -125,7 +150,11 @@ export interface MetricsHistograms {
   readonly turnLatenessMs: HistogramSnapshot;
 }
 
-/** Resources of the whole process, whatever else runs in it. */
+/**
+ * Resources of the whole process, whatever else runs in it.
+ *
+ * @category Metrics
+ */
 export interface ProcessResources {
   readonly residentBytes: number;
   readonly heapUsedBytes: number;

@@ -6,19 +6,31 @@ import type { EventEmitter } from 'eventemitter3';
 import type { Lane, MemberId } from '../../contracts/index.ts';
 import type { NodeEvents } from './events.ts';
 
-/** The node that publishes the message: one process may run many. */
+/**
+ * The node that publishes the message: one process may run many.
+ *
+ * @category Tracing
+ */
 export interface MessageOrigin {
   /** Name of the cluster. */
   readonly cluster: string;
   readonly member: MemberId;
 }
 
-/** The same event as the node's listeners get, at the same time. */
+/**
+ * The same event as the node's listeners get, at the same time.
+ *
+ * @category Tracing
+ */
 export interface EventMessage<E extends keyof NodeEvents> extends MessageOrigin {
   readonly event: EventEmitter.EventArgs<NodeEvents, E>[0];
 }
 
-/** The state machine has applied a run of entries. */
+/**
+ * The state machine has applied a run of entries.
+ *
+ * @category Tracing
+ */
 export interface ApplyMessage extends MessageOrigin {
   /** Index of the last entry. */
   readonly upTo: number;
@@ -27,14 +39,22 @@ export interface ApplyMessage extends MessageOrigin {
   readonly tookMs: number;
 }
 
-/** A write to the log store is durable. */
+/**
+ * A write to the log store is durable.
+ *
+ * @category Tracing
+ */
 export interface StoreWriteMessage extends MessageOrigin {
   readonly entries: number;
   readonly bytes: number;
   readonly tookMs: number;
 }
 
-/** The transport was given a frame to send. */
+/**
+ * The transport was given a frame to send.
+ *
+ * @category Tracing
+ */
 export interface SendMessage extends MessageOrigin {
   readonly to: MemberId;
   readonly lane: Lane;
@@ -43,13 +63,21 @@ export interface SendMessage extends MessageOrigin {
   readonly accepted: boolean;
 }
 
-/** The transport has delivered a frame. It is not decoded yet. */
+/**
+ * The transport has delivered a frame. It is not decoded yet.
+ *
+ * @category Tracing
+ */
 export interface ReceiveMessage extends MessageOrigin {
   readonly from: MemberId;
   readonly bytes: number;
 }
 
-/** Messages by channel: use `subscribe(name, (message) => …)` from `node:diagnostics_channel`. */
+/**
+ * Messages by channel: use `subscribe(name, (message) => …)` from `node:diagnostics_channel`.
+ *
+ * @category Tracing
+ */
 export interface ChannelMessages {
   'coxswain:role': EventMessage<'role'>;
   'coxswain:leader': EventMessage<'leader'>;

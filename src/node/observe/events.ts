@@ -3,11 +3,21 @@ import type { MemberId, Membership } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import type { Role } from '../../raft/index.ts';
 
+/**
+ * The role of this member has changed.
+ *
+ * @category Status and events
+ */
 export interface RoleEvent {
   readonly role: Role;
   readonly term: number;
 }
 
+/**
+ * The leader has changed, or is no longer known.
+ *
+ * @category Status and events
+ */
 export interface LeaderEvent {
   /** Undefined while no leader is known. */
   readonly leader: MemberId | undefined;
@@ -20,10 +30,20 @@ export interface LeaderEvent {
   readonly silentMs: number | undefined;
 }
 
+/**
+ * The commit index has advanced.
+ *
+ * @category Status and events
+ */
 export interface CommittedEvent {
   readonly index: number;
 }
 
+/**
+ * This member has taken or received a snapshot.
+ *
+ * @category Status and events
+ */
 export interface SnapshotEvent {
   /** Index and term of the last entry that it holds. */
   readonly index: number;
@@ -34,7 +54,11 @@ export interface SnapshotEvent {
   readonly origin: 'taken' | 'received';
 }
 
-/** A part of this process has stalled for longer than `options.stall` allows. */
+/**
+ * A part of this process has stalled for longer than `options.stall` allows.
+ *
+ * @category Status and events
+ */
 export interface StallEvent {
   /** A write to the log store, the state machine while entries wait, or the event loop. */
   readonly what: 'store' | 'apply' | 'loop';
@@ -49,6 +73,8 @@ export interface StallEvent {
 
 /**
  * State machines that should be equal are not. Every member that learns of it emits this event.
+ *
+ * @category Status and events
  */
 export interface DivergenceEvent {
   /** The last index at which all states are known to be equal, and one at which they differed. */
@@ -67,6 +93,11 @@ export interface DivergenceEvent {
   readonly repaired: boolean;
 }
 
+/**
+ * The events that a `RaftNode` emits.
+ *
+ * @category Status and events
+ */
 export interface NodeEvents {
   /** The role or the term of this member has changed. */
   role: (event: RoleEvent) => void;

@@ -2,6 +2,11 @@
 import type { MemberId } from '../../contracts/index.ts';
 import type { ProgressMode, RaftState, Role, SnapshotHead } from '../../raft/index.ts';
 
+/**
+ * The role, term and log positions of a member at one moment.
+ *
+ * @category Status and events
+ */
 export interface NodeStatus {
   readonly id: MemberId;
   /**
@@ -63,13 +68,22 @@ export interface NodeStatus {
   readonly staleFrames: number;
 }
 
-/** Entries in a row that have the same term. */
+/**
+ * Entries in a row that have the same term.
+ *
+ * @category Status and events
+ */
 export interface TermStatus {
   /** Index of the first one. The run ends where the next one begins, or with the log. */
   readonly from: number;
   readonly term: number;
 }
 
+/**
+ * The position and size of a snapshot.
+ *
+ * @category Status and events
+ */
 export interface SnapshotStatus {
   /** Index and term of the last entry that it holds. */
   readonly index: number;
@@ -78,12 +92,21 @@ export interface SnapshotStatus {
   readonly bytes: number;
 }
 
-/** A snapshot that a leader is sending to a follower. */
+/**
+ * A snapshot that a leader is sending to a follower.
+ *
+ * @category Status and events
+ */
 export interface TransferStatus extends SnapshotStatus {
   /** Bytes of it that the receiver has stored. */
   readonly stored: number;
 }
 
+/**
+ * The replication progress of a follower, as the leader sees it.
+ *
+ * @category Status and events
+ */
 export interface FollowerStatus {
   readonly id: MemberId;
   readonly mode: ProgressMode;

@@ -4,6 +4,11 @@
 import type { MemberId } from '../../contracts/index.ts';
 import type { Message } from '../../raft/index.ts';
 
+/**
+ * The name of a message in a trace.
+ *
+ * @category Tracing
+ */
 export type TraceMessageName =
   | 'AppendEntriesRequest'
   | 'AppendEntriesResponse'
@@ -13,7 +18,11 @@ export type TraceMessageName =
   | 'PreVoteResponse'
   | 'Other';
 
-/** Fields that a message does not have are 0, and `vote` is always '0', as in etcd's traces. */
+/**
+ * Fields that a message does not have are 0, and `vote` is always '0', as in etcd's traces.
+ *
+ * @category Tracing
+ */
 export interface TraceMessage {
   readonly type: string;
   readonly term: number;

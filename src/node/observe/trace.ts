@@ -22,6 +22,8 @@ import { type TraceMessage, type TraceMessageName, traceMessage } from './trace-
  * etcd does not have these: `BecomePreCandidate`; `PersistStart` and `PersistDone`, for a write to
  * the log; `ReadIndex`, the index that a read has to wait for; and the messages that its traces
  * leave out.
+ *
+ * @category Tracing
  */
 export type TraceName =
   | 'InitState'
@@ -39,6 +41,11 @@ export type TraceName =
   | `Send${TraceMessageName}`
   | `Receive${TraceMessageName}`;
 
+/**
+ * One line of a member's protocol trace.
+ *
+ * @category Tracing
+ */
 export interface TraceLine {
   readonly name: TraceName;
   /** The member's id. */
@@ -54,6 +61,11 @@ export interface TraceLine {
   readonly prop?: TraceProperties;
 }
 
+/**
+ * The details of a trace line, which depend on its name.
+ *
+ * @category Tracing
+ */
 export interface TraceProperties {
   /** The membership change. */
   readonly cc?: TraceChange;
@@ -66,6 +78,11 @@ export interface TraceProperties {
   readonly write?: number;
 }
 
+/**
+ * A membership change in a trace.
+ *
+ * @category Tracing
+ */
 export interface TraceChange {
   readonly changes: readonly {
     readonly nid: MemberId;

@@ -18,7 +18,11 @@ import {
 } from './options.ts';
 import { checkSnapshotSettings } from './snapshot-settings.ts';
 
-/** Options that `configure` can change, with the same meaning as in `open`. */
+/**
+ * Options that `configure` can change, with the same meaning as in `open`.
+ *
+ * @category Options
+ */
 export interface OptionChanges
   extends Pick<
     RaftNodeOptions<never, never>,

@@ -30,6 +30,11 @@ import { type HostMachine, hostMachine } from '../machine/host-machine.ts';
 import type { TraceLine } from '../observe/trace.ts';
 import { checkSnapshotSettings, type SnapshotSettings } from './snapshot-settings.ts';
 
+/**
+ * The options of `RaftNode.open`.
+ *
+ * @category Getting started
+ */
 export interface RaftNodeOptions<C, R, Q = never, A = never> {
   /** Name of the cluster, the same on every member. 1 to 255 bytes. */
   readonly cluster: string;
@@ -98,7 +103,11 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
   readonly trace?: (line: TraceLine) => void;
 }
 
-/** The leader writes these limits into the log with each session that it opens. */
+/**
+ * The leader writes these limits into the log with each session that it opens.
+ *
+ * @category Options
+ */
 export interface SessionLimits {
   /** Most open sessions: a count, at least 1. Further ones are refused. Default 10 000. */
   readonly max: number;
@@ -108,7 +117,11 @@ export interface SessionLimits {
 
 const defaultSessions: SessionLimits = { max: 10_000, idleMs: 3_600_000 };
 
-/** An assumption of leases, which `whileLeader` and reads with consistency `lease` rely on. */
+/**
+ * An assumption of leases, which `whileLeader` and reads with consistency `lease` rely on.
+ *
+ * @category Options
+ */
 export interface LeaseOptions {
   /**
    * How much faster one member's clock may run than another's, as a fraction from 0 to 0.9. Leases
@@ -122,6 +135,8 @@ export interface LeaseOptions {
  * A leader that stalls for longer than one of these limits hands over its leadership, if another
  * member can take it; any other member that does so does not campaign for a while. Each limit is in
  * ms, at least 1. Default: the minimum of `electionTimeoutMs`.
+ *
+ * @category Options
  */
 export interface StallLimits {
   /** How long one write to the log store may take. */
@@ -132,7 +147,11 @@ export interface StallLimits {
   readonly loopMs: number;
 }
 
-/** Nothing in a node grows without a limit. Values are in bytes unless they are called a count. */
+/**
+ * Nothing in a node grows without a limit. Values are in bytes unless they are called a count.
+ *
+ * @category Options
+ */
 export interface Limits {
   /** Length of one encoded command. At least 1. Default 1 MiB. */
   readonly maxCommandBytes: number;
@@ -163,6 +182,11 @@ export interface Limits {
   readonly maxApplyBatch: number;
 }
 
+/**
+ * The defaults for the option `limits` of a node.
+ *
+ * @category Options
+ */
 export const defaultLimits: Limits = {
   maxCommandBytes: 1024 * 1024,
   maxQueuedProposals: 65_536,
@@ -178,12 +202,21 @@ export const defaultLimits: Limits = {
   maxApplyBatch: 4096,
 };
 
+/**
+ * The heartbeat interval and election timeout for one kind of network.
+ *
+ * @category Options
+ */
 export interface TimingPreset {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: readonly [min: number, max: number];
 }
 
-/** Timeouts for common networks: `RaftNode.open({ ...presets.lan, … })`. */
+/**
+ * Timeouts for common networks: `RaftNode.open({ ...presets.lan, … })`.
+ *
+ * @category Getting started
+ */
 export const presets: Readonly<Record<'lan' | 'wan', TimingPreset>> = {
   /** Members in one data centre, whose event loops are never blocked for long. */
   lan: { heartbeatMs: 50, electionTimeoutMs: [150, 300] },

@@ -3,6 +3,11 @@
 import { checkInteger, checkKnown, checkObject, invalidOption } from '../../host/index.ts';
 import type { SnapshotOptions } from '../../raft/index.ts';
 
+/**
+ * Determines when a node takes snapshots, and how much log it keeps.
+ *
+ * @category Options
+ */
 export interface SnapshotSettings {
   /** A snapshot is taken after this many applied entries: a count, at least 1. Default 100 000. */
   readonly everyEntries: number;
@@ -31,6 +36,11 @@ export interface SnapshotSettings {
   readonly maxBytesPerSec: number | undefined;
 }
 
+/**
+ * The defaults for when a node takes snapshots, and how much log it keeps.
+ *
+ * @category Options
+ */
 export const defaultSnapshotSettings: SnapshotSettings = {
   everyEntries: 100_000,
   everyBytes: 64 * 1024 * 1024,

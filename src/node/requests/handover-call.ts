@@ -5,7 +5,11 @@ import type { RaftState } from '../../raft/index.ts';
 import type { CallInit } from './call.ts';
 import { PendingOperation } from './operation.ts';
 
-/** The leader after a transfer. Another member than the requested one may have been elected. */
+/**
+ * The leader after a transfer. Another member than the requested one may have been elected.
+ *
+ * @category Requests and results
+ */
 export interface Successor {
   readonly leader: MemberId;
   readonly term: number;

@@ -4,7 +4,11 @@ import { CoxswainError } from '../../errors.ts';
 import { leaseUntil, type RaftState } from '../../raft/index.ts';
 import { type CallInit, type GivenUp, PendingCall } from './call.ts';
 
-/** The argument of work that is passed to `whileLeader`. */
+/**
+ * The argument of work that is passed to `whileLeader`.
+ *
+ * @category Requests and results
+ */
 export interface Leadership {
   /** Aborted when this member no longer leads, or can no longer be sure that it does. */
   readonly signal: AbortSignal;
@@ -17,6 +21,11 @@ export interface Leadership {
   readonly fencingToken: number;
 }
 
+/**
+ * The work that `whileLeader` runs while this member leads.
+ *
+ * @category Requests and results
+ */
 export type LeaderWork<T> = (leadership: Leadership) => T | Promise<T>;
 
 export class Leaderships {

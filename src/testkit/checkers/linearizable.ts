@@ -8,6 +8,7 @@ import type { Model } from './model.ts';
 import { searchOrder } from './search.ts';
 import { shorten } from './shorten.ts';
 
+/** The options of `checkLinearizable`. */
 export interface LinearizableOptions {
   /**
    * How many steps of the model to try for one key before the verdict is `undecided`. This is a

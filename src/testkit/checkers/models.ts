@@ -7,11 +7,13 @@ import { type Answer, type Model, REFUSED } from './model.ts';
  */
 export type Value = string | number | bigint | boolean;
 
+/** An operation on the model of a register. */
 export type RegisterInput =
   | { readonly type: 'read' }
   | { readonly type: 'write'; readonly value: Value | null }
   | { readonly type: 'cas'; readonly from: Value | null; readonly to: Value | null };
 
+/** An operation on the model of a key-value store. */
 export type KvInput =
   | { readonly type: 'get'; readonly key: string }
   | { readonly type: 'put'; readonly key: string; readonly value: Value | null }
@@ -29,12 +31,14 @@ export type KvInput =
  */
 export type CellOutput = Value | null | boolean;
 
+/** An operation on the model of a lock. */
 export interface LockInput {
   readonly type: 'acquire' | 'release';
   /** The owner that acquires or releases the lock. */
   readonly owner: string | number;
 }
 
+/** An operation on the model of a queue. */
 export type QueueInput =
   | { readonly type: 'enqueue'; readonly value: Value }
   | { readonly type: 'dequeue' };

@@ -1,6 +1,7 @@
 // The disk as one process sees it. Every call passes the hook, and no call is answered after the
 // process has ended.
 
+/** A call to a `SimulatedDisk`, as its hook sees it. */
 export interface DiskCall {
   readonly name:
     | 'makeFolder'

@@ -10,6 +10,7 @@ import { type DiskHook, Process } from './process.ts';
 import { SimulatedFile } from './simulated-file.ts';
 import { SimulatedPairs } from './simulated-pairs.ts';
 
+/** The options of a `SimulatedDisk`. */
 export interface SimulatedDiskOptions {
   /** The clock of the processes that use it. */
   readonly clock: Pick<Clock, 'now' | 'after'>;
@@ -24,6 +25,7 @@ export interface SimulatedDiskOptions {
 /** The bytes of a file, or the pairs of a database. */
 export type Content = Uint8Array | readonly Pair[];
 
+/** An in-memory disk for the storages, which injects faults and simulates power cuts. */
 export class SimulatedDisk {
   /** Free space in bytes. Writes that need more fail with ENOSPC. At first there is no limit. */
   freeBytes: number = Number.MAX_SAFE_INTEGER;

@@ -8,6 +8,7 @@ import { Successors, type SuccessorVisitor } from './successors.ts';
 import { describeAction } from './wording.ts';
 import { decodeWorld, type ExploredWorld } from './world.ts';
 
+/** The result of `explore`. */
 export interface Exploration {
   readonly states: number;
   /** The number of transitions between states, including those to known states. */
@@ -19,6 +20,7 @@ export interface Exploration {
   readonly violation?: Counterexample;
 }
 
+/** A broken invariant, with the steps that lead to it. */
 export interface Counterexample {
   readonly message: string;
   /** What happened, from the beginning to the action that broke a rule. */

@@ -9,6 +9,7 @@ import {
   step,
 } from '../../raft/index.ts';
 
+/** The bounds of an exploration: how many members, terms, proposals and faults there may be. */
 export interface Scope {
   /** The number of members. One to three make sense; they are called a, b and c. */
   readonly members: number;
@@ -78,6 +79,7 @@ export const DEFAULT_SCOPE: Scope = {
   step,
 };
 
+/** The name of one of the ready-made `scopes`. */
 export type ScopeName =
   | 'elections'
   | 'proposals'

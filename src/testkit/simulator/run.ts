@@ -12,6 +12,7 @@ import type { Witness } from './witness.ts';
 import type { Struck } from './world/injector.ts';
 import { Simulation } from './world/simulation.ts';
 
+/** The result of a simulated run. */
 export interface RunReport<C = unknown, R = unknown> {
   readonly plan: Plan;
   readonly events: number;
@@ -35,6 +36,7 @@ export interface RunReport<C = unknown, R = unknown> {
   readonly violation: Violation | undefined;
 }
 
+/** An invariant that a simulated run has broken. */
 export interface Violation {
   /**
    * When the rule was broken. `faults`: while there were faults. `calm`: after them. `clients`: in

@@ -7,6 +7,7 @@ import type { Message, RaftEvent } from '../../raft/index.ts';
 import type { SimMember } from './member/sim-member.ts';
 import type { Witness, WitnessedStep } from './witness.ts';
 
+/** One event of a replayed run. */
 export interface RunLine {
   readonly name: string;
   /** The member. */

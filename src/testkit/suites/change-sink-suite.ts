@@ -9,6 +9,7 @@ import type {
 } from '../../contracts/index.ts';
 import { type Case, expectCode, expectEqual, expectTrue } from './suite.ts';
 
+/** The fixture for `changeSinkSuite`. */
 export interface ChangeSinkUnderTest {
   /** It takes the rows of a table `items` with the key `id` and a text `name`, and has none. */
   readonly sink: ChangeSink;
@@ -49,6 +50,9 @@ interface SinkFixture {
 
 type SinkTest = (trial: SinkFixture) => Promise<void>;
 
+/**
+ * Returns the test cases that every `ChangeSink` must pass. Each case calls `make` for a new sink.
+ */
 export function changeSinkSuite(make: () => Promise<ChangeSinkUnderTest>): readonly Case[] {
   return cases.map(([name, body]) => ({
     name,

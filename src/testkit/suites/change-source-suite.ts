@@ -11,6 +11,7 @@ import type {
 import { CoxswainError } from '../../errors.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
+/** The fixture for `changeSourceSuite`. */
 export interface ChangeSourceUnderTest {
   /**
    * It follows one table, which has no rows. The key is one column with whole numbers, and the next
@@ -35,6 +36,10 @@ export interface ChangeSourceUnderTest {
 
 type Rows = Readonly<Record<string, ColumnValue>>;
 
+/**
+ * Returns the test cases that every `ChangeSource` must pass. Each case calls `make` for a new
+ * source.
+ */
 export function changeSourceSuite(make: () => Promise<ChangeSourceUnderTest>): readonly Case[] {
   return cases.map(([name, body]) => ({
     name,

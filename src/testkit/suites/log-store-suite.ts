@@ -3,6 +3,7 @@
 import type { EntryKind, LogEntry, LogStore } from '../../contracts/index.ts';
 import { type Case, expectCode, expectEqual, expectTrue } from './suite.ts';
 
+/** The fixture for `logStoreSuite`. */
 export interface LogStoreUnderTest {
   readonly store: LogStore;
   /** Opens the same store again after a clean close, as a restarted process would. */
@@ -13,6 +14,10 @@ export interface LogStoreUnderTest {
 
 type LogStoreTest = (under: LogStoreUnderTest) => Promise<void>;
 
+/**
+ * Returns the test cases that every `LogStore` must pass. Each case calls `make` for a new, empty
+ * store.
+ */
 export function logStoreSuite(make: () => Promise<LogStoreUnderTest>): readonly Case[] {
   return cases.map(([name, body]) => ({
     name,

@@ -10,6 +10,7 @@ import { Sandbox } from '../simulator/index.ts';
 import { conflictsOf, describe, ODD_CONTENTS, turned } from './conflict-samples.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
+/** The values with which `resolverSuite` tests a resolver, and what it may expect. */
 export interface ResolverSamples<V> {
   /**
    * About five plain values of a key, which are put in conflict with each other. Default: JSON
@@ -29,6 +30,7 @@ interface ResolverFixture {
   make(): ConflictResolver<unknown>;
 }
 
+/** Returns the test cases that every `ConflictResolver` must pass. */
 export function resolverSuite<V>(
   make: () => ConflictResolver<V>,
   { contents = ODD_CONTENTS as readonly V[], converges = false }: ResolverSamples<NoInfer<V>> = {},

@@ -3,6 +3,7 @@ import type { SnapshotInfo, SnapshotStore, StoredSnapshot } from '../../contract
 import { joinBytes } from '../../lib/bytes.ts';
 import { expectCode, expectEqual, expectTrue } from './suite.ts';
 
+/** The fixture for `snapshotStoreSuite`. */
 export interface SnapshotStoreUnderTest {
   readonly store: SnapshotStore;
   /** Opens the same store again after a clean close, as a restarted process would. */

@@ -21,6 +21,10 @@ import { type Case, expectCode, expectEqual, expectTrue } from './suite.ts';
 /** How long to wait for a store that ignores an abort. */
 const PATIENCE_MS = 1000;
 
+/**
+ * Returns the test cases that every `SnapshotStore` must pass. Each case calls `make` for a new,
+ * empty store.
+ */
 export function snapshotStoreSuite(make: () => Promise<SnapshotStoreUnderTest>): readonly Case[] {
   return [...cases, ...receivingCases].map(([name, body]) => ({
     name,

@@ -21,6 +21,8 @@ interface MachineFixture {
 }
 
 /**
+ * Returns the test cases that every `StateMachine` must pass.
+ *
  * `make` creates a state machine without any state. It is called some dozens of times for each
  * case, and must return a new one each time.
  *

@@ -2,6 +2,7 @@
 import type { Identity, Transport } from '../../contracts/index.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
+/** The fixture for `transportSuite`: two transports that can reach each other. */
 export interface TransportsUnderTest {
   /** The transports of the members `a` and `b`, which are not open yet. */
   readonly a: Transport;
@@ -23,6 +24,9 @@ interface ReceivedFrame {
   readonly frame: Uint8Array;
 }
 
+/**
+ * Returns the test cases that every `Transport` must pass. Each case calls `make` for a new pair.
+ */
 export function transportSuite(make: () => Promise<TransportsUnderTest>): readonly Case[] {
   return cases.map(([name, body]) => ({
     name,

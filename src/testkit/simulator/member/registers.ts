@@ -43,6 +43,7 @@ class Registers implements SimulatedMachine<KvInput, CellOutput> {
   }
 }
 
+/** A ready-made subject for `simulate`: a machine of registers, with its workload. */
 export const registers: Subject<KvInput, CellOutput> = {
   machine: () => new Registers(),
   workload: {

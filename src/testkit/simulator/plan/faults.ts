@@ -27,6 +27,7 @@ export type Fault =
   | { type: 'clog'; link: Link; forUs: number }
   | OperatorFault;
 
+/** An operator's action in a simulated run, such as a membership change. */
 export type OperatorFault =
   | { type: 'change'; member: number; change: MembersChange }
   | { type: 'transfer'; member: number; to: MemberId }

@@ -6,6 +6,7 @@ import type { RunReport } from '../run.ts';
 import { faultFamilies, type Plan, withMembers, withoutFamily } from './plan.ts';
 import type { Only } from './simulate-options.ts';
 
+/** The result of `minimize`: the smallest failing run that was found. */
 export interface Minimized<C = unknown, R = unknown> {
   readonly plan: Plan;
   readonly only: Only;

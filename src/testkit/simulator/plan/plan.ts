@@ -21,6 +21,7 @@ export interface Plan {
   readonly workload: WorkloadPlan;
 }
 
+/** The delays and faults of the network in a simulated run. */
 export interface NetworkPlan {
   readonly delayMinMs: number;
   readonly delayMeanMs: number;
@@ -39,6 +40,7 @@ export interface NetworkPlan {
   readonly flapRate: number;
 }
 
+/** The speed and faults of the disks in a simulated run. */
 export interface DiskPlan {
   readonly writeMeanMs: number;
   /** A write takes very long. */
@@ -53,6 +55,7 @@ export interface DiskPlan {
   readonly amnesia: number;
 }
 
+/** The clock faults of a simulated run. */
 export interface ClockPlan {
   /** How much too fast or too slow a member's clock may run: 0.1 is 10%. */
   readonly rateSpread: number;
@@ -78,6 +81,7 @@ export interface ClockPlan {
   readonly restless: number;
 }
 
+/** The crashes and power cuts of a simulated run. */
 export interface ProcessPlan {
   readonly crashRate: number;
   readonly downMeanMs: number;
@@ -196,6 +200,7 @@ export const QUIET_SNAPSHOTS: SnapshotsPlan = {
 /** The most members in a simulation, including spare ones. */
 export const MAX_MEMBERS = 7;
 
+/** The behaviour of the clients in a simulated run. */
 export interface WorkloadPlan {
   readonly clients: number;
   readonly thinkMeanMs: number;

@@ -20,6 +20,7 @@ export interface Only {
   readonly calls?: readonly string[] | undefined;
 }
 
+/** The options of `simulate`. */
 export interface SimulateOptions<C, R, M> extends Subject<C, R, M> {
   /** A whole number from 0. It decides everything that the other options leave open. */
   readonly seed: number;

@@ -10,6 +10,7 @@ import type { Random } from './random.ts';
  */
 export type SimulatedMachine<C, R> = Pick<StateMachine<C, R>, 'apply' | 'digest'>;
 
+/** The state machine and the workload that `simulate` tests. */
 export interface Subject<C, R, M = SimulatedMachine<C, R>> {
   /**
    * Creates a state machine without any state. It is called for each member, and again at each
@@ -31,6 +32,7 @@ export interface Subject<C, R, M = SimulatedMachine<C, R>> {
 /** The subject cannot be simulated. This is not a violation, but a mistake of the caller. */
 export class SubjectError extends TypeError {}
 
+/** Generates the commands of the simulated clients. */
 export interface Workload<C> {
   /**
    * Returns the next command of a client. Clients are numbered from 0, and their turns from 1,
