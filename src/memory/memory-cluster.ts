@@ -266,16 +266,16 @@ export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
       | PromiseLike<{ query(): A | PromiseLike<A> }>;
   },
 ): Promise<MemoryCluster<C, R, void, A, M>>;
+/** Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all. */
+export function createMemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>(
+  options: MemoryClusterOptions<C, R, Q, A, M>,
+): Promise<MemoryCluster<C, R, Q, A, M>>;
 /** Creates a cluster whose state machines are created asynchronously. */
 export function createMemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>(
   options: Omit<MemoryClusterOptions<C, R, Q, A, M>, 'stateMachine'> & {
     // Without this overload, `M` would be inferred as the promise.
     readonly stateMachine: (id: MemberId) => PromiseLike<M & StateMachine<C, R, Q, A>>;
   },
-): Promise<MemoryCluster<C, R, Q, A, M>>;
-/** Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all. */
-export function createMemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>(
-  options: MemoryClusterOptions<C, R, Q, A, M>,
 ): Promise<MemoryCluster<C, R, Q, A, M>>;
 export async function createMemoryCluster<C, R, Q, A, M>(
   options: MemoryClusterOptions<C, R, Q, A, M>,
