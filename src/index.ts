@@ -103,7 +103,6 @@ export {
 } from './memory/index.ts';
 export {
   type ApplyMessage,
-  type Awaited,
   type BackupTarget,
   type ChangeOptions,
   type ChannelMessages,
@@ -161,4 +160,7 @@ export {
   type TraceName,
   type TraceProperties,
   type TransferStatus,
+  type WaitCondition,
+  /** @deprecated Use `WaitCondition`. This name hides TypeScript's own `Awaited`. */
+  type WaitCondition as Awaited,
 } from './node/index.ts';

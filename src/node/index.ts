@@ -54,6 +54,11 @@ export {
   type TimingPreset,
 } from './options/options.ts';
 export { defaultSnapshotSettings, type SnapshotSettings } from './options/snapshot-settings.ts';
-export { type Awaited, type ChangeOptions, type CloseOptions, RaftNode } from './raft-node.ts';
+export {
+  type ChangeOptions,
+  type CloseOptions,
+  RaftNode,
+  type WaitCondition,
+} from './raft-node.ts';
 export type { Successor } from './requests/handover-call.ts';
 export type { Leadership, LeaderWork } from './requests/leaderships.ts';

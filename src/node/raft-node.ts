@@ -47,7 +47,7 @@ import { type Startup, startUp } from './startup/startup.ts';
  *
  * @category Requests and results
  */
-export type Awaited = 'leader' | { readonly applied: number } | { readonly role: Role };
+export type WaitCondition = 'leader' | { readonly applied: number } | { readonly role: Role };
 
 /**
  * The options of a membership change.
@@ -261,7 +261,7 @@ export class RaftNode<C, R, Q = never, A = never>
    * Waits until a leader is known, an index is applied here, or this member has a role. Resolves
    * with the status at that moment. Rejects with ERR_TIMEOUT, ERR_ABORTED or ERR_CLOSED.
    */
-  async waitFor(what: Awaited, options: WaitOptions = {}): Promise<NodeStatus> {
+  async waitFor(what: WaitCondition, options: WaitOptions = {}): Promise<NodeStatus> {
     const wait = this.#checkWait('waitFor', options, ['signal', 'timeoutMs']);
     const holds = conditionOf(what);
     const look = () => (holds(this.#engine.place) ? this.#engine.status() : undefined);
@@ -475,7 +475,7 @@ function checkSignal(call: string, signal: unknown): void {
 }
 
 function conditionOf(
-  what: Awaited,
+  what: WaitCondition,
 ): (place: Pick<NodeStatus, 'applied' | 'leader' | 'role'>) => boolean {
   if (what === 'leader') return ({ leader }) => leader !== undefined;
   const accepted = "'leader', { applied: index } or { role }";
