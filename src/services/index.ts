@@ -1,11 +1,31 @@
 /**
- * Locks, a registry of services, balancing and resilience, on top of any `KvProposer`.
+ * Building blocks for running services: distributed locks, service discovery, load balancing,
+ * health checks, failure recovery, resilience policies, caching and pooling. Locks and the registry
+ * store their state in a cluster, through any `KvProposer`.
+ *
+ * ```ts
+ * import { createMemoryCluster } from 'coxswain';
+ * import { KvMachine } from 'coxswain/kv';
+ * import { Locks } from 'coxswain/services';
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
+ * const proposer = await cluster.leader();
+ * const locks = new Locks({ proposer, grants: cluster.machine(proposer.id) });
+ * await locks.run('report', async ({ token }) => console.log('fencing token', token));
+ * await cluster.close();
+ * ```
  *
  * @module
  */
 
+// Load balancing
 export { isSafeToRepeat } from './balancing/call-errors.ts';
-export type { CallOutcome, Pick } from './balancing/calls.ts';
+export type {
+  CallOutcome,
+  PickedNode,
+  /** @deprecated Use `PickedNode`. This name hides TypeScript's own `Pick`. */
+  PickedNode as Pick,
+} from './balancing/calls.ts';
 export { LoadBalancer, type SelectOptions } from './balancing/load-balancer.ts';
 export type {
   EjectionOptions,
@@ -14,6 +34,8 @@ export type {
 } from './balancing/options.ts';
 export type { CallOptions, NodeCall } from './balancing/run-call.ts';
 export type { Strategy } from './balancing/strategies/choosers.ts';
+
+// Health checks and failure detection
 export type { ProbeResult } from './health/decide-status.ts';
 export {
   type DegradedLimits,
@@ -24,6 +46,8 @@ export {
 } from './health/health-checker.ts';
 export { PhiAccrualDetector, type PhiAccrualOptions } from './health/phi-accrual-detector.ts';
 export type { Degraded, Probe } from './health/probe.ts';
+
+// Locks, leases, leader election and run-once jobs
 export type { HeldLock, HeldLocks } from './locks/held-lock.ts';
 export { KeptLease, type KeptLeaseOptions } from './locks/kept-lease.ts';
 export type {
@@ -35,6 +59,8 @@ export type {
   OnceOptions,
 } from './locks/lock-options.ts';
 export { type LockHolder, Locks } from './locks/locks.ts';
+
+// Caching and pooling
 export type { Load } from './pooling/loads.ts';
 export {
   type CacheStats,
@@ -43,6 +69,8 @@ export {
   type ManagedCacheOptions,
 } from './pooling/managed-cache.ts';
 export { ResourcePool, type ResourcePoolOptions } from './pooling/resource-pool.ts';
+
+// Failure recovery and membership
 export {
   type AnnouncedNode,
   announceMember,
@@ -64,12 +92,23 @@ export type {
   RecoveryStep,
 } from './recovery/recovery-options.ts';
 export { type MembersNode, type RejoinOptions, rejoinMember } from './recovery/rejoin-member.ts';
+
+// Service discovery
 export type { ViewChange } from './registry/members.ts';
-export type { Judge, NodeInfo, NodeStatus, StatusChange } from './registry/node-info.ts';
+export type {
+  HealthStatus,
+  /** @deprecated Use `HealthStatus`. `NodeStatus` from `coxswain` is a different type. */
+  HealthStatus as NodeStatus,
+  Judge,
+  NodeInfo,
+  StatusChange,
+} from './registry/node-info.ts';
 export type { NodeChanges, NodeRegistration } from './registry/node-record.ts';
 export type { Registration, RegistrationEvents } from './registry/registration.ts';
 export { ServiceRegistry, type ServiceRegistryOptions } from './registry/service-registry.ts';
 export type { ServiceView } from './registry/service-view.ts';
+
+// Resilience policies
 export {
   type CircuitBreaker,
   type CircuitBreakerOptions,

@@ -1,8 +1,8 @@
-// What the error of a call says: may the call be made again, and is the node to blame?
+// Classifies the error of a call: whether a retry is safe, and whether the node is to blame.
 import type { CoxswainError } from '../../errors.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 
-/** What systems say when they could not connect, so that nothing was sent. */
+/** System error codes for a failed connect, after which nothing was sent. */
 const NOT_CONNECTED = new Set([
   'ECONNREFUSED',
   'EHOSTDOWN',
@@ -14,24 +14,24 @@ const NOT_CONNECTED = new Set([
 ]);
 
 /**
- * True for errors after which the call was certainly not carried out: those that are `retryable`
- * and whose outcome is not `unknown`, and those of connections that were never made.
+ * Returns true if the failed call was certainly not executed: the error is `retryable` and its
+ * outcome is not `unknown`, or the connection was never established.
  */
 export function isSafeToRepeat(error: unknown): boolean {
   for (const cause of causesOf(error)) {
     const { outcome, retryable } = cause as Partial<CoxswainError>;
     if (typeof retryable === 'boolean') return retryable && outcome !== 'unknown';
-    if (isOfConnect(cause)) return true;
+    if (isConnectError(cause)) return true;
   }
   return false;
 }
 
 /** True if the call failed because no connection could be made. */
 export function isNotConnected(error: unknown): boolean {
-  return causesOf(error).some(isOfConnect);
+  return causesOf(error).some(isConnectError);
 }
 
-/** The error, its cause, and so on. */
+/** Returns the error and its chain of causes. */
 function causesOf(error: unknown): readonly object[] {
   const causes: object[] = [];
   for (let cause = error; isObject(cause) && causes.length < 5; cause = (cause as Error).cause) {
@@ -40,8 +40,8 @@ function causesOf(error: unknown): readonly object[] {
   return causes;
 }
 
-/** For a name with several addresses, Node.js gives an AggregateError with an error for each. */
-function isOfConnect(error: object): boolean {
+/** For a host with several addresses, Node.js throws an AggregateError with an error for each. */
+function isConnectError(error: object): boolean {
   const { code, errors = [error] } = error as { code?: string; errors?: unknown };
   if (code !== undefined && NOT_CONNECTED.has(code)) return true;
   const isConnect = (each: unknown) => isObject(each) && Reflect.get(each, 'syscall') === 'connect';

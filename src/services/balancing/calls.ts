@@ -1,22 +1,22 @@
-// Counts the calls under way and how they end, and ejects nodes that fail several calls in a row.
-// Probes may find such a node healthy.
+// Counts calls in flight, and does outlier detection: a node that fails several calls in a row is
+// ejected, even if its health probes succeed.
 import type { Clock } from '../../contracts/index.ts';
 import { checkArgument, oneOf } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
-import type { Target } from './target.ts';
+import type { BalancerTarget } from './target.ts';
 
 /**
- * How a call ended. `failed` speaks against the node. `ignored` says nothing about it: the caller
- * lost interest, or was wrong. A call that ran out of time has `failed`.
+ * The outcome of a call. `failed` counts against the node, and includes timeouts. `ignored` does
+ * not count: the caller cancelled the call, or the call was invalid.
  */
 export type CallOutcome = 'ok' | 'failed' | 'ignored';
 
 /** A node that was selected for one call. */
-export interface Pick {
+export interface PickedNode {
   readonly node: NodeInfo;
   /**
-   * Tells how the call ended. Until then the call counts as under way, so never forget it. Later
-   * calls of `done` do nothing.
+   * Reports the outcome of the call. Always call it: until then, the call counts as in flight. Only
+   * the first report counts.
    */
   done(outcome: CallOutcome): void;
 }
@@ -28,17 +28,17 @@ export interface EjectionRules {
 }
 
 const OUTCOME = oneOf('ok', 'failed', 'ignored');
-/** An ejection lasts at most this many times as long as the first one. */
-const LONGEST = 10;
+/** The longest ejection, as a multiple of the first one. */
+const MAX_EJECTION_FACTOR = 10;
 
-export class Calls {
+export class CallTracker {
   readonly #rules: EjectionRules;
   readonly #clock: Clock;
   /** All nodes, as the balancer knows them. */
-  targets: readonly Target[] = [];
-  /** The calls under way. */
+  targets: readonly BalancerTarget[] = [];
+  /** The number of calls in flight. */
   active = 0;
-  /** True once a node was ejected, or taken back early, until the balancer has noted it. */
+  /** Set when a node is ejected or restored early. The balancer resets it. */
   hasEjected = false;
 
   constructor(rules: EjectionRules, clock: Clock) {
@@ -46,17 +46,17 @@ export class Calls {
     this.#clock = clock;
   }
 
-  begin(target: Target): Pick {
+  begin(target: BalancerTarget): PickedNode {
     target.active++;
     this.active++;
-    return new Call(this, target);
+    return new TrackedCall(this, target);
   }
 
   /**
-   * A call to an ejected node, after all others have failed it. If it succeeds, the ejection ends:
-   * in a rolling restart, the node that was down is back when the next one goes.
+   * Starts a call to an ejected node, after all other nodes have failed it. Success ends the
+   * ejection: in a rolling restart, the ejected node is back by the time the next one stops.
    */
-  beginLastResort(target: Target): Pick {
+  beginLastResort(target: BalancerTarget): PickedNode {
     const pick = this.begin(target);
     const done = (outcome: CallOutcome) => {
       pick.done(outcome);
@@ -68,25 +68,25 @@ export class Calls {
   }
 
   /** `ejections` is how often the node had been ejected when the call began. */
-  end(target: Target, ejections: number, outcome: CallOutcome): void {
+  end(target: BalancerTarget, ejections: number, outcome: CallOutcome): void {
     target.active--;
     this.active--;
     if (outcome === 'ok') target.failedAtMs = Number.NEGATIVE_INFINITY;
     if (outcome === 'failed') target.failedAtMs = this.#clock.now();
-    // After an ejection, calls from before it can still fail. They say nothing new.
+    // Calls that started before an ejection may still fail. They add no information.
     if (outcome === 'ignored' || target.isEjected || ejections !== target.ejections) return;
     target.failures = outcome === 'ok' ? 0 : target.failures + 1;
     if (target.failures < this.#rules.failures) return;
     if (mayEject(this.targets, this.#rules.atMost)) this.#eject(target);
   }
 
-  #eject(target: Target): void {
+  #eject(target: BalancerTarget): void {
     const now = this.#clock.now();
     const { forMs } = this.#rules;
-    // A node that has worked for longer than it was out begins anew.
+    // The ejection time resets once a node has worked for longer than it was ejected.
     const isRepeated = now - target.ejectedUntilMs <= target.ejectedForMs;
     const beforeMs = isRepeated ? target.ejectedForMs : 0;
-    target.ejectedForMs = Math.min(beforeMs + forMs, LONGEST * forMs);
+    target.ejectedForMs = Math.min(beforeMs + forMs, MAX_EJECTION_FACTOR * forMs);
     target.ejectedUntilMs = now + target.ejectedForMs;
     target.isEjected = true;
     target.ejections++;
@@ -96,22 +96,22 @@ export class Calls {
 }
 
 /**
- * The limit counts ejections only, so it never keeps a node that a judge has found to fail. One of
- * two nodes may always be ejected, and never the last one.
+ * The limit counts only ejections, so it never keeps a node that the judge reports as failed. One
+ * of two nodes may always be ejected, but never the last one.
  */
-function mayEject(targets: readonly Target[], atMost: number): boolean {
+function mayEject(targets: readonly BalancerTarget[], atMost: number): boolean {
   const up = targets.filter(({ node }) => node.state === 'up');
   const most = atMost === 0 ? 0 : Math.max(1, Math.floor(up.length * atMost));
   return up.filter(({ isEjected }) => isEjected).length < Math.min(most, up.length - 1);
 }
 
-class Call implements Pick {
+class TrackedCall implements PickedNode {
   readonly node: NodeInfo;
-  readonly #calls: Calls;
+  readonly #calls: CallTracker;
   readonly #ejections: number;
-  #target: Target | undefined;
+  #target: BalancerTarget | undefined;
 
-  constructor(calls: Calls, target: Target) {
+  constructor(calls: CallTracker, target: BalancerTarget) {
     this.node = target.node;
     this.#calls = calls;
     this.#ejections = target.ejections;

@@ -1,5 +1,5 @@
-// Chooses a node of a service for each call. Everything that can be prepared is prepared when a
-// node has changed, so a choice costs the same for three nodes and for thousands.
+// A client-side load balancer. It precomputes its tables whenever a node changes, so a selection
+// costs the same for three nodes as for thousands.
 import { randomInt } from 'node:crypto';
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -9,47 +9,53 @@ import { createPrng, nextFloat, type Prng } from '../../lib/prng.ts';
 import { isServing, isWell } from '../registry/fitness.ts';
 import type { Judge, NodeInfo } from '../registry/node-info.ts';
 import { isNodeFault } from './call-errors.ts';
-import { Calls, type Pick } from './calls.ts';
+import { CallTracker, type PickedNode } from './calls.ts';
 import { checkBalancer, type LoadBalancerOptions, SELECT_OPTIONS, WEIGHT } from './options.ts';
-import { rankTargets, weightInForce } from './rank-targets.ts';
+import { effectiveWeight, rankTargets } from './rank-targets.ts';
 import { CALL_OPTIONS, type CallOptions, type NodeCall, runCall } from './run-call.ts';
 import { type Chooser, createChooser } from './strategies/choosers.ts';
 import { hashText } from './strategies/hash-text.ts';
-import { createTarget, type Target } from './target.ts';
+import { type BalancerTarget, createTarget } from './target.ts';
 
+/** The options of `LoadBalancer.selectNode`. */
 export interface SelectOptions {
-  /** Calls with the same key go to the same node. Only strategies that hash need it. */
+  /** Calls with the same key go to the same node. Only the hashing strategies need it. */
   readonly key?: string | undefined;
-  /** The ids of nodes that must not get the call, because they have failed it. */
+  /** The ids of nodes to skip, because they have already failed this call. */
   readonly exclude?: ReadonlySet<string> | undefined;
 }
 
 const NO_OPTIONS: SelectOptions = {};
-/** How soon a node can be used again after a judge has changed its mind. */
-const ASK_AGAIN_MS = 1000;
-/** For so long after a failed call, a node is expected to fail the next one, too. */
+/** The interval at which the judge is polled again, so that a recovered node is used again. */
+const JUDGE_POLL_MS = 1000;
+/** For this long after a failed call, a node is expected to fail the next one too. */
 const FAILING_MS = 1000;
-/** A slow start rises in so many steps. */
+/** The number of steps in which a slow start raises the weight. */
 const STEPS = 20;
 
 /**
- * Spreads calls over the nodes of a service. Nodes that are draining get none, nor do those that a
- * judge or their own calls have found to fail, as long as enough others are left.
+ * Spreads calls over the nodes of a service. Draining nodes get no calls. Neither do nodes that the
+ * judge reports as unhealthy or that fail their calls, as long as enough others remain.
+ *
+ * ```ts
+ * const balancer = new LoadBalancer({ nodes: registry.view('stock') });
+ * const response = await balancer.run((node, signal) => fetch(node.address, { signal }));
+ * ```
  */
 export class LoadBalancer {
   readonly #options: LoadBalancerOptions;
   readonly #clock: Clock;
   readonly #prng: Prng;
-  readonly #calls: Calls;
+  readonly #calls: CallTracker;
   readonly #chooser: Chooser;
   readonly #judge: Judge | undefined;
   readonly #isByKey: boolean;
   /** The list that the targets were made from. */
   #nodes: readonly NodeInfo[] | undefined;
-  /** Sorted by id, so that all clients agree where two nodes are equal. */
-  #targets: readonly Target[] = [];
+  /** Sorted by id, so that all clients break ties in the same way. */
+  #targets: readonly BalancerTarget[] = [];
   #totalWeight = 0;
-  /** When time alone changes something: an ejection ends, or a slow start goes on. */
+  /** The next time at which an ejection ends or a slow start advances. */
   #dueMs = Number.POSITIVE_INFINITY;
 
   /** Throws ERR_INVALID_OPTION. */
@@ -61,18 +67,18 @@ export class LoadBalancer {
     this.#clock = clock;
     this.#judge = judge;
     this.#prng = createPrng(options.seed ?? randomInt(2 ** 32));
-    this.#calls = new Calls({ atMost, failures, forMs }, clock);
+    this.#calls = new CallTracker({ atMost, failures, forMs }, clock);
     this.#chooser = createChooser(strategy, this.#prng);
     this.#isByKey = strategy === 'consistentHash' || strategy === 'rendezvous';
   }
 
   /**
-   * Chooses a node for one call. Call `done` on the result when the call has ended, or it counts as
-   * under way for ever. `run` does so by itself.
+   * Selects a node for one call. Call `done` on the result when the call has ended, or it counts as
+   * in flight for ever. `run` does that automatically.
    *
-   * Throws ERR_NO_NODES if no node can take the call.
+   * Throws ERR_NO_NODES if no node is available.
    */
-  selectNode(options: SelectOptions = NO_OPTIONS): Pick {
+  selectNode(options: SelectOptions = NO_OPTIONS): PickedNode {
     if (options !== NO_OPTIONS) checkSelect(options);
     const pick = this.#select(options.key, options.exclude);
     if (pick === undefined) throw this.#noNodes();
@@ -80,11 +86,11 @@ export class LoadBalancer {
   }
 
   /**
-   * Makes a call to a node, and to another one if it fails and may be made again. By default, that
-   * is after errors that say that nothing was done. For a call that can be made twice without harm,
-   * pass `retry: { retryIf: () => true }`.
+   * Calls a node, and fails over to another one if a retry is safe. By default, only errors that
+   * guarantee that nothing was done are retried. For an idempotent call, pass `retry: { retryIf: ()
+   * => true }`.
    *
-   * Rejects with the error of the call; with ERR_NO_NODES if no node can take it; with ERR_TIMEOUT
+   * Rejects with the error of the call; with ERR_NO_NODES if no node is available; with ERR_TIMEOUT
    * after `timeoutMs`; and with ERR_ABORTED when `signal` aborts.
    */
   async run<T>(work: NodeCall<T>, options: CallOptions = {}): Promise<T> {
@@ -100,7 +106,10 @@ export class LoadBalancer {
     });
   }
 
-  #select(key: string | undefined, exclude: ReadonlySet<string> | undefined): Pick | undefined {
+  #select(
+    key: string | undefined,
+    exclude: ReadonlySet<string> | undefined,
+  ): PickedNode | undefined {
     const { nodes: source } = this.#options;
     const nodes = typeof source === 'function' ? source() : source.nodes;
     const isOther = nodes !== this.#nodes && this.#replace(nodes);
@@ -109,7 +118,7 @@ export class LoadBalancer {
     let target = this.#choose(hash, exclude);
     const judge = this.#judge;
     if (judge !== undefined && target !== undefined) {
-      // The judge may have changed its mind since it was asked.
+      // The judge's verdict may have changed since it was last read.
       const isKnown = judge.statusOf(target.node) === target.status;
       if (!isKnown) this.#refresh();
       if (!isKnown) target = this.#choose(hash, exclude);
@@ -117,21 +126,24 @@ export class LoadBalancer {
     return target && this.#calls.begin(target);
   }
 
-  #lastResort(exclude: ReadonlySet<string>): Pick | undefined {
+  #lastResort(exclude: ReadonlySet<string>): PickedNode | undefined {
     const target = this.#targets.find((each) => each.isEjected && this.#mayWork(each, exclude));
     return target && this.#calls.beginLastResort(target);
   }
 
-  /** True for a node that has not failed lately, and that only an ejection may keep from calls. */
-  #mayWork({ failedAtMs, node, rank, status }: Target, exclude: ReadonlySet<string>): boolean {
+  /** True for a node without recent failures that is usable, or would be but for an ejection. */
+  #mayWork(
+    { failedAtMs, node, rank, status }: BalancerTarget,
+    exclude: ReadonlySet<string>,
+  ): boolean {
     const isUsable = rank > 0 || (isServing(node, status) && isWell(status));
     return isUsable && !exclude.has(node.id) && this.#clock.now() - failedAtMs >= FAILING_MS;
   }
 
-  #choose(hash: number, exclude: ReadonlySet<string> | undefined): Target | undefined {
+  #choose(hash: number, exclude: ReadonlySet<string> | undefined): BalancerTarget | undefined {
     const { boundedLoad = 1.25 } = this.#options;
     const share = (boundedLoad * (this.#calls.active + 1)) / this.#totalWeight;
-    // Rounding must not allow one call more where the share is a whole number.
+    // Rounding must not allow an extra call when the share is a whole number.
     const most = share * (1 - 1e-9);
     return this.#chooser.choose(hash, most, exclude);
   }
@@ -148,8 +160,8 @@ export class LoadBalancer {
   }
 
   /**
-   * Takes another list, in which known nodes keep their counts. Returns false if it has the same
-   * nodes as the one before.
+   * Switches to a new list; known nodes keep their counters. Returns false if the list has the same
+   * nodes as the previous one.
    */
   #replace(nodes: readonly NodeInfo[]): boolean {
     const before = this.#nodes;
@@ -172,7 +184,7 @@ export class LoadBalancer {
     return true;
   }
 
-  /** Decides anew which nodes get calls, and prepares the choice between them. */
+  /** Recomputes which nodes get calls, and prepares the strategy's tables. */
   #refresh(): void {
     const { panicThreshold = 0.5, slowStartMs = 0, zone } = this.#options;
     const now = this.#clock.now();
@@ -180,12 +192,12 @@ export class LoadBalancer {
     for (const target of this.#targets) {
       const { node } = target;
       target.status = this.#judge?.statusOf(node) ?? 'unknown';
-      if (!isWell(target.status)) dueMs = Math.min(dueMs, now + ASK_AGAIN_MS);
+      if (!isWell(target.status)) dueMs = Math.min(dueMs, now + JUDGE_POLL_MS);
       if (target.isEjected && target.ejectedUntilMs <= now) target.isEjected = false;
       if (target.isEjected) dueMs = Math.min(dueMs, target.ejectedUntilMs);
       if (node.state === 'up') target.upSinceMs ??= now;
       const upForMs = now - (target.upSinceMs ?? now);
-      target.weight = weightInForce(node.weight, upForMs, slowStartMs);
+      target.weight = effectiveWeight(node.weight, upForMs, slowStartMs);
       if (upForMs < slowStartMs) dueMs = Math.min(dueMs, now + slowStartMs / STEPS);
     }
     this.#dueMs = dueMs;
@@ -208,7 +220,7 @@ export class LoadBalancer {
   }
 }
 
-/** Refuses wrong options. It is part of every choice, so the usual case comes first. */
+/** Validates the options. It runs for every selection, so the common case comes first. */
 function checkSelect(options: SelectOptions): void {
   let isUsual = isObject(options) && (options.key === undefined || typeof options.key === 'string');
   for (const name in options) if (name !== 'key') isUsual = false;

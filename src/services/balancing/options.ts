@@ -1,4 +1,4 @@
-// The options of a LoadBalancer, and their checks.
+// The options of LoadBalancer and their validation.
 import type { Clock } from '../../contracts/index.ts';
 import {
   checkOptions,
@@ -16,64 +16,65 @@ import type { Judge, NodeInfo } from '../registry/node-info.ts';
 import type { Strategy } from './strategies/choosers.ts';
 
 /**
- * Where a balancer reads its nodes: the view of a service, or a function. The list must be a new
- * one when a node has changed. A function should return the same list until then.
+ * The source of a balancer's nodes: a `ServiceView`, or a function. It must return a new list when
+ * a node has changed, and should return the same list until then.
  */
 export type NodeSource = { readonly nodes: readonly NodeInfo[] } | (() => readonly NodeInfo[]);
 
-/** When a node that fails calls is taken out, whatever its probes say. */
+/** Outlier detection: when a node that fails calls is ejected, regardless of its health probes. */
 export interface EjectionOptions {
-  /** So many calls in a row must fail. Default 5. */
+  /** The number of consecutive failed calls that eject a node. Default 5. */
   readonly failures?: number | undefined;
   /**
-   * How long the node gets no calls, in ms. It gets longer with each ejection, up to ten times
-   * this. Default 30 000.
+   * How long an ejected node gets no calls, in ms. The time grows with each repeated ejection, up
+   * to ten times this value. Default 30 000.
    */
   readonly forMs?: number | undefined;
   /**
-   * The share of all nodes that may be ejected at the same time. With 0 none is. Otherwise one may
-   * be, unless it is the only one. Default 0.5.
+   * The fraction of nodes that may be ejected at once. 0 disables ejection. With any other value,
+   * at least one node may be ejected, unless it is the only one. Default 0.5.
    */
   readonly atMost?: number | undefined;
 }
 
+/** The options of `LoadBalancer`. */
 export interface LoadBalancerOptions {
   /** The nodes to choose from. */
   readonly nodes: NodeSource;
-  /** How to choose. Default: `leastConn`. */
+  /** The balancing strategy. Default: `leastConn`. */
   readonly strategy?: Strategy | undefined;
-  /** Nodes that it finds `suspect`, `failed` or `shuttingDown` get no calls. Default: no judge. */
+  /** Nodes that it reports as `suspect`, `failed` or `shuttingDown` get no calls. Default: none. */
   readonly judge?: Judge | undefined;
   /**
-   * If a smaller share of the nodes that are `up` is usable, all of them get calls, whatever is
-   * known about them. With 0 that never happens. Default 0.5.
+   * If less than this fraction of the `up` nodes is usable, all of them get calls, regardless of
+   * their health. 0 disables this. Default 0.5.
    */
   readonly panicThreshold?: number | undefined;
   /**
-   * How long the weight of a node rises after it has started, in ms. Nodes that are `up` when the
-   * balancer begins have their whole weight. Default 0.
+   * How long the weight of a new node ramps up, in ms. Nodes that are already `up` when the
+   * balancer starts have their full weight. Default 0.
    */
   readonly slowStartMs?: number | undefined;
   /**
-   * Nodes in this zone are preferred, as long as at least `panicThreshold` of them is usable.
-   * Default: no zone is.
+   * Nodes in this zone are preferred, as long as at least the fraction `panicThreshold` of them is
+   * usable. Default: no preference.
    */
   readonly zone?: string | undefined;
   /**
-   * With `consistentHash` and `rendezvous`, no node gets more than so many times its share of the
-   * calls under way, rounded up. Other calls with its keys go to the next node. `Infinity`: a key
-   * always stays with its node. Default 1.25.
+   * With `consistentHash` and `rendezvous`, no node gets more than this multiple of its share of
+   * the calls in flight, rounded up. Further calls with its keys go to the next node. With
+   * `Infinity`, a key always stays with its node. Default 1.25.
    */
   readonly boundedLoad?: number | undefined;
   readonly ejection?: EjectionOptions | undefined;
   /**
-   * Whether an error from a call of `run` speaks against the node. Default: every error does,
-   * unless it says that the call itself was wrong: `not-applied` and not `retryable`.
+   * Decides whether an error in `run` counts against the node. By default every error does, unless
+   * it says that the call itself was invalid: `not-applied` and not `retryable`.
    */
   readonly isFailure?: ((error: unknown) => boolean) | undefined;
   /** Makes random choices repeatable. Default: a random number. */
   readonly seed?: number | undefined;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Clock | undefined;
 }
 
@@ -116,7 +117,7 @@ export const SELECT_OPTIONS: Rules = {
   exclude: { accepted: 'a set of ids', accepts: (value) => value instanceof Set },
 };
 
-/** The weight of a node in a list that somebody else has made. */
+/** Validates the weight of a node in a list that the host has built. */
 export const WEIGHT: Rule = {
   accepted: 'a number from 1 to 1000',
   accepts: numberFrom(1, 1000).accepts,

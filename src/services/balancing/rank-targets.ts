@@ -1,17 +1,17 @@
-// Decides which nodes get calls. If most nodes seem to fail, the fault is probably not theirs, and
-// the few others would fail under the load of all. So then every node that is up gets calls again.
+// Decides which nodes get calls, with a panic threshold. If most nodes seem to fail, the fault is
+// probably elsewhere, and the full load would overwhelm the rest. Every `up` node then gets calls.
 import { isServing, isWell } from '../registry/fitness.ts';
-import type { Target } from './target.ts';
+import type { BalancerTarget } from './target.ts';
 
 export interface RankRules {
-  /** With a smaller share of usable nodes, all nodes that are up are used. */
+  /** If a smaller fraction of the nodes is usable, all `up` nodes are used. */
   readonly panicThreshold: number;
-  /** Preferred while the same share of its own nodes is usable. */
+  /** Preferred while at least that fraction of its own nodes is usable. */
   readonly zone: string | undefined;
 }
 
 /** Sets the rank of every target. */
-export function rankTargets(targets: readonly Target[], rules: RankRules): void {
+export function rankTargets(targets: readonly BalancerTarget[], rules: RankRules): void {
   const { panicThreshold, zone } = rules;
   const serving = targets.filter(({ node, status }) => isServing(node, status));
   const fit = serving.filter(({ isEjected, status }) => isWell(status) && !isEjected);
@@ -20,7 +20,7 @@ export function rankTargets(targets: readonly Target[], rules: RankRules): void 
     for (const target of serving) target.rank = 2;
     return;
   }
-  const isNear = ({ node }: Target) => zone !== undefined && node.zone === zone;
+  const isNear = ({ node }: BalancerTarget) => zone !== undefined && node.zone === zone;
   const near = fit.filter(isNear);
   const hasEnough =
     near.length > 0 && near.length >= panicThreshold * serving.filter(isNear).length;
@@ -28,9 +28,9 @@ export function rankTargets(targets: readonly Target[], rules: RankRules): void 
 }
 
 /**
- * The weight of a node that has just started. It rises from a tenth of its own, so that caches and
- * connections are not filled by the full load.
+ * Returns a node's weight during its slow start. It ramps up from a tenth, so that cold caches and
+ * connection pools do not face the full load.
  */
-export function weightInForce(weight: number, upForMs: number, slowStartMs: number): number {
+export function effectiveWeight(weight: number, upForMs: number, slowStartMs: number): number {
   return upForMs >= slowStartMs ? weight : weight * Math.max(0.1, upForMs / slowStartMs);
 }

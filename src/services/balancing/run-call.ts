@@ -1,6 +1,6 @@
-// Makes one call: on another node after each failure, as long as the call may be made again.
-// The retry budget protects a service that fails as a whole. So it applies only when all other
-// nodes have just failed, too: while one of them works, the fault is that of single nodes.
+// Runs one call, and fails over to another node after each failure that is safe to retry. The retry
+// budget protects a service that fails as a whole, so it applies only when all other nodes have
+// just failed too. While one of them works, the fault lies with single nodes.
 import type { Clock } from '../../contracts/index.ts';
 import { withWaitOptions } from '../../host/index.ts';
 import { isObject, MILLISECONDS, type Rules, SIGNAL, TEXT } from '../../lib/check-arguments.ts';
@@ -8,32 +8,36 @@ import type { NodeInfo } from '../registry/node-info.ts';
 import { type NextAttempt, type RetryOptions, retryOrFailOver } from '../resilience/retry.ts';
 import { isGivenUp } from '../resilience/waiting.ts';
 import { isNotConnected, isSafeToRepeat } from './call-errors.ts';
-import type { Pick } from './calls.ts';
+import type { PickedNode } from './calls.ts';
 
-/** Makes the call to `node`. `signal` aborts when its result is no longer of interest. */
+/** Makes the call to `node`. `signal` aborts when the result is no longer needed. */
 export type NodeCall<T> = (node: NodeInfo, signal: AbortSignal) => T | PromiseLike<T>;
 
+/** The options of `LoadBalancer.run`. */
 export interface CallOptions {
-  /** Calls with the same key go to the same node. Only strategies that hash need it. */
+  /** Calls with the same key go to the same node. Only the hashing strategies need it. */
   readonly key?: string | undefined;
-  /** Ends the call with ERR_ABORTED. A deadline, such as `AbortSignal.timeout`, blames the node. */
+  /**
+   * Aborts the call with ERR_ABORTED. A deadline, such as `AbortSignal.timeout`, counts against the
+   * node.
+   */
   readonly signal?: AbortSignal | undefined;
-  /** How long each attempt may take, in ms. Default: as long as it takes. */
+  /** How long each attempt may take, in ms. Default: no limit. */
   readonly timeoutMs?: number | undefined;
   /**
-   * When the call is made again, and how often: see `retry`. For a call that does no harm when it
-   * is made twice, pass `{ retryIf: () => true }`. Default: `isSafeToRepeat`, and 3 attempts.
-   * Unless `attempts` is given, those that could not connect do not count while other nodes work.
+   * When and how often the call is retried: see `retry`. For an idempotent call, pass `{ retryIf:
+   * () => true }`. Default: `isSafeToRepeat`, and 3 attempts. Unless `attempts` is set, attempts
+   * that could not connect do not count while other nodes work.
    */
   readonly retry?: RetryOptions | undefined;
 }
 
-export interface CallParts {
+export interface RunCallParts {
   /** Throws ERR_NO_NODES. */
-  readonly select: () => Pick;
-  /** Undefined if no other node can take the call. */
-  readonly selectOther: (exclude: ReadonlySet<string>) => Pick | undefined;
-  /** True if another node could take the call, and has not failed its own calls lately. */
+  readonly select: () => PickedNode;
+  /** Returns undefined if no other node is available. */
+  readonly selectOther: (exclude: ReadonlySet<string>) => PickedNode | undefined;
+  /** Returns true if another node is available and has no recent failures. */
   readonly hasWorking: (exclude: ReadonlySet<string>) => boolean;
   readonly isFailure: (error: unknown) => boolean;
   readonly random: () => number;
@@ -50,7 +54,11 @@ export const CALL_OPTIONS: Rules = {
 /** The next attempt is usually on another node, which needs no time to recover. */
 const BASE_MS = 10;
 
-export function runCall<T>(work: NodeCall<T>, options: CallOptions, parts: CallParts): Promise<T> {
+export function runCall<T>(
+  work: NodeCall<T>,
+  options: CallOptions,
+  parts: RunCallParts,
+): Promise<T> {
   const { clock, hasWorking, isFailure, random, select, selectOther } = parts;
   const { signal, timeoutMs } = options;
   const failed = new Set<string>();
@@ -82,7 +90,7 @@ export function runCall<T>(work: NodeCall<T>, options: CallOptions, parts: CallP
       isBlamed = !isGivenUp(context.signal) && isFailure(error);
       throw error;
     } finally {
-      // This does nothing after a success. It also ends the call if `isFailure` throws.
+      // A no-op after a success. It also ends the call if `isFailure` throws.
       pick.done(isBlamed ? 'failed' : 'ignored');
     }
   }, signal);

@@ -1,16 +1,17 @@
-// What a balancer remembers about one node: its calls, its failures, and whether it gets new calls.
-import type { NodeInfo, NodeStatus } from '../registry/node-info.ts';
+// A balancer's state for one node: its calls in flight, its failures, and whether it gets new
+// calls.
+import type { HealthStatus, NodeInfo } from '../registry/node-info.ts';
 
-export interface Target {
-  /** The latest description. Its incarnation never changes: a restarted node is another target. */
+export interface BalancerTarget {
+  /** The latest description. The incarnation never changes: a restarted node is a new target. */
   node: NodeInfo;
-  /** What the judge said when it was asked last. */
-  status: NodeStatus;
-  /** The calls under way. */
+  /** The judge's latest verdict. */
+  status: HealthStatus;
+  /** The number of calls in flight. */
   active: number;
-  /** The weight in force. It is smaller than the node's own during its slow start. */
+  /** The effective weight. During a slow start it is below the node's own. */
   weight: number;
-  /** 2: gets calls. 1: gets calls that no node with 2 can take. 0: gets none. */
+  /** 2: gets calls. 1: gets calls only if no node of rank 2 is available. 0: gets none. */
   rank: 0 | 1 | 2;
   /** When the node was first seen `up`. */
   upSinceMs: number | undefined;
@@ -27,7 +28,7 @@ export interface Target {
   isEjected: boolean;
 }
 
-export function createTarget(node: NodeInfo): Target {
+export function createTarget(node: NodeInfo): BalancerTarget {
   return {
     node,
     status: 'unknown',
@@ -45,11 +46,11 @@ export function createTarget(node: NodeInfo): Target {
 }
 
 /**
- * Whether a node of this rank or a higher one can take one more call. A node that has `most`
- * calls for each weight of 1 takes no more.
+ * Returns true if the node has at least this rank and can accept another call. `most` bounds its
+ * calls in flight per unit of weight.
  */
-export function mayTake(
-  target: Target,
+export function isAvailable(
+  target: BalancerTarget,
   rank: 1 | 2,
   most: number,
   exclude: ReadonlySet<string> | undefined,

@@ -1,15 +1,16 @@
-// What the last probes of a node say about it. Only results in a row decide: with totals, a node
-// that has recovered would count as failed until its old failures are forgotten.
-import type { NodeStatus } from '../registry/node-info.ts';
+// Derives a node's health status from its latest probes. Only consecutive results count: with
+// totals, a recovered node would stay failed until its old failures had aged out.
+import type { HealthStatus } from '../registry/node-info.ts';
 
+/** The result of one health probe. */
 export interface ProbeResult {
   /** When the probe began, in ms since 1970. */
   readonly atMs: number;
   readonly latencyMs: number;
   readonly isHealthy: boolean;
-  /** Why the node is only degraded: what the probe said, or that it took too long. */
+  /** Why the node is degraded: the probe's reason, or that it was too slow. */
   readonly degraded?: string;
-  /** What a failed probe threw; for a timeout, an ERR_TIMEOUT. */
+  /** The error that a failed probe threw, or ERR_TIMEOUT. */
   readonly error?: unknown;
 }
 
@@ -22,12 +23,12 @@ export interface StatusThresholds {
   readonly errorRate: number;
 }
 
-/** `results` are the last ones, the latest at the end. Between the thresholds nothing changes. */
+/** `results` is ordered oldest first. Until a threshold is reached, the status stays the same. */
 export function decideStatus(
-  status: NodeStatus,
+  status: HealthStatus,
   results: readonly ProbeResult[],
   { errorRate, failureThreshold, successThreshold }: StatusThresholds,
-): NodeStatus {
+): HealthStatus {
   const failures = inARow(results, ({ isHealthy }) => !isHealthy);
   if (failures >= failureThreshold) return 'failed';
   if (failures > 0 || inARow(results, ({ isHealthy }) => isHealthy) < successThreshold) {
@@ -44,7 +45,7 @@ function isPoor({ degraded }: ProbeResult): boolean {
   return degraded !== undefined;
 }
 
-/** How many of the latest results are like this, without one in between that is not. */
+/** Counts the latest consecutive results that match. */
 function inARow(results: readonly ProbeResult[], is: (result: ProbeResult) => boolean): number {
   const last = results.findLastIndex((result) => !is(result));
   return results.length - 1 - last;

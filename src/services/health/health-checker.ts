@@ -1,4 +1,4 @@
-// Asks the nodes of a service regularly how they are.
+// Active health checks: probes each node of a service at an interval.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { backgroundClock, HostEmitter, systemClock } from '../../host/index.ts';
 import {
@@ -14,24 +14,25 @@ import {
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
-import type { Judge, NodeInfo, NodeStatus, StatusChange } from '../registry/node-info.ts';
+import type { HealthStatus, Judge, NodeInfo, StatusChange } from '../registry/node-info.ts';
 import { decideStatus, type ProbeResult } from './decide-status.ts';
 import { type Probe, probeOnce } from './probe.ts';
 
-/** Anything that lists the nodes of a service as they are now, such as a `ServiceView`. */
+/** A live list of the nodes of a service, such as a `ServiceView`. */
 export interface NodeList {
   readonly nodes: readonly NodeInfo[];
 }
 
+/** The options of `HealthChecker`. */
 export interface HealthCheckerOptions {
   /**
-   * Asks a node how it is, for example with a request to its address. The node does not work if
-   * the probe throws, or returns `false`, an error, a response with a status from 400, or an object
-   * such as `{ ok: false }` or `{ status: 'down' }`. Return `{ degraded: reason }` if it works, but
-   * not well. Pass on the signal, which is aborted when the time is up.
+   * Checks one node, for example with a request to its address. The probe fails if it throws, or
+   * returns `false`, an error, a response with status 400 or above, or an object such as `{ ok:
+   * false }` or `{ status: 'down' }`. Return `{ degraded: reason }` if the node works, but not
+   * well. Pass on the signal, which aborts at the timeout.
    */
   readonly probe: Probe;
-  /** How often each node is asked, in ms, up to a tenth more or less. Default 5000. */
+  /** The interval between probes of a node, in ms, with 10 % jitter. Default 5000. */
   readonly checkIntervalMs?: number;
   /** How long a probe may take, in ms. Default 1000. */
   readonly timeoutMs?: number;
@@ -39,9 +40,9 @@ export interface HealthCheckerOptions {
   readonly failureThreshold?: number;
   /** The number of successes in a row after which it is `healthy`. Default 2. */
   readonly successThreshold?: number;
-  /** The most probes at once. Default 32. */
+  /** The maximum number of concurrent probes. Default 32. */
   readonly concurrency?: number;
-  /** When a node that answers is `degraded`. Default: only when the probe says so. */
+  /** Limits above which a responsive node is `degraded`. Default: only if the probe says so. */
   readonly degraded?: DegradedLimits;
   /** Returns a number from 0 to 1. Default: `Math.random`. */
   readonly random?: () => number;
@@ -49,24 +50,26 @@ export interface HealthCheckerOptions {
   readonly clock?: Clock;
 }
 
+/** The limits above which a node is `degraded`. */
 export interface DegradedLimits {
-  /** When it takes longer to answer, in ms. */
+  /** The latency of a probe, in ms. */
   readonly latencyMs?: number;
-  /** When a larger fraction of its last 20 probes failed. */
+  /** The fraction of the last 20 probes that failed. */
   readonly errorRate?: number;
 }
 
+/** The events of `HealthChecker` and `PhiAccrualDetector`. */
 export interface HealthEvents {
-  /** The checker takes a node for something else than before. */
+  /** The health status of a node has changed. */
   status: (change: StatusChange) => void;
 }
 
-interface Checked {
+interface ProbedNode {
   node: NodeInfo;
-  status: NodeStatus;
+  status: HealthStatus;
   results: readonly ProbeResult[];
   dueMs: number;
-  /** True while it waits for its turn. */
+  /** True while its probe is queued. */
   isWaiting: boolean;
   probing: Promise<ProbeResult> | undefined;
 }
@@ -91,18 +94,25 @@ const OPTIONS: Rules = {
 const DEGRADED: Rules = { latencyMs: MILLISECONDS, errorRate: above(0, 1) };
 
 /**
- * Probes the nodes of a service, and tells what it takes them for. A node begins as `unknown`.
- * After that, several results in a row decide, so one lost packet changes nothing.
+ * Probes the nodes of a service and reports their health status. A node starts as `unknown`. It
+ * takes several consecutive results to change the status, so one lost packet changes nothing.
  *
- * Only nodes that are `up` are asked. One that drains is `shuttingDown`, whatever its probes say.
+ * Only nodes that are `up` are probed. A draining node is `shuttingDown`, regardless of its probes.
+ *
+ * ```ts
+ * const checker = new HealthChecker({
+ *   probe: (node, signal) => fetch(`${node.address}/health`, { signal }),
+ * });
+ * checker.start(registry.view('stock'));
+ * ```
  */
 export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
   readonly #options: Required<Omit<HealthCheckerOptions, 'degraded' | 'clock'>>;
   readonly #limits: Required<DegradedLimits>;
   readonly #clock: Clock;
   readonly #background: Clock;
-  readonly #checked = new Map<string, Checked>();
-  readonly #waiting = new Deque<Checked>();
+  readonly #checked = new Map<string, ProbedNode>();
+  readonly #waiting = new Deque<ProbedNode>();
   #probes = 0;
   #cancel: Cancel | undefined;
 
@@ -133,38 +143,37 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
   }
 
   /**
-   * Begins to probe the nodes in `list`, which is looked at again and again, at least once a
-   * second. It does not keep the process alive.
+   * Starts probing the nodes in `list`, which is reread at least once a second. It does not keep
+   * the process alive.
    */
   start(list: NodeList): void {
     checkArgument('HealthChecker.start: list', list, NODES);
     this.stop();
-    this.#look(list);
+    this.#poll(list);
   }
 
-  /** Ends the probes. What is known of the nodes stays. */
+  /** Stops probing. The nodes keep their last status. */
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
     for (const checked of this.#waiting.clear()) checked.isWaiting = false;
   }
 
-  statusOf(node: NodeInfo): NodeStatus {
+  statusOf(node: NodeInfo): HealthStatus {
     if (node.state === 'draining') return 'shuttingDown';
     const checked = this.#checked.get(node.id);
     return checked?.node.incarnation === node.incarnation ? checked.status : 'unknown';
   }
 
-  /**
-   * The last 20 results of a node, the latest at the end. Empty for nodes that are not in the list.
-   */
+  /** Returns a node's last 20 results, oldest first. Empty for a node that is not in the list. */
   results(id: string): readonly ProbeResult[] {
     return this.#checked.get(id)?.results ?? [];
   }
 
   /**
-   * Probes a node now. It never rejects: a failure is in the result. The result counts for the
-   * status of a node that is in the list. While the node is being probed, that result is returned.
+   * Probes a node now. It never rejects: a failure is in the result. If the node is in the list,
+   * the result counts towards its status. If a probe is already running, returns that probe's
+   * result.
    */
   checkNode(node: NodeInfo): Promise<ProbeResult> {
     const checked = this.#checked.get(node.id);
@@ -182,12 +191,12 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
     return probeOnce(this.#clock, this.#options.probe, node, limits);
   }
 
-  /** Takes in the nodes as they are now, and lets those that are due wait for their turn. */
-  #look(list: NodeList): void {
+  /** Rereads the list, and queues the nodes that are due for a probe. */
+  #poll(list: NodeList): void {
     const now = this.#clock.now();
     const { checkIntervalMs, random } = this.#options;
     const tickMs = Math.ceil(Math.min(1000, checkIntervalMs / 5));
-    this.#cancel = this.#background.after(tickMs, () => this.#look(list));
+    this.#cancel = this.#background.after(tickMs, () => this.#poll(list));
     const { nodes } = list;
     for (const node of nodes) this.#update(node);
     if (this.#checked.size > nodes.length) this.#forgetOthers(nodes);
@@ -223,7 +232,7 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
       const fresh = { results: [], dueMs: 0, isWaiting: false, probing: undefined };
       this.#checked.set(node.id, { node, status: 'unknown', ...fresh });
     }
-    this.#tell(node, from);
+    this.#emitStatus(node, from);
   }
 
   #forgetOthers(nodes: readonly NodeInfo[]): void {
@@ -231,21 +240,21 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
     for (const id of this.#checked.keys()) if (!listed.has(id)) this.#checked.delete(id);
   }
 
-  #record(checked: Checked, result: ProbeResult): void {
+  #record(checked: ProbedNode, result: ProbeResult): void {
     // The node may have left, or have been replaced by another process, while it was probed.
     if (!this.#isKnown(checked)) return;
     const from = this.statusOf(checked.node);
     checked.results = [...checked.results, result].slice(-KEPT_RESULTS);
     const thresholds = { ...this.#options, errorRate: this.#limits.errorRate };
     checked.status = decideStatus(checked.status, checked.results, thresholds);
-    this.#tell(checked.node, from);
+    this.#emitStatus(checked.node, from);
   }
 
-  #isKnown(checked: Checked): boolean {
+  #isKnown(checked: ProbedNode): boolean {
     return this.#checked.get(checked.node.id) === checked;
   }
 
-  #tell(node: NodeInfo, from: NodeStatus): void {
+  #emitStatus(node: NodeInfo, from: HealthStatus): void {
     const to = this.statusOf(node);
     if (to !== from) this.emit('status', { node: node.id, from, to });
   }

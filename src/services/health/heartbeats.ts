@@ -1,13 +1,13 @@
-// How suspicious the silence of a node is, by how regularly its heartbeats came before. Phi is the
-// negative decimal logarithm of the probability that a living node is silent for so long: at 8, one
-// in 100 million silences is a false alarm. (Hayashibara et al., The phi accrual failure detector.)
+// Computes phi, the suspicion level of a silent node, from the intervals of its earlier heartbeats.
+// Phi is -log10 of the probability that a live node is silent for this long: at 8, one in 100
+// million silences is a false alarm. (Hayashibara et al., The phi accrual failure detector.)
 
 export interface HeartbeatSettings {
   /** How many intervals are remembered. */
   readonly maxSamples: number;
-  /** Intervals count as if they varied by this much at least. */
+  /** The lower bound for the standard deviation of the intervals. */
   readonly minDeviationMs: number;
-  /** A silence that is longer than usual by this much is nothing special. */
+  /** The acceptable pause, which is added to the usual interval. */
   readonly pauseMs: number;
 }
 
@@ -21,7 +21,7 @@ const BURST_MS = 50;
 
 export class Heartbeats {
   readonly #settings: HeartbeatSettings;
-  /** A ring, once it is full. */
+  /** A ring buffer, once it is full. */
   readonly #intervals: number[] = [];
   #next = 0;
   #sum = 0;
@@ -39,7 +39,7 @@ export class Heartbeats {
     return this.#lastMs;
   }
 
-  /** `isUsual`: the silence before this heartbeat is one that may come again. */
+  /** `isUsual`: the interval before this heartbeat is a valid sample, and not an outage. */
   beat(nowMs: number, isUsual: boolean): void {
     this.#lastMs = nowMs;
     if (isUsual && nowMs - this.#burstMs < BURST_MS) return;
@@ -47,7 +47,7 @@ export class Heartbeats {
     this.#burstMs = nowMs;
   }
 
-  /** Phi after a silence since the last heartbeat, or since a later moment. */
+  /** Returns phi for the silence since the last heartbeat, or since a later time. */
   phi(nowMs: number, sinceMs: number = this.#lastMs): number {
     const { minDeviationMs, pauseMs } = this.#settings;
     const count = this.#intervals.length;
@@ -69,8 +69,8 @@ export class Heartbeats {
 }
 
 /**
- * The normal distribution, by a logistic function that is right within 1 %. The logarithm is taken
- * of the formula and not of its value, which would be 0 for long silences.
+ * Approximates the normal distribution with a logistic function, to within 1 %. The logarithm is
+ * taken symbolically, because the probability would underflow to 0 for long silences.
  */
 function phiOf(deviations: number): number {
   const x = deviations * (1.5976 + 0.070566 * deviations ** 2);

@@ -1,8 +1,8 @@
-// The time during which this process was able to hear others. After a pause of its own, everybody
-// seems to have been silent, although their heartbeats are waiting to be read. So no more than
-// `maxMs` counts between two ticks, however late the second one is.
+// A clock that excludes this process's own pauses. After a pause, every node seems to have been
+// silent, although its heartbeats are waiting to be read. So at most `maxMs` counts between two
+// ticks, however late the second one is.
 
-export class OwnTime {
+export class ActiveTime {
   readonly #now: () => number;
   readonly #maxMs: number;
   #countedMs = 0;
@@ -14,12 +14,12 @@ export class OwnTime {
     this.#tickedAtMs = now();
   }
 
-  /** In ms. It stands still while the process does. */
+  /** In ms. It stops while the process is paused. */
   now(): number {
     return this.#countedMs + Math.min(this.#maxMs, this.#now() - this.#tickedAtMs);
   }
 
-  /** Call it regularly, in less than `maxMs`. */
+  /** Call it at intervals shorter than `maxMs`. */
   tick(): void {
     this.#countedMs = this.now();
     this.#tickedAtMs = this.#now();

@@ -1,4 +1,4 @@
-// Finds out from heartbeats which nodes have failed, without asking them.
+// Passive failure detection: infers from heartbeats which nodes have failed, without probing them.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { backgroundClock, HostEmitter, systemClock } from '../../host/index.ts';
 import {
@@ -13,15 +13,16 @@ import {
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import type { Judge, NodeInfo, NodeStatus } from '../registry/node-info.ts';
+import type { HealthStatus, Judge, NodeInfo } from '../registry/node-info.ts';
 import type { HealthEvents } from './health-checker.ts';
 import { type HeartbeatSettings, Heartbeats } from './heartbeats.ts';
-import { OwnTime } from './own-time.ts';
+import { ActiveTime } from './own-time.ts';
 
+/** The options of `PhiAccrualDetector`. */
 export interface PhiAccrualOptions {
   /**
-   * How sure the detector must be that a node has failed: with 8, one in 100 million silences of a
-   * living node is a false alarm. The node is `suspect` at half of it. Default 8.
+   * The phi at which a node is `failed`: with 8, one in 100 million silences of a live node is a
+   * false alarm. The node is `suspect` at half this value. Default 8.
    */
   readonly threshold?: number;
   /** The number of timely heartbeats after which a failed node is `healthy` again. Default 3. */
@@ -30,7 +31,7 @@ export interface PhiAccrualOptions {
    * The number of recent intervals from which it learns how regular heartbeats are. Default 200.
    */
   readonly maxSamples?: number;
-  /** Heartbeats are taken to vary by this much at least, in ms. Default 100. */
+  /** The lower bound for the standard deviation of heartbeat intervals, in ms. Default 100. */
   readonly minDeviationMs?: number;
   /** How much later than usual a heartbeat may always be, in ms. Default 1000. */
   readonly pauseMs?: number;
@@ -38,12 +39,12 @@ export interface PhiAccrualOptions {
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
-interface Heard {
+interface TrackedNode {
   readonly beats: Heartbeats;
-  status: NodeStatus;
+  status: HealthStatus;
   /** When it became suspect. */
   suspectMs: number;
-  /** After a failure: the heartbeats since then, without a long silence between them. */
+  /** The number of timely heartbeats in a row since a failure. */
   recovered: number;
 }
 
@@ -60,30 +61,30 @@ const AGO: Rule = {
   accepts: (value) => typeof value === 'number' && value >= 0,
 };
 const TICK_MS = 100;
-/** How long a node is only suspect because most others are silent as well. */
-const MAX_DOUBT_MS = 60_000;
-/** Two readings of one moment differ a little. */
+/** How long a node stays merely suspect while most other nodes are silent too. */
+const MAX_SUSPECT_MS = 60_000;
+/** Two readings of the same instant differ slightly. */
 const ROUNDING_MS = 1;
 /** The silence after which a failed node is forgotten. */
 const FORGOTTEN_MS = 24 * 3600_000;
 
 /**
- * Tells from the rhythm of heartbeats which nodes have failed. Call `heartbeat` whenever something
- * arrives from a node.
+ * A phi accrual failure detector: it infers from the timing of heartbeats which nodes have failed.
+ * Call `heartbeat` whenever a message arrives from a node.
  *
- * When more than half of the nodes fall silent together, it is more likely that this process is cut
- * off. For a minute they are only `suspect`.
+ * If more than half of the nodes fall silent together, this process is more likely to be
+ * partitioned itself. For a minute, those nodes are only `suspect`.
  */
 export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Judge {
   readonly #background: Pick<Clock, 'after'>;
-  readonly #heard = new Map<string, Heard>();
+  readonly #tracked = new Map<string, TrackedNode>();
   readonly #recoverAfter: number;
   readonly #settings: HeartbeatSettings;
   readonly #threshold: number;
-  readonly #time: OwnTime;
+  readonly #time: ActiveTime;
   #cancel: Cancel | undefined;
-  /** When most nodes were silent for the last time. */
-  #deafMs: number = Number.NEGATIVE_INFINITY;
+  /** The last time at which most nodes were silent. */
+  #isolatedMs: number = Number.NEGATIVE_INFINITY;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: PhiAccrualOptions = {}) {
@@ -95,11 +96,11 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
     this.#recoverAfter = recoverAfter;
     this.#settings = { maxSamples, minDeviationMs, pauseMs };
     this.#threshold = threshold;
-    this.#time = new OwnTime(() => clock.now(), 2 * TICK_MS);
+    this.#time = new ActiveTime(() => clock.now(), 2 * TICK_MS);
   }
 
   /**
-   * Call it when something has arrived from the node. For sources that only tell how long a node
+   * Records that a message has arrived from the node. If your source only reports how long a node
    * has been silent, pass that time as `agoMs`, as often as you like: each heartbeat counts once.
    */
   heartbeat(id: string, agoMs = 0): void {
@@ -107,94 +108,95 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
     checkArgument('heartbeat: agoMs', agoMs, AGO);
     if (this.#cancel === undefined) this.#tick();
     const atMs = this.#time.now() - agoMs;
-    const heard = this.#heard.get(id);
-    if (heard !== undefined) return this.#hear(id, heard, atMs);
+    const tracked = this.#tracked.get(id);
+    if (tracked !== undefined) return this.#record(id, tracked, atMs);
     const beats = new Heartbeats(this.#settings, atMs);
-    const fresh: Heard = { beats, status: 'unknown', suspectMs: 0, recovered: 0 };
-    this.#heard.set(id, fresh);
+    const fresh: TrackedNode = { beats, status: 'unknown', suspectMs: 0, recovered: 0 };
+    this.#tracked.set(id, fresh);
     if (this.phi(id) < this.#threshold / 2) this.#change(id, fresh, 'healthy');
   }
 
-  /** How suspicious the silence of a node is: 0 for one from which nothing has arrived. */
+  /** Returns the suspicion level of a node, or 0 if it has never sent a heartbeat. */
   phi(id: string): number {
-    return this.#heard.get(id)?.beats.phi(this.#time.now()) ?? 0;
+    return this.#tracked.get(id)?.beats.phi(this.#time.now()) ?? 0;
   }
 
-  /** Call it for a node that has left. One that is silent for a day is forgotten by itself. */
+  /** Forgets a node that has left. A node that is silent for a day is forgotten automatically. */
   forget(id: string): void {
-    this.#heard.delete(id);
+    this.#tracked.delete(id);
   }
 
-  statusOf(node: NodeInfo): NodeStatus {
+  statusOf(node: NodeInfo): HealthStatus {
     if (node.state === 'draining') return 'shuttingDown';
-    return this.#heard.get(node.id)?.status ?? 'unknown';
+    return this.#tracked.get(node.id)?.status ?? 'unknown';
   }
 
   /** Forgets all nodes. The next heartbeat starts the detector again. */
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
-    this.#heard.clear();
+    this.#tracked.clear();
   }
 
-  #hear(id: string, heard: Heard, atMs: number): void {
-    const { beats } = heard;
+  #record(id: string, tracked: TrackedNode, atMs: number): void {
+    const { beats } = tracked;
     if (atMs <= beats.lastMs + ROUNDING_MS) return;
     const isLate = beats.phi(atMs) >= this.#threshold;
-    const hasFailed = heard.status === 'failed';
-    // The silence of a failure is not usual. But when each heartbeat is late, the rhythm has
-    // changed.
-    beats.beat(atMs, !isLate || (hasFailed && heard.recovered > 0));
-    heard.recovered = isLate ? 1 : heard.recovered + 1;
-    if (!hasFailed || heard.recovered >= this.#recoverAfter) this.#change(id, heard, 'healthy');
+    const hasFailed = tracked.status === 'failed';
+    // The interval of an outage is not a valid sample. But if every heartbeat is late, the interval
+    // has changed.
+    beats.beat(atMs, !isLate || (hasFailed && tracked.recovered > 0));
+    tracked.recovered = isLate ? 1 : tracked.recovered + 1;
+    if (!hasFailed || tracked.recovered >= this.#recoverAfter) this.#change(id, tracked, 'healthy');
   }
 
   #tick(): void {
     this.#cancel = this.#background.after(TICK_MS, () => this.#tick());
     this.#time.tick();
     const now = this.#time.now();
-    const silent: [string, Heard][] = [];
-    for (const [id, heard] of this.#heard) {
-      if (heard.beats.phi(now) >= this.#threshold / 2) silent.push([id, heard]);
+    const silent: [string, TrackedNode][] = [];
+    for (const [id, tracked] of this.#tracked) {
+      if (tracked.beats.phi(now) >= this.#threshold / 2) silent.push([id, tracked]);
     }
     const suspects = silent.filter(([, { status }]) => status !== 'failed').length;
     const times = suspects === 0 ? [] : this.#livingMs();
-    if (times.length > 1 && suspects * 2 > times.length) this.#deafMs = now;
-    // Since when half of the other living nodes have been heard.
+    if (times.length > 1 && suspects * 2 > times.length) this.#isolatedMs = now;
+    // Half of the other live nodes have sent a heartbeat since this time.
     const othersMs = times[Math.ceil((times.length - 1) / 2) - 1] ?? Number.POSITIVE_INFINITY;
-    for (const [id, heard] of silent) this.#doubt(id, heard, now, othersMs);
+    for (const [id, tracked] of silent) this.#suspect(id, tracked, now, othersMs);
   }
 
-  #doubt(id: string, heard: Heard, now: number, othersMs: number): void {
-    const { beats, status } = heard;
+  #suspect(id: string, tracked: TrackedNode, now: number, othersMs: number): void {
+    const { beats, status } = tracked;
     if (status === 'failed') {
       if (now - beats.lastMs < FORGOTTEN_MS) return;
-      this.#change(id, heard, 'unknown');
-      this.#heard.delete(id);
+      this.#change(id, tracked, 'unknown');
+      this.#tracked.delete(id);
       return;
     }
     if (status !== 'suspect') {
-      heard.suspectMs = now;
-      this.#change(id, heard, 'suspect');
+      tracked.suspectMs = now;
+      this.#change(id, tracked, 'suspect');
     }
-    const isOver = now - heard.suspectMs >= MAX_DOUBT_MS;
-    // We may be cut off ourselves until half of the others were heard since this node is suspect.
-    // After that, the node has the usual time to be heard as well.
-    const isProven = othersMs >= heard.suspectMs && beats.phi(now, this.#deafMs) >= this.#threshold;
+    const isOver = now - tracked.suspectMs >= MAX_SUSPECT_MS;
+    // This process may be partitioned itself, until half of the others have sent a heartbeat since
+    // this node became suspect. After that, the node gets the usual time to send one too.
+    const isProven =
+      othersMs >= tracked.suspectMs && beats.phi(now, this.#isolatedMs) >= this.#threshold;
     if (!isOver && !isProven) return;
-    heard.recovered = 0;
-    this.#change(id, heard, 'failed');
+    tracked.recovered = 0;
+    this.#change(id, tracked, 'failed');
   }
 
-  /** When each node that has not failed was heard last, the latest first. */
+  /** Returns the last heartbeat time of each node that has not failed, latest first. */
   #livingMs(): readonly number[] {
-    const living = [...this.#heard.values()].filter(({ status }) => status !== 'failed');
+    const living = [...this.#tracked.values()].filter(({ status }) => status !== 'failed');
     return living.map(({ beats }) => beats.lastMs).sort((a, b) => b - a);
   }
 
-  #change(id: string, heard: Heard, to: NodeStatus): void {
-    const from = heard.status;
-    heard.status = to;
+  #change(id: string, tracked: TrackedNode, to: HealthStatus): void {
+    const from = tracked.status;
+    tracked.status = to;
     if (to !== from) this.emit('status', { node: id, from, to });
   }
 }

@@ -1,19 +1,19 @@
-// One probe of a node, with a deadline. A probe that hangs and ignores its signal can neither keep
-// the result from being known nor take a place for ever.
+// Runs one probe with a deadline. A probe that hangs and ignores its signal can neither delay the
+// result nor occupy a concurrency slot for ever.
 
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { withDeadline } from '../../host/index.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
 import type { ProbeResult } from './decide-status.ts';
-import { readAnswer } from './read-answer.ts';
+import { readProbeResult } from './read-answer.ts';
 
-/** What a probe returns for a node that works, but not well. */
+/** The result of a probe for a node that works, but not well. */
 export interface Degraded {
   readonly degraded: string;
 }
 
-/** Says how the node is, by what it returns or throws: see `probe` of `HealthCheckerOptions`. */
+/** A health probe. See `probe` in `HealthCheckerOptions` for what it may return or throw. */
 export type Probe = (node: NodeInfo, signal: AbortSignal) => unknown;
 
 export interface ProbeLimits {
@@ -35,10 +35,10 @@ export async function probeOnce(
   };
   try {
     const reason = await withDeadline({ clock, ms: timeoutMs, late }, async (signal) =>
-      readAnswer(node.id, await probe(node, signal)),
+      readProbeResult(node.id, await probe(node, signal)),
     );
     const latencyMs = clock.now() - sinceMs;
-    const slow = latencyMs > maxMs ? `it took ${Math.round(latencyMs)} ms to answer` : undefined;
+    const slow = latencyMs > maxMs ? `it took ${Math.round(latencyMs)} ms to respond` : undefined;
     const degraded = reason ?? slow;
     const result = { atMs, latencyMs, isHealthy: true };
     return degraded === undefined ? result : { ...result, degraded };

@@ -1,10 +1,10 @@
-// What the result of a probe says about its node. Probes report a failure in many ways besides
-// throwing, and none of them may pass for health.
+// Interprets the return value of a probe. Probes report failure in many ways besides throwing, and
+// none of them may be mistaken for success.
 
 import { printable } from '../../errors.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 
-interface Answer {
+interface ProbeResponse {
   readonly degraded?: string;
   readonly ok?: unknown;
   readonly healthy?: unknown;
@@ -13,18 +13,18 @@ interface Answer {
   readonly statusCode?: unknown;
 }
 
-/** The words for a failure in the health responses of Spring, Terminus, ASP.NET and gRPC. */
+/** The failure statuses in the health responses of Spring, Terminus, ASP.NET and gRPC. */
 const FAILED = /^(down|error|fail|failed|unhealthy|out_of_service|not_serving)$/i;
 
-/** Throws if the node does not work. Returns the reason if it is degraded. */
-export function readAnswer(id: string, answer: unknown): string | undefined {
-  if (answer instanceof Error) throw answer;
-  if (answer === false) throw unhealthy(id, 'false');
-  if (!isObject(answer)) return undefined;
-  discardBody(answer);
-  const { degraded, healthy, isHealthy, ok, status, statusCode } = answer as Answer;
+/** Throws if the node is unhealthy. Returns the reason if it is degraded. */
+export function readProbeResult(id: string, response: unknown): string | undefined {
+  if (response instanceof Error) throw response;
+  if (response === false) throw unhealthy(id, 'false');
+  if (!isObject(response)) return undefined;
+  discardBody(response);
+  const { degraded, healthy, isHealthy, ok, status, statusCode } = response as ProbeResponse;
   const code = [status, statusCode].find((each) => typeof each === 'number');
-  // As for the probes of Kubernetes, a redirect is a success.
+  // A redirect counts as a success, as in Kubernetes probes.
   const isHttp = code !== undefined && code >= 100 && code <= 599;
   if (isHttp && code >= 400) throw unhealthy(id, `the status ${code}`);
   if (typeof status === 'string' && FAILED.test(status)) {
@@ -35,15 +35,15 @@ export function readAnswer(id: string, answer: unknown): string | undefined {
   return degraded ?? undefined;
 }
 
-/** A response of `fetch` or of `node:http` keeps its connection until its body is read. */
-function discardBody(answer: object): void {
-  const body: unknown = Reflect.get(answer, 'body');
+/** A response from `fetch` or `node:http` holds its connection until its body is read. */
+function discardBody(response: object): void {
+  const body: unknown = Reflect.get(response, 'body');
   if (body instanceof ReadableStream && !body.locked) body.cancel().catch(() => undefined);
-  const resume: unknown = 'statusCode' in answer && Reflect.get(answer, 'resume');
-  if (typeof resume === 'function') resume.call(answer);
+  const resume: unknown = 'statusCode' in response && Reflect.get(response, 'resume');
+  if (typeof resume === 'function') resume.call(response);
 }
 
-/** Stands for the error that the probe could have thrown itself, so it has no code. */
+/** Replaces the error that the probe could have thrown itself, so it has no code. */
 function unhealthy(id: string, what: string): Error {
   return new Error(printable(`the node '${id}' does not work: its probe returned ${what}`));
 }

@@ -1,9 +1,9 @@
-// Takes all locks of one call, within its time. Every call takes them in the order of names, so
-// two calls cannot wait for each other.
+// Acquires all locks of one call, within its timeout. Every call acquires them in name order, so
+// two calls cannot deadlock.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type HostMistakes, systemClock, withDeadline } from '../../host/index.ts';
-import { Claims, type Progress, type Wait } from './claims.ts';
+import { type ClaimProgress, Claims, type ClaimWait } from './claims.ts';
 import type { Hold } from './hold.ts';
 import type { AcquireOptions, LocksOptions } from './lock-options.ts';
 import { enclosingHolds } from './nesting.ts';
@@ -30,15 +30,15 @@ export class Acquirer {
       if (enclosing.has(lock)) this.#mistakes.warn('nested', nestedWarning(lock));
     };
     const shared = options.reentrant === true ? enclosing : new Map<string, Hold>();
-    let taking: Promise<readonly Hold[]> | undefined;
+    let acquiring: Promise<readonly Hold[]> | undefined;
     try {
       return await this.#wait(progress, options, (signal) => {
-        taking = this.#takeAll(sorted, shared, options, { signal, progress, queued });
-        return taking;
+        acquiring = this.#acquireAll(sorted, shared, options, { signal, progress, queued });
+        return acquiring;
       });
     } catch (error) {
       // The locks may have been granted just as the wait ended.
-      taking?.then(release, () => undefined);
+      acquiring?.then(release, () => undefined);
       throw error;
     }
   }
@@ -54,7 +54,7 @@ export class Acquirer {
   }
 
   async #wait<T>(
-    progress: Progress,
+    progress: ClaimProgress,
     { signal, waitMs }: AcquireOptions,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
@@ -74,35 +74,35 @@ export class Acquirer {
         return working;
       });
     } finally {
-      // A closing member waits until the work has begun to give back what it had.
+      // A closing member waits until the work has started to release what it acquired.
       void Promise.resolve(working).then(end, end);
     }
   }
 
-  async #takeAll(
+  async #acquireAll(
     names: readonly string[],
     shared: ReadonlyMap<string, Hold>,
     options: AcquireOptions,
-    wait: Wait,
+    wait: ClaimWait,
   ): Promise<readonly Hold[]> {
-    // They are shared before any wait, in which the outer work could end and release them.
+    // Share them before any wait, during which the outer work could end and release them.
     const reused = names.flatMap((name) => shared.get(name)?.share() ?? []);
     const outer = new Tenure(reused);
-    let taken: Hold[] = [];
+    let acquired: Hold[] = [];
     try {
       for (;;) {
-        if (!outer.isHeld) throw outer.lostError('the call within its work began');
+        if (!outer.isHeld) throw outer.lostError('the nested call started');
         for (const name of names) {
-          if (!shared.has(name)) taken.push(await this.#claims.take(name, options, wait));
+          if (!shared.has(name)) acquired.push(await this.#claims.acquire(name, options, wait));
         }
         // One lock may have been lost while the call waited for a later one.
-        const all = [...reused, ...taken];
+        const all = [...reused, ...acquired];
         if (all.every(({ holding }) => holding.remainingMs() > 0)) return all;
-        release(taken);
-        taken = [];
+        release(acquired);
+        acquired = [];
       }
     } catch (error) {
-      release([...reused, ...taken]);
+      release([...reused, ...acquired]);
       throw error;
     }
   }
@@ -112,8 +112,8 @@ function release(holds: readonly Hold[]): void {
   for (const hold of holds) void hold.release();
 }
 
-function progressOf(lock: string): Progress {
-  return { lock, isInLine: false, isUnclear: false, cause: undefined };
+function progressOf(lock: string): ClaimProgress {
+  return { lock, isQueued: false, isOutcomeUnknown: false, cause: undefined };
 }
 
 function nestedWarning(lock: string): string {
@@ -123,22 +123,22 @@ function nestedWarning(lock: string): string {
   );
 }
 
-function detailsOf({ isUnclear }: Progress, cause: unknown) {
-  return { outcome: isUnclear ? 'unknown' : 'not-applied', retryable: true, cause } as const;
+function detailsOf({ isOutcomeUnknown }: ClaimProgress, cause: unknown) {
+  return { outcome: isOutcomeUnknown ? 'unknown' : 'not-applied', retryable: true, cause } as const;
 }
 
-function abortError(progress: Progress, reason: unknown): CoxswainError {
+function abortError(progress: ClaimProgress, reason: unknown): CoxswainError {
   const message = `the caller stopped waiting for the lock '${progress.lock}'`;
   return new CoxswainError('ERR_ABORTED', message, detailsOf(progress, reason));
 }
 
-function lateError(progress: Progress): CoxswainError {
-  const { cause, isInLine, lock } = progress;
-  if (isInLine) {
+function lateError(progress: ClaimProgress): CoxswainError {
+  const { cause, isQueued, lock } = progress;
+  if (isQueued) {
     const message = `the lock '${lock}' did not become free in time`;
     return new CoxswainError('ERR_LOCK_HELD', message, detailsOf(progress, undefined));
   }
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  const message = `the cluster did not say in time whether the lock '${lock}' is free${why}`;
+  const message = `the cluster did not respond in time to the request for the lock '${lock}'${why}`;
   return new CoxswainError('ERR_TIMEOUT', message, detailsOf(progress, cause));
 }

@@ -1,40 +1,40 @@
-// Claims places in locks and waits for them. Whatever goes wrong, no claim stays behind that nobody
-// knows of.
+// Sends a claim (a request for a lock) and waits in the lock's queue until it is granted. No
+// failure leaves an orphaned claim behind.
 import { randomUUID } from 'node:crypto';
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type HostMistakes, systemClock, whenAborted } from '../../host/index.ts';
 import { type KvCommand, revokeLease } from '../../kv/index.ts';
-import { Finisher, isHopeless } from './finisher.ts';
+import { BackgroundCleanup, isPermanent } from './finisher.ts';
 import { Hold } from './hold.ts';
-import type { Holding } from './holding.ts';
+import type { HeldLease } from './holding.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { type AcquireOptions, DEFAULT_TTL_MS, type LocksOptions } from './lock-options.ts';
-import { RefusalPatience, upgradeOf } from './refusal-patience.ts';
+import { RefusalPolicy, upgradeOf } from './refusal-patience.ts';
 import { Retries } from './retries.ts';
 import { Shutdown } from './shutdown.ts';
 
-type AcquireCommand = KvCommand & { readonly type: 'acquire' };
+type ClaimCommand = KvCommand & { readonly type: 'acquire' };
 
-/** How far a wait has come. Its error depends on that. */
-export interface Progress {
+/** The progress of a wait, which determines its error. */
+export interface ClaimProgress {
   lock: string;
-  isInLine: boolean;
+  isQueued: boolean;
   /** A claim was sent, and may still be applied. */
-  isUnclear: boolean;
+  isOutcomeUnknown: boolean;
   /** Why the last attempt failed. */
   cause: unknown;
 }
 
-export interface Wait {
+export interface ClaimWait {
   readonly signal: AbortSignal;
-  readonly progress: Progress;
-  /** Called when the claim has to wait in line. */
+  readonly progress: ClaimProgress;
+  /** Called when the claim is queued. */
   readonly queued: (lock: string) => void;
 }
 
 interface Joined {
-  readonly holding: Holding;
+  readonly holding: HeldLease;
   readonly token: number | undefined;
 }
 
@@ -45,7 +45,7 @@ export class Claims {
   readonly #mistakes: HostMistakes;
   readonly #clock: Clock;
   readonly #keeper: LeaseKeeper;
-  readonly #finisher: Finisher;
+  readonly #cleanup: BackgroundCleanup;
   readonly #owner = randomUUID();
   #count = 0;
   #joinedMs = Number.NEGATIVE_INFINITY;
@@ -56,27 +56,27 @@ export class Claims {
     this.#mistakes = mistakes;
     this.#clock = clock ?? systemClock;
     this.#keeper = new LeaseKeeper(proposer, clock);
-    this.#finisher = new Finisher(clock);
+    this.#cleanup = new BackgroundCleanup(clock);
     this.shutdown = new Shutdown(grants);
     this.retries = new Retries(this.#clock);
   }
 
   /** Rejects with the reason of `wait.signal` when that aborts. */
-  async take(lock: string, options: AcquireOptions, wait: Wait): Promise<Hold> {
+  async acquire(lock: string, options: AcquireOptions, wait: ClaimWait): Promise<Hold> {
     const { about, limit = 1, waitMs } = options;
     const { ttlMs = DEFAULT_TTL_MS } = this.#options;
-    const wishes = { ttlMs, limit, wait: waitMs !== 0, ...(about === undefined ? {} : { about }) };
+    const fields = { ttlMs, limit, wait: waitMs !== 0, ...(about === undefined ? {} : { about }) };
     const { progress, signal } = wait;
     for (;;) {
-      Object.assign(progress, { lock, isInLine: false, isUnclear: false, cause: undefined });
+      Object.assign(progress, { lock, isQueued: false, isOutcomeUnknown: false, cause: undefined });
       const claim = `${this.#owner}-${++this.#count}`;
-      const joined = await this.#join({ type: 'acquire', lock, claim, ...wishes }, wait);
+      const joined = await this.#join({ type: 'acquire', lock, claim, ...fields }, wait);
       if (joined === undefined) continue;
       const { holding } = joined;
-      Object.assign(progress, { isInLine: true, isUnclear: false });
+      Object.assign(progress, { isQueued: true, isOutcomeUnknown: false });
       if (joined.token === undefined) wait.queued(lock);
       const token = joined.token ?? (await this.#granted(holding, signal));
-      // On the way to its owner, the lock may have been lost again.
+      // The lock may have been lost again before the grant arrived here.
       if (token !== undefined && holding.remainingMs() > 0) {
         return new Hold({ name: lock, token, holding, keeper: this.#keeper }, this.shutdown);
       }
@@ -86,27 +86,27 @@ export class Claims {
   }
 
   /**
-   * Joins the line, or takes the lock. It asks again until it knows the answer. Undefined if the
-   * claim was evicted before that.
+   * Joins the queue, or acquires the lock. Retries until the outcome is known. Resolves with
+   * undefined if the claim was evicted before that.
    */
-  async #join(command: AcquireCommand, { progress, signal }: Wait): Promise<Joined | undefined> {
+  async #join(command: ClaimCommand, { progress, signal }: ClaimWait): Promise<Joined | undefined> {
     const { proposer } = this.#options;
     const canWait = command.wait === true;
     const parts = { clock: this.#clock, mistakes: this.#mistakes, joinedMs: () => this.#joinedMs };
-    const patience = new RefusalPatience(parts, canWait);
+    const refusals = new RefusalPolicy(parts, canWait);
     let isFinal = false;
     let mayExist = false;
     let isRefused = false;
     const attempt = async () => {
       const sent = this.#keeper.now();
-      // A status takes time to create, so only a claim that was refused before asks for it.
+      // A status is costly to build, so it is read only after the claim has been refused.
       const upgrade = isRefused ? upgradeOf(proposer) : 'unknown';
-      progress.isUnclear = true;
+      progress.isOutcomeUnknown = true;
       const { result } = await proposer.propose(command, { signal }).catch((error: unknown) => {
         mayExist ||= !(error instanceof CoxswainError) || error.outcome === 'unknown';
-        isFinal = !canWait || isHopeless(error);
-        Object.assign(progress, { isUnclear: mayExist, cause: error });
-        patience.reset();
+        isFinal = !canWait || isPermanent(error);
+        Object.assign(progress, { isOutcomeUnknown: mayExist, cause: error });
+        refusals.reset();
         throw error;
       });
       if (result.ok) {
@@ -115,34 +115,34 @@ export class Claims {
         return { holding, token: result.token };
       }
       if (result.reason === 'no-lease') return undefined;
-      const verdict = patience.judge(result, upgrade);
+      const verdict = refusals.judge(result, upgrade);
       [isFinal, isRefused] = [verdict.isFinal, true];
-      Object.assign(progress, { isUnclear: mayExist, cause: verdict.error });
+      Object.assign(progress, { isOutcomeUnknown: mayExist, cause: verdict.error });
       throw verdict.error;
     };
     try {
       return await this.retries.run(attempt, signal, () => isFinal);
     } catch (error) {
-      if (mayExist) this.#forget(command);
+      if (mayExist) this.#withdraw(command);
       throw error;
     }
   }
 
   /**
-   * The claim may exist, or begin to exist, although nobody wants it any more. The same command
-   * tells which lease it has.
+   * Withdraws an abandoned claim that may have been applied, or may still be. The command is
+   * idempotent, so sending it again returns the lease to revoke.
    */
-  #forget(command: AcquireCommand): void {
+  #withdraw(command: ClaimCommand): void {
     const { proposer } = this.#options;
-    const forgotten = this.#finisher.finish(async (wait) => {
+    const withdrawn = this.#cleanup.finish(async (wait) => {
       const { result } = await proposer.propose({ ...command, wait: false }, wait);
       if (result.ok) await revokeLease(proposer, result.lease ?? 0, wait);
     }, command.ttlMs);
-    void forgotten.then(this.shutdown.begin().end);
+    void withdrawn.then(this.shutdown.begin().end);
   }
 
   /** Resolves with the token; with undefined if the caller gives up, or the lease is lost. */
-  async #granted(holding: Holding, signal: AbortSignal): Promise<number | undefined> {
+  async #granted(holding: HeldLease, signal: AbortSignal): Promise<number | undefined> {
     const cancels: Cancel[] = [];
     try {
       return await new Promise<number | undefined>((resolve) => {

@@ -1,19 +1,19 @@
-// Gives back what nobody uses any more, however often that takes. What it cannot give back ends by
-// itself, because its lease is not renewed.
+// Retries the release of unused leases and claims in the background. Whatever it cannot release
+// expires, because its lease is no longer renewed.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { backgroundClock, pause, systemClock } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 
-/** More than so many are left to end by themselves. */
+/** Further releases are not retried; their leases expire. */
 const MAX_PENDING = 1000;
 const DELAYS = { firstMs: 20, maxMs: 10_000 };
 const ATTEMPT_MS = 10_000;
 
-export class Finisher {
-  /** For what a caller waits for. */
+export class BackgroundCleanup {
+  /** For timers that a caller waits for. */
   readonly #clock: Clock;
-  /** Without a caller, it does not keep the process alive. */
+  /** For background timers, which do not keep the process alive. */
   readonly #background: Clock;
   #pending = 0;
 
@@ -23,14 +23,14 @@ export class Finisher {
   }
 
   /**
-   * Repeats `work` until it succeeds. Resolves then, or after `patienceMs` while it goes on. It
-   * never rejects.
+   * Retries `work` until it succeeds. Resolves on success, or after `patienceMs` while the retries
+   * continue. It never rejects.
    */
-  async finish(work: (wait: WaitOptions) => Promise<unknown>, patienceMs: number): Promise<void> {
+  async finish(work: (wait: WaitOptions) => Promise<unknown>, waitMs: number): Promise<void> {
     if (await this.#attempt(work)) return;
     if (this.#pending >= MAX_PENDING) return;
     await new Promise<void>((resolve) => {
-      const cancel = this.#clock.after(patienceMs, resolve);
+      const cancel = this.#clock.after(waitMs, resolve);
       void this.#repeat(work).then(() => {
         cancel();
         resolve();
@@ -48,25 +48,23 @@ export class Finisher {
     this.#pending--;
   }
 
-  /** Returns whether it is done, or never will be. */
+  /** Returns true if the work has succeeded, or never will. */
   async #attempt(work: (wait: WaitOptions) => Promise<unknown>): Promise<boolean> {
     try {
       await work({ timeoutMs: ATTEMPT_MS });
       return true;
     } catch (error) {
-      return isHopeless(error);
+      return isPermanent(error);
     }
   }
 }
 
-/** The member was closed, or will never accept the command. */
-export function isHopeless(error: unknown): boolean {
+/** True for a permanent error: the member was closed, or will never accept the command. */
+export function isPermanent(error: unknown): boolean {
   return error instanceof CoxswainError && !error.retryable && error.outcome !== 'unknown';
 }
 
-/**
- * Spreads numbers evenly between 0 and 1. They are not random, so a simulation can repeat them.
- */
+/** Maps integers evenly onto [0, 1), as jitter. It is deterministic, so simulations repeat. */
 export function spread(number: number): number {
   return (number * 0.618034) % 1;
 }

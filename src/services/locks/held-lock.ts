@@ -7,41 +7,43 @@ import type { Tenure } from './tenure.ts';
 export interface HeldLock extends AsyncDisposable {
   readonly name: string;
   /**
-   * A number that is larger than that of every earlier holder. Send it with each write to another
-   * system, and let that system refuse a smaller one than it has seen: a process that was paused
-   * may not know that somebody else holds the lock.
+   * The fencing token: it is larger than that of every earlier holder. Send it with each write to
+   * another system, and have that system reject a token smaller than one it has seen. A paused
+   * process may not know that another process now holds the lock.
    */
   readonly token: number;
-  /** For transactions of `proposeWrites`: they are refused once the lock is not held any more. */
+  /**
+   * A condition for `proposeWrites`: the transaction is refused once the lock is no longer held.
+   */
   readonly condition: LockCondition;
   /** The id of its lease. Keys that are written with it are deleted when the lock is released. */
   readonly lease: number;
   /**
-   * Aborts with ERR_LEASE_LOST when the lock is lost or may be, after `maxHoldMs`, and when the
-   * member closes. It may be late after a pause.
+   * Aborts with ERR_LEASE_LOST when the lock is or may be lost, after `maxHoldMs`, and when the
+   * member closes. After a process pause, it may abort late.
    */
   readonly signal: AbortSignal;
   /**
-   * How long the lock is sure to be held, in ms, by this process's own clocks. With 0, do nothing
-   * more that needs it.
+   * Returns how long the lock is guaranteed to be held, in ms, by this process's clocks. At 0, stop
+   * all work that needs the lock.
    */
   remainingMs(): number;
   /**
-   * Resolves when others can take the lock. If the cluster cannot be reached, it resolves after the
-   * time of the lease, which ends by itself. It never rejects.
+   * Resolves when others can acquire the lock. If the cluster is unreachable, it resolves after the
+   * lease's TTL, when the lease has expired. It never rejects.
    */
   release(): Promise<void>;
 }
 
-/** Several locks that were taken in one call. They are lost and released together. */
+/** Several locks that were acquired in one call. They are lost and released together. */
 export interface HeldLocks
   extends Pick<HeldLock, 'signal' | 'remainingMs' | 'release'>,
     AsyncDisposable {
   /** The names, sorted. */
   readonly names: readonly string[];
-  /** The largest token of the locks. It is larger than that of every earlier holder of any. */
+  /** The largest fencing token of the locks. It exceeds that of every earlier holder of any. */
   readonly token: number;
-  /** For transactions of `proposeWrites`: they are refused once any lock is not held any more. */
+  /** Conditions for `proposeWrites`: the transaction is refused once any lock is no longer held. */
   readonly conditions: readonly LockCondition[];
 }
 

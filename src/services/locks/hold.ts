@@ -1,24 +1,24 @@
 // One granted claim to a lock. Reentrant calls share it, and the last of them releases it.
 import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
-import type { Holding } from './holding.ts';
+import type { HeldLease } from './holding.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { Activity, Shutdown } from './shutdown.ts';
 
 export interface Grant {
   readonly name: string;
   readonly token: number;
-  readonly holding: Holding;
+  readonly holding: HeldLease;
   readonly keeper: LeaseKeeper;
 }
 
 export class Hold {
   readonly name: string;
   readonly token: number;
-  readonly holding: Holding;
-  /** True if its holder will release it after an abort. Only then does a closing member wait. */
+  readonly holding: HeldLease;
+  /** True if the holder will release it after an abort. Only then does a closing member wait. */
   isAttended = false;
-  /** True if it was given up only because the member closes. */
+  /** True if it was abandoned only because the member is closing. */
   isClosed = false;
   readonly #keeper: LeaseKeeper;
   readonly #activity: Activity;
@@ -49,8 +49,8 @@ export class Hold {
   }
 
   /**
-   * Tells the holder to stop, and ends the renewals. It does not release the lock: the work may
-   * still be running, so the next holder has to wait for its end, or for that of the lease.
+   * Signals the holder to stop, and stops renewing. It does not release the lock: the work may
+   * still be running, so the next holder must wait until the work ends or the lease expires.
    */
   abandon(reason: string): void {
     this.#keeper.abandon(this.holding, reason);

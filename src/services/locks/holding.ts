@@ -1,27 +1,27 @@
-// One lease as its holder sees it: how long it is sure to last, and when to renew it.
+// The holder's state for one lease: how long it is guaranteed to last, and when to renew it.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type Moment, momentOf, sureMs } from './lease-time.ts';
+import { guaranteedMs, type LeaseInstant, readClocks } from './lease-time.ts';
 
-export class Holding {
+export class HeldLease {
   readonly id: number;
   readonly ttlMs: number;
   readonly #clock: Clock;
-  /** Most locks are released before anybody asks for it, and it costs more than the rest. */
+  /** Created lazily: it is the costliest part, and most locks are released without using it. */
   #controller: AbortController | undefined;
   #lost: CoxswainError | undefined;
-  /** When the latest renewal was sent that the cluster has confirmed. */
-  #sent: Moment;
+  /** The send time of the latest renewal that the cluster has confirmed. */
+  #sent: LeaseInstant;
   #isOver = false;
   /** When to renew the lease, by the monotonic clock. */
   dueMs = 0;
-  /** From this time on it is renewed together with others that are due. */
+  /** From this time on, it is renewed in a batch with other leases that are due. */
   readyMs = 0;
-  /** Is called when the lease is lost, before `signal` aborts. */
+  /** Called when the lease is lost, before `signal` aborts. */
   onLost: (() => void) | undefined;
 
-  /** `sent` is when the lease was asked for. */
-  constructor(id: number, ttlMs: number, sent: Moment, clock: Clock) {
+  /** `sent` is when the lease was requested. */
+  constructor(id: number, ttlMs: number, sent: LeaseInstant, clock: Clock) {
     this.id = id;
     this.ttlMs = ttlMs;
     this.#clock = clock;
@@ -38,14 +38,14 @@ export class Holding {
     return this.#controller.signal;
   }
 
-  /** 0 once the lease may be over, and when it was lost or given up. */
+  /** Returns 0 once the lease may have expired, or was lost or given up. */
   remainingMs(): number {
     return this.#isOver ? 0 : this.leaseMs();
   }
 
   /** How long the last renewal lasts, even if the lease was given up since. */
   leaseMs(): number {
-    return Math.max(0, sureMs(this.ttlMs, this.#sent, momentOf(this.#clock)));
+    return Math.max(0, guaranteedMs(this.ttlMs, this.#sent, readClocks(this.#clock)));
   }
 
   /** Why the lease was lost. */
@@ -53,16 +53,16 @@ export class Holding {
     return this.#lost;
   }
 
-  /** The cluster has confirmed the renewal that was sent then. */
-  renewed(sent: Moment): void {
+  /** Records that the cluster has confirmed the renewal sent at this time. */
+  renewed(sent: LeaseInstant): void {
     if (sent.monotonicMs < this.#sent.monotonicMs) return;
     this.#sent = sent;
     this.dueMs = sent.monotonicMs + this.ttlMs / 3;
     this.readyMs = sent.monotonicMs + this.ttlMs / 6;
   }
 
-  /** Renews the lease at this time, unless a renewal is confirmed before. */
-  askAgain(atMs: number): void {
+  /** Schedules another renewal for this time, unless one is confirmed earlier. */
+  retryAt(atMs: number): void {
     this.dueMs = atMs;
     this.readyMs = atMs;
   }
@@ -75,7 +75,7 @@ export class Holding {
     this.#controller?.abort(this.#lost);
   }
 
-  /** The holder has given the lease up, so `signal` does not abort any more. */
+  /** Records that the holder has given up the lease, so `signal` no longer aborts. */
   end(): void {
     this.#isOver = true;
   }

@@ -1,5 +1,5 @@
-// Remembers that a job was done. Releasing a lock does not: a process whose clock is late would
-// take it afterwards, and do the job again.
+// Records that a job was done. A lock alone is not enough: a process with a late clock would
+// acquire it after its release, and run the job again.
 import { CoxswainError } from '../../errors.ts';
 import {
   grantLease,
@@ -14,7 +14,7 @@ import type { Tenure } from './tenure.ts';
 const NAMESPACE = '.jobs';
 const VALUES = jsonValues<number>();
 
-type Expiry = Pick<Write, 'keepMs' | 'lease'>;
+type RecordExpiry = Pick<Write, 'keepMs' | 'lease'>;
 
 export class JobRecord {
   readonly #parts: LockParts;
@@ -37,9 +37,9 @@ export class JobRecord {
   }
 
   /**
-   * Writes the record together with `writes`, if the cluster says that the lock is still held.
-   * After an outage it is, although its holder could not be sure. If the writes are refused, it
-   * writes the record alone, and then rejects.
+   * Writes the record together with `writes`, on the condition that the lock is still held. After
+   * an outage it still is, although its holder could not be sure. If the writes are refused, writes
+   * the record alone, and then rejects.
    */
   async write(tenure: Tenure, held: LockCondition, writes: readonly Write[]): Promise<void> {
     let refusal: CoxswainError | undefined;
@@ -59,7 +59,7 @@ export class JobRecord {
     throw this.#error(what, refusal, 'not-applied');
   }
 
-  /** Rejects only with an error that cannot pass. */
+  /** Rejects only with a permanent error. */
   async #commit(held: LockCondition, writes: readonly Write[]): Promise<void> {
     try {
       await this.#propose(held, writes, { keepMs: this.#keepMs });
@@ -70,7 +70,11 @@ export class JobRecord {
     }
   }
 
-  async #propose(held: LockCondition, writes: readonly Write[], expiry: Expiry): Promise<void> {
+  async #propose(
+    held: LockCondition,
+    writes: readonly Write[],
+    expiry: RecordExpiry,
+  ): Promise<void> {
     const { background, proposer } = this.#parts;
     const name = { namespace: NAMESPACE, key: this.#job };
     const content = VALUES.encode(held.token);
@@ -83,14 +87,14 @@ export class JobRecord {
         return proposeWrites(proposer, command);
       }, undefined);
     } catch (error) {
-      // An earlier attempt may have been applied although no answer came.
+      // An earlier attempt may have been applied although its response was lost.
       const token = attempts > 1 && (await background.run(() => this.#token(), undefined));
       if (token !== held.token) throw error;
     }
   }
 
-  /** If no lease is left, the record is kept for good: that is better than a job done twice. */
-  #lease(): Promise<Expiry> {
+  /** If no lease is available, the record is kept for ever: better than running a job twice. */
+  #lease(): Promise<RecordExpiry> {
     const { background, mistakes, proposer } = this.#parts;
     return background.run(async () => {
       try {
@@ -103,7 +107,7 @@ export class JobRecord {
     }, undefined);
   }
 
-  /** The token with which the job was done; 0 if somebody wrote its record by hand. */
+  /** Reads the token with which the job was done; 0 if the record was written by hand. */
   async #token(signal?: AbortSignal): Promise<number | undefined> {
     const query = { type: 'get', namespace: NAMESPACE, key: this.#job } as const;
     const [version] = (await this.#parts.proposer.read(query, { signal })).versions;

@@ -1,14 +1,14 @@
-// Tells writes from other results of a job. Work is often one call that happens to return
-// something, such as the rows of a query or the answer of a mail server.
+// Distinguishes writes from other results of a job. Work is often a single call that happens to
+// return something, such as the rows of a query or the response of a mail server.
 import type { Write } from '../../kv/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 
-/** More than any transaction takes. An iterator is not read further. */
+/** More than any transaction accepts. An iterator is not read further. */
 const MAX_ITEMS = 10_000;
 
 /**
- * Returns the items of a list in which anything looks like a write, so that a faulty write is
- * refused and not dropped in silence. Any other result has no writes.
+ * Returns all items of a list if any looks like a write, so that a malformed write is refused
+ * instead of silently dropped. Any other result has no writes.
  */
 export function writesOf(result: unknown, warn: (message: string) => void): readonly Write[] {
   if (!isObject(result) || ArrayBuffer.isView(result)) return [];
@@ -18,7 +18,9 @@ export function writesOf(result: unknown, warn: (message: string) => void): read
       return items.some(looksLikeWrite) ? items.map((item) => ({ ...(item as Write) })) : [];
     }
     if (looksLikeWrite(result) && hasBytes(result)) {
-      warn('the work of once returned a write, but no list. It was not written: return [write]');
+      warn(
+        'the work of once returned a write instead of a list. It was not written: return [write]',
+      );
     }
   } catch (error) {
     warn(`the result of the work of once cannot be read, so nothing was written: ${error}`);

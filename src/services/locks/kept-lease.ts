@@ -1,18 +1,19 @@
-// A lease that is renewed for as long as its process lives and reaches the cluster.
+// A lease that is renewed for as long as its process runs and can reach the cluster.
 import type { Clock } from '../../contracts/index.ts';
 import { grantLease, type KvProposer } from '../../kv/index.ts';
 import { checkArgument, checkOptions } from '../../lib/check-arguments.ts';
-import type { Holding } from './holding.ts';
+import type { HeldLease } from './holding.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { DEFAULT_TTL_MS, LEASE_RULES, PROPOSER } from './lock-options.ts';
 
+/** The options of `KeptLease.grant`. */
 export interface KeptLeaseOptions {
   /**
    * How long the lease lasts after the last renewal, in ms, from 100 to 86 400 000. It is renewed
-   * three times as often. Default 10 000.
+   * three times per TTL. Default 10 000.
    */
   readonly ttlMs?: number | undefined;
-  /** Ends the wait for the grant. It does not end the lease. */
+  /** Aborts the wait for the grant. It does not revoke the lease. */
   readonly signal?: AbortSignal | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;
@@ -20,11 +21,11 @@ export interface KeptLeaseOptions {
 
 /**
  * A lease that renews itself. Keys that are written with its `id` exist for as long as this process
- * lives and reaches the cluster.
+ * runs and can reach the cluster.
  */
 export class KeptLease implements AsyncDisposable {
   readonly #keeper: LeaseKeeper;
-  readonly #holding: Holding;
+  readonly #holding: HeldLease;
   #revoked: Promise<void> | undefined;
 
   /**
@@ -41,12 +42,12 @@ export class KeptLease implements AsyncDisposable {
     return new KeptLease(keeper, keeper.keep(id, ttlMs, sent));
   }
 
-  private constructor(keeper: LeaseKeeper, holding: Holding) {
+  private constructor(keeper: LeaseKeeper, holding: HeldLease) {
     this.#keeper = keeper;
     this.#holding = holding;
   }
 
-  /** For the option `lease` of writes. */
+  /** Pass it as the option `lease` of a write. */
   get id(): number {
     return this.#holding.id;
   }
@@ -60,18 +61,17 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /**
-   * How long the lease is sure to last, in ms, if no renewal succeeds. With 0, do nothing more that
-   * needs the lease. It reads this process's own clocks, so it is right even after the event loop
-   * was blocked, when `signal` has not aborted yet.
+   * Returns how long the lease is guaranteed to last without another renewal, in ms. At 0, stop all
+   * work that needs the lease. It reads this process's clocks, so it is correct even right after
+   * the event loop was blocked, when `signal` has not aborted yet.
    */
   remainingMs(): number {
     return this.#holding.remainingMs();
   }
 
   /**
-   * Ends the lease, and with it its keys. Resolves when the cluster has confirmed that. If the
-   * cluster cannot be reached, it resolves after `ttlMs`: nobody renews the lease any more, so it
-   * ends by itself.
+   * Revokes the lease, which deletes its keys. Resolves when the cluster has confirmed that. If the
+   * cluster is unreachable, it resolves after `ttlMs`, when the unrenewed lease has expired.
    */
   revoke(): Promise<void> {
     this.#revoked ??= this.#keeper.revoke(this.#holding);

@@ -1,7 +1,7 @@
-// Work that one process does at a time, for as long as it holds a lock.
+// Leader election on top of a lock: one process at a time runs the work, while it holds the lock.
 import { CoxswainError } from '../../errors.ts';
 import { jsonValues, type KvProposer, proposeWrites } from '../../kv/index.ts';
-import { isHopeless } from './finisher.ts';
+import { isPermanent } from './finisher.ts';
 import { type HeldLock, OwnLock } from './held-lock.ts';
 import type { LeadOptions } from './lock-options.ts';
 import type { LockParts } from './lock-parts.ts';
@@ -29,7 +29,7 @@ export async function lead(
     const isLost = !tenure.isIntact;
     await tenure.release();
     if (signal?.aborted === true) throw ended(name, signal.reason);
-    // Work whose lock was lost was told to stop, so how it ended says nothing.
+    // Work that lost its lock was signalled to stop, so its outcome is meaningless.
     if (isLost || !(hasBegun || cannotPublish(failure?.error))) continue;
     if (failure !== undefined) throw failure.error;
     return;
@@ -50,9 +50,9 @@ async function publish(
   await proposeWrites(proposer, { writes, conditions: [condition] }, { signal: held.signal });
 }
 
-/** ERR_CONDITION only says that the lock has ended, so the next attempt can succeed. */
+/** ERR_CONDITION only means that the lock was lost, so the next attempt can succeed. */
 function cannotPublish(error: unknown): boolean {
-  return isHopeless(error) && (error as CoxswainError).code !== 'ERR_CONDITION';
+  return isPermanent(error) && (error as CoxswainError).code !== 'ERR_CONDITION';
 }
 
 function ended(name: string, cause: unknown): CoxswainError {

@@ -1,4 +1,4 @@
-// The options of locks, and their checks.
+// The options of locks and their validation.
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { ClosingListener, GrantWake, KeyName, KvProposer } from '../../kv/index.ts';
 import {
@@ -16,20 +16,22 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 
-/** Tells a process when a lock that it waits for is its own. A `KvMachine` does. */
+/** Notifies a process when it is granted a lock that it waits for. `KvMachine` implements it. */
 export interface GrantFeed {
   /**
-   * Calls `wake` once, with the token, when the claim that has this lease gets its place; at once
-   * if it has one. Returns a function that cancels it.
+   * Calls `wake` once, with the token, when the claim with this lease is granted; at once if it
+   * already was. Returns a function that unsubscribes.
    */
   onGrant(lease: number, wake: GrantWake): () => void;
   /**
-   * Calls `listener` once, when the member begins to close or has stopped; at once if it has.
-   * Returns a function that cancels it. Without this method, locks are lost when renewals fail.
+   * Calls `listener` once, when the member starts to close or has stopped; at once if it already
+   * has. Returns a function that unsubscribes. Without this method, locks are lost when renewals
+   * fail.
    */
   onClosing?(listener: ClosingListener): () => void;
 }
 
+/** The options of `Locks`. */
 export interface LocksOptions {
   /** A node whose state machine is a `KvMachine`. */
   readonly proposer: KvProposer;
@@ -42,40 +44,45 @@ export interface LocksOptions {
   readonly ttlMs?: number | undefined;
   /** The default of `maxHoldMs` for `acquire`, `run` and `once`, but not for `lead`. */
   readonly maxHoldMs?: number | undefined;
-  /** Gets the warnings. Default: they are warnings of the process. */
+  /** Receives the warnings. Default: they are emitted as process warnings. */
   readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;
 }
 
+/** The options of `Locks.acquire` and `Locks.run`. */
 export interface AcquireOptions {
   /**
-   * How long to wait for the lock, in ms. 0: take it now, or reject with ERR_LOCK_HELD. Default:
-   * wait for ever.
+   * How long to wait for the lock, in ms. With 0, acquires it now or rejects with ERR_LOCK_HELD.
+   * Default: wait for ever.
    */
   readonly waitMs?: number | undefined;
-  /** How many may hold the lock at a time, from 1 to 10 000. All must say the same. Default 1. */
+  /**
+   * The number of concurrent holders (a semaphore), from 1 to 10 000. All callers must pass the
+   * same value. Default 1.
+   */
   readonly limit?: number | undefined;
-  /** Who takes the lock, or what for. `holders` shows it. */
+  /** Describes the holder or its purpose. `holders` shows it. */
   readonly about?: string | undefined;
   /**
-   * After this many ms the lock is not renewed any more, and its `signal` aborts. The next holder
-   * gets it when it is released, or within `ttlMs`. Default: no limit.
+   * After this many ms the lock is no longer renewed, and its `signal` aborts. The next holder gets
+   * it when it is released, or within `ttlMs`. Default: no limit.
    */
   readonly maxHoldMs?: number | undefined;
   /**
-   * True: within work of `run` or `lead` that holds this lock, the call shares it, with its token,
-   * instead of waiting for it. Default false.
+   * If true, a call from inside `run` or `lead` work that holds this lock shares the lock and its
+   * token, instead of waiting for it. Default false.
    */
   readonly reentrant?: boolean | undefined;
-  /** Ends the wait. It does not release the lock. */
+  /** Aborts the wait. It does not release the lock. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The options of `Locks.lead`. */
 export interface LeadOptions {
-  /** A key that exists while somebody leads. Its value is `{ about, token }`, as JSON. */
+  /** A key that exists while there is a leader. Its value is `{ about, token }`, as JSON. */
   readonly publish?: KeyName | undefined;
-  /** Who leads. */
+  /** Describes this process as the leader. */
   readonly about?: string | undefined;
   /** As for `acquire`. When its work has ended, this process waits for the lock again. */
   readonly maxHoldMs?: number | undefined;
@@ -83,15 +90,17 @@ export interface LeadOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The options of `Locks.once`. */
 export interface OnceOptions {
-  /** How long it is remembered that the job was done, in ms, at least. Default: 7 days. */
+  /** The minimum time for which the job is remembered as done, in ms. Default: 7 days. */
   readonly keepMs?: number | undefined;
   /** As for `acquire`. Another process then does the job, unless this one records it first. */
   readonly maxHoldMs?: number | undefined;
-  /** Ends the wait for the cluster, or for another process. It does not stop the work. */
+  /** Aborts the wait for the cluster, or for another process. It does not stop the work. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The options of `Locks.evict`. */
 export interface EvictOptions extends WaitOptions {
   /** Evicts only the holder with this token, as `holders` shows it. Default: all holders. */
   readonly token?: number | undefined;
@@ -105,11 +114,11 @@ const MAX_BYTES = 1024;
 /** A transaction can have a condition for each of them. */
 const MAX_NAMES = 1000;
 
-/** Timers and the network are not exact enough for less. */
+/** Timers and the network are not precise enough for a shorter TTL. */
 const TTL: Rule = wholeNumber(100, DAY_MS);
 export const PROPOSER: Rule = withMethods('propose', 'read');
 export const NAME: Rule = {
-  accepted: `a text of 1 to ${MAX_BYTES} bytes`,
+  accepted: `a string of 1 to ${MAX_BYTES} bytes`,
   accepts: (value) => value !== '' && isShort(value),
 };
 export const NAMES: Rule = {
@@ -119,13 +128,13 @@ export const NAMES: Rule = {
     return value.length >= 1 && value.length <= MAX_NAMES && [...value].every(NAME.accepts);
   },
 };
-/** The lock of a job has a prefix before the job's name. */
+/** The lock of a job is named by a prefix and the job's name. */
 export const ANY_NAME: Rule = {
   accepted: NAME.accepted,
   accepts: (value) =>
     typeof value === 'string' && NAME.accepts(value.replace(/^\.jobs\/(?=.)/s, '')),
 };
-const ABOUT: Rule = { accepted: `a text of at most ${MAX_BYTES} bytes`, accepts: isShort };
+const ABOUT: Rule = { accepted: `a string of at most ${MAX_BYTES} bytes`, accepts: isShort };
 
 export const LEASE_RULES: Rules = { ttlMs: TTL, signal: SIGNAL, clock: CLOCK };
 export const LOCKS_RULES: Rules = {

@@ -1,4 +1,4 @@
-// What `lead` and `once` need from `Locks`.
+// The parts of `Locks` that `lead` and `once` need.
 import type { Clock } from '../../contracts/index.ts';
 import type { HostMistakes } from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';

@@ -1,4 +1,4 @@
-// Locks, semaphores, leaders and jobs that run once.
+// Distributed locks, semaphores, leader election and run-once jobs.
 import type { ReadOptions } from '../../contracts/index.ts';
 import {
   backgroundClock,
@@ -34,7 +34,7 @@ import { upgradeOf, versionError } from './refusal-patience.ts';
 import { Retries } from './retries.ts';
 import { Tenure } from './tenure.ts';
 
-/** Somebody who holds a lock. */
+/** A current holder of a lock. */
 export interface LockHolder {
   readonly token: number;
   readonly about?: string;
@@ -42,7 +42,14 @@ export interface LockHolder {
   readonly isEvicted?: true;
 }
 
-/** Locks that the processes of a cluster share. */
+/**
+ * Distributed locks with fencing tokens, shared by the processes of a cluster.
+ *
+ * ```ts
+ * const locks = new Locks({ proposer: node, grants: machine });
+ * await locks.run('report', ({ signal, token }) => writeReport(token, signal));
+ * ```
+ */
 export class Locks {
   readonly #options: LocksOptions;
   readonly #parts: LockParts;
@@ -70,12 +77,12 @@ export class Locks {
   }
 
   /**
-   * Takes the lock, or waits for it: first come, first served. While the cluster has no leader or
-   * cannot be reached, it waits as well. With a list, it takes all of these locks, in the order of
-   * their names, so two such calls cannot deadlock.
+   * Acquires the lock, or waits for it: first come, first served. It also waits while the cluster
+   * has no leader or is unreachable. Given a list, it acquires all of those locks in name order, so
+   * two such calls cannot deadlock.
    *
    * Rejects with ERR_LOCK_HELD (`waitMs`), ERR_ABORTED (`signal`), ERR_INVALID_OPTION (also if the
-   * lock is in use with another `limit`), ERR_TIMEOUT (no answer within `waitMs`), ERR_QUEUE_FULL
+   * lock is in use with another `limit`), ERR_TIMEOUT (no response within `waitMs`), ERR_QUEUE_FULL
    * (`maxLeases`) or ERR_CLOSED.
    */
   acquire(names: readonly string[], options?: AcquireOptions): Promise<HeldLocks>;
@@ -91,9 +98,9 @@ export class Locks {
   }
 
   /**
-   * Does the work while it holds the lock, or all locks of a list, and releases them afterwards.
+   * Runs the work while holding the lock, or all locks of a list, and releases them afterwards.
    * Rejects with whatever `work` throws, with the errors of `acquire`, and with ERR_LEASE_LOST if a
-   * lock was lost before the work ended: somebody else may have worked at the same time.
+   * lock was lost before the work ended: another process may have worked at the same time.
    */
   run<T>(
     names: readonly string[],
@@ -124,12 +131,13 @@ export class Locks {
   }
 
   /**
-   * Does the work whenever this process holds the lock, until `signal` aborts. When the lock is
-   * lost, the signal of `work` aborts, and this process waits for the lock again once the work has
-   * ended. The call settles like the first work that ended while the lock was held.
+   * Leader election: runs the work whenever this process holds the lock, until `signal` aborts. If
+   * the lock is lost, the signal of `work` aborts, and once the work has ended, this process waits
+   * for the lock again. The call settles like the first work that ends with the lock still held.
    *
-   * Rejects with whatever `work` throws then, with the errors of `acquire`, and with ERR_ABORTED
-   * after `signal`, or ERR_CLOSED, when the work has ended and the lock is released.
+   * Rejects with whatever that work throws, and with the errors of `acquire`. After `signal` or a
+   * close, it rejects with ERR_ABORTED or ERR_CLOSED once the work has ended and the lock is
+   * released.
    */
   async lead(
     name: string,
@@ -143,13 +151,13 @@ export class Locks {
   }
 
   /**
-   * Does a job that all processes know by the same name, such as `invoices 2026-12-18`, and
-   * remembers it. `ran` is false if it was done before. Other processes wait meanwhile, and do the
-   * job if this one fails.
+   * Runs a job that all processes know by the same name, such as `invoices 2026-12-18`, and records
+   * that it was done. `ran` is false if it was done before. Other processes wait meanwhile, and run
+   * the job if this one fails.
    *
-   * If `work` returns a list of writes, they are written in one transaction with the record, only
-   * if the lock is still held. Any other result is ignored. If the process dies between the work
-   * and that transaction, the job is done again.
+   * If `work` returns a list of writes, they are written in one transaction with the record, and
+   * only if the lock is still held. Any other result is ignored. If the process crashes between the
+   * work and that transaction, the job runs again.
    *
    * Rejects with whatever `work` throws, with the errors of `acquire`, and with ERR_LEASE_LOST if
    * the lock was lost before the job was recorded. If the writes are refused, the job is recorded
@@ -167,7 +175,7 @@ export class Locks {
     return { ran: await once(this.#parts, job, work, { ...options, maxHoldMs }) };
   }
 
-  /** Those who hold the lock, the longest first. The lock of a job is `.jobs/` and its name. */
+  /** Lists the holders of a lock, oldest first. A job's lock is named `.jobs/` plus its name. */
   async holders(name: string, options: ReadOptions = {}): Promise<readonly LockHolder[]> {
     checkArgument('holders: name', name, ANY_NAME);
     const { lock } = await this.#options.proposer.read({ type: 'lock', lock: name }, options);
@@ -175,9 +183,9 @@ export class Locks {
   }
 
   /**
-   * Takes a lock away from work that hangs, in any process. The holder's renewals are refused from
-   * now on, and its `signal` aborts at the next one. The next holder gets the lock when it is
-   * released, or within the holder's `ttlMs`. Resolves with the tokens of the evicted holders.
+   * Evicts the holders of a lock, in any process, for example because their work hangs. A holder's
+   * renewals are refused from now on, and its `signal` aborts at the next one. The next holder gets
+   * the lock when it is released, or within the holder's `ttlMs`. Resolves with the evicted tokens.
    *
    * Rejects with the errors of `propose`, and with ERR_INVALID_OPTION before machine version 7.
    */

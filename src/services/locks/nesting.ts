@@ -1,11 +1,11 @@
-// Knows under which locks the running code was called, also after an `await`. Work that asks for
-// its own lock again would wait for itself.
+// Tracks which locks the running code holds, across `await`, for reentrancy. Otherwise work that
+// requests its own lock again would deadlock.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Hold } from './hold.ts';
 import type { Tenure } from './tenure.ts';
 
-interface Scope {
-  /** Stands for the member. Several members in one process do not share their locks. */
+interface LockScope {
+  /** Identifies the member. Several members in one process do not share their locks. */
   readonly owner: object;
   /** Undefined once the work has ended: its timers and listeners keep the context. */
   tenure: Tenure | undefined;
@@ -13,17 +13,17 @@ interface Scope {
 
 /**
  * One storage serves all `Locks`, since modules may each create their own. On Node.js 20 and 22 it
- * makes every promise of the process a little slower, so it is on only while some work runs.
+ * slows down every promise in the process a little, so it is enabled only while work runs.
  */
-const STORAGE = new AsyncLocalStorage<readonly Scope[]>();
-const RUNNING = new Set<Scope>();
+const STORAGE = new AsyncLocalStorage<readonly LockScope[]>();
+const RUNNING = new Set<LockScope>();
 
 export async function runWithin<T>(
   owner: object,
   tenure: Tenure,
   work: () => T | PromiseLike<T>,
 ): Promise<T> {
-  const scope: Scope = { owner, tenure };
+  const scope: LockScope = { owner, tenure };
   const outer = (STORAGE.getStore() ?? []).filter((each) => each.tenure !== undefined);
   RUNNING.add(scope);
   try {
@@ -35,7 +35,7 @@ export async function runWithin<T>(
   }
 }
 
-/** The locks of the work that has called the running code, by name. */
+/** Returns the locks that the enclosing work holds, by name. */
 export function enclosingHolds(owner: object): ReadonlyMap<string, Hold> {
   const scopes = (STORAGE.getStore() ?? []).filter((scope) => scope.owner === owner);
   const holds = scopes.flatMap(({ tenure }) => (tenure?.isReleased === false ? tenure.holds : []));

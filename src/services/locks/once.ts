@@ -1,4 +1,4 @@
-// Does a job under its lock unless it was done before, and records it.
+// Runs a job under its lock unless it was done before, and records that it was done.
 import { CoxswainError } from '../../errors.ts';
 import { withDeadline } from '../../host/index.ts';
 import { type HeldLock, OwnLock } from './held-lock.ts';
@@ -8,7 +8,7 @@ import { DEFAULT_KEEP_MS, type OnceOptions } from './lock-options.ts';
 import type { LockParts } from './lock-parts.ts';
 import { Tenure } from './tenure.ts';
 
-/** How long the caller waits for the record. After that it is still written, if it can be. */
+/** How long the caller waits for the record. After that, the write continues in the background. */
 const RECORD_MS = 60_000;
 
 /** Resolves with false if the job was done before. */
@@ -20,14 +20,14 @@ export async function once(
 ): Promise<boolean> {
   const { clock, mistakes, perform } = parts;
   const record = new JobRecord(parts, job, keepMs);
-  const tenure = await takeUndone(parts, record, signal);
+  const tenure = await acquireIfNotDone(parts, record, signal);
   if (tenure === undefined) return false;
   const held = new OwnLock(tenure);
   let recorded: Promise<void>;
   try {
     const result = await perform(tenure, maxHoldMs, () => work(held));
-    // Work that was told to stop may have returned early. To repeat it is safer than to skip it.
-    if (tenure.wasTold) throw tenure.lostError('the job was done');
+    // Work that was signalled to stop may have returned early. Repeating is safer than skipping.
+    if (tenure.wasSignalled) throw tenure.lostError('the job was done');
     const writes = writesOf(result, (message) => mistakes.warn('result', `${job}: ${message}`));
     recorded = record.write(tenure, held.condition, writes).finally(() => tenure.release());
   } catch (error) {
@@ -38,8 +38,8 @@ export async function once(
   return true;
 }
 
-/** Takes the lock of the job. Undefined if the job was done, before or meanwhile. */
-async function takeUndone(
+/** Acquires the job's lock. Resolves with undefined if the job was done, before or meanwhile. */
+async function acquireIfNotDone(
   { acquirer }: LockParts,
   record: JobRecord,
   signal: AbortSignal | undefined,
@@ -56,7 +56,7 @@ async function takeUndone(
       void tenure.release();
       throw error;
     }
-    // The cluster may have been away for longer than the lease lasts.
+    // The cluster may have been unavailable for longer than the lease lasts.
     if (tenure.isHeld) return tenure;
     await tenure.release();
   }

@@ -1,50 +1,50 @@
-// Decides how long a claim is sent again after the machine has refused it for a reason that may
-// pass: locks are not in force yet, or all leases are in use.
+// Decides how long a claim is retried after the state machine has refused it for a transient
+// reason: the machine version with locks is not active yet, or all leases are in use.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { HostMistakes } from '../../host/index.ts';
 import { type KvProposer, type KvRefusal, refusalError } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 
-/** Members need a moment to agree on a version, also when all of them support it. */
+/** Members need a moment to agree on a version, even if all of them support it. */
 const UPGRADE_MS = 10_000;
 /** A burst of calls may use up all leases for a moment. */
 const FULL_MS = 3000;
 
-/** `none`: the newest version of this member is in force. `unknown`: the proposer does not say. */
+/** `none`: this member's newest version is active. `unknown`: the proposer does not report it. */
 export type Upgrade = 'pending' | 'blocked' | 'none' | 'unknown';
 
 const REMEDIES: Readonly<Record<Upgrade, string>> = {
-  pending: 'it comes into force once every member is running',
+  pending: 'it becomes active once every member is running',
   blocked: 'upgrade all members to this release first',
   none: 'add a row with that version to the versions of combineMachines',
   unknown: 'start every member; if some run an earlier release, upgrade all members first',
 };
 
-export interface PatienceParts {
+export interface RefusalPolicyParts {
   readonly clock: Pick<Clock, 'now'>;
   readonly mistakes: HostMistakes;
   /** When another claim of the same `Locks` last got a lease. */
   readonly joinedMs: () => number;
 }
 
-export class RefusalPatience {
-  readonly #parts: PatienceParts;
+export class RefusalPolicy {
+  readonly #parts: RefusalPolicyParts;
   readonly #canWait: boolean;
-  /** The refusal that has come in a row, and since when. */
+  /** The kind of the consecutive refusals, and when they started. */
   #streak: { readonly kind: string; readonly sinceMs: number } | undefined;
 
-  constructor(parts: PatienceParts, canWait: boolean) {
+  constructor(parts: RefusalPolicyParts, canWait: boolean) {
     this.#parts = parts;
     this.#canWait = canWait;
   }
 
-  /** The cluster did not answer, so the next refusal is the first in a row. */
+  /** Ends the streak of refusals, because the cluster did not respond. */
   reset(): void {
     this.#streak = undefined;
   }
 
-  /** `upgrade` is from before the claim was sent. */
+  /** `upgrade` was read before the claim was sent. */
   judge(refusal: KvRefusal, upgrade: Upgrade): { error: CoxswainError; isFinal: boolean } {
     const { clock, joinedMs, mistakes } = this.#parts;
     const nowMs = clock.now();
@@ -55,7 +55,7 @@ export class RefusalPatience {
       const mayPass = kind === 'full' && nowMs - Math.max(sinceMs, joinedMs()) < FULL_MS;
       return { error: refusalError(refusal), isFinal: !(mayPass && this.#canWait) };
     }
-    // The options were checked before, so the machine does not know the command.
+    // The options were already validated, so the machine must be too old for the command.
     const error = versionError('locks need', 4, upgrade);
     const isLate = nowMs - sinceMs >= UPGRADE_MS;
     if (upgrade !== 'pending' || !this.#canWait) {

@@ -1,8 +1,8 @@
-// How every call of `Locks` waits for a cluster that has no leader, or cannot be reached.
+// The retry loop with which every call of `Locks` waits for a leaderless or unreachable cluster.
 import type { Clock } from '../../contracts/index.ts';
 import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { isHopeless, spread } from './finisher.ts';
+import { isPermanent, spread } from './finisher.ts';
 
 const DELAYS = { firstMs: 20, maxMs: 2000 };
 
@@ -15,13 +15,13 @@ export class Retries {
   }
 
   /**
-   * Repeats `attempt` with backoff until it succeeds. Rejects with an error that `isFinal` accepts,
-   * by default one that cannot pass, or with the reason of `signal`.
+   * Retries `attempt` with backoff until it succeeds. Rejects with an error that `isFinal` accepts
+   * (by default, a permanent one), or with the reason of `signal`.
    */
   async run<T>(
     attempt: () => Promise<T>,
     signal: AbortSignal | undefined,
-    isFinal: (error: unknown) => boolean = isHopeless,
+    isFinal: (error: unknown) => boolean = isPermanent,
   ): Promise<T> {
     for (let failures = 1; ; failures++) {
       signal?.throwIfAborted();

@@ -1,10 +1,10 @@
-// Learns when the member begins to close, and keeps it open until locks and places in lines have
-// been given back. It listens only while something is under way, so idle `Locks` can be collected.
+// Graceful shutdown: keeps a closing member open until its locks and queued claims are released. It
+// subscribes only while something is in progress, so idle `Locks` can be garbage collected.
 import type { Cancel } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { GrantFeed } from './lock-options.ts';
 
-/** Something that the member waits for when it closes. */
+/** An operation that a closing member waits for. */
 export interface Activity {
   /** Aborts with ERR_CLOSED when the member begins to close, or has stopped. */
   readonly closing: AbortSignal;
@@ -43,7 +43,7 @@ export class Shutdown {
     if (!this.#activities.delete(activity) || this.#activities.size > 0) return;
     this.#unsubscribe?.();
     this.#drained?.();
-    // The feed may get another member. If it does not, the next activity is told at once.
+    // The feed may be reused by another member. If it is not, the next activity aborts at once.
     if (this.#controller.signal.aborted) this.#controller = new AbortController();
   }
 }

@@ -1,4 +1,4 @@
-// The locks of one call, from when it has all of them until it releases them.
+// The locks of one call, from when all of them are acquired until they are released.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
@@ -8,13 +8,13 @@ export class Tenure {
   readonly holds: readonly Hold[];
   readonly #callers: AbortSignal | undefined;
   readonly #cancels: Cancel[] = [];
-  /** It exists once the holder has asked for the signal. */
+  /** Created when the holder first reads the signal. */
   #controller: AbortController | undefined;
   #hasSeenZero = false;
   #cancelLimit: Cancel | undefined;
   #released: Promise<void> | undefined;
 
-  /** `callers` is one more reason for the holder to stop. */
+  /** `callers` is the caller's signal, which also makes the holder stop. */
   constructor(holds: readonly Hold[], callers?: AbortSignal) {
     this.holds = holds;
     this.#callers = callers;
@@ -24,21 +24,21 @@ export class Tenure {
     return this.#released !== undefined;
   }
 
-  /** True while every lock is sure to be held. */
+  /** True while every lock is guaranteed to be held. */
   get isHeld(): boolean {
     return this.#leftMs() > 0;
   }
 
-  /** True if the holder can have learned that it must stop, so its work may be incomplete. */
-  get wasTold(): boolean {
+  /** True if the holder may have seen that it must stop, so its work may be incomplete. */
+  get wasSignalled(): boolean {
     return this.#hasSeenZero || this.#controller?.signal.aborted === true;
   }
 
-  /** True if nobody else can have held the locks so far, and the work was not cut short. */
+  /** True if no other process can have held the locks so far, and the work was not cut short. */
   get isIntact(): boolean {
     if (this.#released !== undefined) return false;
     return this.holds.every(({ holding, isClosed }) => {
-      return holding.remainingMs() > 0 || (isClosed && !this.wasTold && holding.leaseMs() > 0);
+      return holding.remainingMs() > 0 || (isClosed && !this.wasSignalled && holding.leaseMs() > 0);
     });
   }
 
@@ -63,7 +63,7 @@ export class Tenure {
     return leftMs;
   }
 
-  /** A closing member waits for the release. */
+  /** Makes a closing member wait for the release. */
   attend(): void {
     for (const hold of this.holds) hold.isAttended = true;
   }

@@ -1,9 +1,10 @@
-// The loads of a cache that are under way: one for all who ask for the same key. Each caller can
-// give up on its own, and a load is aborted when nobody waits for it any more.
+// Request coalescing (single flight) for a cache: all callers for a key share one load. Each caller
+// can cancel on its own, and the load is aborted when the last one has cancelled.
 import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
 import { throwIfAborted } from '../resilience/waiting.ts';
 
+/** Loads the value of a key for a `ManagedCache`. */
 export type Load<V> = (key: string, signal: AbortSignal) => PromiseLike<V | undefined>;
 
 interface Loading<V> {
@@ -11,11 +12,11 @@ interface Loading<V> {
   readonly value: Promise<V | undefined>;
   callers: number;
   isOver: boolean;
-  /** The key has changed since the load began, so its value may be an old one. */
+  /** The key has changed since the load started, so the loaded value may be stale. */
   isOutdated: boolean;
 }
 
-export interface Loaded<V> {
+export interface LoadResult<V> {
   readonly value: V | undefined;
   readonly isOutdated: boolean;
 }
@@ -31,7 +32,7 @@ export class Loads<V> {
     this.#loaded = loaded;
   }
 
-  async join(key: string, signal: AbortSignal): Promise<Loaded<V>> {
+  async join(key: string, signal: AbortSignal): Promise<LoadResult<V>> {
     throwIfAborted('get', signal);
     const loading = this.#loading.get(key) ?? this.#begin(key);
     loading.callers += 1;
@@ -53,7 +54,7 @@ export class Loads<V> {
     }
   }
 
-  /** The next caller loads the key again, and so do those who wait for it. */
+  /** Marks a running load as stale: its waiters and the next caller load the key again. */
   outdate(key: string): void {
     const loading = this.#loading.get(key);
     if (loading === undefined) return;

@@ -1,5 +1,5 @@
-// Keeps values that take long to get. The package lru-cache decides what has to go; this file
-// decides what is loaded, when, and what must not be kept because it has changed.
+// A read-through cache. The package lru-cache handles eviction; this file handles loading, and
+// invalidation when a key changes.
 import type { LRUCache } from 'lru-cache';
 import type { Clock } from '../../contracts/index.ts';
 import { HostMistakes, silentLogger, systemClock } from '../../host/index.ts';
@@ -18,18 +18,18 @@ import {
 import { type Load, Loads } from './loads.ts';
 import { missingPeer } from './missing-peer.ts';
 
+/** The options of `ManagedCache.create`. */
 export interface ManagedCacheOptions<V> {
   /**
-   * Gets a value that is not in the cache. It is called once for all who ask at the same time. A
-   * key for which it returns undefined is not stored. The signal is aborted when nobody waits any
-   * more.
+   * Loads a value that is not in the cache. Concurrent callers for a key share one call. A result
+   * of undefined is not cached. The signal aborts when all callers have cancelled.
    */
   readonly load: Load<V>;
   /** How long a value is kept, in ms. Default 60 000. */
   readonly ttlMs?: number;
-  /** The most values. Those that were used least recently go first. Default 10 000. */
+  /** The maximum number of values. The least recently used are evicted first. Default 10 000. */
   readonly max?: number;
-  /** The most bytes of all values together, as `sizeOf` counts them. Default: no limit. */
+  /** The maximum total size of the values in bytes, by `sizeOf`. Default: no limit. */
   readonly maxBytes?: number;
   /**
    * The size of a value in bytes, for `maxBytes`. A value without a size is returned but not kept,
@@ -40,18 +40,19 @@ export interface ManagedCacheOptions<V> {
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
+/** The statistics of a `ManagedCache`. */
 export interface CacheStats {
-  /** Calls of `get` that were answered from the cache, and those that had to load or to wait. */
+  /** The calls of `get` that were served from the cache. `misses` had to load or to wait. */
   readonly hits: number;
   readonly misses: number;
-  /** The part of all calls that were hits, from 0 to 1. */
+  /** The fraction of calls that were hits, from 0 to 1. */
   readonly hitRate: number;
   readonly entries: number;
   /** Undefined without `maxBytes`. */
   readonly bytes: number | undefined;
 }
 
-/** What `KvClient.watch` returns. Only the keys count. */
+/** The result of `KvClient.watch`. Only the keys are used. */
 export type KeyChanges = AsyncIterable<{
   readonly versions: readonly { readonly key: string }[];
 }>;
@@ -64,18 +65,25 @@ const RULES: Rules = {
   sizeOf: FUNCTION,
   clock: TIMER_CLOCK,
 };
-/** The most loads for one call, if the key changes during each of them. */
+/** The maximum number of loads for one call, if the key changes during each of them. */
 const MAX_LOADS = 3;
 
-interface Entry<V> {
+interface CacheEntry<V> {
   readonly value: V;
-  /** Kept here, because lru-cache before 11.2 cannot go by another clock than the system's. */
+  /** Tracked here, because lru-cache before 11.2 cannot use a custom clock. */
   readonly expiresMs: number;
 }
 
-/** A cache of values by key. It needs the package lru-cache 11. */
+/**
+ * A read-through LRU cache with a TTL. It needs the package lru-cache 11.
+ *
+ * ```ts
+ * const users = await ManagedCache.create({ load: (id) => findUser(id), ttlMs: 30_000 });
+ * const user = await users.get('42');
+ * ```
+ */
 export class ManagedCache<V> {
-  readonly #cache: LRUCache<string, Entry<V>>;
+  readonly #cache: LRUCache<string, CacheEntry<V>>;
   readonly #options: ManagedCacheOptions<V>;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #mistakes = new HostMistakes(silentLogger);
@@ -91,10 +99,10 @@ export class ManagedCache<V> {
     const { max = 10_000, maxBytes } = options;
     const { LRUCache } = await import('lru-cache').catch(missingPeer(call, 'lru-cache', 11));
     const limits = maxBytes === undefined ? { max } : { max, maxSize: maxBytes };
-    return new ManagedCache(new LRUCache<string, Entry<V>>(limits), { ...options });
+    return new ManagedCache(new LRUCache<string, CacheEntry<V>>(limits), { ...options });
   }
 
-  private constructor(cache: LRUCache<string, Entry<V>>, options: ManagedCacheOptions<V>) {
+  private constructor(cache: LRUCache<string, CacheEntry<V>>, options: ManagedCacheOptions<V>) {
     this.#cache = cache;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
@@ -102,8 +110,8 @@ export class ManagedCache<V> {
   }
 
   /**
-   * Returns the value from the cache, or loads it. Rejects with what `load` throws, which is not
-   * remembered, and with ERR_ABORTED for this caller alone.
+   * Returns the cached value, or loads it. Rejects with whatever `load` throws, which is not
+   * cached, and with ERR_ABORTED, which affects only this caller.
    */
   async get(
     key: string,
@@ -118,7 +126,9 @@ export class ManagedCache<V> {
     return known === undefined ? this.#loadNew(key, signal) : known.value;
   }
 
-  /** Call it when the value has changed. Callers that are waiting for it get the new one. */
+  /**
+   * Invalidates a key whose value has changed. Callers that are waiting for it get the new value.
+   */
   delete(key: string): void {
     checkArgument('delete: key', key, TEXT);
     this.#loads.outdate(key);
@@ -131,8 +141,8 @@ export class ManagedCache<V> {
   }
 
   /**
-   * Puts values in that are likely to be used soon. It never replaces a value that is there, which
-   * may be a newer one.
+   * Preloads values that are likely to be used soon. It never replaces a cached value, which may be
+   * newer.
    */
   warm(entries: Iterable<readonly [key: string, value: V]>): void {
     for (const [key, value] of entries) {
@@ -163,7 +173,7 @@ export class ManagedCache<V> {
     return { hits, misses, hitRate, entries, bytes };
   }
 
-  /** Loads again if the key has changed meanwhile, unless somebody else has done so. */
+  /** Loads again if the key has changed meanwhile, unless another caller already has. */
   async #loadNew(key: string, signal: AbortSignal): Promise<V | undefined> {
     for (let loads = 1; ; loads++) {
       const { isOutdated, value } = await this.#loads.join(key, signal);
@@ -174,7 +184,7 @@ export class ManagedCache<V> {
   }
 
   /** Returns the entry, or drops it if it has expired. */
-  #fresh(key: string, entry: Entry<V> | undefined): Entry<V> | undefined {
+  #fresh(key: string, entry: CacheEntry<V> | undefined): CacheEntry<V> | undefined {
     if (entry === undefined || this.#clock.now() <= entry.expiresMs) return entry;
     this.#cache.delete(key);
     return undefined;
@@ -184,7 +194,7 @@ export class ManagedCache<V> {
     const { maxBytes, sizeOf = sizeInBytes, ttlMs = 60_000 } = this.#options;
     const entry = { value, expiresMs: this.#clock.now() + ttlMs };
     try {
-      // lru-cache takes only whole sizes from 1, and leaves out a value above `maxBytes`.
+      // lru-cache accepts only positive integer sizes, and skips a value above `maxBytes`.
       const whole = (most: number) => Math.min(most + 1, Math.max(1, Math.ceil(sizeOf(value))));
       this.#cache.set(key, entry, maxBytes === undefined ? {} : { size: whole(maxBytes) });
     } catch (error) {
@@ -203,7 +213,7 @@ function sizeInBytes(value: unknown): number {
   }
 }
 
-/** JSON has no form for a bigint, or for an object that contains itself. */
+/** Like `JSON.stringify`, but tolerates bigints and circular references. */
 function looseJson(value: unknown): string {
   const seen = new Set<object>();
   return JSON.stringify([value], (_key, each: unknown) => {

@@ -1,5 +1,5 @@
-// The error for a package that the host has to install itself. Such a package is imported when it
-// is first used, so that the rest of `coxswain/services` works without it.
+// The error for a missing optional peer dependency. Such a package is imported on first use, so
+// that the rest of `coxswain/services` works without it.
 import { CoxswainError } from '../../errors.ts';
 import { codeOf } from '../resilience/waiting.ts';
 
@@ -7,8 +7,8 @@ import { codeOf } from '../resilience/waiting.ts';
 const NOT_FOUND: readonly unknown[] = ['ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND'];
 
 /**
- * Returns a handler for `import(name).catch(…)`. Bundlers take a package for optional only if the
- * `catch` stands directly on its `import()`.
+ * Returns a handler for `import(name).catch(…)`. Bundlers treat a package as optional only if the
+ * `catch` is chained directly to its `import()`.
  */
 export function missingPeer(
   call: string,

@@ -1,5 +1,5 @@
-// Shares things that take long to create, such as connections. The package tarn counts them and
-// lets callers wait; this file looks after their health and their age.
+// Pools resources that are slow to create, such as connections. The package tarn counts them and
+// queues the callers; this file validates them and limits their age.
 import type { Pool } from 'tarn';
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -23,17 +23,18 @@ import {
 import { abortedBefore, fieldOf, throwIfAborted } from '../resilience/waiting.ts';
 import { missingPeer } from './missing-peer.ts';
 
+/** The options of `ResourcePool.create`. */
 export interface ResourcePoolOptions<R> {
   readonly create: () => R | PromiseLike<R>;
   readonly destroy: (resource: R) => unknown;
   /**
-   * Tells whether a resource still works, before each use but the first. One that does not is
-   * destroyed, and so is one for which this throws or takes 5 seconds. Default: all of them work.
+   * Checks that a resource still works, before each use but the first. A resource is destroyed if
+   * this returns false, throws, or takes 5 seconds. Default: no validation.
    */
   readonly validate?: (resource: R) => boolean | PromiseLike<boolean>;
   /** The number of resources that are kept even when they are idle. Default 0. */
   readonly min?: number;
-  /** The most resources at once. Default 10. */
+  /** The maximum number of resources. Default 10. */
   readonly max?: number;
   /** How long a resource may be idle before it is destroyed, in ms. Default 30 000. */
   readonly idleMs?: number;
@@ -43,12 +44,12 @@ export interface ResourcePoolOptions<R> {
   readonly maxAgeMs?: number;
   /** How long to wait for a resource, in ms. Default 30 000. */
   readonly waitMs?: number;
-  /** Default: the system clock. Idle times and waits go by the system clock in any case. */
+  /** Default: the system clock. Idle times and waits always use the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
-/** A resource in its wrapping: tarn waits for ever for one that is falsy. */
-interface Item<R> {
+/** Wraps a resource, because tarn waits for ever for a falsy one. */
+interface PooledResource<R> {
   readonly resource: R;
   readonly createdMs: number;
   isNew: boolean;
@@ -72,10 +73,10 @@ const RULES: Rules = {
 
 /** A pool of resources, each of which has one user at a time. It needs the package tarn 3. */
 export class ResourcePool<R> implements AsyncDisposable {
-  readonly #pool: Pool<Item<R>>;
+  readonly #pool: Pool<PooledResource<R>>;
   readonly #validate: (resource: R) => boolean | PromiseLike<boolean>;
   readonly #isTimeout: (error: unknown) => boolean;
-  /** Ends the wait of each caller. */
+  /** One function for each waiting caller, which rejects its wait. */
   readonly #waiting = new Set<(error: Error) => void>();
   #closed: Promise<void> | undefined;
 
@@ -91,14 +92,14 @@ export class ResourcePool<R> implements AsyncDisposable {
     const tarn = await import('tarn').catch(missingPeer(call, 'tarn', 3));
     const { waitMs = DEFAULT_WAIT_MS } = options;
     const mistakes = new HostMistakes(silentLogger);
-    const pool = new tarn.Pool<Item<R>>({
+    const pool = new tarn.Pool<PooledResource<R>>({
       min,
       max,
       idleTimeoutMillis: idleMs,
       acquireTimeoutMillis: waitMs,
-      // A resource that comes too late for an impatient caller still serves the next one.
+      // A resource that is created too late for one caller still serves the next.
       createTimeoutMillis: Math.max(waitMs, DEFAULT_WAIT_MS),
-      // tarn would pass a callback, which `create` could take for an option.
+      // tarn would pass a callback, which `create` could mistake for an option.
       create: async () => ({
         resource: await create(),
         createdMs: clock.now(),
@@ -113,14 +114,14 @@ export class ResourcePool<R> implements AsyncDisposable {
         }
       },
       validate: ({ createdMs, isBad }) => !isBad && clock.now() - createdMs < maxAgeMs,
-      // Otherwise a caller waits for its whole time while every attempt to create one fails.
+      // Otherwise a caller waits for its full timeout while every `create` fails.
       propagateCreateError: true,
     });
     return new ResourcePool(pool, validate, (error) => error instanceof tarn.TimeoutError);
   }
 
   private constructor(
-    pool: Pool<Item<R>>,
+    pool: Pool<PooledResource<R>>,
     validate: (resource: R) => boolean | PromiseLike<boolean>,
     isTimeout: (error: unknown) => boolean,
   ) {
@@ -136,9 +137,9 @@ export class ResourcePool<R> implements AsyncDisposable {
   }
 
   /**
-   * Does work with a resource that works, and puts the resource back afterwards. Settles like the
-   * work. Rejects with what `create` throws, with ERR_TIMEOUT after `waitMs`, with ERR_ABORTED when
-   * `signal` ends the wait, and with ERR_CLOSED.
+   * Runs the work with a valid resource, and returns the resource to the pool afterwards. Settles
+   * like the work. Rejects with whatever `create` throws, with ERR_TIMEOUT after `waitMs`, with
+   * ERR_ABORTED when `signal` aborts the wait, and with ERR_CLOSED.
    */
   async use<T>(
     work: (resource: R) => T | PromiseLike<T>,
@@ -150,7 +151,7 @@ export class ResourcePool<R> implements AsyncDisposable {
     for (;;) {
       const item = await this.#acquire(signal);
       try {
-        // A new one is not asked: if all of them failed, this would go on for ever.
+        // A new resource is not validated: if all of them failed, this would loop for ever.
         item.isBad = !(item.isNew || (await this.#works(item.resource, signal)));
         item.isNew = false;
         throwIfAborted('use', signal);
@@ -162,7 +163,7 @@ export class ResourcePool<R> implements AsyncDisposable {
     }
   }
 
-  /** Rejects all who wait, lets those who work finish, and destroys all resources. */
+  /** Rejects the waiting callers, lets running work finish, and destroys all resources. */
   close(): Promise<void> {
     this.#closed ??= this.#pool.destroy().then(() => undefined);
     for (const reject of this.#waiting) reject(closed());
@@ -173,9 +174,9 @@ export class ResourcePool<R> implements AsyncDisposable {
     return this.close();
   }
 
-  async #acquire(signal: AbortSignal): Promise<Item<R>> {
+  async #acquire(signal: AbortSignal): Promise<PooledResource<R>> {
     throwIfAborted('use', signal);
-    // After its end, tarn would let callers wait until their time is up.
+    // A destroyed tarn pool would let callers wait until they time out.
     if (this.#closed !== undefined) throw closed();
     const pending = this.#pool.acquire();
     const end = (error: Error) => pending.reject(error);
@@ -193,7 +194,7 @@ export class ResourcePool<R> implements AsyncDisposable {
   }
 
   async #works(resource: R, signal: AbortSignal): Promise<boolean> {
-    const late = () => new Error('the resource did not answer in time');
+    const late = () => new Error('validating the resource timed out');
     const deadline = { clock: systemClock, ms: VALIDATE_MS, late, signal };
     try {
       return (await withDeadline(deadline, () => this.#validate(resource))) === true;

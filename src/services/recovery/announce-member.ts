@@ -6,29 +6,27 @@ import type { NodeRegistration } from '../registry/node-record.ts';
 import type { Registration } from '../registry/registration.ts';
 import type { ServiceRegistry } from '../registry/service-registry.ts';
 
-/** The part of a `RaftNode` that tells of its role. */
+/** The part of a `RaftNode` that reports its role. */
 export type AnnouncedNode = Pick<
   RaftNode<unknown, unknown>,
   'id' | 'members' | 'off' | 'on' | 'status'
 >;
 
-/** What the registry says of a member besides its role. */
+/** The registration of a member, apart from its role. */
 export interface MemberDetails extends Omit<Partial<NodeRegistration>, 'id' | 'role'> {
   /** Default `members`. */
   readonly service?: string;
-  /**
-   * Where clients reach the process. Default: the address of the member, where other members do.
-   */
+  /** The address for clients. Default: the member's address in the cluster. */
   readonly address?: string;
 }
 
 /**
- * Registers a member of a cluster as a node, so that clients find it. Its `role` is `leader`,
- * `follower` or `learner`, and is written by the member itself, when it changes. So a role can be a
- * moment old. To be sure who leads, ask the cluster.
+ * Registers a cluster member in the registry, so that clients can discover it. Its `role` is
+ * `leader`, `follower` or `learner`. The member writes the role whenever it changes, so it can be
+ * briefly stale. To be sure of the leader, query the cluster.
  *
  * Returns the registration. Call its `deregister` before you close the node. Rejects like
- * `register` of `ServiceRegistry`, and with ERR_INVALID_OPTION if no address is known.
+ * `ServiceRegistry.register`, and with ERR_INVALID_OPTION if no address is known.
  */
 export async function announceMember(
   node: AnnouncedNode,
@@ -45,8 +43,7 @@ export async function announceMember(
     const now = roleOf(node);
     if (now === role) return;
     role = now;
-    // A change that cannot be written now is written later. Only the end of the registration ends
-    // it.
+    // A change that cannot be written now is retried until the registration ends.
     registration.update({ role }).catch((error: unknown) => {
       if (error instanceof CoxswainError && error.code === 'ERR_CLOSED') leave();
     });

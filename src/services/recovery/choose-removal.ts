@@ -1,12 +1,12 @@
-// Which voter of a cluster can be removed because it is gone. To remove one in a partition would
-// destroy the quorum, so nothing is removed unless everybody else is there and up to date.
+// Chooses a dead voter to remove. Removing one during a partition could destroy the quorum, so
+// nothing is removed unless all other voters are reachable and up to date.
 import type { Member, Members } from '../../contracts/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 
 export interface RemovalRules {
   readonly afterMs: number;
   readonly minVoters: number;
-  /** All others must have everything up to here. */
+  /** All other voters must have the log up to this index. */
   readonly commit: number;
 }
 
@@ -15,12 +15,12 @@ export interface SilentVoter {
   readonly silentMs: number;
 }
 
-/** A member that has been silent for longer than this is away. */
+/** A member that has been silent for longer than this counts as unreachable. */
 const RECENT_MS = 5000;
 
 /**
- * `status` is that of the leader. Its followers are silent since they were heard last, or since it
- * became the leader.
+ * `status` is the leader's. A follower's silence counts from its last message, or from when this
+ * member became the leader.
  */
 export function chooseRemoval(
   { followers, role }: Pick<NodeStatus, 'followers' | 'role'>,

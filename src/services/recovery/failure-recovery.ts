@@ -1,5 +1,5 @@
-// Brings a failed node back: restart it, wait until it works, let it rejoin. Restarting is the
-// host's own work. Nothing here sends a request to a node or changes a cluster by itself.
+// Recovers a failed node: restarts it, waits until it works, and lets it rejoin. The host supplies
+// each step. This code itself sends no request to a node, and changes no cluster.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostEmitter, pause, systemClock, withDeadline } from '../../host/index.ts';
@@ -12,8 +12,10 @@ import {
   type RecoveryLocks,
 } from './recovery-options.ts';
 
+/** The steps of a recovery, in order. */
 export type RecoveryStepName = 'restart' | 'verify' | 'rejoin';
 
+/** The events of `FailureRecovery`. */
 export interface RecoveryEvents {
   /** A step begins. `attempt` counts from 1. */
   step: (event: {
@@ -27,21 +29,21 @@ export interface RecoveryEvents {
   gaveUp: (event: { readonly node: string; readonly error: unknown }) => void;
 }
 
-/** What a recovery is doing, and why its last attempt failed. */
-interface Progress {
+/** The current step of a recovery, and why its last attempt failed. */
+interface RecoveryProgress {
   readonly node: NodeInfo;
   step: RecoveryStepName | 'lock';
   attempt: number;
   failure: string;
 }
 
-/** How often a restarted node is looked at, and how long one look may take. */
+/** The interval between checks of a restarted node, and the timeout of one check. */
 const VERIFY_EVERY_MS = 1000;
 const VERIFY_TIMEOUT_MS = 5000;
 
 /**
- * Recovers failed nodes. A node that works already is not restarted: somebody else may have done
- * it, or it was never down.
+ * Recovers failed nodes. A node that already works is not restarted: another process may have
+ * recovered it, or it was never down.
  */
 export class FailureRecovery extends HostEmitter<RecoveryEvents> {
   readonly #options: FailureRecoveryOptions;
@@ -58,8 +60,8 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
   }
 
   /**
-   * Resolves when the node works and has rejoined. If somebody else is recovering it, this waits
-   * for them, and then looks whether anything is left to do.
+   * Resolves when the node works and has rejoined. If another recovery of it is running, this waits
+   * for that one, and then checks whether anything is left to do.
    *
    * Rejects with ERR_RECOVERY when all attempts have failed, with ERR_TIMEOUT after
    * `recoveryTimeoutMs`, with ERR_ABORTED, and with ERR_LEASE_LOST when the lock was lost. The
@@ -71,7 +73,7 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
   ): Promise<void> {
     checkOptions('recoverNode', options, { signal: SIGNAL });
     const { recoveryTimeoutMs: ms = 300_000 } = this.#options;
-    const progress: Progress = { node, step: 'lock', attempt: 0, failure: '' };
+    const progress: RecoveryProgress = { node, step: 'lock', attempt: 0, failure: '' };
     const late = () => failed('ERR_TIMEOUT', progress, `took longer than ${ms} ms`);
     const { signal } = options;
     const deadline = { clock: this.#clock, ms, late };
@@ -95,7 +97,7 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
     this.emit('recovered', { node: node.id });
   }
 
-  async #recover(progress: Progress, signal: AbortSignal): Promise<void> {
+  async #recover(progress: RecoveryProgress, signal: AbortSignal): Promise<void> {
     const { maxRetries = 3, retryIntervalMs = 10_000 } = this.#options;
     for (;;) {
       signal.throwIfAborted();
@@ -114,7 +116,7 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
     }
   }
 
-  async #attempt(progress: Progress, signal: AbortSignal): Promise<void> {
+  async #attempt(progress: RecoveryProgress, signal: AbortSignal): Promise<void> {
     const { graceMs = 30_000, rejoin, restart } = this.#options;
     const { node } = progress;
     this.#begin('verify', progress);
@@ -147,9 +149,9 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
     }
   }
 
-  /** Returns why the node does not work; undefined if it does. A look that hangs is repeated. */
+  /** Returns why the node does not work, or undefined if it does. A check that hangs is retried. */
   async #verify(node: NodeInfo, signal: AbortSignal): Promise<string | undefined> {
-    const late = () => new Error(`no answer within ${VERIFY_TIMEOUT_MS} ms`);
+    const late = () => new Error(`no response within ${VERIFY_TIMEOUT_MS} ms`);
     const deadline = { clock: this.#clock, ms: VERIFY_TIMEOUT_MS, late, signal };
     try {
       const works = await withDeadline(deadline, (until) => this.#options.verify(node, until));
@@ -159,7 +161,7 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
     }
   }
 
-  #begin(step: RecoveryStepName, progress: Progress): void {
+  #begin(step: RecoveryStepName, progress: RecoveryProgress): void {
     progress.step = step;
     this.emit('step', { node: progress.node.id, step, attempt: progress.attempt });
   }
@@ -167,11 +169,11 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
 
 function failed(
   code: 'ERR_RECOVERY' | 'ERR_TIMEOUT' | 'ERR_ABORTED',
-  { failure, node, step }: Progress,
+  { failure, node, step }: RecoveryProgress,
   what: string,
   cause?: unknown,
 ): CoxswainError {
-  const doing = step === 'lock' ? 'while somebody else was recovering it' : `during ${step}`;
+  const doing = step === 'lock' ? 'while waiting for another recovery of it' : `during ${step}`;
   const reason = failure === '' ? doing : failure;
   const message = `the recovery of '${node.id}' ${what}: ${reason}`;
   return new CoxswainError(code, message, { cause, retryable: true });

@@ -1,25 +1,25 @@
-// Locks within one object, for a host that has no others to agree with.
+// In-process locks, for a host that does not coordinate its recoveries with other processes.
 import { ConcurrencyLimit } from '../resilience/concurrency-limit.ts';
 import type { RecoveryLocks } from './recovery-options.ts';
 
 const MAX_WAITING = 1000;
 
 export class LocalLocks implements RecoveryLocks {
-  readonly #places = new Map<string, ConcurrencyLimit>();
+  readonly #mutexes = new Map<string, ConcurrencyLimit>();
 
   async run<T>(
     name: string,
     work: (held: { readonly signal: AbortSignal }) => PromiseLike<T>,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<T> {
-    const place =
-      this.#places.get(name) ?? new ConcurrencyLimit({ max: 1, queue: MAX_WAITING, name });
-    this.#places.set(name, place);
+    const mutex =
+      this.#mutexes.get(name) ?? new ConcurrencyLimit({ max: 1, queue: MAX_WAITING, name });
+    this.#mutexes.set(name, mutex);
     try {
-      return await place.execute(work, options.signal);
+      return await mutex.execute(work, options.signal);
     } finally {
-      const { active, waiting } = place.load;
-      if (active + waiting === 0) this.#places.delete(name);
+      const { active, waiting } = mutex.load;
+      if (active + waiting === 0) this.#mutexes.delete(name);
     }
   }
 }

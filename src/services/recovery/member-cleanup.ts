@@ -1,4 +1,4 @@
-// Removes voters that are gone for good, so that they do not count against the majority for ever.
+// Removes permanently dead voters, so that they do not count towards the quorum size for ever.
 import type { Cancel, Clock, Member, Membership } from '../../contracts/index.ts';
 import { backgroundClock, HostEmitter } from '../../host/index.ts';
 import {
@@ -14,22 +14,24 @@ import {
 import { chooseRemoval } from './choose-removal.ts';
 import type { MembersNode } from './rejoin-member.ts';
 
+/** The options of `MemberCleanup`. */
 export interface MemberCleanupOptions {
   /** A member of the cluster. Only the leader removes others, so create one on each member. */
   readonly node: MembersNode;
   /**
-   * How long a voter must have been silent, in ms, at least 10 000. A new leader counts from the
-   * beginning of its leadership. Default 600 000.
+   * How long a voter must have been silent, in ms, at least 10 000. A new leader counts from its
+   * election. Default 600 000.
    */
   readonly afterMs?: number;
-  /** The fewest voters that stay. Default 3. */
+  /** The minimum number of voters to keep. Default 3. */
   readonly minVoters?: number;
-  /** True: emits `silent` and removes nobody. Default false. */
+  /** If true, emits `silent` but removes no voter. Default false. */
   readonly dryRun?: boolean;
   /** Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
+/** The events of `MemberCleanup`. */
 export interface CleanupEvents {
   /** A voter will be removed now, or would be without `dryRun`. Emitted once for each silence. */
   silent: (event: { readonly member: Member; readonly silentMs: number }) => void;
@@ -46,22 +48,22 @@ const RULES: Rules = {
   dryRun: BOOLEAN,
   clock: TIMER_CLOCK,
 };
-const LOOK_EVERY_MS = 5000;
+const CHECK_EVERY_MS = 5000;
 
 /**
  * Removes voters that have been silent for `afterMs`: one at a time, only while all others are
- * present and up to date, and only if `minVoters` stay. With the default, a cluster of three never
- * loses a member by this; one of four, to which a replacement was added, does.
+ * reachable and up to date, and only if `minVoters` remain. With the default, a cluster of three
+ * never shrinks; a cluster that has grown to four with a replacement does.
  */
 export class MemberCleanup extends HostEmitter<CleanupEvents> {
   readonly #options: MemberCleanupOptions;
   readonly #clock: Pick<Clock, 'after'>;
   #cancel: Cancel | undefined;
   #isRemoving = false;
-  /** What was committed at the last look. Before the first one, nobody is up to date. */
+  /** The commit index at the last check. Before the first check, no voter is up to date. */
   #commit = Number.POSITIVE_INFINITY;
-  /** The voter of the last event `silent`. */
-  #told: string | undefined;
+  /** The voter of the last `silent` event. */
+  #reported: string | undefined;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: MemberCleanupOptions) {
@@ -72,19 +74,19 @@ export class MemberCleanup extends HostEmitter<CleanupEvents> {
     this.#clock = options.clock ?? backgroundClock;
   }
 
-  /** Begins to look. It does not keep the process alive. */
+  /** Starts checking. It does not keep the process alive. */
   start(): void {
     this.#cancel?.();
-    this.#cancel = this.#clock.after(LOOK_EVERY_MS, () => this.#look());
+    this.#cancel = this.#clock.after(CHECK_EVERY_MS, () => this.#check());
   }
 
-  /** A removal that has begun is completed. */
+  /** Stops checking. A removal in progress is completed. */
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
   }
 
-  #look(): void {
+  #check(): void {
     this.start();
     const { afterMs = 600_000, dryRun = false, minVoters = 3, node } = this.#options;
     const status = node.status();
@@ -93,10 +95,10 @@ export class MemberCleanup extends HostEmitter<CleanupEvents> {
     const isSettled = committed.version === effective.version;
     const found = isSettled ? chooseRemoval(status, effective, rules) : undefined;
     this.#commit = status.commit;
-    if (found === undefined) this.#told = undefined;
+    if (found === undefined) this.#reported = undefined;
     if (found === undefined || this.#isRemoving) return;
-    if (this.#told !== found.member.id) this.emit('silent', found);
-    this.#told = found.member.id;
+    if (this.#reported !== found.member.id) this.emit('silent', found);
+    this.#reported = found.member.id;
     if (!dryRun) void this.#remove(found.member, effective.version);
   }
 

@@ -1,4 +1,4 @@
-// The options of FailureRecovery and their checks.
+// The options of FailureRecovery and their validation.
 import type { Clock } from '../../contracts/index.ts';
 import {
   checkArgument,
@@ -12,9 +12,7 @@ import {
 } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
 
-/**
- * A step of a recovery, done by the host. Pass the signal on: it is aborted when the time is up.
- */
+/** A recovery step that the host implements. Pass on the signal, which aborts at the timeout. */
 export type RecoveryStep<T = void> = (node: NodeInfo, signal: AbortSignal) => PromiseLike<T>;
 
 /** The part of `Locks` that a recovery needs. */
@@ -26,13 +24,14 @@ export interface RecoveryLocks {
   ): Promise<T>;
 }
 
+/** The options of `FailureRecovery`. */
 export interface FailureRecoveryOptions {
   /**
    * Restarts the node, for example through a process manager. Default: nothing, for nodes that are
    * restarted by something else.
    */
   readonly restart?: RecoveryStep;
-  /** Tells whether the node works. If it throws, the node does not work yet. */
+  /** Returns whether the node works. Throwing means that it does not work yet. */
   readonly verify: RecoveryStep<boolean>;
   /**
    * Brings a node that works back into its cluster, such as with `rejoinMember`. Default: nothing.

@@ -1,5 +1,5 @@
-// Brings a member of a cluster back. What has to be done depends on what the member has left: one
-// with its old store only has to catch up, one with an empty store is a new member.
+// Brings a member back into its cluster. The steps depend on what the member has kept: with its old
+// store it only has to catch up; with an empty store it is a new member.
 import type { Clock, Member, Membership, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { checkMember, pause, systemClock, withDeadline } from '../../host/index.ts';
@@ -14,35 +14,36 @@ import {
 import type { RaftNode } from '../../node/index.ts';
 import { codeOf } from '../resilience/waiting.ts';
 
-/** The part of a `RaftNode` that changes members. */
+/** The part of a `RaftNode` that changes the membership. */
 export type MembersNode = Pick<
   RaftNode<unknown, unknown>,
   'changeMembers' | 'id' | 'members' | 'removeMember' | 'status'
 >;
 
+/** The options of `rejoinMember`. */
 export interface RejoinOptions extends WaitOptions {
   /** Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
-/** What a member needs next. */
+/** The next step that a member needs. */
 type Need = 'nothing' | 'time' | 'adding' | 'promotion' | 'replacement';
 
 const DEFAULT_MS = 60_000;
-const LOOK_EVERY_MS = 50;
-/** A message from the process before this one may arrive so late. */
+const CHECK_EVERY_MS = 50;
+/** A message from the member's previous process may arrive this late. */
 const LATE_MESSAGE_MS = 100;
-/** Errors after which it helps to look again. */
+/** Errors that mean the membership has changed or is changing, so a retry helps. */
 const CHANGED: readonly unknown[] = ['ERR_MEMBERS_BUSY', 'ERR_MEMBERS_CHANGED'];
 
 /**
- * Makes a process a voter that has everything, and resolves only then. Start the process first,
- * with `join: true` if its store is empty. Call this on the leader; calling it again does no harm.
+ * Makes a process a fully caught-up voter, and resolves only then. Start the process first, with
+ * `join: true` if its store is empty. Call this on the leader. It is idempotent.
  *
  * - A member that kept its store only needs time to catch up.
- * - An empty store under the id of a member counts as another member, so the old one is removed,
- *   and the new one added.
- * - A learner is promoted, and a process that is no member is added.
+ * - An empty store under the id of a member counts as a different member, so the old one is
+ *   removed, and the new one added.
+ * - A learner is promoted, and a process that is not a member is added.
  *
  * Rejects with ERR_NOT_LEADER, ERR_TIMEOUT after `timeoutMs` (60 000 by default), ERR_ABORTED, and
  * the errors of `changeMembers`.
@@ -69,8 +70,8 @@ export async function rejoinMember(
       until.throwIfAborted();
       progress.need = needOf(leader, member.id, clock.now() - sinceMs);
       if (progress.need === 'nothing') return leader.members();
-      await meet(progress.need, leader, member, { signal: until, timeoutMs: ms });
-      await pause(clock, LOOK_EVERY_MS, until);
+      await applyStep(progress.need, leader, member, { signal: until, timeoutMs: ms });
+      await pause(clock, CHECK_EVERY_MS, until);
     }
   });
   return joined.catch((error: unknown) => {
@@ -85,14 +86,14 @@ export async function rejoinMember(
 }
 
 const MISSING: Readonly<Record<Need, string>> = {
-  nothing: 'has everything',
-  time: 'does not answer, or has not caught up',
+  nothing: 'has caught up',
+  time: 'does not respond, or has not caught up',
   adding: 'has not been added',
   promotion: 'is a learner that has not caught up',
   replacement: 'has an empty store, and the old member has not been removed',
 };
 
-async function meet(
+async function applyStep(
   need: Need,
   leader: MembersNode,
   member: Member,
@@ -109,8 +110,8 @@ async function meet(
 }
 
 /**
- * Looks at the leader's own records. Only what it has heard in the last `recentMs` counts: before
- * that, another process with another store may have answered. Throws ERR_NOT_LEADER on any other
+ * Derives the next step from the leader's status. Only responses in the last `recentMs` count: an
+ * earlier one may be from another process with another store. Throws ERR_NOT_LEADER on any other
  * member.
  */
 function needOf(leader: MembersNode, id: string, recentMs: number): Need {

@@ -1,13 +1,13 @@
-// Which nodes get new calls. What a node says of itself counts first: no verdict of an observer can
-// send a call to one that is draining.
-import type { NodeInfo, NodeStatus } from './node-info.ts';
+// Decides which nodes get new calls. A node's own state comes first: no health status can send a
+// call to a node that is draining.
+import type { HealthStatus, NodeInfo } from './node-info.ts';
 
 /** True if the node wants new calls. */
-export function isServing({ state }: NodeInfo, status: NodeStatus): boolean {
+export function isServing({ state }: NodeInfo, status: HealthStatus): boolean {
   return state === 'up' && status !== 'shuttingDown';
 }
 
-/** True for a node that nobody has found to be failing. */
-export function isWell(status: NodeStatus): boolean {
+/** True for a node that is not known to be failing. */
+export function isWell(status: HealthStatus): boolean {
   return status === 'unknown' || status === 'healthy' || status === 'degraded';
 }

@@ -1,13 +1,15 @@
-// The nodes in a view of a service. A node that has left is gone at once. One whose lease has ended
-// is gone as well, unless most nodes are lost together: then the registry was probably away, and
-// not they. PURE: whoever calls it says what time it is.
+// The set of nodes in a service view. A node that deregisters is removed at once. So is one whose
+// lease expires, unless most nodes are lost together: then the registry was probably unavailable,
+// not the nodes (self-preservation). PURE: the caller passes the time.
 import type { NodeInfo } from './node-info.ts';
 
 /**
+ * A change in a `ServiceView`.
+ *
  * - `joined`: the node is new in the view.
- * - `changed`: it has another state, weight or address, or has restarted.
+ * - `changed`: its state, weight or address has changed, or it has restarted.
  * - `left`: it has deregistered.
- * - `lost`: it was not heard of for so long that its lease has ended.
+ * - `lost`: its lease has expired.
  */
 export interface ViewChange {
   readonly type: 'joined' | 'changed' | 'left' | 'lost';
@@ -15,7 +17,7 @@ export interface ViewChange {
   readonly node: NodeInfo;
 }
 
-/** How long lost nodes stay at most, if most were lost together. */
+/** The maximum time for which lost nodes are kept, if most were lost together. */
 const HELD_MS = 60_000;
 
 interface Loss {
@@ -23,7 +25,7 @@ interface Loss {
   readonly atMs: number;
 }
 
-export class Members {
+export class ViewNodes {
   /** Losses within this time count together. */
   readonly #windowMs: number;
   readonly #nodes = new Map<string, NodeInfo>();
@@ -75,7 +77,7 @@ export class Members {
     if (this.#heldUntilMs !== undefined) return [];
     if (this.#losses.size * 2 <= this.#nodes.size + before.length)
       return this.#delete(node, 'lost');
-    // Those that were lost a moment before come back.
+    // Restore the nodes that were lost just before.
     this.#heldUntilMs = nowMs + HELD_MS;
     return before.map((loss) => {
       this.#set(loss.node);
@@ -83,7 +85,7 @@ export class Members {
     });
   }
 
-  /** Compares the view with a new list. Nobody knows how nodes went that are not in it. */
+  /** Reconciles the view with a new list. Missing nodes count as lost, as the cause is unknown. */
   replace(nodes: readonly NodeInfo[], nowMs: number): readonly ViewChange[] {
     const present = new Set(nodes.map(({ id }) => id));
     const added = nodes.flatMap((node) => this.put(node, nowMs));
@@ -100,7 +102,7 @@ export class Members {
     return lost;
   }
 
-  /** When most nodes are back, the registry is, too. The others get a little time to follow. */
+  /** Once most nodes are back, the registry is too. The others get a little time to follow. */
   #returned(nowMs: number): void {
     if (this.#heldUntilMs === undefined || this.#losses.size * 2 > this.#nodes.size) return;
     const endMs = Math.min(this.#heldUntilMs, nowMs + this.#windowMs);

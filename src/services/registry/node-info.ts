@@ -1,15 +1,17 @@
-// One running copy of a service: what it says of itself, and what an observer takes it for. Each
-// has a field of its own, so neither side overwrites what the other one found out.
+// An instance of a service: the state that it reports, and the health status that an observer
+// assigns to it. They are separate, so that neither side overwrites the other.
 
-/** A running copy of a service, as its registration describes it. */
+/** A running instance of a service, as its registration describes it. */
 export interface NodeInfo {
   readonly service: string;
   readonly id: string;
   /** Where it can be reached, in whatever form its clients understand. */
   readonly address: string;
-  /** The revision at which this process registered. A later process with the same id has more. */
+  /**
+   * The revision at which this process registered. It is higher for a later process with this id.
+   */
   readonly incarnation: number;
-  /** What the node says of itself. Only `up` gets new calls. */
+  /** The state that the node reports. Only `up` gets new calls. */
   readonly state: 'starting' | 'up' | 'draining';
   /** Its share of the calls, from 1 to 1000. Most nodes have 100. */
   readonly weight: number;
@@ -19,17 +21,24 @@ export interface NodeInfo {
   readonly metadata: Readonly<Record<string, string>>;
 }
 
-/** What an observer takes a node for. It is never written to the registry. */
-export type NodeStatus = 'unknown' | 'healthy' | 'degraded' | 'suspect' | 'failed' | 'shuttingDown';
+/** The health of a node, as an observer sees it. It is never written to the registry. */
+export type HealthStatus =
+  | 'unknown'
+  | 'healthy'
+  | 'degraded'
+  | 'suspect'
+  | 'failed'
+  | 'shuttingDown';
 
+/** A change in the health status of a node. */
 export interface StatusChange {
   readonly node: string;
-  readonly from: NodeStatus;
-  readonly to: NodeStatus;
+  readonly from: HealthStatus;
+  readonly to: HealthStatus;
 }
 
-/** Tells how nodes are. A health checker and a failure detector are judges. */
+/** A source of health statuses, such as a `HealthChecker` or a `PhiAccrualDetector`. */
 export interface Judge {
-  statusOf(node: NodeInfo): NodeStatus;
+  statusOf(node: NodeInfo): HealthStatus;
   on(event: 'status', listener: (change: StatusChange) => void): unknown;
 }

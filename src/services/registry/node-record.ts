@@ -1,4 +1,4 @@
-// What a registration stores: the key `SERVICE/ID` in the namespace `services`, with JSON in it.
+// The stored form of a registration: JSON under the key `SERVICE/ID` in the namespace `services`.
 import {
   checkOptions,
   isPlainObject,
@@ -9,7 +9,7 @@ import {
 } from '../../lib/check-arguments.ts';
 import type { NodeInfo } from './node-info.ts';
 
-/** What a node says of itself when it registers. */
+/** The description with which a node registers. */
 export interface NodeRegistration {
   /** The name of the service: up to 255 characters, without `/`. */
   readonly service: string;
@@ -24,11 +24,11 @@ export interface NodeRegistration {
   readonly zone?: string | undefined;
   readonly version?: string | undefined;
   readonly role?: string | undefined;
-  /** Anything else that clients should know: up to 64 texts. */
+  /** Anything else that clients should know: up to 64 strings. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
-/** What can change while a node is registered. */
+/** The fields that can change while a node is registered. */
 export type NodeChanges = Omit<Partial<NodeRegistration>, 'service' | 'id'>;
 
 /** The value of the key. */
@@ -40,9 +40,9 @@ export interface NodeRecord {
   readonly version?: string;
   readonly role?: string;
   readonly metadata?: Readonly<Record<string, string>>;
-  /** Chosen at random by each process, so that it recognises what it has written itself. */
+  /** A random id of the process, by which it recognises its own writes. */
   readonly process: string;
-  /** Absent in the first version, whose own revision it is. */
+  /** Absent in the first version of the key, whose revision is the incarnation. */
   readonly incarnation?: number;
 }
 
@@ -101,7 +101,7 @@ export function keyOf({ id, service }: { readonly service: string; readonly id: 
   return `${service}/${id}`;
 }
 
-/** The record of a node. Fields that are undefined are left out: JSON has no word for them. */
+/** Builds the record of a node. Undefined fields are omitted, as JSON cannot represent them. */
 export function recordOf(node: NodeRegistration, process: string): NodeRecord {
   const { id: _id, service: _service, ...rest } = node;
   const given = Object.entries(rest).filter(([, value]) => value !== undefined);
@@ -114,7 +114,7 @@ interface Stored {
   readonly content: NodeRecord | undefined;
 }
 
-/** Undefined for a value that is no registration: somebody else has written it. */
+/** Returns undefined for a value that is not a registration. */
 export function nodeOf({ content, key, revision }: Stored): NodeInfo | undefined {
   if (!isPlainObject(content)) return undefined;
   const { incarnation = revision, metadata = {}, process: _process, ...rest } = content;

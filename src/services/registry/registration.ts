@@ -1,5 +1,5 @@
-// One node in the registry. It is there for as long as its process lives, and comes back by itself
-// after an outage that took longer than its lease.
+// Keeps one node in the registry for as long as its process runs, and registers it again after an
+// outage that outlasted its lease.
 
 import { randomUUID } from 'node:crypto';
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
@@ -20,14 +20,15 @@ import {
 } from './node-record.ts';
 import type { ViewParts } from './service-view.ts';
 
+/** The events of a `Registration`. */
 export interface RegistrationEvents {
-  /** The lease has ended, or may have. Registering again has begun. */
+  /** The lease has expired, or may have. The node is being registered again. */
   lost: (error: CoxswainError) => void;
   /** The node is registered again. */
   again: (node: NodeInfo) => void;
   /**
-   * A later process has registered the same id. This registration is over, and does not come back:
-   * two processes would otherwise replace each other for ever.
+   * A later process has registered the same id. This registration has ended for good: otherwise the
+   * two processes would replace each other for ever.
    */
   replaced: (by: NodeInfo) => void;
 }
@@ -38,12 +39,12 @@ export interface RegistrationParts extends ViewParts {
   readonly canWatch: boolean;
   /** The host's own clock, if there is one. */
   readonly given: Clock | undefined;
-  /** All registrations of this process that are not over. */
+  /** All active registrations of this process. */
   readonly open: Set<Registration>;
 }
 
-/** Somebody who waits until the registry says what he wants. */
-interface Waiting {
+/** A caller that waits until its change is stored in the registry. */
+interface PendingUpdate {
   readonly change: number;
   resolve(): void;
   reject(error: unknown): void;
@@ -54,23 +55,23 @@ const TIMEOUT_MS = 10_000;
 const RETRIES = { firstMs: 50, maxMs: 5000 };
 
 /**
- * A node that is registered. `register` of a `ServiceRegistry` returns it. It stays registered
- * until `deregister`, and registers again by itself when its lease was lost.
+ * A registered node, as returned by `ServiceRegistry.register`. It stays registered until
+ * `deregister`, and registers again automatically if its lease is lost.
  */
 export class Registration extends HostEmitter<RegistrationEvents> implements AsyncDisposable {
   readonly #parts: RegistrationParts;
   readonly #key: string;
-  /** Tells what this process has written from what a later one with the same id has. */
+  /** Distinguishes this process's writes from those of a later process with the same id. */
   readonly #process: string = randomUUID();
   readonly #over = new AbortController();
-  /** What the registry should say, and how often that has changed. */
-  #wanted: NodeRegistration;
+  /** The desired registration, and the number of its latest change. */
+  #desired: NodeRegistration;
   #change = 1;
-  /** The change that the registry has. 0: it may say something else. */
+  /** The number of the change that the registry has stored; 0 if that is unknown. */
   #written = 0;
-  /** How often somebody else may have written the key. */
+  /** How often another writer may have changed the key. */
   #doubts = 0;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<PendingUpdate>();
   #node: NodeInfo | undefined;
   #lease: KeptLease | undefined;
   #isLost = false;
@@ -78,7 +79,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   #wake: () => void = () => undefined;
   #revoked: Promise<void> | undefined;
 
-  /** Use `register` of a `ServiceRegistry`. */
+  /** Use `ServiceRegistry.register` instead. */
   static async open(
     parts: RegistrationParts,
     node: NodeRegistration,
@@ -87,7 +88,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     checkOptions('register', options, WAIT);
     const registration = new Registration(parts, node);
     if (parts.canWatch) void registration.#guard();
-    void registration.#keep();
+    void registration.#reconcile();
     try {
       await registration.#confirmed('register', options);
     } catch (error) {
@@ -101,49 +102,49 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     super();
     this.#parts = parts;
     this.#key = keyOf(node);
-    this.#wanted = { ...node };
+    this.#desired = { ...node };
     parts.open.add(this);
   }
 
-  /** The node as the registry lists it, or did last. */
+  /** The node as the registry lists it, or last listed it. */
   get node(): NodeInfo {
     if (this.#node !== undefined) return this.#node;
     throw new CoxswainError('ERR_CLOSED', 'the node was not registered');
   }
 
-  /** False while the lease is lost, and once the registration is over. */
+  /** False while the lease is lost, and once the registration has ended. */
   get isRegistered(): boolean {
     return !this.#isLost && !this.#over.signal.aborted;
   }
 
   /**
-   * Changes what the registry says of this node. What is not named stays as it is.
+   * Updates the registration. Omitted fields keep their values.
    *
    * Rejects with ERR_TIMEOUT after `timeoutMs`, by default 10,000, and with ERR_ABORTED. The change
-   * is made all the same, as soon as the cluster can be reached. Rejects with ERR_CLOSED once the
-   * registration is over.
+   * is still made, as soon as the cluster is reachable. Rejects with ERR_CLOSED once the
+   * registration has ended.
    */
   async update(changes: NodeChanges, options: WaitOptions = {}): Promise<void> {
     checkChanges(changes);
     checkOptions('update', options, WAIT);
     const given = Object.entries(changes).filter(([, value]) => value !== undefined);
-    this.#wanted = { ...this.#wanted, ...Object.fromEntries(given) };
+    this.#desired = { ...this.#desired, ...Object.fromEntries(given) };
     this.#change++;
     this.#wake();
     await this.#confirmed('update', options);
   }
 
   /**
-   * Says that the node takes no new calls. Wait for those under way, and then call `deregister`.
-   * Rejects like `update`.
+   * Marks the node as draining, so it gets no new calls. Wait for the calls in flight, and then
+   * call `deregister`. Rejects like `update`.
    */
   drain(options: WaitOptions = {}): Promise<void> {
     return this.update({ state: 'draining' }, options);
   }
 
   /**
-   * Removes the node from the registry. If the cluster cannot be reached, it resolves when the
-   * lease has ended without it. It never rejects.
+   * Removes the node from the registry. If the cluster is unreachable, it resolves when the lease
+   * has expired. It never rejects.
    */
   deregister(): Promise<void> {
     this.#end('the node has deregistered');
@@ -163,7 +164,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   async #confirmed(call: string, options: WaitOptions): Promise<void> {
     const { clock } = this.#parts;
     const limits = { clock, closing: this.#over.signal, cause: () => this.#lastError };
-    let waiting: Waiting | undefined;
+    let waiting: PendingUpdate | undefined;
     const written = () => {
       return new Promise<void>((resolve, reject) => {
         waiting = { change: this.#change, resolve, reject };
@@ -178,8 +179,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     }
   }
 
-  /** Makes the registry say what is wanted, whenever one of the two has changed. */
-  async #keep(): Promise<void> {
+  /** The reconciliation loop: writes the desired registration whenever the stored one differs. */
+  async #reconcile(): Promise<void> {
     const { signal } = this.#over;
     for (let failures = 0; !signal.aborted; ) {
       try {
@@ -210,8 +211,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     this.#lastError = error;
     const { code, outcome, retryable } = error as Partial<CoxswainError>;
     if (code === 'ERR_CONDITION') {
-      // Somebody else has written the key, which the next attempt will see. If it fails as well,
-      // the lease has ended.
+      // Another writer has changed the key, which the next attempt will see. If that one fails too,
+      // the lease has expired.
       if (failures > 1) this.#lose(error as CoxswainError);
     } else if (retryable === false && outcome === 'not-applied') {
       for (const { reject } of this.#waiting) reject(error);
@@ -229,7 +230,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
       return this.#replacedBy(nodeOf(present));
     }
     const change = this.#change;
-    const record = recordOf(this.#wanted, this.#process);
+    const record = recordOf(this.#desired, this.#process);
     const { incarnation = present?.revision } = present?.content ?? {};
     const value = isOwn && incarnation !== undefined ? { ...record, incarnation } : record;
     const ifRevision = present?.revision ?? 0;
@@ -244,7 +245,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     this.emit('again', node);
   }
 
-  /** The present lease, or a new one. */
+  /** Returns the current lease, or a new one. */
   async #leased(): Promise<KeptLease> {
     if (this.#lease !== undefined) return this.#lease;
     const { given, proposer, ttlMs } = this.#parts;
@@ -259,8 +260,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   }
 
   #lose(error: CoxswainError): void {
-    // A lease that is lost here may still exist in the cluster. Then the next write takes the key
-    // from it, and nobody sees a gap.
+    // A lease that counts as lost here may still exist in the cluster. The next write then moves
+    // the key to the new lease, without a visible gap.
     if (this.#lease?.signal.aborted === false) void this.#lease.revoke();
     this.#lease = undefined;
     this.#written = 0;
@@ -270,7 +271,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     if (isNews) this.emit('lost', error);
   }
 
-  /** Looks at what others do with the key: a later process takes it, or somebody deletes it. */
+  /** Watches the key for other writers: a later process may take it over, or it may be deleted. */
   async #guard(): Promise<void> {
     const { background, kv } = this.#parts;
     const { signal } = this.#over;
@@ -281,7 +282,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
           if (versions.at(-1)?.content?.process !== this.#process) this.#doubt();
         }
       } catch {
-        // The next changes are no longer stored. One of them may have been somebody else's.
+        // The next changes were compacted. One of them may have come from another writer.
         this.#doubt();
       }
       await pause(background, this.#delayMs(failures), signal);

@@ -1,5 +1,5 @@
-// Says which copies of a service run, and where. Each one registers itself, and everybody who calls
-// the service has a view of them.
+// Service discovery: each instance of a service registers itself, and each client keeps a view of
+// the instances.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { backgroundClock, systemClock } from '../../host/index.ts';
@@ -21,20 +21,21 @@ import {
 import { Registration, type RegistrationParts } from './registration.ts';
 import { ServiceView } from './service-view.ts';
 
+/** The options of `ServiceRegistry`. */
 export interface ServiceRegistryOptions {
   /** A node whose state machine is a `KvMachine`, or a `LevelVersionStore`. */
   readonly proposer: KvProposer;
   /**
    * The `KvMachine` of a member in this process. Views need it. Without it, a registration notices
-   * only at its next change that a later process has taken its place.
+   * only at its next change that a later process has replaced it.
    */
   readonly machine?: KvClientOptions<unknown>['machine'] | undefined;
   /**
-   * How long a node that has died stays in the registry, in ms, from 100 to 86 400 000. Nodes renew
-   * their leases three times as often. Default 15 000.
+   * How long a crashed node stays in the registry, in ms, from 100 to 86 400 000. Nodes renew their
+   * leases three times per TTL. Default 15 000.
    */
   readonly ttlMs?: number | undefined;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Clock | undefined;
 }
 
@@ -46,7 +47,16 @@ const OPTIONS = {
   clock: CLOCK,
 };
 
-/** The nodes of all services that are registered in one cluster. */
+/**
+ * Service discovery: a registry of the nodes of all services, stored in one cluster.
+ *
+ * ```ts
+ * const registry = new ServiceRegistry({ proposer: node, machine });
+ * await registry.register({ service: 'stock', id: 'stock-1', address: 'http://10.0.0.7:8080' });
+ * const stock = registry.view('stock');
+ * await stock.ready();
+ * ```
+ */
 export class ServiceRegistry implements AsyncDisposable {
   readonly #parts: RegistrationParts;
   readonly #closing = new AbortController();
@@ -72,10 +82,10 @@ export class ServiceRegistry implements AsyncDisposable {
   }
 
   /**
-   * Registers this process as a node of a service. If an earlier process has registered the same
-   * id, this one takes its place.
+   * Registers this process as a node of a service. It replaces an earlier process that has
+   * registered the same id.
    *
-   * Rejects with ERR_TIMEOUT if the cluster does not answer within `timeoutMs`, by default 10,000;
+   * Rejects with ERR_TIMEOUT if the cluster does not respond within `timeoutMs`, by default 10,000;
    * with ERR_ABORTED; and with ERR_INVALID_OPTION.
    */
   async register(node: NodeRegistration, options: WaitOptions = {}): Promise<Registration> {
@@ -85,8 +95,8 @@ export class ServiceRegistry implements AsyncDisposable {
   }
 
   /**
-   * The nodes of a service, which this process follows from now on. Each call returns the same
-   * view, so it costs nothing to ask again. Throws ERR_INVALID_OPTION without the option `machine`.
+   * Returns a live view of the nodes of a service. Each call returns the same view, so repeated
+   * calls are free. Throws ERR_INVALID_OPTION without the option `machine`.
    */
   view(service: string): ServiceView {
     checkService('view', service);

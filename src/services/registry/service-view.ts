@@ -1,5 +1,5 @@
-// The nodes of one service, as this process knows them. They are read once and then followed, so
-// looking at them costs nothing, and they stay while the registry is away.
+// A local cache of the nodes of one service, kept up to date by list and watch. Reading it costs
+// nothing, and it keeps its nodes while the registry is unavailable.
 import type { Cancel, Clock, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
@@ -14,36 +14,36 @@ import type { KvClient, KvVersion } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { checkSignal } from '../resilience/waiting.ts';
 import { isServing, isWell } from './fitness.ts';
-import { Members, type ViewChange } from './members.ts';
+import { type ViewChange, ViewNodes } from './members.ts';
 import type { Judge, NodeInfo } from './node-info.ts';
 import { type NodeRecord, nodeOf } from './node-record.ts';
 import { ViewWatch } from './view-watch.ts';
 
-/** What a registry gives to its views. */
+/** The dependencies that a registry passes to its views. */
 export interface ViewParts {
   readonly kv: KvClient<NodeRecord>;
   readonly ttlMs: number;
   /** Its timers do not keep the process alive. */
   readonly background: Clock;
-  /** For what a caller waits for. */
+  /** For timers that a caller waits for. */
   readonly clock: Clock;
-  /** Aborts with the registry. */
+  /** Aborts when the registry closes. */
   readonly closing: AbortSignal;
 }
 
 const RETRIES = { firstMs: 50, maxMs: 2000 };
-/** What `KvMachine` notes when it deletes the keys of a lease that nobody has renewed. */
+/** The reason that `KvMachine` records when it deletes the keys of an expired lease. */
 const EXPIRED = 'the lease is over';
 
-/** The nodes of one service. */
+/** A live view of the nodes of one service. */
 export class ServiceView {
   readonly #service: string;
   readonly #parts: ViewParts;
-  readonly #members: Members;
+  readonly #members: ViewNodes;
   readonly #watches = new Map<ViewWatch, () => void>();
   readonly #mistakes = new HostMistakes(silentLogger);
   #revision = 0;
-  /** When nodes that are kept for a while have to go, and what cancels the timer for it. */
+  /** When the nodes that outlived their leases must be removed, and the timer for that. */
   #dueMs: number | undefined;
   #cancel: Cancel | undefined;
   #isFollowing = false;
@@ -52,24 +52,24 @@ export class ServiceView {
     this.#becomeReady = resolve;
   });
 
-  /** Use `view` of a `ServiceRegistry`. */
+  /** Use `ServiceRegistry.view` instead. */
   constructor(service: string, parts: ViewParts) {
     this.#service = service;
     this.#parts = parts;
-    this.#members = new Members(parts.ttlMs);
+    this.#members = new ViewNodes(parts.ttlMs);
     whenAborted(parts.closing, () => this.#end());
     void this.#follow();
   }
 
   /**
-   * Resolves when the nodes were read for the first time. Until then `nodes` is empty. Without an
-   * option it waits for as long as the cluster is away.
+   * Resolves when the nodes have been read for the first time. Until then `nodes` is empty. By
+   * default it waits for as long as the cluster is unavailable.
    */
   ready(options: WaitOptions = {}): Promise<void> {
     return withWaitOptions('ready', options, this.#parts, () => this.#ready);
   }
 
-  /** All nodes, sorted by id. It is another list when one has changed. */
+  /** All nodes, sorted by id. It is a new list whenever a node has changed. */
   get nodes(): readonly NodeInfo[] {
     return this.#members.list;
   }
@@ -91,7 +91,7 @@ export class ServiceView {
     return this.#members.get(id);
   }
 
-  /** The nodes that are `up` and, if there is a judge, were not found to fail. */
+  /** Returns the nodes that are `up` and that the judge, if any, does not report as failing. */
   getHealthyNodes(judge?: Judge): readonly NodeInfo[] {
     return this.nodes.filter((node) => {
       const status = judge?.statusOf(node) ?? 'unknown';
@@ -100,8 +100,8 @@ export class ServiceView {
   }
 
   /**
-   * Begins with the present nodes, as `joined`, and goes on with every change. Changes of one node
-   * that were not read yet become one. It ends with the registry, and when `signal` aborts.
+   * Yields the current nodes as `joined`, and then every change. Unread changes of one node are
+   * coalesced. It ends when the registry closes or `signal` aborts.
    */
   watch(options: Pick<WaitOptions, 'signal'> = {}): AsyncGenerator<ViewChange, void, undefined> {
     const { signal } = options;
@@ -127,8 +127,8 @@ export class ServiceView {
         failures = 1;
         await this.#readChanges();
       } catch {
-        // The registry is away, or the next changes are no longer stored. The list is read anew and
-        // compared with the view. Until then the view stays as it is, and `isStale` tells.
+        // The registry is unavailable, or the next changes were compacted. The list is read again
+        // and compared with the view. Until then the view is unchanged, and `isStale` is true.
       }
       this.#isFollowing = false;
       await pause(background, retryDelayMs(failures, RETRIES, Math.random()), closing);
@@ -145,11 +145,11 @@ export class ServiceView {
     }
     this.#revision = await list.revision();
     this.#isFollowing = true;
-    this.#tell(this.#members.replace(nodes, background.now()));
+    this.#notify(this.#members.replace(nodes, background.now()));
     this.#becomeReady();
   }
 
-  /** Goes on where the list ended, so no change is missed between the two. */
+  /** Resumes at the revision of the list, so that no change is missed. */
   async #readChanges(): Promise<void> {
     const { background, closing, kv } = this.#parts;
     const options = { after: this.#revision, signal: closing };
@@ -159,7 +159,7 @@ export class ServiceView {
         const id = version.key.slice(this.#service.length + 1);
         const how = version.reason === EXPIRED ? 'lost' : 'left';
         const now = background.now();
-        this.#tell(node ? this.#members.put(node, now) : this.#members.remove(id, how, now));
+        this.#notify(node ? this.#members.put(node, now) : this.#members.remove(id, how, now));
       }
       this.#revision = event.revision;
     }
@@ -168,13 +168,14 @@ export class ServiceView {
   #nodeOf(version: KvVersion<NodeRecord>): NodeInfo | undefined {
     const node = nodeOf(version);
     if (node === undefined && !version.deleted) {
-      const { error = new CoxswainError('ERR_VERSION_RECORD', 'it is no registration') } = version;
+      const { error = new CoxswainError('ERR_VERSION_RECORD', 'it is not a registration') } =
+        version;
       this.#mistakes.tell('a key of the registry was ignored', error, { key: version.key });
     }
     return node;
   }
 
-  #tell(changes: readonly ViewChange[]): void {
+  #notify(changes: readonly ViewChange[]): void {
     for (const change of changes) for (const watch of this.#watches.keys()) watch.push(change);
     const { background, closing } = this.#parts;
     const { dueMs } = this.#members;
@@ -185,7 +186,7 @@ export class ServiceView {
       dueMs === undefined
         ? undefined
         : background.after(dueMs - background.now(), () => {
-            this.#tell(this.#members.expire(background.now()));
+            this.#notify(this.#members.expire(background.now()));
           });
   }
 

@@ -1,5 +1,5 @@
-// Tells one watcher how a view changes. What it has not read yet is merged, so a slow watcher needs
-// no more memory than the nodes that have changed.
+// Delivers the changes of a view to one watcher. Unread changes are coalesced, so a slow watcher
+// needs at most one entry for each changed node.
 
 import type { ViewChange } from './members.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -16,7 +16,7 @@ export class ViewWatch {
   #wake: (() => void) | undefined;
   #isOver = false;
 
-  /** It begins with the present nodes, as if they had just joined. */
+  /** Starts with the current nodes, as if they had just joined. */
   constructor(nodes: readonly NodeInfo[]) {
     for (const node of nodes) this.push({ type: 'joined', node });
   }

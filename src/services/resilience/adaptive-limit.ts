@@ -1,37 +1,37 @@
-// Finds out how many calls a service can take at once. While calls wait in a queue of the service,
-// they take longer than usual: the limit falls by the gradient, usual latency / present latency.
-// Otherwise it rises, if it is used. After the "gradient" limits of Netflix's concurrency-limits.
+// An adaptive concurrency limit, after the "gradient" limits of Netflix's concurrency-limits. While
+// calls queue up in a service, they take longer than the baseline: the limit falls by the gradient,
+// baseline latency / current latency. Otherwise it rises, if it is being used.
 //
-// A service that became slower for good looks like one with a queue. If the usual latency simply
-// followed the present one, a long overload would become usual as well, and the limit would rise
-// without end. So the usual latency is measured again now and then, with few calls under way.
+// A service that has become permanently slower looks like one with a queue. If the baseline simply
+// followed the current latency, a long overload would become the baseline, and the limit would rise
+// without bound. So the baseline is remeasured periodically, with few calls in flight.
 
 export interface AdaptiveState {
   /** Not rounded. */
   readonly limit: number;
-  /** What a call takes when nothing waits, in ms. Undefined before the first sample. */
+  /** The baseline latency without queueing, in ms. Undefined before the first sample. */
   readonly usualMs: number | undefined;
-  /** The samples since the usual latency was measured. */
+  /** The number of samples since the baseline was measured. */
   readonly age: number;
-  /** During a measurement: the limit before it, and how many samples it still takes. */
+  /** During a measurement: the limit before it, and the number of samples that remain. */
   readonly measuring?: { readonly limit: number; readonly samples: number } | undefined;
 }
 
-/** Several calls that ended one after another. */
+/** The latency of several consecutive calls. */
 export interface LatencySample {
   readonly meanMs: number;
-  /** The most calls that were under way at once. */
+  /** The peak number of calls in flight. */
   readonly inFlight: number;
 }
 
-/** Latencies vary by themselves. Only those above this multiple of the usual one count. */
+/** Latency is noisy, so it counts only above this multiple of the baseline. */
 const TOLERANCE = 1.5;
 /** How far the limit moves towards its new value with each sample. */
 const SMOOTHING = 0.2;
 const SMALLEST_RISE = 4;
-/** With samples of 100 ms, the usual latency is measured once a minute. */
+/** With samples of 100 ms, the baseline is measured once a minute. */
 const MAX_AGE = 600;
-/** The first sample has calls that began before. */
+/** The first sample includes calls that started before the measurement. */
 const MEASURING_SAMPLES = 2;
 
 export function adapt(

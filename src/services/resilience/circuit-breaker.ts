@@ -1,5 +1,5 @@
-// Refuses calls to a service that fails most of them, so that callers do not wait for nothing and
-// the service can recover. After a while, a few calls find out whether it has.
+// A circuit breaker: rejects calls to a service that fails most of them, so that callers fail fast
+// and the service can recover. After a while, a few probe calls test whether it has.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { backgroundClock, HostEmitter, TimeWindow } from '../../host/index.ts';
 import {
@@ -15,12 +15,13 @@ import {
 import type { Policy, PolicyWork } from './policy.ts';
 import { codeOf, fieldOf, isGivenUp, outcomeOf, rejected, throwIfAborted } from './waiting.ts';
 
+/** The options of `circuitBreaker`. */
 export interface CircuitBreakerOptions {
   /** It opens when at least this fraction of the calls fails. Default 0.5. */
   readonly failureRatio?: number;
-  /** The fewest calls within `windowMs` after which it can open. Default 20. */
+  /** The minimum number of calls within `windowMs` before it can open. Default 20. */
   readonly minCalls?: number;
-  /** How long a call counts, in ms. Default 10 000. */
+  /** The length of the sliding window, in ms. Default 10 000. */
   readonly windowMs?: number;
   /**
    * How long it stays open before it lets calls through again, in ms. That time doubles each time
@@ -32,8 +33,8 @@ export interface CircuitBreakerOptions {
   /** The number of test calls that must succeed before it closes. Default 3. */
   readonly probes?: number;
   /**
-   * Tells which errors speak against the service. Default: all of them, except those with which a
-   * healthy service refuses a call: `not-applied`, and not `retryable`.
+   * Decides which errors count against the service. Default: all, except those with which a healthy
+   * service refuses a call: `not-applied`, and not `retryable`.
    */
   readonly isFailure?: (error: unknown) => boolean;
   /** Named in errors. */
@@ -42,30 +43,31 @@ export interface CircuitBreakerOptions {
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
-/** `closed`: calls are made. `open`: they are refused. `halfOpen`: a few are made, as a test. */
+/** `closed`: calls pass. `open`: they are rejected. `halfOpen`: a few pass, as probes. */
 export type CircuitState = 'closed' | 'open' | 'halfOpen';
 
+/** The events of a `CircuitBreaker`. */
 export interface CircuitEvents {
   state: (change: { readonly from: CircuitState; readonly to: CircuitState }) => void;
 }
 
 /**
- * From one change of the state to the next. The result of a call counts only in the period in which
- * the call began: late failures of an outage must not end the test that comes after it.
+ * The time between two state changes. A result counts only in the period in which its call started:
+ * late failures from an outage must not fail the probing that follows it.
  */
 interface Period {
   readonly state: CircuitState;
   readonly openMs: number;
-  /** Open: when probes are let through. Half open: when slow probes give up their places. */
+  /** Open: when probes are let through. Half open: when slow probes lose their slots. */
   untilMs: number;
   readonly window: TimeWindow<{ calls: number; failures: number }>;
   /** Half open: how many more probes have to succeed, however long they take or lie apart. */
   needed: number;
-  /** Half open: the probes under way that take up a place. There are `needed` places. */
+  /** Half open: the probes in flight that occupy a slot. There are `needed` slots. */
   readonly probes: Set<symbol>;
 }
 
-type Verdict = 'success' | 'failure' | 'nothing';
+type CallVerdict = 'success' | 'failure' | 'nothing';
 
 const RULES: Rules = {
   failureRatio: above(0, 1),
@@ -79,7 +81,7 @@ const RULES: Rules = {
   clock: TIMER_CLOCK,
 };
 
-/** A policy that refuses calls with ERR_REJECTED while most of them fail. */
+/** A policy that rejects calls with ERR_REJECTED while most of them fail. */
 export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy {
   readonly #options: Required<CircuitBreakerOptions>;
   #period: Period;
@@ -89,7 +91,7 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
   constructor(options: CircuitBreakerOptions = {}) {
     super();
     checkOptions('circuitBreaker', options, RULES);
-    const { clock = backgroundClock, failureRatio = 0.5, isFailure = speaksAgainst } = options;
+    const { clock = backgroundClock, failureRatio = 0.5, isFailure = countsAsFailure } = options;
     const { maxOpenMs = 60_000, minCalls = 20, name = '', openMs = 5000 } = options;
     const { probes = 3, windowMs = 10_000 } = options;
     this.#options = {
@@ -118,7 +120,7 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
     throwIfAborted('circuitBreaker', signal);
     const period = this.#current();
     const probe = period.state === 'closed' ? undefined : this.#admit(period);
-    let verdict: Verdict = 'success';
+    let verdict: CallVerdict = 'success';
     try {
       return await work({ signal });
     } catch (error) {
@@ -132,7 +134,7 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
     }
   }
 
-  /** The period at this moment. The timer that ends an open one may be late. */
+  /** Returns the current period. The timer that ends an open period may be late. */
   #current(): Period {
     const { openMs, state, untilMs } = this.#period;
     if (state === 'open' && this.#options.clock.now() >= untilMs) this.#change('halfOpen', openMs);
@@ -140,8 +142,8 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
   }
 
   /**
-   * Takes a place for a probe, or throws ERR_REJECTED. Probes that hang must not block all others,
-   * so they lose their places after `openMs`. Their results still count: they may only be slow.
+   * Reserves a slot for a probe, or throws ERR_REJECTED. Probes that hang must not block all
+   * others, so they lose their slots after `openMs`. Their results still count: they may be slow.
    */
   #admit(period: Period): symbol {
     if (period.state === 'open') throw this.#refusal(period.untilMs);
@@ -154,13 +156,13 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
     return probe;
   }
 
-  #judge(error: unknown, signal: AbortSignal): Verdict {
-    // Neither a caller that gave up nor a policy that refused the call has asked the service.
+  #judge(error: unknown, signal: AbortSignal): CallVerdict {
+    // A cancelled call, or one that an inner policy rejected, says nothing about the service.
     if (isGivenUp(signal) || codeOf(error) === 'ERR_REJECTED') return 'nothing';
     return this.#options.isFailure(error) ? 'failure' : 'success';
   }
 
-  #settle(period: Period, verdict: Verdict): void {
+  #settle(period: Period, verdict: CallVerdict): void {
     if (period !== this.#period || verdict === 'nothing') return;
     if (period.state === 'closed') return this.#count(period, verdict);
     if (verdict === 'failure') {
@@ -171,7 +173,7 @@ export class CircuitBreaker extends HostEmitter<CircuitEvents> implements Policy
     }
   }
 
-  #count({ openMs, window }: Period, verdict: Verdict): void {
+  #count({ openMs, window }: Period, verdict: CallVerdict): void {
     const { clock, failureRatio, minCalls } = this.#options;
     const now = clock.now();
     const part = window.current(now);
@@ -215,6 +217,6 @@ export function circuitBreaker(options: CircuitBreakerOptions = {}): CircuitBrea
   return new CircuitBreaker(options);
 }
 
-function speaksAgainst(error: unknown): boolean {
+function countsAsFailure(error: unknown): boolean {
   return outcomeOf(error) !== 'not-applied' || fieldOf(error, 'retryable') === true;
 }

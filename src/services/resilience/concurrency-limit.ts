@@ -1,5 +1,5 @@
-// Limits how many calls are under way at once. A service that becomes slow would otherwise collect
-// all calls of a process, with their memory and their sockets.
+// A bulkhead: limits the number of calls in flight. Otherwise a slow service would accumulate all
+// calls of a process, with their memory and their sockets.
 import type { Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
 import {
@@ -14,20 +14,21 @@ import {
 import { type AdaptiveState, adapt } from './adaptive-limit.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { isGivenUp, rejected, throwIfAborted } from './waiting.ts';
-import { WaitingLine } from './waiting-line.ts';
+import { CallerQueue } from './waiting-line.ts';
 
+/** The options of `concurrencyLimit`. */
 export interface ConcurrencyLimitOptions {
-  /** The most calls under way at once. */
+  /** The maximum number of calls in flight. */
   readonly max: number;
-  /** The most calls that wait for a place, in order. Further ones are refused. Default 0. */
+  /** The maximum number of calls that wait for a slot, in order. More are rejected. Default 0. */
   readonly queue?: number;
   /**
-   * True: the limit moves between `min` and `max`. It falls when calls take longer than usual, and
-   * rises while at least half of it is used. About once a minute, it falls to a quarter for a
-   * moment to see what is usual. Default false.
+   * If true, the limit moves between `min` and `max`. It falls when calls take longer than usual,
+   * and rises while at least half of it is used. About once a minute, it briefly drops to a quarter
+   * to measure the baseline latency. Default false.
    */
   readonly adaptive?: boolean;
-  /** The lowest limit, and the first one, if it is adaptive. Default 1. */
+  /** The minimum and initial value of an adaptive limit. Default 1. */
   readonly min?: number;
   /** Named in errors. */
   readonly name?: string;
@@ -44,7 +45,7 @@ const RULES: Rules = {
   clock: TIMER_CLOCK,
 };
 
-/** The fewest calls in a sample, and the shortest time that it takes. */
+/** The minimum number of calls in a sample, and its minimum duration. */
 const SAMPLE_CALLS = 10;
 const SAMPLE_MS = 100;
 
@@ -55,13 +56,13 @@ interface Sampling {
   inFlight: number;
 }
 
-/** A policy that makes calls wait for a place, or refuses them with ERR_REJECTED. */
+/** A policy that makes calls wait for a free slot, or rejects them with ERR_REJECTED. */
 export class ConcurrencyLimit implements Policy {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #queue: number;
   readonly #range: { readonly min: number; readonly max: number };
   readonly #subject: string;
-  readonly #waiting = new WaitingLine();
+  readonly #waiting = new CallerQueue();
   #active = 0;
   #adaptive: AdaptiveState;
   #sampling: Sampling;
@@ -80,12 +81,12 @@ export class ConcurrencyLimit implements Policy {
     this.#sampling = this.#sample();
   }
 
-  /** The most calls that may be under way now. */
+  /** The current limit. */
   get limit(): number {
     return Math.floor(this.#adaptive.limit);
   }
 
-  /** The calls that are under way, and those that wait for a place. */
+  /** The number of calls in flight, and of calls that wait for a slot. */
   get load(): { readonly active: number; readonly waiting: number } {
     return { active: this.#active, waiting: this.#waiting.length };
   }
@@ -96,19 +97,19 @@ export class ConcurrencyLimit implements Policy {
   ): Promise<T> {
     throwIfAborted('concurrencyLimit', signal);
     if (this.#active < this.limit) this.#active += 1;
-    else await this.#place(signal);
+    else await this.#waitForSlot(signal);
     const inFlight = this.#active;
     let sinceMs: number | undefined;
     let isSample = false;
     try {
-      // The signal may have been aborted after this call got its place.
+      // The signal may have been aborted after this call got its slot.
       throwIfAborted('concurrencyLimit', signal);
       sinceMs = this.#clock.now();
       const result = await work({ signal });
       isSample = true;
       return result;
     } catch (error) {
-      // Failures are often quick, and would make the service look fast. A timeout is a latency.
+      // Failures are often quick, and would make the service look fast. Timeouts do count.
       isSample = signal.aborted && !isGivenUp(signal);
       throw error;
     } finally {
@@ -118,10 +119,10 @@ export class ConcurrencyLimit implements Policy {
     }
   }
 
-  /** Waits for a place, which `#admit` has already counted as taken. */
-  #place(signal: AbortSignal): Promise<void> {
+  /** Waits for a slot, which `#admit` has then already counted as occupied. */
+  #waitForSlot(signal: AbortSignal): Promise<void> {
     if (this.#waiting.length >= this.#queue) {
-      throw rejected(`${this.#subject} is reached: ${this.#active} calls are under way`);
+      throw rejected(`${this.#subject} is reached: ${this.#active} calls are in flight`);
     }
     return this.#waiting.wait('concurrencyLimit', signal);
   }
@@ -151,7 +152,7 @@ export class ConcurrencyLimit implements Policy {
   }
 }
 
-/** Creates a limit of calls under way. */
+/** Creates a policy that limits the number of calls in flight (a bulkhead). */
 export function concurrencyLimit(options: ConcurrencyLimitOptions): ConcurrencyLimit {
   return new ConcurrencyLimit(options);
 }

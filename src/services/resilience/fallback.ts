@@ -1,15 +1,14 @@
-// Answers in place of work that failed.
+// A policy that returns a substitute result when the work fails.
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import type { Policy, PolicyContext } from './policy.ts';
 import { checkSignal, isGivenUp, outcomeOf } from './waiting.ts';
 
 /**
- * Answers with what `work` returns when the inner policies or the call itself fail; `work` is told
- * the error. If it throws, that is the error of the call.
+ * Creates a policy that returns the result of `work` when the inner policies or the call itself
+ * fail. `work` receives the error. If it throws, the call rejects with that error.
  *
- * An error with the outcome `unknown` is passed on: the command may have been applied, and an
- * answer would hide that. So is every error after the caller itself has given up, but not after a
- * timeout.
+ * An error with the outcome `unknown` is rethrown: the command may have been applied, and a
+ * fallback would hide that. So is every error after the caller has cancelled, unless it timed out.
  */
 export function fallback<F>(
   work: (error: unknown, context: PolicyContext) => F | PromiseLike<F>,

@@ -1,31 +1,37 @@
-// What all policies have in common, and how several become one.
+// The interface of all resilience policies, and their composition.
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import { checkSignal } from './waiting.ts';
 
+/** The argument that a policy passes to its work. */
 export interface PolicyContext {
   /** Aborted when the caller gives up. Pass it on to whatever the work waits for. */
   readonly signal: AbortSignal;
 }
 
+/** The work that a policy runs. */
 export type PolicyWork<T> = (context: PolicyContext) => T | PromiseLike<T>;
 
 /**
- * Decides whether, when and how often work is done. `F` is what a policy may answer instead of the
- * work; most policies have no answers of their own. Policies of the package cockatiel have this
- * shape too.
+ * Decides whether, when and how often work runs. `F` is the type of a fallback result; most
+ * policies have none. The policies of the package cockatiel have this shape too.
  */
 export interface Policy<F = never> {
   /**
-   * Does the work, and settles like it. When `signal` is aborted, every wait of the policy ends at
-   * once with ERR_ABORTED. Work that has begun is waited for: it gets the signal, too.
+   * Runs the work, and settles like it. When `signal` aborts, every wait in the policy ends at once
+   * with ERR_ABORTED. Work that has started is awaited: it gets the signal too.
    */
   execute<T>(work: PolicyWork<T>, signal?: AbortSignal): Promise<T | F>;
 }
 
 /**
- * Makes one policy of several, the outermost first. The usual order is `rateLimit`, `retry`,
- * `circuitBreaker`, `concurrencyLimit`: then each attempt is seen by the circuit breaker, and a
- * call that waits for its next attempt takes up no place.
+ * Composes several policies into one, the outermost first. The usual order is `rateLimit`, `retry`,
+ * `circuitBreaker`, `concurrencyLimit`: the circuit breaker then sees each attempt, and a call that
+ * waits for its next attempt occupies no slot.
+ *
+ * ```ts
+ * const policy = wrap(retry(), circuitBreaker(), concurrencyLimit({ max: 50 }));
+ * const response = await policy.execute(({ signal }) => fetch(url, { signal }));
+ * ```
  */
 export function wrap<F = never>(...policies: readonly Policy<F>[]): Policy<F> {
   for (const policy of policies) checkArgument('wrap: policy', policy, withMethods('execute'));

@@ -1,6 +1,6 @@
-// Limits the number of calls a second, by the generic cell rate algorithm (ITU-T I.371): each key
-// has one number, the time at which its bucket is empty again, and needs a timer only while
-// calls wait.
+// A rate limiter that uses the generic cell rate algorithm (GCRA, ITU-T I.371). Each key has one
+// number, the time at which its leaky bucket is empty again, and needs a timer only while calls
+// wait.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
 import {
@@ -14,16 +14,17 @@ import {
 } from '../../lib/check-arguments.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { rejected, throwIfAborted } from './waiting.ts';
-import { WaitingLine } from './waiting-line.ts';
+import { CallerQueue } from './waiting-line.ts';
 
+/** The options of `rateLimit`. */
 export interface RateLimitOptions {
-  /** The calls a second that are allowed in the long run. It can be a fraction. */
+  /** The sustained number of calls per second. It can be a fraction. */
   readonly perSecond: number;
   /** How many calls may be made at once after a pause. Default: `perSecond`, at least 1. */
   readonly burst?: number;
   /**
-   * The most calls that wait for their turn, in order, for each key. Further ones are refused.
-   * Default 0.
+   * The maximum number of calls that wait for their turn, in order, for each key. More are
+   * rejected. Default 0.
    */
   readonly queue?: number;
   /**
@@ -49,17 +50,17 @@ const RULES: Rules = {
 /** Sums of fractions of a millisecond are not exact. */
 const ROUNDING_MS = 1e-3;
 
-/** The calls of one key that wait. It exists only while there are any. */
+/** The waiting calls of one key. It exists only while there are any. */
 interface Queue {
-  readonly line: WaitingLine;
-  /** When the key has its full burst again. It is kept here, where `maxKeys` does not reach it. */
+  readonly line: CallerQueue;
+  /** When the key has its full burst again. It is kept here, so that `maxKeys` cannot evict it. */
   fullMs: number;
   cancelTimer: Cancel | undefined;
 }
 
 /**
- * A policy that makes calls wait for their turn when there are too many, or refuses them with
- * ERR_REJECTED and says when to return.
+ * A policy that makes calls above the rate wait for their turn, or rejects them with ERR_REJECTED
+ * and a `retryAfterMs`.
  */
 export class RateLimit implements Policy {
   readonly #clock: Pick<Clock, 'now' | 'after'>;
@@ -95,7 +96,7 @@ export class RateLimit implements Policy {
     return this.#execute('', work, signal);
   }
 
-  /** The same limit for one key alone, such as a user or an address. */
+  /** Returns a policy with a separate limit for one key, such as a user or an address. */
   for(key: string): Policy {
     checkArgument('rateLimit.for: key', key, TEXT);
     return { execute: (work, signal) => this.#execute(key, work, signal) };
@@ -136,7 +137,7 @@ export class RateLimit implements Policy {
       const full = waiting === 0 ? '' : `, and its queue of ${waiting} is full`;
       throw rejected(`${this.#subject} is reached${full}`, waitMs);
     }
-    const joined = queue ?? { line: new WaitingLine(), fullMs, cancelTimer: undefined };
+    const joined = queue ?? { line: new CallerQueue(), fullMs, cancelTimer: undefined };
     const turn = joined.line.wait('rateLimit', signal, () => this.#endIfEmpty(key, joined));
     if (queue === undefined) {
       this.#queues.set(key, joined);
@@ -145,12 +146,12 @@ export class RateLimit implements Policy {
     return turn;
   }
 
-  /** How long the next call has to wait. At most 0 if it need not. */
+  /** Returns how long the next call must wait; 0 or less if it need not. */
   #waitMs(fullMs: number, now: number): number {
     return Math.max(fullMs, now) + this.#eachMs - now - this.#burstMs;
   }
 
-  /** A turn is used up only when it is taken, so a caller that leaves the queue delays nobody. */
+  /** A turn is consumed only on admission, so a caller that leaves the queue delays no other. */
   #admitLater(key: string, queue: Queue, sinceMs: number): void {
     queue.cancelTimer = this.#clock.after(Math.ceil(this.#waitMs(queue.fullMs, sinceMs)), () => {
       const now = this.#clock.now();
@@ -181,7 +182,7 @@ export class RateLimit implements Policy {
   }
 }
 
-/** Creates a limit of calls a second. */
+/** Creates a policy that limits the number of calls per second. */
 export function rateLimit(options: RateLimitOptions): RateLimit {
   return new RateLimit(options);
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
 import { above, checkOptions, isObject, TIMER_CLOCK } from '../../lib/check-arguments.ts';
 
+/** The options of `RetryBudget`. */
 export interface RetryBudgetOptions {
   /** How many retries each call allows, as a fraction. Default 0.1: one retry for ten calls. */
   readonly ratio?: number;
@@ -14,11 +15,11 @@ export interface RetryBudgetOptions {
   readonly clock?: Pick<Clock, 'now' | 'after'>;
 }
 
-/** What can be saved up for a moment at which many calls fail together. */
+/** The maximum number of retries that can be saved up for a burst of failures. */
 const MAX_SAVED_RETRIES = 100;
 const AT_FIRST = 10;
 
-/** Shared by all policies that are to have one limit for their retries together. */
+/** Limits retries to a fraction of all calls. Policies that share a budget share that limit. */
 export class RetryBudget {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #perSecond: number;
@@ -37,12 +38,12 @@ export class RetryBudget {
     this.#sinceMs = clock.now();
   }
 
-  /** Counts a call, which allows a fraction of a retry. `retry` does this itself. */
+  /** Counts a call, which earns a fraction of a retry. `retry` calls this automatically. */
   count(): void {
     this.#add(this.#ratio);
   }
 
-  /** Takes one retry from the budget. Returns false if none is left. `retry` does this itself. */
+  /** Spends one retry. Returns false if none is left. `retry` calls this automatically. */
   spend(): boolean {
     const now = this.#clock.now();
     this.#add(((now - this.#sinceMs) / 1000) * this.#perSecond);
@@ -60,8 +61,8 @@ export class RetryBudget {
 const NOTE = ' (not retried: the retry budget is used up; see RetryBudget)';
 
 /**
- * Says in the message of `error` that the budget has ended its call. The error is not wrapped,
- * because callers tell errors apart by their class and fields.
+ * Appends to the message of `error` that the budget prevented a retry. The error is not wrapped,
+ * because callers distinguish errors by their class and fields.
  */
 export function noteEmptyBudget(error: unknown): unknown {
   if (!isObject(error)) return error;

@@ -1,4 +1,4 @@
-// Repeats calls that failed, if a repetition can help and does no harm.
+// Retries failed calls with exponential backoff and jitter, if a retry can help and is safe.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, systemClock } from '../../host/index.ts';
@@ -16,23 +16,23 @@ import type { Policy, PolicyWork } from './policy.ts';
 import { noteEmptyBudget, RetryBudget } from './retry-budget.ts';
 import { fieldOf, outcomeOf, throwIfAborted } from './waiting.ts';
 
+/** The options of `retry`. */
 export interface RetryOptions {
-  /** The most attempts, including the first one. Default 3. */
+  /** The maximum number of attempts, including the first. Default 3. */
   readonly attempts?: number;
   /**
-   * The longest delay after the first failure, in ms. It doubles with each failure, and the real
-   * delay is anywhere below it, so that many clients do not come back at once. Default 50.
+   * The maximum delay after the first failure, in ms. It doubles with each failure. The actual
+   * delay is random below it (full jitter), so that clients do not retry in step. Default 50.
    */
   readonly baseMs?: number;
   /**
-   * No delay is longer, in ms. An error whose `retryAfterMs` is longer is not retried at all.
-   * Default 2000.
+   * The maximum delay, in ms. An error with a longer `retryAfterMs` is not retried at all. Default
+   * 2000.
    */
   readonly maxMs?: number;
   /**
-   * Tells which errors are retried. Default: those with `retryable: true`, unless their `outcome`
-   * is `'unknown'`. For errors of other packages, and for work that may be done twice, give a
-   * function.
+   * Decides which errors are retried. Default: those with `retryable: true`, unless their `outcome`
+   * is `'unknown'`. Pass a function for errors from other packages, and for idempotent work.
    */
   readonly retryIf?: (error: unknown) => boolean;
   /** Limits the retries. Default: one budget for the whole process. */
@@ -44,11 +44,11 @@ export interface RetryOptions {
 }
 
 /**
- * What the next attempt after a failure is.
- * - `retry`: more load on a service that has just failed. It is taken from the budget.
- * - `failover`: it goes to a node that works, and needs no budget.
- * - `reconnect`: a failover after an attempt that has reached no server. It is made at once, and
- *   counts as an attempt only if `attempts` is given.
+ * The kind of attempt that follows a failure.
+ * - `retry`: adds load to a service that has just failed, so it is charged to the budget.
+ * - `failover`: goes to a node that works, and needs no budget.
+ * - `reconnect`: a failover after an attempt that reached no server. It is made at once, and counts
+ *   as an attempt only if `attempts` is set.
  */
 export type NextAttempt = 'retry' | 'failover' | 'reconnect';
 
@@ -64,17 +64,17 @@ const RULES: Rules = {
   clock: TIMER_CLOCK,
 };
 
-/** Layers that know nothing of each other retry the same calls, so they share this budget. */
+/** Independent layers may retry the same calls, so they share this budget. */
 const processBudget: RetryBudget = new RetryBudget();
 
 /**
- * Does the work again after a failure. By default, only errors are retried that say `retryable` and
- * whose outcome is not `unknown`, so no command is applied twice.
+ * Creates a policy that retries failed work with backoff. By default, it retries only errors that
+ * are `retryable` and whose outcome is not `unknown`, so no command is applied twice.
  *
- * A call rejects with the error of the last attempt. If an earlier attempt may have been applied,
- * it rejects with that one's error. If the budget has prevented a retry, the error's message says
- * so. When `signal` ends the wait for the next attempt, it rejects with ERR_ABORTED, and `cause` is
- * the failure before. Throws ERR_INVALID_OPTION for a wrong option.
+ * A call rejects with the error of the last attempt, or with that of an earlier attempt that may
+ * have been applied. If the budget has prevented a retry, the error's message says so. If `signal`
+ * aborts the backoff, it rejects with ERR_ABORTED, and `cause` is the last failure. Throws
+ * ERR_INVALID_OPTION for an invalid option.
  */
 export function retry(options: RetryOptions = {}): Policy {
   return retryOrFailOver(options, () => 'retry');
@@ -113,7 +113,7 @@ export function retryOrFailOver(
   return { execute: (work, signal = new AbortController().signal) => run(work, signal) };
 }
 
-/** How long to wait after an error; undefined if it is not retried. */
+/** Returns a function that gives the backoff after an error, or undefined for no retry. */
 function delays(options: RetryOptions): (error: unknown, failures: number) => number | undefined {
   const { baseMs = 50, maxMs = 2000, random = Math.random, retryIf = isRetryable } = options;
   const range = { firstMs: baseMs, maxMs };

@@ -1,17 +1,17 @@
-// Callers that wait for a place, in order. Each can leave at any time. (A Set would do, but V8
-// walks past everything that was removed from its front: with 100,000 waiting, each step takes 17
+// A FIFO queue of waiting callers, each of which can leave at any time. (A Set would do, but V8
+// walks past everything that was removed from its front: with 100,000 waiters, each step takes 17
 // µs.)
 import { whenAborted } from '../../host/index.ts';
 import { Deque } from '../../lib/deque.ts';
 import { abortedBefore } from './waiting.ts';
 
-interface Waiter {
+interface QueuedCaller {
   readonly enter: () => void;
   hasLeft: boolean;
 }
 
-export class WaitingLine {
-  #waiters = new Deque<Waiter>();
+export class CallerQueue {
+  #waiters = new Deque<QueuedCaller>();
   #length = 0;
 
   get length(): number {
@@ -19,7 +19,7 @@ export class WaitingLine {
   }
 
   /**
-   * Resolves when the caller is admitted. If the signal aborts first, the caller leaves the line,
+   * Resolves when the caller is admitted. If the signal aborts first, the caller leaves the queue,
    * `left` is called, and this rejects with ERR_ABORTED. The signal must not be aborted yet.
    */
   wait(call: string, signal: AbortSignal, left?: () => void): Promise<void> {
@@ -36,9 +36,9 @@ export class WaitingLine {
     });
   }
 
-  /** Returns a function with which the caller leaves the line. Call it at most once. */
+  /** Returns a function with which the caller leaves the queue. Call it at most once. */
   join(enter: () => void): () => void {
-    const waiter: Waiter = { enter, hasLeft: false };
+    const waiter: QueuedCaller = { enter, hasLeft: false };
     this.#waiters.push(waiter);
     this.#length += 1;
     return () => {

@@ -1,4 +1,4 @@
-// How policies treat the caller's signal, and their errors.
+// Helpers that all policies share: checks of the caller's signal, and errors.
 import { CoxswainError, type Outcome } from '../../errors.ts';
 import { isTimeout } from '../../host/index.ts';
 import { checkArgument, isObject, SIGNAL } from '../../lib/check-arguments.ts';
@@ -8,7 +8,7 @@ export function checkSignal(call: string, signal: unknown): void {
   if (!(signal instanceof AbortSignal)) checkArgument(`${call}: signal`, signal, SIGNAL);
 }
 
-/** Throws ERR_ABORTED if the signal is aborted. Nothing of the work may have begun. */
+/** Throws ERR_ABORTED if the signal is aborted. Call it only before the work has started. */
 export function throwIfAborted(call: string, signal: AbortSignal): void {
   checkSignal(call, signal);
   if (signal.aborted) throw abortedBefore(call, signal.reason);
@@ -33,7 +33,7 @@ export function rejected(message: string, retryAfterMs?: number): CoxswainError 
   });
 }
 
-/** True if the caller itself has given up. A caller that ran out of time has waited long enough. */
+/** True if the caller has cancelled. A timeout is not a cancellation. */
 export function isGivenUp({ aborted, reason }: AbortSignal): boolean {
   return aborted && !isTimeout(reason);
 }
@@ -42,7 +42,7 @@ export function codeOf(error: unknown): unknown {
   return fieldOf(error, 'code');
 }
 
-/** What an error says became of a command; undefined if it says nothing. */
+/** Returns the `outcome` of an error, or undefined if it has none. */
 export function outcomeOf(error: unknown): Outcome | undefined {
   const outcome = fieldOf(error, 'outcome');
   return outcome === 'unknown' || outcome === 'not-applied' ? outcome : undefined;

@@ -1,19 +1,21 @@
-// One chooser for each strategy. It is given the nodes when something has changed, and prepares
-// what makes each choice cheap.
+// One chooser for each balancing strategy. It receives the nodes whenever they change, and
+// precomputes what makes each selection cheap.
 import { nextFloat, type Prng } from '../../../lib/prng.ts';
-import type { Target } from '../target.ts';
+import type { BalancerTarget } from '../target.ts';
 import { createHashRing, findOnRing, reuseHashRing } from './hash-ring.ts';
-import { chooseOfTwo, createDrawTable } from './least-conn.ts';
+import { chooseOfTwo, createAliasTable } from './least-conn.ts';
 import { createRendezvous, findHighest } from './rendezvous.ts';
 import { createWeightedRound, nextInRound } from './weighted-round.ts';
 
 /**
- * - `leastConn`: of two drawn nodes, the one with fewer calls under way for its weight.
- * - `roundRobin`: one after the other, whatever their weights.
- * - `weightedRoundRobin`: one after the other, in proportion to their weights, without bursts.
- * - `consistentHash`: calls with the same key go to the same node. If a node goes, only its own
+ * A load balancing strategy.
+ *
+ * - `leastConn`: of two random nodes, the one with fewer calls in flight for its weight.
+ * - `roundRobin`: each node in turn, regardless of weights.
+ * - `weightedRoundRobin`: each node in turn, in proportion to its weight, without bursts.
+ * - `consistentHash`: calls with the same key go to the same node. If a node leaves, only its own
  *   keys move.
- * - `rendezvous`: the same, and spread more evenly, for fewer than 50 nodes.
+ * - `rendezvous`: like `consistentHash`, with a more even spread, for fewer than 50 nodes.
  */
 export type Strategy =
   | 'leastConn'
@@ -23,20 +25,20 @@ export type Strategy =
   | 'rendezvous';
 
 export interface Chooser {
-  /** `targets` are sorted by id. It is another list only if a node has changed. */
-  prepare(targets: readonly Target[]): void;
+  /** `targets` is sorted by id. It is a new list only if a node has changed. */
+  prepare(targets: readonly BalancerTarget[]): void;
   /**
-   * Undefined if no node may get the call. `hash` is that of the call's key. No node should have
-   * more calls for each weight of 1 than `most`.
+   * Returns undefined if no node is available. `hash` is the hash of the call's key. `most` bounds
+   * a node's calls in flight per unit of weight.
    */
-  choose(hash: number, most: number, exclude?: ReadonlySet<string>): Target | undefined;
+  choose(hash: number, most: number, exclude?: ReadonlySet<string>): BalancerTarget | undefined;
 }
 
 export function createChooser(strategy: Strategy, prng: Prng): Chooser {
   switch (strategy) {
     case 'leastConn':
       return new TurnChooser(prng, (pool) => {
-        const table = createDrawTable(pool);
+        const table = createAliasTable(pool);
         return () => chooseOfTwo(table, pool, prng);
       });
     case 'roundRobin':
@@ -66,30 +68,30 @@ export function createChooser(strategy: Strategy, prng: Prng): Chooser {
   }
 }
 
-/** After so many nodes that may not get the call, the others are compared with each other. */
+/** After skipping this many unavailable nodes, the remaining ones are compared directly. */
 const MANY_TURNS = 8;
 
-/** For strategies that take one node after the other, without a key. */
+/** For strategies that do not use a key. */
 class TurnChooser implements Chooser {
   readonly #prng: Prng;
-  readonly #start: (pool: readonly Target[]) => () => number;
-  #targets: readonly Target[] = [];
-  #pool: readonly Target[] = [];
+  readonly #start: (pool: readonly BalancerTarget[]) => () => number;
+  #targets: readonly BalancerTarget[] = [];
+  #pool: readonly BalancerTarget[] = [];
   #next: () => number = () => 0;
 
-  /** `start` returns a function that returns a place in the pool, which is never empty then. */
-  constructor(prng: Prng, start: (pool: readonly Target[]) => () => number) {
+  /** `start` returns a function that yields indexes into the pool. The pool is never empty then. */
+  constructor(prng: Prng, start: (pool: readonly BalancerTarget[]) => () => number) {
     this.#prng = prng;
     this.#start = start;
   }
 
-  prepare(targets: readonly Target[]): void {
+  prepare(targets: readonly BalancerTarget[]): void {
     this.#targets = targets;
     this.#pool = targets.filter(({ rank }) => rank === 2);
     this.#next = this.#start(this.#pool);
   }
 
-  choose(_hash: number, _most: number, exclude?: ReadonlySet<string>): Target | undefined {
+  choose(_hash: number, _most: number, exclude?: ReadonlySet<string>): BalancerTarget | undefined {
     if (this.#pool.length === 0) return undefined;
     if (exclude === undefined || exclude.size === 0) return this.#pool[this.#next()];
     for (let turn = 0; turn < MANY_TURNS; turn++) {
@@ -99,38 +101,38 @@ class TurnChooser implements Chooser {
     return this.#other(exclude);
   }
 
-  #other(exclude: ReadonlySet<string>): Target | undefined {
+  #other(exclude: ReadonlySet<string>): BalancerTarget | undefined {
     const others = this.#targets.filter(({ node, rank }) => rank > 0 && !exclude.has(node.id));
     const near = others.filter(({ rank }) => rank === 2);
     const pool = near.length > 0 ? near : others;
     if (pool.length === 0) return undefined;
-    return pool[chooseOfTwo(createDrawTable(pool), pool, this.#prng)];
+    return pool[chooseOfTwo(createAliasTable(pool), pool, this.#prng)];
   }
 }
 
-type Find = (
+type FindTarget = (
   hash: number,
   rank: 1 | 2,
   most: number,
   exclude?: ReadonlySet<string>,
-) => Target | undefined;
+) => BalancerTarget | undefined;
 
-/** For strategies by which calls with one key go to one node. */
+/** For strategies that send all calls with the same key to the same node. */
 class KeyChooser implements Chooser {
-  readonly #start: (targets: readonly Target[]) => Find;
-  #targets: readonly Target[] = [];
-  #find: Find = () => undefined;
+  readonly #start: (targets: readonly BalancerTarget[]) => FindTarget;
+  #targets: readonly BalancerTarget[] = [];
+  #find: FindTarget = () => undefined;
 
-  constructor(start: (targets: readonly Target[]) => Find) {
+  constructor(start: (targets: readonly BalancerTarget[]) => FindTarget) {
     this.#start = start;
   }
 
-  prepare(targets: readonly Target[]): void {
+  prepare(targets: readonly BalancerTarget[]): void {
     if (targets !== this.#targets) this.#find = this.#start(targets);
     this.#targets = targets;
   }
 
-  choose(hash: number, most: number, exclude?: ReadonlySet<string>): Target | undefined {
+  choose(hash: number, most: number, exclude?: ReadonlySet<string>): BalancerTarget | undefined {
     return (
       this.#find(hash, 2, most, exclude) ??
       this.#find(hash, 1, most, exclude) ??

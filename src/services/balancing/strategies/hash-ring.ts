@@ -1,8 +1,8 @@
-// Consistent hashing: each node has points on a ring, and a key belongs to the node of the next
-// point. When a node goes, only its own keys move. The points depend on the id of the node alone,
-// so a restart or a new address moves nothing.
+// Consistent hashing: each node has points (virtual nodes) on a ring, and a key belongs to the node
+// of the next point. When a node leaves, only its own keys move. The points depend only on the
+// node's id, so a restart or a new address moves nothing.
 
-import { mayTake, type Target } from '../target.ts';
+import { type BalancerTarget, isAvailable } from '../target.ts';
 import { hashText, scramble } from './hash-text.ts';
 
 const POSITION_SHIFT = 3;
@@ -11,21 +11,21 @@ const WEIGHT_BITS = 10;
 const WEIGHT_MASK = 2 ** WEIGHT_BITS - 1;
 /** Positions are sorted by digits of this many bits. */
 const DIGIT_BITS = 10;
-/** With more points, every node gets half of them. */
+/** Above this many points, every node gets half as many. */
 const MANY_POINTS = 2 ** 20;
 
 export interface HashRing {
-  readonly targets: readonly Target[];
+  readonly targets: readonly BalancerTarget[];
   /** The weights of the targets when the ring was made. */
   readonly sizes: readonly number[];
-  /** Where the points are, in ascending order. */
+  /** The positions of the points, in ascending order. */
   readonly positions: Uint32Array;
-  /** For each point, the place in `targets`; in the low bits, the weight from which it has it. */
+  /** Per point: its index in `targets`, and in the low bits the weight at which it activates. */
   readonly owners: Uint32Array;
 }
 
-/** `targets` must be sorted by id: where two points have one position, the first one counts. */
-export function createHashRing(targets: readonly Target[]): HashRing {
+/** `targets` must be sorted by id: of two points at the same position, the first one wins. */
+export function createHashRing(targets: readonly BalancerTarget[]): HashRing {
   let halvings = 0;
   const total = targets.reduce((sum, { node }) => sum + node.weight, 0);
   while (total / 2 ** halvings > MANY_POINTS) halvings++;
@@ -64,7 +64,7 @@ function createPoints(count: number): Points {
   return { positions: create(), owners: create() };
 }
 
-/** A radix sort: its cost is linear, and points with the same position keep their order. */
+/** A radix sort: it takes linear time, and is stable. */
 function sortPoints(points: Points): Points {
   let [from, to] = [points, createPoints(points.positions.length)];
   for (let shift = 0; shift < 32 - POSITION_SHIFT; shift += DIGIT_BITS) {
@@ -76,7 +76,7 @@ function sortPoints(points: Points): Points {
 
 function sortByDigit({ owners, positions }: Points, to: Points, shift: number): void {
   const mask = (1 << DIGIT_BITS) - 1;
-  // For each digit: where its next point goes. First, each digit is counted one place further on.
+  // The next output index for each digit. First, each digit is counted one slot further on.
   const next = new Int32Array(mask + 2);
   for (let at = 0; at < positions.length; at++) {
     const after = (((positions[at] ?? 0) >>> shift) & mask) + 1;
@@ -88,25 +88,25 @@ function sortByDigit({ owners, positions }: Points, to: Points, shift: number): 
   for (let at = 0; at < positions.length; at++) {
     const position = positions[at] ?? 0;
     const digit = (position >>> shift) & mask;
-    const place = next[digit] ?? 0;
-    next[digit] = place + 1;
-    to.positions[place] = position;
-    to.owners[place] = owners[at] ?? 0;
+    const index = next[digit] ?? 0;
+    next[digit] = index + 1;
+    to.positions[index] = position;
+    to.owners[index] = owners[at] ?? 0;
   }
 }
 
-/** The same points for other targets, if these have the same ids and weights. */
-export function reuseHashRing(ring: HashRing, targets: readonly Target[]): HashRing {
+/** Reuses the points for new targets, if they have the same ids and weights. */
+export function reuseHashRing(ring: HashRing, targets: readonly BalancerTarget[]): HashRing {
   const before = ring.targets;
-  const isSame = ({ node }: Target, at: number) =>
+  const isSame = ({ node }: BalancerTarget, at: number) =>
     node.id === before[at]?.node.id && node.weight === ring.sizes[at];
   if (targets.length !== before.length || !targets.every(isSame)) return createHashRing(targets);
   return { ...ring, targets };
 }
 
 /**
- * The first target behind the hash of a key that may get the call. Nodes that may not are skipped
- * here and stay on the ring, so their keys come back to them.
+ * Returns the first available target after the hash of a key. Unavailable nodes are skipped but
+ * stay on the ring, so their keys return to them later.
  */
 export function findOnRing(
   ring: HashRing,
@@ -114,7 +114,7 @@ export function findOnRing(
   rank: 1 | 2,
   most: number,
   exclude?: ReadonlySet<string>,
-): Target | undefined {
+): BalancerTarget | undefined {
   const { owners, positions, targets } = ring;
   const count = positions.length;
   let at = firstFrom(positions, hash >>> POSITION_SHIFT);
@@ -122,9 +122,9 @@ export function findOnRing(
     if (at === count) at = 0;
     const owner = owners[at] ?? 0;
     const target = targets[owner >>> WEIGHT_BITS];
-    // During its slow start a node has a part of its points.
+    // During its slow start, only some of a node's points are active.
     if (target === undefined || (owner & WEIGHT_MASK) >= target.weight) continue;
-    if (mayTake(target, rank, most, exclude)) return target;
+    if (isAvailable(target, rank, most, exclude)) return target;
   }
   return undefined;
 }

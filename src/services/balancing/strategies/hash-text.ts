@@ -1,5 +1,5 @@
-// Hashes of texts that are the same in every process, so that all clients send a key to the same
-// node. They spread keys evenly, and do not protect against anybody who looks for collisions.
+// A string hash that is the same in every process, so that all clients send a key to the same node.
+// It spreads keys evenly, but does not resist deliberate collisions.
 
 /** A whole number in [0, 2^32). */
 export function hashText(text: string, seed: number = 0): number {
@@ -10,7 +10,7 @@ export function hashText(text: string, seed: number = 0): number {
   return scramble(hash ^ text.length);
 }
 
-/** Each bit of the result depends on every bit of `word` (the last steps of MurmurHash3). */
+/** The finalizer of MurmurHash3: each bit of the result depends on every bit of `word`. */
 export function scramble(word: number): number {
   let mixed = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

@@ -1,20 +1,20 @@
-// Two nodes are drawn, and the one with fewer calls for its weight gets the call. If every client
-// chose the least loaded of all nodes, they would all choose the same one at once.
+// The power of two choices: of two random nodes, the one with fewer calls for its weight wins. If
+// every client chose the least loaded of all nodes, they would all choose the same one at once.
 import { nextFloat, type Prng } from '../../../lib/prng.ts';
 
-/** Draws a place in proportion to its weight, at the same cost for any number (Vose 1991). */
-export interface DrawTable {
-  /** For each place: with this probability it stays, or else `other` is drawn. */
+/** An alias table: draws an index in proportion to its weight, in constant time (Vose 1991). */
+export interface AliasTable {
+  /** For each index: the probability that it is kept. Otherwise `other` is drawn. */
   readonly stays: Float64Array;
   readonly other: Uint32Array;
 }
 
-export interface Loaded {
+export interface WeightedLoad {
   readonly active: number;
   readonly weight: number;
 }
 
-export function createDrawTable(items: readonly Loaded[]): DrawTable {
+export function createAliasTable(items: readonly WeightedLoad[]): AliasTable {
   const count = items.length;
   const total = items.reduce((sum, { weight }) => sum + weight, 0);
   const stays = Float64Array.from(items, ({ weight }) => (weight * count) / total);
@@ -25,7 +25,7 @@ export function createDrawTable(items: readonly Loaded[]): DrawTable {
   for (let small = light.pop(); small !== undefined; small = light.pop()) {
     const large = heavy.at(-1);
     if (large === undefined) {
-      // Only rounding can leave a light place alone.
+      // Only rounding can leave a light index without a partner.
       stays[small] = 1;
       continue;
     }
@@ -39,18 +39,18 @@ export function createDrawTable(items: readonly Loaded[]): DrawTable {
   return { stays, other };
 }
 
-function draw({ other, stays }: DrawTable, random: number): number {
+function draw({ other, stays }: AliasTable, random: number): number {
   const scaled = random * stays.length;
   const at = Math.floor(scaled);
   return scaled - at < (stays[at] ?? 1) ? at : (other[at] ?? at);
 }
 
 /**
- * Returns a place in `items`, which must not be empty. The second node gets the call only if it has
- * no more calls for its weight with it than the first one has now. So idle nodes get calls in
- * proportion to their weights, and a small node is not chosen merely because it is idle.
+ * Returns an index into `items`, which must not be empty. The second node wins only if its load for
+ * its weight, including this call, is at most the first node's current load. So idle nodes get
+ * calls in proportion to their weights, and a small node does not win merely by being idle.
  */
-export function chooseOfTwo(table: DrawTable, items: readonly Loaded[], prng: Prng): number {
+export function chooseOfTwo(table: AliasTable, items: readonly WeightedLoad[], prng: Prng): number {
   const count = items.length;
   const first = draw(table, nextFloat(prng));
   if (count === 1) return first;

@@ -1,10 +1,10 @@
 // Which nodes get calls: what they say of themselves, what a judge and their own calls say, and
 // what happens when too few are left.
 import {
+  type HealthStatus,
   LoadBalancer,
   type LoadBalancerOptions,
   type NodeInfo,
-  type NodeStatus,
 } from 'coxswain/services';
 import { ManualClock } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
@@ -78,7 +78,7 @@ describe('what a node says of itself', () => {
 
 describe('what a judge says', () => {
   test('a node that has failed gets no calls from then on, without any event', () => {
-    const verdicts = new Map<string, NodeStatus>();
+    const verdicts = new Map<string, HealthStatus>();
     const { used } = setUp(nodesOf('a', 'b', 'c'), { judge: judgeOf(verdicts) });
     expect(used()).toBe('abc');
     verdicts.set('b', 'failed');
@@ -86,7 +86,7 @@ describe('what a judge says', () => {
   });
 
   test('a node that has recovered gets calls again within a second', async () => {
-    const verdicts = new Map<string, NodeStatus>([['b', 'suspect']]);
+    const verdicts = new Map<string, HealthStatus>([['b', 'suspect']]);
     const { clock, used } = setUp(nodesOf('a', 'b', 'c'), { judge: judgeOf(verdicts) });
     expect(used()).toBe('ac');
     verdicts.delete('b');
@@ -95,7 +95,7 @@ describe('what a judge says', () => {
   });
 
   test('with most nodes failed, all that are up get calls, but for those that shut down', () => {
-    const verdicts = new Map<string, NodeStatus>([
+    const verdicts = new Map<string, HealthStatus>([
       ['a', 'failed'],
       ['b', 'failed'],
       ['c', 'suspect'],
@@ -161,7 +161,7 @@ describe('ejection', () => {
   });
 
   test('the limit of ejections keeps no node that a judge has found to fail', () => {
-    const verdicts = new Map<string, NodeStatus>();
+    const verdicts = new Map<string, HealthStatus>();
     const options = { judge: judgeOf(verdicts), ejection: { atMost: 0.2 }, panicThreshold: 0.2 };
     const { balancer, used } = setUp(nodesOf('a', 'b', 'c', 'd', 'e'), options);
     fail(balancer, 'a', 5);
@@ -191,7 +191,7 @@ describe('zones', () => {
   ];
 
   test('nodes of the own zone are preferred while half of them work', () => {
-    const verdicts = new Map<string, NodeStatus>([['a', 'failed']]);
+    const verdicts = new Map<string, HealthStatus>([['a', 'failed']]);
     const { used } = setUp(nodes, { judge: judgeOf(verdicts), zone: 'eu' });
     expect(used()).toBe('bc');
     verdicts.set('b', 'failed');

@@ -46,7 +46,7 @@ const always = () => true;
 const never = () => new Promise<never>(() => undefined);
 
 describe('run', () => {
-  test('makes the call on another node after each failure, and gives the answer', async () => {
+  test('fails over to another node after each failure, and returns the result', async () => {
     const { balancer, clock } = setUp(['a', 'b', 'c']);
     const tried: string[] = [];
     const result = balancer.run(({ id }) => {
@@ -58,7 +58,7 @@ describe('run', () => {
     expect([...tried].sort()).toEqual(['a', 'b', 'c']);
   });
 
-  test('does not repeat a call that may have been carried out, unless it is told to', async () => {
+  test('does not retry a call that may have been executed, unless retryIf allows it', async () => {
     const { balancer, clock } = setUp(['a', 'b', 'c']);
     let calls = 0;
     const hangUp = () => {
@@ -104,7 +104,7 @@ describe('run', () => {
     expect(clock.pendingTimers).toBe(0);
   });
 
-  test('the signal of the caller ends it at once, although the call goes on', async () => {
+  test('the signal of the caller ends it at once, although the call continues', async () => {
     const { balancer } = setUp(['a', 'b'], { ejection: { failures: 1 } });
     for (let call = 0; call < 10; call++) {
       const caller = new AbortController();
@@ -135,7 +135,7 @@ describe('run', () => {
     expect(await balancer.run(({ id }) => id)).not.toBe(await balancer.run(({ id }) => id));
   });
 
-  test('isFailure tells which errors speak against a node', async () => {
+  test('isFailure decides which errors count against a node', async () => {
     const isFailure = (error: unknown) => (error as { status?: number }).status !== 404;
     const { balancer } = setUp(['a', 'b'], { strategy: 'roundRobin', isFailure });
     const answer = (status: number) => () => Promise.reject(Object.assign(new Error(), { status }));

@@ -1,6 +1,6 @@
 // How calls are spread over nodes that are all well.
 import { createHash } from 'node:crypto';
-import { LoadBalancer, type NodeInfo, type Pick, type Strategy } from 'coxswain/services';
+import { LoadBalancer, type NodeInfo, type PickedNode, type Strategy } from 'coxswain/services';
 import { describe, expect, test } from 'vitest';
 import { countCalls, nodesOf } from '../../../support/services/balancers.ts';
 import { node as nodeOf } from '../../../support/services/nodes.ts';
@@ -54,7 +54,7 @@ describe('leastConn', () => {
     expect(small / (small + large)).toBeLessThan(0.12);
   });
 
-  test('a node with a tenth of the weight has a tenth of the calls under way', () => {
+  test('a node with a tenth of the weight has a tenth of the calls in flight', () => {
     const nodes = [nodeOf('small', { weight: 10 }), nodeOf('large', { weight: 100 })];
     const balancer = balancerOf('leastConn', nodes);
     const chosen = Array.from({ length: 110 }, () => balancer.selectNode().node.id);
@@ -64,7 +64,7 @@ describe('leastConn', () => {
 
   test('a second call of done() counts nothing', () => {
     const balancer = balancerOf('leastConn', nodesOf('a', 'b'));
-    const picks: Pick[] = Array.from({ length: 10 }, () => balancer.selectNode());
+    const picks: PickedNode[] = Array.from({ length: 10 }, () => balancer.selectNode());
     for (const pick of picks.filter(({ node }) => node.id === 'a')) {
       for (let again = 0; again < 5; again++) pick.done('ok');
     }

@@ -57,7 +57,7 @@ test('a node that was down for long is healthy after two successes', async () =>
   expect(statusOf('a')).toBe('healthy');
 });
 
-test('probes that hang for ever fail, and take no places from other nodes', async () => {
+test('probes that hang for ever fail, and take no slots from other nodes', async () => {
   const ids = Array.from({ length: 40 }, (_, at) => `n${at}`);
   const { answers, checker, clock, statusOf } = setUp(ids, { concurrency: 4 });
   for (const id of ids.slice(0, 8)) answers[id] = () => new Promise(() => undefined);
@@ -100,7 +100,7 @@ test('a node is degraded when its probe says so, or when it is slow', async () =
   await clock.advance(6000);
   expect([statusOf('a'), statusOf('b')]).toEqual(['degraded', 'degraded']);
   expect(checker.results('a').at(-1)?.degraded).toBe('the disk is almost full');
-  expect(checker.results('b').at(-1)?.degraded).toBe('it took 60 ms to answer');
+  expect(checker.results('b').at(-1)?.degraded).toBe('it took 60 ms to respond');
   answers.a = undefined;
   await clock.advance(5000);
   expect(statusOf('a')).toBe('degraded');
@@ -116,7 +116,7 @@ test('a node that fails now and then is degraded with an error rate', async () =
   expect(statusOf('a')).toBe('degraded');
 });
 
-test('draining beats every verdict, and nodes that are not up are not asked', async () => {
+test('draining beats every verdict, and nodes that are not up are not probed', async () => {
   const { changes, clock, list, probed, statusOf } = setUp(['a', 'b']);
   await clock.advance(6000);
   list.nodes = [node('a', { state: 'draining' }), node('b', { state: 'starting' })];
@@ -138,7 +138,7 @@ test('a process that takes over the id of a failed one begins as unknown', async
   expect(changes.slice(1)).toEqual(['a: failed to unknown', 'a: unknown to healthy']);
 });
 
-test('nodes that join are asked within a second, those that leave are forgotten', async () => {
+test('nodes that join are probed within a second, those that leave are forgotten', async () => {
   const { checker, clock, list, probed, statusOf } = setUp(['a']);
   await clock.advance(100);
   list.nodes = [...list.nodes, node('b')];

@@ -95,7 +95,7 @@ test('nodes that failed long ago do not protect others', async () => {
   ]);
 });
 
-test('after a pause of this process, nobody is suspect', async () => {
+test('after a pause of this process, no node is suspect', async () => {
   let pausedMs = 0;
   const inner = new ManualClock();
   const clock = { now: () => inner.now() + pausedMs, after: inner.after.bind(inner) };

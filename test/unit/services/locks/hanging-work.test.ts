@@ -26,7 +26,7 @@ async function hanging(options = {}) {
   return { advance, end, held, next, other, result };
 }
 
-test('after maxHoldMs the holder is told, and the next one waits out its lease', async () => {
+test('after maxHoldMs the holder is signalled, and the next one waits out its lease', async () => {
   const { advance, end, held, next, result } = await hanging({ maxHoldMs: 20_000 });
   await advance(19_999);
   expect(held.signal.aborted).toBe(false);
@@ -48,7 +48,7 @@ test('work that stops after maxHoldMs releases its lock at once', async () => {
   expect(next).toHaveBeenCalled();
 });
 
-test('an evicted holder is told at its next renewal, and never shares the lock', async () => {
+test('an evicted holder is signalled at its next renewal, and never shares the lock', async () => {
   const { advance, held, next, other } = await hanging();
   await advance(60_000);
   expect(await other.locks.evict('lock', { token: held.token + 1 })).toEqual([]);
@@ -79,7 +79,7 @@ test('the maxHoldMs of Locks limits acquire and once, but not lead', async () =>
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, false]);
 });
 
-test('a job that returns when it is told to stop is done by the next process', async () => {
+test('a job that returns when it is signalled to stop is done by the next process', async () => {
   const world = await LeaseWorld.create();
   const stopping = ({ signal }: HeldLock) => once(signal, 'abort');
   const first = world.process().locks.once('job', stopping, { maxHoldMs: 1000 });

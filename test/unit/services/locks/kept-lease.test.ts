@@ -26,7 +26,7 @@ test('a kept lease lasts for as long as its holder lives', async () => {
   expect([lease.remainingMs(), lease.signal.aborted, clock.pendingTimers]).toEqual([0, false, 0]);
 });
 
-test('a holder that is cut off is told before the cluster ends its lease', async () => {
+test('a holder that is cut off is signalled before the cluster ends its lease', async () => {
   for (const way of ['refused', 'silent', 'lost'] as const) {
     const { clock, lease, process, world } = await held();
     await clock.advance(20_000);
@@ -41,7 +41,7 @@ test('a holder that is cut off is told before the cluster ends its lease', async
   }
 });
 
-test('a renewal counts from when it was sent, however late the answer comes', async () => {
+test('a renewal counts from when it was sent, however late the response arrives', async () => {
   const { clock, lease, process } = await held();
   const { propose } = process.proposer;
   Object.assign(process.proposer, {
@@ -75,7 +75,7 @@ test('a cluster that cannot be reached is not flooded with renewals', async () =
   expect(process.sent.length).toBeLessThan(30);
 });
 
-test('a lease that somebody else revoked is lost at the next renewal', async () => {
+test('a lease that another process revoked is lost at the next renewal', async () => {
   const { clock, lease, world } = await held();
   world.machine.apply({ type: 'revoke', lease: lease.id });
   await clock.advance(3000);
@@ -99,7 +99,7 @@ test('setting the wall clock back does not make a lease longer', async () => {
   expect(lease.signal.reason).toEqual(lost);
 });
 
-test('revoking a lease goes on until the cluster has confirmed it', async () => {
+test('revoking a lease is retried until the cluster has confirmed it', async () => {
   const { clock, lease, process, world } = await held();
   process.way = 'refused';
   const revoked = lease.revoke();

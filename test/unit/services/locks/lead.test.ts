@@ -50,7 +50,7 @@ test('one process leads until it is cut off or stops, and a key says which', asy
   expect([first.reigns.length, second.reigns.length, await leader()]).toEqual([2, 1, 'one']);
 });
 
-test('a lost leadership is not taken again while its work goes on', async () => {
+test('a lost leadership is not acquired again while its work still runs', async () => {
   const { clock, one, world } = await pair();
   const going = new Deferred<void>();
   const work = vi.fn(() => going.promise);

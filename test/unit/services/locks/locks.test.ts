@@ -49,7 +49,7 @@ test('holders and waiters keep their places for longer than any lease', async ()
   expect((await next).token).toBeGreaterThan(held.token);
 });
 
-test('a holder whose event loop was blocked is told before it writes', async () => {
+test('a holder whose event loop was blocked is signalled before it writes', async () => {
   const { clock, one, other } = await pair();
   const held = await one.locks.acquire('job');
   const next = other.locks.acquire('job');
@@ -80,7 +80,7 @@ test('run rejects if the lock was lost before the work ended', async () => {
   expect(await result).toEqual(lost);
 });
 
-test('waitMs ends the wait, and the place in the line', async () => {
+test('waitMs ends the wait, and removes the claim from the queue', async () => {
   const { clock, one, other, world } = await pair();
   const held = await one.locks.acquire('job');
   const refused = { code: 'ERR_LOCK_HELD', outcome: 'not-applied', retryable: true };
@@ -95,7 +95,7 @@ test('waitMs ends the wait, and the place in the line', async () => {
   expect(clock.pendingTimers).toBe(0);
 });
 
-test('a caller that gives up leaves the line, and no lock goes to nobody', async () => {
+test('a caller that gives up leaves the queue, and is never granted the lock', async () => {
   const { clock, one, other, world } = await pair();
   const held = await one.locks.acquire('job');
   const controller = new AbortController();
@@ -114,7 +114,7 @@ test('a caller that gives up leaves the line, and no lock goes to nobody', async
   await expect(other.locks.acquire('job', { signal })).rejects.toMatchObject({ retryable: true });
 });
 
-test('a claim whose answer was lost keeps nobody else waiting', async () => {
+test('a claim whose response was lost does not block other callers', async () => {
   const { clock, one, other, world } = await pair();
   const { propose } = one.proposer;
   const answerLost = vi.fn(async (...command: Parameters<typeof propose>) => {
@@ -135,7 +135,7 @@ test('a claim whose answer was lost keeps nobody else waiting', async () => {
   expect((await next).token).toBeGreaterThan(0);
 });
 
-test('a lock whose first answer was lost is the same lock at the second try', async () => {
+test('a lock whose first response was lost is the same lock at the second try', async () => {
   const { clock, one, world } = await pair();
   const { propose } = one.proposer;
   const once = vi.fn(propose).mockImplementationOnce(async (...command) => {
@@ -165,7 +165,7 @@ test('a waiter that was cut off for too long joins the line again', async () => 
   expect((await next).remainingMs()).toBeGreaterThan(0);
 });
 
-test('a lock whose lease may have ended on the way is given back, and taken anew', async () => {
+test('a lock whose lease may have ended on the way is released, and acquired again', async () => {
   const { clock, one, other, world } = await pair();
   const held = await one.locks.acquire('job');
   const next = other.locks.acquire('job');

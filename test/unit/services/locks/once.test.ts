@@ -50,7 +50,7 @@ test('a job is not recorded by a process that has lost its lock', async () => {
   expect(world.machine.list()).toEqual([]);
 });
 
-test('a job is recorded once although the answer was lost', async () => {
+test('a job is recorded once although the response was lost', async () => {
   const world = await LeaseWorld.create();
   const one = world.process();
   const { propose } = one.proposer;
@@ -129,7 +129,10 @@ test('a job that returns one bare write gets a warning, and a Set counts as a li
   const world = await LeaseWorld.create();
   const { locks, warnings } = world.process();
   await locks.once('first', async () => report);
-  expect([warnings, world.machine.list()]).toEqual([[expect.stringMatching(/no list/)], []]);
+  expect([warnings, world.machine.list()]).toEqual([
+    [expect.stringMatching(/instead of a list/)],
+    [],
+  ]);
   await locks.once('second', async () => new Set([report]));
   expect(world.machine.list()).toEqual(['report="done"@1']);
 });

@@ -95,7 +95,7 @@ class Run {
   }
 }
 
-test(`clients of ${SEEDS} seeds are told what one lock could have answered`, async () => {
+test(`clients of ${SEEDS} seeds get only results that a single lock could give`, async () => {
   let [taken, lost] = [0, 0];
   for (let seed = 1; seed <= SEEDS; seed++) {
     const world = await LeaseWorld.create();

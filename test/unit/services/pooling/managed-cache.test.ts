@@ -20,7 +20,7 @@ async function setUp(options = {}) {
   return { cache: await ManagedCache.create({ load, clock, ...options }), clock, loads };
 }
 
-test('a value is loaded once for all who ask, and then comes from the cache', async () => {
+test('a value is loaded once for all callers, and then comes from the cache', async () => {
   const { cache, clock, loads } = await setUp();
   const asked = Promise.all([cache.get('a'), cache.get('a'), cache.get('a')]);
   await clock.settle();
@@ -46,7 +46,7 @@ test('the first caller can give up, and the others get the value', async () => {
   expect(loads[0]?.signal.aborted).toBe(false);
 });
 
-test('a load is aborted when nobody waits any more, and does not spoil the next one', async () => {
+test('a load is aborted when all callers cancel, and does not spoil the next one', async () => {
   const { cache, clock, loads } = await setUp();
   const caller = new AbortController();
   const given = errorOf(cache.get('a', { signal: caller.signal }));
@@ -74,7 +74,7 @@ test('a key that changes while it is loaded is loaded again for all who wait', a
   expect([await later, await cache.get('a'), loads.length]).toEqual(['new', 'new', 2]);
 });
 
-test('a key that changes with every load is answered in the end, and not kept', async () => {
+test('a key that changes with every load is returned in the end, but not cached', async () => {
   const clock = new ManualClock();
   let loads = 0;
   const cache = await ManagedCache.create({
@@ -127,7 +127,7 @@ test('the cache has limits for values and for bytes', async () => {
   expect(sized.stats()).toMatchObject({ entries: 2, bytes: 20 });
 });
 
-test('warming up never replaces what is there', async () => {
+test('warming up never replaces a cached value', async () => {
   const { cache } = await setUp({ load: async () => 'new' });
   await cache.get('a');
   cache.warm([

@@ -46,7 +46,7 @@ test('a resource is used again, by one caller at a time, whatever the work does'
   expect(pool.load).toEqual({ used: 0, idle: 2, waiting: 0 });
 });
 
-test('a broken resource is replaced before anybody uses it', async () => {
+test('a broken resource is replaced before it is used', async () => {
   const broken = new Set([0]);
   const validate = async (connection) => {
     if (connection === 1) throw new Error('no answer');

@@ -60,7 +60,7 @@ test.each([
   expect([removed, events]).toEqual([[], []]);
 });
 
-test('a dry run tells of a silent voter once, and leaves it in', async () => {
+test('a dry run reports a silent voter once, and leaves it in', async () => {
   const { clock, events, removed } = setUp(GOOD, { dryRun: true });
   await clock.advance(60_000);
   expect([removed, events]).toEqual([[], ['silent']]);

@@ -60,7 +60,7 @@ describe('a registration', () => {
     expect(view.getHealthyNodes()).toEqual([]);
   });
 
-  test('that was lost comes back by itself, with what has changed meanwhile', async () => {
+  test('that was lost registers again, with what has changed meanwhile', async () => {
     const { clock, view, world } = await setUp();
     const [shop, other] = [world.start(), world.start()];
     for (const id of ['b', 'c']) await register(other, id);
@@ -99,7 +99,7 @@ describe('a registration', () => {
     expect(notes).toEqual(['joined a']);
   });
 
-  test('that somebody deletes by hand comes back', async () => {
+  test('that is deleted by hand comes back', async () => {
     const { clock, view, world } = await setUp();
     const node = await register(world.start(), 'a');
     world.machine.apply({
@@ -111,7 +111,7 @@ describe('a registration', () => {
     expect(node.isRegistered).toBe(true);
   });
 
-  test('whose lease somebody has revoked comes back', async () => {
+  test('whose lease was revoked comes back', async () => {
     const { clock, view, world } = await setUp();
     const node = await register(world.start(), 'a');
     const events = eventsOf(node);
@@ -123,7 +123,7 @@ describe('a registration', () => {
 });
 
 describe('two processes with one id', () => {
-  test('the later one stays, the earlier one is told and never comes back', async () => {
+  test('the later one stays, the earlier one is notified and never comes back', async () => {
     const { clock, view, world } = await setUp();
     const first = await register(world.start(), 'a');
     const events = eventsOf(first);

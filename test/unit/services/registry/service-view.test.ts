@@ -41,7 +41,7 @@ function connect(nodes: ReadonlyMap<string, Process>, ids: string, isConnected: 
 }
 
 describe('a view', () => {
-  test('tells a node that has left from one that was lost', async () => {
+  test('distinguishes a node that has left from one that was lost', async () => {
     const { clock, nodes, notes, registrations, view } = await setUp('abc');
     await registrations[0]?.deregister();
     await clock.settle();
@@ -114,7 +114,7 @@ describe('a view', () => {
     expect([idsOf(view), view.isStale]).toEqual(['ab', false]);
   });
 
-  test('that has missed changes reads the list again, and tells the differences', async () => {
+  test('that has missed changes reads the list again, and reports the differences', async () => {
     const { clock, notes, registrations, view, world } = await setUp('abc', 10);
     const ending = registrations[0]?.deregister();
     void registrations[1]?.update({ weight: 5 });
@@ -148,7 +148,7 @@ describe('a view', () => {
     expect(view.revision).toBe(2);
   });
 
-  test('is one and the same for all who ask, and does not hear of other services', async () => {
+  test('is shared by all callers, and ignores other services', async () => {
     const { notes, view, world } = await setUp('a');
     const client = world.start();
     const same = client.registry.view('stock');
@@ -159,7 +159,7 @@ describe('a view', () => {
     expect([idsOf(view), view.revision, notes]).toEqual(['a', revision, []]);
   });
 
-  test('ignores what is no registration, with one warning', async () => {
+  test('ignores a key that is not a registration, with one warning', async () => {
     const { clock, view, world } = await setUp('a');
     const warnings: string[] = [];
     const listen = (warning: Error) => void warnings.push(warning.message);

@@ -1,4 +1,4 @@
-// Limits of calls a second, and of calls under way.
+// Limits of calls a second, and of calls in flight.
 import { concurrencyLimit, rateLimit } from 'coxswain/services';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
@@ -64,7 +64,7 @@ test('a flood of keys neither grows without end nor resets the keys in use', asy
   }
 });
 
-test('at most `max` calls are under way, the next ones wait, others are refused', async () => {
+test('at most `max` calls are in flight, the next ones wait, others are refused', async () => {
   const limit = concurrencyLimit({ max: 2, queue: 2, name: 'disk' });
   const calls = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name, ...deferred() }));
   const begun: string[] = [];
@@ -78,7 +78,7 @@ test('at most `max` calls are under way, the next ones wait, others are refused'
     code: 'ERR_REJECTED',
     outcome: 'not-applied',
     retryable: true,
-    message: "the concurrency limit 'disk' is reached: 2 calls are under way",
+    message: "the concurrency limit 'disk' is reached: 2 calls are in flight",
   });
   expect(limit.load).toEqual({ active: 2, waiting: 2 });
   calls[1].reject(failure());
@@ -89,7 +89,7 @@ test('at most `max` calls are under way, the next ones wait, others are refused'
   expect(limit.load).toEqual({ active: 0, waiting: 0 });
 });
 
-test('a call that waits for a place leaves at once when its caller gives up', async () => {
+test('a call that waits for a slot leaves at once when its caller gives up', async () => {
   const limit = concurrencyLimit({ max: 1, queue: 2 });
   const first = deferred();
   const begun: string[] = [];
@@ -105,7 +105,7 @@ test('a call that waits for a place leaves at once when its caller gives up', as
   expect(begun).toEqual(['next']);
 });
 
-test('a caller that gives up just as it gets a place passes the place on', async () => {
+test('a caller that gives up just as it gets a slot passes the slot on', async () => {
   const limit = concurrencyLimit({ max: 1, queue: 2 });
   const caller = new AbortController();
   const first = limit.execute(() => Promise.resolve());
@@ -119,7 +119,7 @@ test('a caller that gives up just as it gets a place passes the place on', async
   expect(limit.load).toEqual({ active: 0, waiting: 0 });
 });
 
-test('whenever callers give up, no place is lost and none is given twice', async () => {
+test('whenever callers give up, no slot is lost and none is given twice', async () => {
   const limit = concurrencyLimit({ max: 3, queue: 1000 });
   const prng = createPrng(3);
   const ticks = async (most: number) => {
@@ -189,7 +189,7 @@ test('an adaptive limit comes back after a service has become slower for good', 
   expect(after.limit).toBeGreaterThan(20);
 });
 
-test('quick failures do not raise an adaptive limit, quick answers do', async () => {
+test('quick failures do not raise an adaptive limit, quick successes do', async () => {
   const clock = new ManualClock();
   const limit = concurrencyLimit({ adaptive: true, min: 2, max: 50, clock });
   const call = (work) => limit.execute(work).catch(() => undefined);

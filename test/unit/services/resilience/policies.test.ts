@@ -48,7 +48,7 @@ test('the work gets the signal of its caller through all policies', async () => 
   expect(() => wrap(retry(), {})).toThrow('wrap: policy is an object; accepted');
 });
 
-test('a retry waits without a place, and does not ask an open circuit again', async () => {
+test('a retry waits without a slot, and does not call an open circuit again', async () => {
   const clock = new ManualClock();
   const limit = concurrencyLimit({ max: 1, clock });
   const breaker = circuitBreaker({ minCalls: 2, clock });
@@ -67,7 +67,7 @@ test('a retry waits without a place, and does not ask an open circuit again', as
   expect(calls).toBe(2);
 });
 
-test('a fallback is told the error, and its answer or its own error is the result', async () => {
+test('a fallback receives the error, and the call settles like the fallback', async () => {
   const thrown = failure();
   const fail = () => Promise.reject(thrown);
   expect(await fallback((error) => ({ error })).execute(fail)).toEqual({ error: thrown });
@@ -75,7 +75,7 @@ test('a fallback is told the error, and its answer or its own error is the resul
   expect(await errorOf(fallback(() => Promise.reject(second)).execute(fail))).toBe(second);
 });
 
-test('nothing answers for a write that may have been applied', async () => {
+test('no fallback hides a write that may have been applied', async () => {
   const unclear = new CoxswainError('ERR_TIMEOUT', 'late', { outcome: 'unknown', retryable: true });
   const policy = wrap(
     fallback(() => 'not written'),
@@ -84,7 +84,7 @@ test('nothing answers for a write that may have been applied', async () => {
   expect(await errorOf(policy.execute(() => Promise.reject(unclear)))).toBe(unclear);
 });
 
-test('a fallback answers when time is up, and not when the caller has gone', async () => {
+test('a fallback runs after a timeout, but not after a cancellation', async () => {
   const policy = fallback(() => 'stored');
   const late = new AbortController();
   const failing = (caller, reason) => async () => {

@@ -60,7 +60,7 @@ test.each([
   expect([calls, clock.pendingTimers]).toEqual([1, 0]);
 });
 
-test('an attempt waits for as long as the error asks', async () => {
+test('an attempt waits for the retryAfterMs of the error', async () => {
   const { clock, policy } = setUp();
   const work = failing(failure({ retryAfterMs: 1500 }));
   const result = policy.execute(work);
