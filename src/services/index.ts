@@ -25,7 +25,7 @@ export type {
   PickedNode,
   /** @deprecated Use `PickedNode`. This name hides TypeScript's own `Pick`. */
   PickedNode as Pick,
-} from './balancing/calls.ts';
+} from './balancing/call-tracker.ts';
 export { LoadBalancer, type SelectOptions } from './balancing/load-balancer.ts';
 export type {
   EjectionOptions,
@@ -92,9 +92,6 @@ export type {
   RecoveryStep,
 } from './recovery/recovery-options.ts';
 export { type MembersNode, type RejoinOptions, rejoinMember } from './recovery/rejoin-member.ts';
-
-// Service discovery
-export type { ViewChange } from './registry/members.ts';
 export type {
   HealthStatus,
   /** @deprecated Use `HealthStatus`. `NodeStatus` from `coxswain` is a different type. */
@@ -107,6 +104,8 @@ export type { NodeChanges, NodeRegistration } from './registry/node-record.ts';
 export type { Registration, RegistrationEvents } from './registry/registration.ts';
 export { ServiceRegistry, type ServiceRegistryOptions } from './registry/service-registry.ts';
 export type { ServiceView } from './registry/service-view.ts';
+// Service discovery
+export type { ViewChange } from './registry/view-nodes.ts';
 
 // Resilience policies
 export {

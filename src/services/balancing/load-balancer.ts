@@ -9,7 +9,7 @@ import { createPrng, nextFloat, type Prng } from '../../lib/prng.ts';
 import { isServing, isWell } from '../registry/fitness.ts';
 import type { Judge, NodeInfo } from '../registry/node-info.ts';
 import { isNodeFault } from './call-errors.ts';
-import { CallTracker, type PickedNode } from './calls.ts';
+import { CallTracker, type PickedNode } from './call-tracker.ts';
 import { checkBalancer, type LoadBalancerOptions, SELECT_OPTIONS, WEIGHT } from './options.ts';
 import { effectiveWeight, rankTargets } from './rank-targets.ts';
 import { CALL_OPTIONS, type CallOptions, type NodeCall, runCall } from './run-call.ts';

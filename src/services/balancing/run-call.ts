@@ -8,7 +8,7 @@ import type { NodeInfo } from '../registry/node-info.ts';
 import { type NextAttempt, type RetryOptions, retryOrFailOver } from '../resilience/retry.ts';
 import { isGivenUp } from '../resilience/waiting.ts';
 import { isNotConnected, isSafeToRepeat } from './call-errors.ts';
-import type { PickedNode } from './calls.ts';
+import type { PickedNode } from './call-tracker.ts';
 
 /** Makes the call to `node`. `signal` aborts when the result is no longer needed. */
 export type NodeCall<T> = (node: NodeInfo, signal: AbortSignal) => T | PromiseLike<T>;

@@ -14,9 +14,9 @@ import {
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import type { HealthStatus, Judge, NodeInfo } from '../registry/node-info.ts';
+import { ActiveTime } from './active-time.ts';
 import type { HealthEvents } from './health-checker.ts';
 import { type HeartbeatSettings, Heartbeats } from './heartbeats.ts';
-import { ActiveTime } from './own-time.ts';
 
 /** The options of `PhiAccrualDetector`. */
 export interface PhiAccrualOptions {

@@ -6,7 +6,7 @@ import { CoxswainError } from '../../errors.ts';
 import { withDeadline } from '../../host/index.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
 import type { ProbeResult } from './decide-status.ts';
-import { readProbeResult } from './read-answer.ts';
+import { readProbeResult } from './read-probe-result.ts';
 
 /** The result of a probe for a node that works, but not well. */
 export interface Degraded {

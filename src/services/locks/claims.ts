@@ -5,12 +5,12 @@ import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type HostMistakes, systemClock, whenAborted } from '../../host/index.ts';
 import { type KvCommand, revokeLease } from '../../kv/index.ts';
-import { BackgroundCleanup, isPermanent } from './finisher.ts';
+import { BackgroundCleanup, isPermanent } from './background-cleanup.ts';
+import type { HeldLease } from './held-lease.ts';
 import { Hold } from './hold.ts';
-import type { HeldLease } from './holding.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { type AcquireOptions, DEFAULT_TTL_MS, type LocksOptions } from './lock-options.ts';
-import { RefusalPolicy, upgradeOf } from './refusal-patience.ts';
+import { RefusalPolicy, upgradeOf } from './refusal-policy.ts';
 import { Retries } from './retries.ts';
 import { Shutdown } from './shutdown.ts';
 

@@ -1,7 +1,7 @@
 // One granted claim to a lock. Reentrant calls share it, and the last of them releases it.
 import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
-import type { HeldLease } from './holding.ts';
+import type { HeldLease } from './held-lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { Activity, Shutdown } from './shutdown.ts';
 

@@ -2,7 +2,7 @@
 import type { Clock } from '../../contracts/index.ts';
 import { grantLease, type KvProposer } from '../../kv/index.ts';
 import { checkArgument, checkOptions } from '../../lib/check-arguments.ts';
-import type { HeldLease } from './holding.ts';
+import type { HeldLease } from './held-lease.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { DEFAULT_TTL_MS, LEASE_RULES, PROPOSER } from './lock-options.ts';
 

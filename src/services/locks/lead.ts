@@ -1,7 +1,7 @@
 // Leader election on top of a lock: one process at a time runs the work, while it holds the lock.
 import { CoxswainError } from '../../errors.ts';
 import { jsonValues, type KvProposer, proposeWrites } from '../../kv/index.ts';
-import { isPermanent } from './finisher.ts';
+import { isPermanent } from './background-cleanup.ts';
 import { type HeldLock, OwnLock } from './held-lock.ts';
 import type { LeadOptions } from './lock-options.ts';
 import type { LockParts } from './lock-parts.ts';

@@ -4,8 +4,8 @@ import type { Cancel, Clock } from '../../contracts/index.ts';
 import { backgroundClock, systemClock } from '../../host/index.ts';
 import { type KvProposer, renewLeases, revokeLease } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { BackgroundCleanup, spread } from './finisher.ts';
-import { HeldLease } from './holding.ts';
+import { BackgroundCleanup, spread } from './background-cleanup.ts';
+import { HeldLease } from './held-lease.ts';
 import { type LeaseInstant, readClocks } from './lease-time.ts';
 
 const FIRST_RETRY_MS = 20;

@@ -30,7 +30,7 @@ import {
 import type { LockParts } from './lock-parts.ts';
 import { runWithin } from './nesting.ts';
 import { once } from './once.ts';
-import { upgradeOf, versionError } from './refusal-patience.ts';
+import { upgradeOf, versionError } from './refusal-policy.ts';
 import { Retries } from './retries.ts';
 import { Tenure } from './tenure.ts';
 

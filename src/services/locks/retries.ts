@@ -2,7 +2,7 @@
 import type { Clock } from '../../contracts/index.ts';
 import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { isPermanent, spread } from './finisher.ts';
+import { isPermanent, spread } from './background-cleanup.ts';
 
 const DELAYS = { firstMs: 20, maxMs: 2000 };
 

@@ -14,9 +14,9 @@ import type { KvClient, KvVersion } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { checkSignal } from '../resilience/waiting.ts';
 import { isServing, isWell } from './fitness.ts';
-import { type ViewChange, ViewNodes } from './members.ts';
 import type { Judge, NodeInfo } from './node-info.ts';
 import { type NodeRecord, nodeOf } from './node-record.ts';
+import { type ViewChange, ViewNodes } from './view-nodes.ts';
 import { ViewWatch } from './view-watch.ts';
 
 /** The dependencies that a registry passes to its views. */

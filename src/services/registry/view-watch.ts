@@ -1,8 +1,8 @@
 // Delivers the changes of a view to one watcher. Unread changes are coalesced, so a slow watcher
 // needs at most one entry for each changed node.
 
-import type { ViewChange } from './members.ts';
 import type { NodeInfo } from './node-info.ts';
+import type { ViewChange } from './view-nodes.ts';
 
 interface Pending {
   /** Whether the watcher knows the node. */

@@ -12,9 +12,9 @@ import {
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { type AdaptiveState, adapt } from './adaptive-limit.ts';
+import { CallerQueue } from './caller-queue.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { isGivenUp, rejected, throwIfAborted } from './waiting.ts';
-import { CallerQueue } from './waiting-line.ts';
 
 /** The options of `concurrencyLimit`. */
 export interface ConcurrencyLimitOptions {

@@ -12,9 +12,9 @@ import {
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { CallerQueue } from './caller-queue.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { rejected, throwIfAborted } from './waiting.ts';
-import { CallerQueue } from './waiting-line.ts';
 
 /** The options of `rateLimit`. */
 export interface RateLimitOptions {
