@@ -57,7 +57,8 @@ test('several locks are lost together, and their conditions fence each of them',
   await locks.evict('a');
   await world.clock.advance(10_000);
   expect([signal.aborted, remainingMs()]).toEqual([true, 0]);
-  await expect(proposeWrites(proposer, { writes, conditions })).rejects.toThrow("'a' is not held");
+  const write = proposeWrites(proposer, { writes, conditions });
+  await expect(write).rejects.toThrow("'a' is no longer held");
   expect((await locks.acquire('a')).token).toBeGreaterThan(token);
 });
 
