@@ -92,6 +92,8 @@ export type {
   RecoveryStep,
 } from './recovery/recovery-options.ts';
 export { type MembersNode, type RejoinOptions, rejoinMember } from './recovery/rejoin-member.ts';
+
+// Service discovery
 export type {
   HealthStatus,
   /** @deprecated Use `HealthStatus`. `NodeStatus` from `coxswain` is a different type. */
@@ -104,7 +106,6 @@ export type { NodeChanges, NodeRegistration } from './registry/node-record.ts';
 export type { Registration, RegistrationEvents } from './registry/registration.ts';
 export { ServiceRegistry, type ServiceRegistryOptions } from './registry/service-registry.ts';
 export type { ServiceView } from './registry/service-view.ts';
-// Service discovery
 export type { ViewChange } from './registry/view-nodes.ts';
 
 // Resilience policies
