@@ -1,0 +1,128 @@
+// Pins the bytes of every message type and of peer records. Sites that run other releases read
+// them, so `wire-format.json` may gain entries, but an existing entry must never change.
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { loadChecksum } from '../../../src/lib/checksum.ts';
+import { SUMMARY_BYTES } from '../../../src/reconcile/index.ts';
+import { MessageCodec } from '../../../src/sync/engine/site/message-codec.ts';
+import { decodeRecord, encodeRecord } from '../../../src/sync/stream/peer-record.ts';
+import { encodeVersions } from '../../../src/versions/index.ts';
+
+const GOLDEN = JSON.parse(readFileSync(new URL('./wire-format.json', import.meta.url), 'utf8'));
+const checksum = await loadChecksum();
+const codec = new MessageCodec(checksum);
+
+const version = {
+  key: 'k',
+  namespace: 'shop',
+  version: 1,
+  revision: 7,
+  content: undefined,
+  deleted: true,
+  kind: 'delete',
+  checksum: 'ef46db3751d8e999',
+  checksumAlgorithm: 'xxh64',
+  parents: [],
+  createdAt: 1000,
+  createdBy: 'ada',
+  stamp: { dot: { site: 'eu@1', revision: 7 }, ctx: { 'eu@1': 7 }, hlc: '0000000003e80000' },
+};
+const namespaces = ['shop'];
+const cursor = { site: 'eu@1', revision: 7, mark: 1234 };
+const marks = [cursor, { site: 'eu@0', revision: 2, mark: 99 }];
+const scan = { namespace: 'shop', behind: 'j' };
+const place = { cursor, namespaces };
+const scanning = { cursor, scan, namespaces };
+const known = { 'eu@1': 7, 'us@1': 3 };
+const tips = { 'eu@1': 1234 };
+const digests = { runs: [{ upTo: 'm', digest: 77 }], isAll: false };
+const same = [['j', 'm']];
+const standing = {
+  site: 'us@1',
+  run: 5,
+  held: place,
+  known,
+  tips,
+  namespaces,
+  revision: 3,
+  wallMs: 9,
+};
+const batch = { after: place, next: place, transactions: 1, known, tips, isMore: false, floor: 2 };
+const page = { ...scan, upTo: 'z', same, known, revision: 7 };
+const bytesOf = (length: number) => Uint8Array.from({ length }, (_, at) => at);
+
+const REQUESTS = {
+  'first handshake': {
+    type: 'meet',
+    standing: { ...standing, held: undefined },
+    wantsMarks: false,
+  },
+  'waiting handshake': { type: 'meet', above: 7, waitMs: 100, standing, wantsMarks: true },
+  'handshake with cursor history': { type: 'meet', standing: { ...standing, marks } },
+  pull: { type: 'pull', limits: { maxKeys: 10, maxBytes: 2000 }, waitMs: 25_000, standing },
+  'pull during a scan': {
+    type: 'pull',
+    limits: { maxKeys: 10, maxBytes: 2000 },
+    waitMs: 0,
+    standing: { ...standing, held: scanning, digests },
+  },
+  push: { type: 'push', batch: { ...batch, versions: [version] }, to: 6, standing },
+  compare: { type: 'compare', summary: bytesOf(4 + SUMMARY_BYTES), plan: bytesOf(12), standing },
+  cells: { type: 'cells', sketch: 1, from: 2, to: 9, standing, wantsMarks: true },
+  'find by hash': { type: 'find', hashes: bytesOf(8), planId: 4, standing },
+  'find by name': {
+    type: 'find',
+    hashes: bytesOf(0),
+    names: [['shop', ['k']]],
+    isWhole: true,
+    standing,
+  },
+  range: { type: 'range', ...scan, digests, standing },
+};
+
+const RESPONSES = {
+  'header only': { standing, batch: undefined, wantsMarks: true },
+  batch: { standing, batch: { ...batch, versions: [version] }, wantsMarks: false },
+  'scan page': { standing, batch: { ...batch, next: scanning, page, versions: [version] } },
+  equal: { standing, isEqual: true },
+  'still reading': { standing, isReading: true },
+  'other plan': { standing, plan: bytesOf(12) },
+  cells: { standing, cells: bytesOf(21), sketch: 1 },
+  found: { standing, found: encodeVersions([version], checksum), same, upTo: 'z' },
+};
+
+const RECORDS = {
+  'after a batch': { place, known, tips, namespaces, marks },
+  'during a scan': { place: scanning, known: {}, tips: {}, namespaces, marks: [] },
+  'without history hashes': { place, known, namespaces, marks },
+};
+
+/** Drops undefined fields and the received block, and makes all byte arrays comparable. */
+function plain(message: object): unknown {
+  const json = JSON.stringify(message, function (this: Record<string, unknown>, name, value) {
+    if (name === 'block') return undefined;
+    return this[name] instanceof Uint8Array ? [...this[name]] : value;
+  });
+  return JSON.parse(json);
+}
+
+const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
+
+describe('the wire format', () => {
+  test.each(Object.entries(REQUESTS))('of the request "%s" is unchanged', (name, request) => {
+    expect(hexOf(codec.encode(request))).toBe(GOLDEN.requests[name]);
+    const decoded = codec.decodeQuestion(Buffer.from(GOLDEN.requests[name], 'hex'));
+    expect(plain(decoded)).toEqual(plain(request));
+  });
+
+  test.each(Object.entries(RESPONSES))('of the response "%s" is unchanged', (name, response) => {
+    expect(hexOf(codec.encode(response))).toBe(GOLDEN.responses[name]);
+    const decoded = codec.decodeAnswer(Buffer.from(GOLDEN.responses[name], 'hex'));
+    expect(plain(decoded)).toEqual(plain(response));
+  });
+});
+
+test.each(Object.entries(RECORDS))('the stored peer record %s is unchanged', (name, record) => {
+  expect(Buffer.from(encodeRecord(record)).toString()).toBe(GOLDEN.records[name]);
+  expect(decodeRecord(Buffer.from(GOLDEN.records[name]))).toEqual({ format: 1, ...record });
+});
