@@ -31,7 +31,7 @@ export class SentVersions {
     const codec = new MessageCodec(await loadChecksum());
     return this.#messages.reduce((sum, message) => {
       // A question carries its batch in the same field as an answer.
-      const versions = codec.decodeAnswer(message).batch?.versions ?? [];
+      const versions = codec.decodeResponse(message).batch?.versions ?? [];
       return sum + versions.filter(({ key }) => key.startsWith(prefix)).length;
     }, 0);
   }

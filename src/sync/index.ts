@@ -1,3 +1,32 @@
+/**
+ * Multi-leader replication of keys between sites. Every site accepts writes, also while it is
+ * disconnected. Changes are pushed and pulled from checkpoints, conflicts are detected with version
+ * vectors and resolved, and all sites converge (eventual consistency).
+ *
+ * ```ts
+ * import { HttpCarrier } from 'coxswain/carriers';
+ * import { FileVersionStore } from 'coxswain/file';
+ * import { KvClient } from 'coxswain/kv';
+ * import { SyncEngine, VersionReceiver } from 'coxswain/sync';
+ *
+ * const proposer = await FileVersionStore.open('data/us', { site: 'us@1' });
+ * const shop = { proposer, machine: proposer.machine, namespace: 'shop' };
+ * const engine = new SyncEngine({
+ *   proposer,
+ *   machine: proposer.machine,
+ *   receivers: [new VersionReceiver(shop)],
+ *   carrier: new HttpCarrier({ secrets: { eu: process.env['EU_SECRET'] ?? '' } }),
+ *   peers: [{ site: 'eu', addresses: ['https://eu.example.com'] }],
+ * });
+ * await engine.start();
+ * await new KvClient<string>(shop).set('notice', 'Closed on Monday');
+ * await engine.waitFor('eu');
+ * ```
+ *
+ * @module
+ */
+
+// Consistency checks between sites (anti-entropy).
 export {
   type CheckOptions,
   ConsistencyChecker,
@@ -10,6 +39,8 @@ export type {
   KeyDifference,
   VersionSummary,
 } from './checker/consistency-report.ts';
+
+// The engine, with its peers, strategies, tasks and dead letters.
 export {
   DeadLetters,
   type DropOptions,
@@ -35,6 +66,8 @@ export {
   type SyncTaskOptions,
   SyncTasks,
 } from './engine/index.ts';
+
+// Read replicas.
 export {
   SyncObserver,
   type SyncObserverEvents,
@@ -42,6 +75,8 @@ export {
   type SyncObserverState,
   type SyncObserverStatus,
 } from './observer/index.ts';
+
+// Version histories, received versions and their conflicts.
 export { askResolver } from './receiver/ask-resolver.ts';
 export {
   type ConflictOrigin,
@@ -54,6 +89,8 @@ export type { ConflictRecord, StoredConflict } from './receiver/stored-conflict.
 export { VersionManager, type VersionRange } from './receiver/version-manager.ts';
 export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';
 export { VersionReceiver, type VersionReceiverOptions } from './receiver/version-receiver.ts';
+
+// Types from the protocol that the engine exposes.
 export type {
   DeadLetter,
   DeadLetterReason,

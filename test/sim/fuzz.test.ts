@@ -28,12 +28,12 @@ test('the fuzzer finds an error that is not typed, and says which frame it was',
 test('the fuzzer finds a field from a peer that is used unchecked', async () => {
   const { fuzzSites } = await import('../../tools/fuzz/site-messages.ts');
   const { MessageCodec } = await import('../../src/sync/engine/site/message-codec.ts');
-  const { decodeQuestion } = MessageCodec.prototype;
-  vi.spyOn(MessageCodec.prototype, 'decodeQuestion').mockImplementation(function (...all) {
+  const { decodeRequest } = MessageCodec.prototype;
+  vi.spyOn(MessageCodec.prototype, 'decodeRequest').mockImplementation(function (...all) {
     try {
-      return decodeQuestion.apply(this, all);
+      return decodeRequest.apply(this, all);
     } catch {
-      return { type: 'meet', standing: { site: 'us@1', held: null } };
+      return { type: 'handshake', header: { site: 'us@1', checkpoint: null } };
     }
   });
   await expect(fuzzSites(1, 20, { tried: 0, read: 0 })).rejects.toThrow(/TypeError|Cannot read/);

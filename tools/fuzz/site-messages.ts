@@ -44,7 +44,7 @@ export async function fuzzSites(seed: number, count: number, tally: Tally): Prom
     tally.tried++;
     return changeMessage(prng, bytes, checksum);
   };
-  world.lines.onAnswer = ({ bytes }) => change(bytes);
+  world.lines.onResponse = ({ bytes }) => change(bytes);
   const samples = () => [...world.lines.asked.slice(-30).map(({ bytes }) => bytes), pushOf(us)];
   for (const end = tally.tried + count; tally.tried < end && faults.length === 0; ) {
     for (const site of [eu, us]) await write(prng, site);

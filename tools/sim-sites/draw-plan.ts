@@ -1,4 +1,4 @@
-// Draws everything about a run from its seed.
+// Derives the whole plan of a run from its seed.
 import { createPrng, nextFloat } from '../../src/lib/prng.ts';
 import type { Plan } from './plan.ts';
 import { RESOLVERS } from './resolvers.ts';
@@ -8,7 +8,7 @@ const NAMES: readonly string[] = ['ap', 'eu', 'sa', 'us', 'za'];
 export function drawPlan(seed: number): Plan {
   const prng = createPrng(seed);
   const random = () => nextFloat(prng);
-  const below = (most: number) => Math.floor(random() * most);
+  const below = (max: number) => Math.floor(random() * max);
   const names = NAMES.slice(0, 2 + below(4));
   const links: [string, string][] = [];
   // Every site can be reached from every other one, if only through others.
@@ -33,14 +33,14 @@ export function drawPlan(seed: number): Plan {
     resolver: RESOLVERS[below(RESOLVERS.length)] ?? 'default',
     loss: random() < 0.3 ? 0 : random() * 0.2,
     hasCrashes: random() < 0.5,
-    restore: random() < 0.7 ? 'none' : random() < 0.5 ? 'told' : 'secret',
+    restore: random() < 0.7 ? 'none' : random() < 0.5 ? 'announced' : 'unannounced',
     hasWrongClock: random() < 0.2,
   };
   return seed % 8 === 6 ? withExtremes(plan, below) : plan;
 }
 
-/** One run in 8 has extremes, and one in 256 has them at their real size. */
-function withExtremes(plan: Plan, below: (most: number) => number): Plan {
+/** One run in 8 tests the limits, and one in 256 tests them at their real size. */
+function withExtremes(plan: Plan, below: (max: number) => number): Plan {
   const isNamedLater = plan.restore === 'none' && below(2) === 0;
   const common = { machineVersion: [5, 6, 7, 7][below(4)] ?? 7, isNamedLater };
   const steps = Math.min(plan.steps, 36);

@@ -1,7 +1,7 @@
-// Names what happened in a command, so that a search can tell how often it reached the rare cases.
+// Classifies each command, so that a search can report how often it reached the rare cases.
 import type { KvCommand, Write } from '../../src/kv/index.ts';
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
-import { type DeadLetter, METADATA_NAMESPACE } from '../../src/sync/stream/index.ts';
+import { type DeadLetter, decodeRecord, METADATA_NAMESPACE } from '../../src/sync/stream/index.ts';
 
 export function* eventsIn(command: KvCommand): Generator<string, void, undefined> {
   if (command.type === 'forget') yield 'deletions forgotten';
@@ -17,13 +17,12 @@ export function* eventsIn(command: KvCommand): Generator<string, void, undefined
 
 function eventOf({ content, key, namespace, received }: Write): string | undefined {
   if (namespace === METADATA_NAMESPACE && key.startsWith('letter ')) {
-    if (content === undefined) return 'dead letter taken or replaced';
+    if (content === undefined) return 'dead letter applied or replaced';
     return `dead letter: ${(JSON.parse(decodeUtf8(content)) as DeadLetter).reason}`;
   }
   if (namespace === METADATA_NAMESPACE && key.startsWith('part ')) return 'part of a dead letter';
   if (namespace === METADATA_NAMESPACE && key.startsWith('from ') && content !== undefined) {
-    const { place } = JSON.parse(decodeUtf8(content)) as { readonly place: { scan?: object } };
-    return place.scan === undefined ? 'batch' : 'page of a scan';
+    return decodeRecord(content).checkpoint.scan === undefined ? 'batch' : 'page of a scan';
   }
   if (received === undefined) return undefined;
   const { take, version } = received;

@@ -1,5 +1,5 @@
-// What users do in a run with extremes: they write the longest keys, values and labels, the deepest
-// values and the widest transactions, and let a lease end with many keys.
+// The workload of a run that tests the limits: the longest keys, values and labels, the deepest
+// values, the widest transactions, and a lease that ends with many keys.
 import type { KvCommand, Write } from '../../src/kv/index.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
 import { MsgpackWriter } from '../../src/msgpack/index.ts';
@@ -14,7 +14,7 @@ const MAX_TEXT_BYTES = 1024;
 /** They differ only at their ends. */
 const LONG_KEYS = ['a', 'b'].map((last) => last.padStart(MAX_KEY_BYTES, 'k'));
 const LEASED = 'leased/';
-/** MessagePack takes so many bytes more for the length of a long content than for a short one. */
+/** The extra bytes that MessagePack needs to encode the length of a long content. */
 const LENGTH_BYTES = 3;
 
 function bytesOf(command: KvCommand): number {
@@ -42,11 +42,11 @@ export function writeExtreme(world: World, site: SimSite, extremes: Extremes): v
   if (kind === 'lease') fillLease(site, extremes.leasedKeys);
   if (kind !== 'transaction') return;
   const keys = Array.from({ length: transactionKeys }, (_, at) => `wide/${at}`);
-  // Whoever writes them too, has a transaction that is all conflicts.
+  // If another site writes these keys too, every key of the transaction is a conflict.
   site.write(keys, false, { shape: longest });
 }
 
-/** Says what is left of the extremes that should be gone. */
+/** Reports a dead letter or a leased key that should be gone by the end of the run. */
 export function findLeftovers(world: World, site: SimSite): string | undefined {
   const { engine, machine } = site.leader ?? {};
   const [letter] = engine?.deadLetters.list() ?? [];

@@ -1,5 +1,5 @@
-// Remembers every write of a user, and judges at the end of a run whether one was lost: it has to
-// be the value of its key, or a later writer must have seen it, or a conflict record must show it.
+// Records every user write, and checks at the end of a run that none was lost: it must be the value
+// of its key, have been seen by a later writer, or appear in a conflict record.
 
 import type { KvCommand } from '../../src/kv/index.ts';
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
@@ -14,11 +14,11 @@ import {
 } from '../../src/versions/index.ts';
 import { NAMESPACE } from './plan.ts';
 
-/** What the ledger has to know of a site. */
+/** The view of a site that the ledger needs. */
 export interface JudgedSite {
   readonly name: string;
   latest(key: string): Version | undefined;
-  /** All writes that the site knows. */
+  /** The site's version vector. */
   knownWrites(): Vector;
 }
 
@@ -32,13 +32,13 @@ interface UserWrite {
 
 export class Ledger {
   readonly #writes: UserWrite[] = [];
-  /** What a later writer, or a merge, has taken into account. */
+  /** Writes that a later writer, or a merge, has seen. */
   readonly #seen = new Set<string>();
   readonly #inConflicts = new Set<string>();
-  /** Writes that only existed in a state that was given up by a restore. */
-  readonly #given = new Set<string>();
-  /** What has reached another site. */
-  readonly #spread = new Set<string>();
+  /** Writes that only existed in a state that a restore discarded. */
+  readonly #discarded = new Set<string>();
+  /** Writes that have reached another site. */
+  readonly #replicated = new Set<string>();
   readonly faults: string[] = [];
   #texts = 0;
 
@@ -83,11 +83,11 @@ export class Ledger {
       }
     }
     for (const { received } of command.writes) {
-      for (const id of idsOf(received?.version)) this.#spread.add(id);
+      for (const id of idsOf(received?.version)) this.#replicated.add(id);
     }
   }
 
-  /** Two deletions are no conflict: one stands for both. */
+  /** Two deletions do not conflict: either one covers both. */
   applying(command: KvCommand, latest: (key: string) => Version | undefined): void {
     if (command.type !== 'write') return;
     for (const { key, namespace, received } of command.writes) {
@@ -100,19 +100,19 @@ export class Ledger {
     }
   }
 
-  /** These writes were in a log that was put back to an earlier state. */
+  /** Records the writes that a restore removed from a log. */
   restored(lost: readonly KvCommand[]): void {
     for (const command of lost) {
       if (command.type !== 'write') continue;
       for (const { content, namespace } of command.writes) {
         if (namespace !== NAMESPACE || content === undefined) continue;
         const text = idOf(decodeUtf8(content));
-        if (!this.#spread.has(text)) this.#given.add(text);
+        if (!this.#replicated.has(text)) this.#discarded.add(text);
       }
     }
   }
 
-  /** Returns what is wrong, if anything is. */
+  /** Returns the first violation, if there is one. */
   judge(sites: readonly JudgedSite[], isRestored: boolean): string | undefined {
     const [fault] = this.faults;
     if (fault !== undefined) return fault;
@@ -121,12 +121,12 @@ export class Ledger {
     if (new Set(ends).size > 1) return `the sites differ:\n${ends.join('\n')}`;
     for (const write of this.#writes) {
       const { id, isDeletion, key } = write;
-      // A deletion that was given up leaves no text by which it could be followed.
+      // A deletion that a restore discarded has no value by which it could be traced.
       if (isDeletion && isRestored) continue;
       const finals = sites.map((site) => site.latest(key));
       if (this.#seen.has(id) || this.#inConflicts.has(id)) continue;
       if (finals.some((version) => idsOf(version).includes(id))) continue;
-      if (this.#given.has(id)) continue;
+      if (this.#discarded.has(id)) continue;
       if (isDeletion && finals.every((version) => version === undefined || version.deleted))
         continue;
       return `lost: ${write.site} wrote ${id} to ${key}, which is ${endOf(sites[0], key)}`;
@@ -134,7 +134,7 @@ export class Ledger {
     return undefined;
   }
 
-  /** A site that has forgotten a deletion knew it, so a new write there takes it into account. */
+  /** A site that has purged a tombstone knew the deletion, so a new write there has seen it. */
   #sawForgotten(site: JudgedSite, key: string): void {
     const known = site.knownWrites();
     for (const write of this.#writes) {
@@ -150,7 +150,7 @@ function endOf(site: JudgedSite | undefined, key: string): string {
   return `${key}: ${idsOf(version).join()} ${dotText(version.stamp.dot)}`;
 }
 
-/** The texts that are in a version. A merge has several. */
+/** The ids of the writes in a version. A merge has several. */
 function idsOf(version: Version | undefined): readonly string[] {
   if (version === undefined) return [];
   const { content, deleted, stamp } = version;
@@ -159,7 +159,7 @@ function idsOf(version: Version | undefined): readonly string[] {
   return [value].flat().map((text) => idOf(JSON.stringify(text)));
 }
 
-/** Leaves out what makes a value long or deep. */
+/** Strips the padding and nesting of an extreme value. */
 function idOf(json: string): string {
   return json.length < 100 ? json : (/"[a-z]{2}\d[^".]*/.exec(json)?.[0] ?? json);
 }

@@ -48,11 +48,11 @@ async function replay(seed: number): Promise<number> {
   return broken === undefined ? 0 : 1;
 }
 
-async function search(from: number, seeds: number, most: number): Promise<number> {
+async function search(from: number, seeds: number, max: number): Promise<number> {
   const events: Record<string, number> = {};
   const started = performance.now();
   let [failures, shown] = [0, started];
-  for (let seed = from; seed < from + seeds && failures < most; seed++) {
+  for (let seed = from; seed < from + seeds && failures < max; seed++) {
     const report = await simulateSites(drawPlan(seed));
     for (const [event, count] of Object.entries(report.events)) {
       events[event] = (events[event] ?? 0) + count;

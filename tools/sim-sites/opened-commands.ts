@@ -1,4 +1,5 @@
-// Shows the transaction inside a command, whose writes are judged one by one.
+// Unwraps the transaction inside a chunked, composed or block command, so that its writes can be
+// checked one by one.
 
 import { expandCommand } from '../../src/kv/commands/version-blocks.ts';
 import type { KvCommand } from '../../src/kv/index.ts';

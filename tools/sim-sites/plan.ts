@@ -1,4 +1,4 @@
-// What a run is made of. All of it follows from the seed.
+// The parameters of a simulated run, all derived from its seed.
 
 /** The namespace that the sites replicate. */
 export const NAMESPACE = 'n';
@@ -19,10 +19,10 @@ export interface Plan {
   readonly loss: number;
   readonly hasCrashes: boolean;
   /**
-   * A site is put back to an earlier state: `told` begins an epoch, `secret` leaves it to the
-   * peers.
+   * Whether a site is restored to an earlier state. `announced` begins an epoch, and `unannounced`
+   * leaves the detection to the peers.
    */
-  readonly restore: 'none' | 'told' | 'secret';
+  readonly restore: 'none' | 'announced' | 'unannounced';
   readonly hasWrongClock: boolean;
   /** Undefined in most runs: users write short values to short keys, and commands have no limit. */
   readonly extremes?: Extremes;
@@ -34,7 +34,7 @@ export interface Extremes {
   readonly maxCommandBytes: number;
   /** The version of the machines until the sites are upgraded, which is before the run ends. */
   readonly machineVersion: number;
-  /** The number of keys that a lease takes with it, and in the widest transaction. */
+  /** The number of keys attached to a lease, and in the widest transaction. */
   readonly leasedKeys: number;
   readonly transactionKeys: number;
   /** The sites have keys from before they got their names. */

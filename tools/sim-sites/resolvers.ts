@@ -27,7 +27,7 @@ export function resolverOf(name: string, site: string): ConflictResolver<unknown
   }
 }
 
-/** Users write texts, and merges are lists of them. */
+/** Users write strings, and a merge is a list of them. */
 function joined({ source, target }: Conflict<unknown>): Resolution<unknown> {
   const values = [source.content, target.content].flat().filter((value) => value !== undefined);
   return { type: 'merged', value: [...new Set(values)].sort() };

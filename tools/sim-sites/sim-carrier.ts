@@ -1,4 +1,4 @@
-// Carries questions between the sites of a run. It loses, delays and repeats them.
+// Carries requests between the simulated sites. It drops, delays and duplicates them.
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../../src/contracts/index.ts';
 import { CoxswainError } from '../../src/errors.ts';
 import type { World } from './world.ts';
@@ -7,7 +7,7 @@ export class SimCarrier implements SyncCarrier {
   readonly supports = { maxMessageBytes: 8 * 1024 * 1024 };
   readonly #world: World;
   readonly #site: string;
-  #answer: SyncAnswer | undefined;
+  #handler: SyncAnswer | undefined;
   #isClosed = false;
 
   constructor(world: World, site: string) {
@@ -15,37 +15,37 @@ export class SimCarrier implements SyncCarrier {
     this.#site = site;
   }
 
-  async open(_site: string, answer: SyncAnswer): Promise<void> {
-    this.#answer = answer;
+  async open(_site: string, handler: SyncAnswer): Promise<void> {
+    this.#handler = handler;
   }
 
   async ask(
     site: string,
     address: string,
-    question: Uint8Array,
+    request: Uint8Array,
     { signal, timeoutMs }: AskOptions,
   ): Promise<Uint8Array> {
     const world = this.#world;
-    world.count('question');
-    this.#checkLength(question);
+    world.count('request');
+    this.#checkLength(request);
     return new Promise((resolve, reject) => {
       const fail = (message: string) => {
         reject(new CoxswainError('ERR_TRANSPORT', message, { retryable: true }));
       };
-      const cancel = world.clock.after(timeoutMs, () => fail('it took too long'));
-      signal.addEventListener('abort', () => fail('nobody waits'), { once: true });
+      const cancel = world.clock.after(timeoutMs, () => fail('the request timed out'));
+      signal.addEventListener('abort', () => fail('the request was aborted'), { once: true });
       const deliver = async (isRepeated: boolean) => {
         await world.travel();
-        if (world.isLucky(world.plan.loss)) return world.count('question lost');
-        const answer = world.sites.get(site)?.carrierAt(address);
-        if (answer === undefined) return fail(`${site} is down`);
-        const reply = await answer.receive(this.#site, question, signal);
-        this.#checkLength(reply);
+        if (world.isLucky(world.plan.loss)) return world.count('request lost');
+        const handler = world.sites.get(site)?.carrierAt(address);
+        if (handler === undefined) return fail(`${site} is down`);
+        const response = await handler.receive(this.#site, request, signal);
+        this.#checkLength(response);
         await world.travel();
         if (isRepeated) return;
-        if (world.isLucky(world.plan.loss)) return world.count('answer lost');
+        if (world.isLucky(world.plan.loss)) return world.count('response lost');
         cancel();
-        resolve(reply);
+        resolve(response);
       };
       const settled = (error: unknown) => {
         cancel();
@@ -53,16 +53,16 @@ export class SimCarrier implements SyncCarrier {
       };
       deliver(false).catch(settled);
       if (!world.isLucky(0.1)) return;
-      world.count('question repeated');
+      world.count('request repeated');
       deliver(true).catch(() => undefined);
     });
   }
 
-  async receive(from: string, question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    if (this.#answer === undefined || this.#isClosed) {
+  async receive(from: string, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    if (this.#handler === undefined || this.#isClosed) {
       throw new CoxswainError('ERR_CLOSED', 'it is closed', { retryable: true });
     }
-    return this.#answer(from, question, signal);
+    return this.#handler(from, request, signal);
   }
 
   async close(): Promise<void> {

@@ -112,7 +112,7 @@ export class SimMember implements SyncProposer {
       const details = { outcome: 'unknown', retryable: true } as const;
       throw new CoxswainError('ERR_LEADERSHIP_LOST', 'an election', details);
     }
-    // A member that forwards commands may not have applied them when it hears the result.
+    // A member that forwards a command may not have applied it when the result arrives.
     if (!world.isLucky(0.3)) this.catchUp();
     await this.#pause();
     return { result, index, term: 1 };
@@ -151,7 +151,7 @@ export class SimMember implements SyncProposer {
     while (this.applied < this.#site.entries.length) this.#site.applyNext(this);
   }
 
-  /** The process ends without a word. */
+  /** Simulates a crash of the process. */
   crash(): void {
     this.isDown = true;
     this.follow();

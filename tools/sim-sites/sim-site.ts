@@ -1,4 +1,4 @@
-// A site of a run: the log that its members share, and what users do there.
+// A simulated site: the log that its members share, and the writes of its users.
 import type { Clock } from '../../src/contracts/index.ts';
 import { DEFAULT_SITE, type KvCommand, type KvResult } from '../../src/kv/index.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
@@ -24,7 +24,7 @@ interface Entry {
 
 /** How a user's write differs from the usual one. */
 interface Unusual {
-  /** Makes the value from its text. `command` would write the texts themselves. */
+  /** Builds the value from its unique string. `command` would write the plain strings. */
   readonly shape?: (text: string, command: KvCommand) => unknown;
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -38,7 +38,7 @@ export class SimSite implements SharedLog, JudgedSite {
   entries: Entry[] = [];
   members: readonly SimMember[] = [];
   leader: SimMember | undefined;
-  /** By how much the wall clock here is ahead, in ms. */
+  /** How far this site's wall clock is ahead, in ms. */
   skewMs = 0;
   cluster = 'first';
   machineVersion: number;
@@ -62,8 +62,8 @@ export class SimSite implements SharedLog, JudgedSite {
   }
 
   /**
-   * Starts the processes of this site with what its log holds, and with so many writes behind that
-   * which a majority had never confirmed.
+   * Starts the site's processes from its log, followed by `unconfirmed` writes that a majority
+   * never committed.
    */
   async start(unconfirmed = 0): Promise<void> {
     const ids = ['a', 'b'].slice(0, 1 + this.#world.below(2));
@@ -99,13 +99,13 @@ export class SimSite implements SharedLog, JudgedSite {
     for (const lease of this.leases.splice(0)) this.append({ type: 'revoke', lease });
   }
 
-  /** Puts the disks of this site back to an earlier state. */
-  async restore(count: number, isTold: boolean): Promise<void> {
+  /** Restores the site's disks to an earlier state. */
+  async restore(count: number, isAnnounced: boolean): Promise<void> {
     for (const member of this.members) member.crash();
     this.#ledger.restored(this.entries.slice(count).map(({ opened }) => opened));
     this.entries = this.entries.slice(0, count);
-    if (isTold) this.cluster = `recovered ${this.cluster}`;
-    await this.start(isTold ? this.#world.below(3) : 0);
+    if (isAnnounced) this.cluster = `recovered ${this.cluster}`;
+    await this.start(isAnnounced ? this.#world.below(3) : 0);
   }
 
   elect(): void {
@@ -156,10 +156,10 @@ export class SimSite implements SharedLog, JudgedSite {
 
   knownWrites(): Vector {
     const log = this.leader?.machine.siteLog;
-    return log === undefined ? {} : new SyncMetadata(log, [NAMESPACE]).known();
+    return log === undefined ? {} : new SyncMetadata(log, [NAMESPACE]).versionVector();
   }
 
-  /** A user writes a text that nobody else writes to some keys at once, or deletes them. */
+  /** A user writes a unique string to some keys in one transaction, or deletes them. */
   write(keys: readonly string[], isDeletion: boolean, unusual: Unusual = {}): void {
     const ledger = this.#ledger;
     const before = new Map(keys.map((key) => [key, this.latest(key)]));

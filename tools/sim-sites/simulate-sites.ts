@@ -1,6 +1,5 @@
-// Runs sites that replicate to each other, in virtual time: users write, messages are lost,
-// processes crash, disks are put back. Afterwards everything has to agree, and no write may be
-// missing.
+// Simulates replicating sites in virtual time: users write, messages are lost, processes crash, and
+// disks are restored. Afterwards all sites must have converged, and no write may be missing.
 import { findLeftovers, writeExtreme } from './extreme-writes.ts';
 import { Ledger } from './ledger.ts';
 import { KEYS, type Plan } from './plan.ts';
@@ -9,13 +8,13 @@ import { World } from './world.ts';
 
 export interface SitesReport {
   readonly plan: Plan;
-  /** What is wrong. Undefined if nothing is. */
+  /** The violation that was found, if any. */
   readonly broken: string | undefined;
   readonly events: Readonly<Record<string, number>>;
 }
 
 const WRONG_CLOCK_MS = 100_000;
-/** How long the sites have to agree once everything works again. */
+/** The time that the sites have to converge once all faults have ended. */
 const SETTLE_MS = 30 * 60_000;
 const QUIET_MS = 70_000;
 
@@ -51,10 +50,10 @@ export async function simulateSites(
   }
   for (const site of sites) for (const member of site.members) member.crash();
   world.events['user writes'] = ledger.writes;
-  world.events['texts in conflict records'] = ledger.conflicts;
+  world.events['writes in conflict records'] = ledger.conflicts;
   broken ??= ledger.judge(sites, plan.restore !== 'none');
   if (broken !== undefined && isUnnoticed(world)) {
-    world.count('writes lost after a restore that nobody noticed');
+    world.count('writes lost after an undetected restore');
     world.note('', broken);
     broken = undefined;
   }
@@ -62,12 +61,12 @@ export async function simulateSites(
 }
 
 /**
- * A site that was put back, and has forgotten its history again before it hears a peer, cannot be
- * recognised. That is why the guide asks for an epoch after each restore.
+ * A restore cannot be detected if the site compacts its history before it contacts a peer. That is
+ * why the guide requires a new epoch after each restore.
  */
 function isUnnoticed({ events, plan }: World): boolean {
-  const isSecret = plan.restore === 'secret' && events['restore'] !== undefined;
-  return isSecret && events['epoch: restored'] === undefined;
+  const isUnannounced = plan.restore === 'unannounced' && events['restore'] !== undefined;
+  return isUnannounced && events['epoch: restored'] === undefined;
 }
 
 function pickKeys(world: World): readonly string[] {
@@ -92,15 +91,15 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
     const count = Math.floor(site.entries.length * world.random());
     if (count < 2) return;
     world.count('restore');
-    world.note(site.name, `is put back from ${site.entries.length} to ${count} entries`);
-    await site.restore(count, plan.restore === 'told');
-    // Before that, nobody is to write there.
+    world.note(site.name, `is restored from ${site.entries.length} to ${count} entries`);
+    await site.restore(count, plan.restore === 'announced');
+    // No writes are allowed until the engine has started.
     await world.clock.advance(100);
   }
   await world.clock.advance(world.random() < 0.1 ? world.below(5000) : world.below(40));
 }
 
-/** Ends the leases, and upgrades the sites. After that, no version has to wait any more. */
+/** Ends the leases, and upgrades the sites. After that, no dead letter should remain. */
 async function settleExtremes(
   world: World,
   sites: readonly SimSite[],
@@ -112,7 +111,7 @@ async function settleExtremes(
   return broken ?? sites.map((site) => findLeftovers(world, site)).find(Boolean);
 }
 
-/** Returns what is wrong if the sites go on for ever. */
+/** Returns a violation if the sites never stop writing. */
 async function settle(world: World, sites: readonly SimSite[]): Promise<string | undefined> {
   world.isStormy = false;
   for (const site of sites) site.members.map((member) => member.catchUp());

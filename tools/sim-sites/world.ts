@@ -5,7 +5,7 @@ import { createPrng, nextFloat, type Prng } from '../../src/lib/prng.ts';
 import { ManualClock } from '../../src/testkit/index.ts';
 import type { Plan } from './plan.ts';
 
-/** A site, as messages find it. */
+/** A site, as the network sees it. */
 export interface Reachable {
   /** Undefined while the process at that address is down. */
   carrierAt(address: string): { readonly receive: SyncAnswer } | undefined;
@@ -15,10 +15,10 @@ export class World {
   readonly clock: ManualClock = new ManualClock();
   readonly sites: Map<string, Reachable> = new Map();
   readonly plan: Plan;
-  /** What happened how often. */
+  /** The number of times that each event occurred. */
   readonly events: Record<string, number> = {};
   readonly #prng: Prng;
-  /** While it is false, no message is lost and nobody crashes. */
+  /** While it is false, no message is lost and no process crashes. */
   isStormy = true;
   trace: ((line: string) => void) | undefined;
 
@@ -29,8 +29,8 @@ export class World {
 
   random = (): number => nextFloat(this.#prng);
 
-  below(most: number): number {
-    return Math.floor(this.random() * most);
+  below(max: number): number {
+    return Math.floor(this.random() * max);
   }
 
   isLucky(chance: number): boolean {
@@ -49,7 +49,7 @@ export class World {
     this.trace?.(`${String(this.clock.now()).padStart(8)} ${site.padEnd(4)} ${what}`);
   }
 
-  /** Resolves after some time on the way, which differs from message to message. */
+  /** Resolves after a random network delay. */
   travel(): Promise<void> {
     const ms = this.isStormy && this.random() < 0.1 ? this.below(3000) : this.below(30);
     return new Promise((resolve) => void this.clock.after(ms, resolve));

@@ -1,40 +1,40 @@
-// Puts the versions in an answer beside those of this site. Nothing here may be awaited: what this
-// site has and what it knows must be from one moment.
+// Pairs the versions in a peer's response with the local ones. Nothing here may be awaited: the
+// local versions and the local version vector must reflect the same moment.
 import { frameError } from '../../lib/bytes.ts';
 import { readVersions } from '../../versions/index.ts';
-import type { OwnSite } from '../engine/site/own-site.ts';
-import type { Peer } from '../engine/site/peer.ts';
+import type { LocalSite } from '../engine/site/own-site.ts';
+import type { PeerSession } from '../engine/site/peer.ts';
 import {
   type KeyView,
-  type Reach,
+  type ReplicationProgress,
   revisionAfter,
   type Scan,
   type SiteHeader,
   type SyncResponse,
 } from '../stream/index.ts';
 
-export interface KeyName {
+export interface ComparedKeyName {
   readonly namespace: string;
   readonly key: string;
 }
 
 /** A key as both sites have it. */
-export interface ComparedKey extends KeyName {
+export interface ComparedKey extends ComparedKeyName {
   readonly here: KeyView;
   readonly there: KeyView;
 }
 
-interface Sites {
-  readonly site: OwnSite;
-  readonly peer: Peer;
+interface ComparedSites {
+  readonly site: LocalSite;
+  readonly peer: PeerSession;
 }
 
 /** Returns both sides of the keys in `names` and in the block `found`. Throws ERR_FRAME. */
 export function comparedKeys(
-  sites: Sites,
-  standing: SiteHeader,
+  sites: ComparedSites,
+  header: SiteHeader,
   found: Uint8Array,
-  names: readonly KeyName[],
+  names: readonly ComparedKeyName[],
 ): readonly ComparedKey[] {
   const { peer, site } = sites;
   const versions = readVersions(found, site.checksum);
@@ -43,23 +43,23 @@ export function comparedKeys(
   }
   const theirs = new Map(versions.map((version) => [nameOf(version), version]));
   const keys = new Map([...names, ...versions].map((each) => [nameOf(each), each]));
-  const [here, there] = [reachHere(sites, standing), reachThere(site, standing)];
+  const [here, there] = [localProgress(sites, header), remoteProgress(site, header)];
   return [...keys].map(([name, { key, namespace }]) => ({
     namespace,
     key,
-    here: { version: site.log.latest(namespace, key), reach: here },
-    there: { version: theirs.get(name), reach: there },
+    here: { version: site.log.latest(namespace, key), progress: here },
+    there: { version: theirs.get(name), progress: there },
   }));
 }
 
-/** Returns the keys of this site in the range of an answer, apart from the runs that are equal. */
-export function ownKeysIn(
-  { log }: OwnSite,
-  { behind, namespace }: Scan,
+/** Returns the local keys in the range of a response, except for the runs that are equal. */
+export function localKeysIn(
+  { log }: LocalSite,
+  { afterKey, namespace }: Scan,
   { same = [], upTo }: SyncResponse,
-): readonly KeyName[] {
-  const names: KeyName[] = [];
-  for (const { deleted, key } of log.behind(namespace, behind)) {
+): readonly ComparedKeyName[] {
+  const names: ComparedKeyName[] = [];
+  for (const { deleted, key } of log.behind(namespace, afterKey)) {
     if (upTo !== undefined && key > upTo) break;
     if (deleted || same.some(([from, to]) => key > from && key <= to)) continue;
     names.push({ namespace, key });
@@ -67,32 +67,35 @@ export function ownKeysIn(
   return names;
 }
 
-/** Counts the changes that are on their way. None are on their way to a site that takes nothing. */
-export function lagBetween(sites: Sites, standing: SiteHeader): number {
+/** Counts the changes in flight. A site without a checkpoint is not receiving, and counts as 0. */
+export function lagBetween(sites: ComparedSites, header: SiteHeader): number {
   const { site } = sites;
-  const lagOf = ({ held, revision }: Reach, last: number) =>
-    held === undefined ? 0 : last - revision;
-  const toHere = lagOf(reachHere(sites, standing), standing.revision);
-  return toHere + lagOf(reachThere(site, standing), site.log.revision);
+  const lagOf = ({ checkpoint, revision }: ReplicationProgress, last: number) =>
+    checkpoint === undefined ? 0 : last - revision;
+  const toHere = lagOf(localProgress(sites, header), header.revision);
+  return toHere + lagOf(remoteProgress(site, header), site.log.revision);
 }
 
-function reachHere({ peer, site }: Sites, standing: SiteHeader): Reach {
-  const { books } = site;
-  const held = site.appliedPlaceIn(peer);
-  const isWhole = held?.scan === undefined && held?.cursor.site === standing.site;
+function localProgress({ peer, site }: ComparedSites, header: SiteHeader): ReplicationProgress {
+  const { metadata } = site;
+  const checkpoint = site.appliedCheckpointIn(peer);
+  const isWhole = checkpoint?.scan === undefined && checkpoint?.cursor.site === header.site;
   return {
-    known: books.known(),
-    isSameSet: books.isSameSet(standing.namespaces),
-    held,
-    revision: isWhole ? held.cursor.revision : 0,
+    versionVector: metadata.versionVector(),
+    isSameSet: metadata.isSameSet(header.namespaces),
+    checkpoint,
+    revision: isWhole ? checkpoint.cursor.revision : 0,
   };
 }
 
-function reachThere({ books, log }: OwnSite, { held, known, namespaces }: SiteHeader): Reach {
-  const revision = held?.scan === undefined ? (revisionAfter(log, held) ?? 0) : 0;
-  return { known, isSameSet: books.isSameSet(namespaces), held, revision };
+function remoteProgress(
+  { metadata, log }: LocalSite,
+  { checkpoint, versionVector, namespaces }: SiteHeader,
+): ReplicationProgress {
+  const revision = checkpoint?.scan === undefined ? (revisionAfter(log, checkpoint) ?? 0) : 0;
+  return { versionVector, isSameSet: metadata.isSameSet(namespaces), checkpoint, revision };
 }
 
-function nameOf({ key, namespace }: KeyName): string {
+function nameOf({ key, namespace }: ComparedKeyName): string {
   return `${namespace}/${key}`;
 }

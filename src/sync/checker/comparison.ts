@@ -1,6 +1,7 @@
-// Compares the keys of this site with those of one peer. Sketches tell which keys may differ, and
-// then both sites say what they have and know of these, because some differences are on their way.
-// If the sketches do not decode, the sites compare digests of all their keys, range by range.
+// The client side of a consistency check with one peer. Set reconciliation sketches reveal which
+// keys may differ. Both sites' versions and checkpoints are then compared for those keys, because
+// some differences are only replication lag. If the sketches do not decode, the sites fall back to
+// comparing range digests of all their keys.
 import { CoxswainError } from '../../errors.ts';
 import { ByteWriter, frameError, joinBytes } from '../../lib/bytes.ts';
 import {
@@ -9,50 +10,50 @@ import {
   type SketchDifference,
   SUMMARY_BYTES,
 } from '../../reconcile/index.ts';
-import type { Tally } from '../engine/client/sync-client.ts';
-import type { TakenSketch } from '../engine/site/sketches.ts';
-import type { ComparisonParts } from '../engine/sync-engine.ts';
+import type { Traffic } from '../engine/client/sync-client.ts';
+import type { ComparisonParts } from '../engine/engine-types.ts';
+import type { SketchSnapshot } from '../engine/site/sketches.ts';
 import {
   type CompareRequest,
   decodePlan,
-  digestsBehind,
+  digestsAfter,
   encodePlan,
-  type Find,
+  type FindRequest,
   type Scan,
   type SiteHeader,
   type SyncResponse,
 } from '../stream/index.ts';
 import {
   type ComparedKey,
+  type ComparedKeyName,
   comparedKeys,
-  type KeyName,
   lagBetween,
-  ownKeysIn,
+  localKeysIn,
 } from './compared-keys.ts';
 
 export type { ComparedKey };
 
 /** Keys that may differ. Only the other site knows the names of those in `hashes`. */
 export interface Suspects {
-  readonly names: readonly KeyName[];
+  readonly names: readonly ComparedKeyName[];
   readonly hashes: readonly bigint[];
-  /** By which the hashes were made. */
+  /** The plan that the hashes were computed with. */
   readonly planId?: number;
 }
 
-/** How often to begin again because something has changed between two questions. */
+/** The maximum number of attempts when the plan or the sketch changes between two requests. */
 const MAX_ATTEMPTS = 5;
-/** How often a peer may answer that it still reads its keys, which it does after 20 s each. */
+/** How often a peer may report that it is still building its sketch. Each report takes 20 s. */
 const MAX_READINGS = 30;
-/** Half as many cells again would hardly help where there were only a few. */
+/** Added to each request for more cells, because 50 % more of a few cells would hardly help. */
 const MORE_CELLS = 8;
 const PLAN_ID_BYTES = 4;
 
-export class Comparison {
-  readonly tally: Tally = { bytes: 0, roundTrips: 0 };
+export class PeerComparison {
+  readonly traffic: Traffic = { bytes: 0, roundTrips: 0 };
   readonly #parts: ComparisonParts;
   readonly #signal: AbortSignal;
-  /** Is called with the bytes of each question and its answer, to keep within a rate. */
+  /** Called with the size of each request and its response, to enforce the rate limit. */
   readonly #pause: (bytes: number) => Promise<void>;
 
   constructor(
@@ -65,81 +66,81 @@ export class Comparison {
     this.#pause = pause;
   }
 
-  /** Undefined if more keys differ than a sketch can tell. Then `ranges` finds them. */
+  /** Undefined if more keys differ than a sketch can decode. `ranges` then finds them. */
   async suspects(): Promise<Suspects | undefined> {
     const { sketches } = this.#parts;
     let sendsPlan = false;
     let readings = 0;
     for (let attempt = 0; attempt < MAX_ATTEMPTS; ) {
       const shared = this.#shared();
-      const taken = await sketches.take(shared, Number.POSITIVE_INFINITY, this.#signal);
-      if (taken === undefined) continue;
-      const { planId, sketch: own } = taken;
+      const snapshot = await sketches.snapshot(shared, Number.POSITIVE_INFINITY, this.#signal);
+      if (snapshot === undefined) continue;
+      const { planId, sketch: own } = snapshot;
       const plan = sendsPlan ? { plan: encodePlan(sketches.plan) } : {};
       const summary = summaryOf(planId, own);
-      const answer = await this.#ask({ type: 'compare', summary, ...plan });
-      if (answer.isReading === true) {
+      const response = await this.#request({ type: 'compare', summary, ...plan });
+      if (response.isReading === true) {
         this.#checkReadings(++readings);
         continue;
       }
       attempt++;
-      if (answer.plan !== undefined) {
-        sketches.agreeOn(decodePlan(answer.plan));
+      if (response.plan !== undefined) {
+        sketches.agreeOn(decodePlan(response.plan));
         sendsPlan = true;
         continue;
       }
-      // Before the first answer, nothing tells which namespaces the other site has.
+      // The peer's namespaces are unknown until its first response.
       if (this.#shared().join() !== shared.join()) continue;
-      if (answer.isEqual === true) return { names: [], hashes: [] };
-      this.#checkCopied(answer.standing);
-      const found = await this.#decode(taken, answer);
+      if (response.isEqual === true) return { names: [], hashes: [] };
+      this.#checkCopied(response.header);
+      const found = await this.#decode(snapshot, response);
       if (found !== 'changed') return found;
     }
     throw this.#changed();
   }
 
-  /** Asks the other site for these keys, and returns both sides of each. */
-  async look(
+  /** Fetches these keys from the other site, and returns both sides of each. */
+  async fetchKeys(
     { hashes, names, planId }: Suspects,
     isWhole = false,
   ): Promise<readonly ComparedKey[]> {
     const { site } = this.#parts;
     const writer = new ByteWriter(new Uint8Array(hashes.length * 8));
     for (const hash of hashes) writer.u64(hash);
-    const grouped = site.books.namespaces.flatMap((namespace) => {
+    const grouped = site.metadata.namespaces.flatMap((namespace) => {
       const keys = names.filter((each) => each.namespace === namespace).map(({ key }) => key);
       return keys.length === 0 ? [] : [[namespace, keys] as const];
     });
-    const question: Find = {
+    const request: FindRequest = {
       type: 'find',
       hashes: writer.block(),
       ...(hashes.length === 0 || planId === undefined ? {} : { planId }),
       ...(grouped.length === 0 ? {} : { names: grouped }),
       ...(isWhole ? { isWhole } : {}),
     };
-    const { found, standing } = await this.#ask(question);
+    const { found, header } = await this.#request(request);
     if (found === undefined) throw this.#changed();
-    return comparedKeys(this.#parts, standing, found, names);
+    return comparedKeys(this.#parts, header, found, names);
   }
 
   /**
-   * Walks through all keys as a first copy does, about a thousand in each round trip, and yields
-   * both sides of the runs whose digests differ.
+   * Scans all keys like an initial copy, about a thousand in each round trip, and yields both sides
+   * of the runs whose digests differ.
    */
   async *ranges(): AsyncGenerator<readonly ComparedKey[], void, undefined> {
     const { peer, site } = this.#parts;
     for (const namespace of this.#shared()) {
-      for (let behind: string | undefined = ''; behind !== undefined; ) {
-        const scan: Scan = { namespace, behind };
-        const digests = digestsBehind(site.log, scan);
-        const answer = await this.#ask({ type: 'range', ...scan, digests });
-        const { found, same, standing, upTo } = answer;
+      for (let afterKey: string | undefined = ''; afterKey !== undefined; ) {
+        const scan: Scan = { namespace, afterKey };
+        const digests = digestsAfter(site.log, scan);
+        const response = await this.#request({ type: 'range', ...scan, digests });
+        const { found, same, header, upTo } = response;
         if (found === undefined) throw this.#changed();
-        if (same === undefined || (upTo !== undefined && upTo <= behind)) {
-          throw frameError(`${peer.site} has not answered with the range that was asked for`);
+        if (same === undefined || (upTo !== undefined && upTo <= afterKey)) {
+          throw frameError(`${peer.site} did not return the requested range`);
         }
-        yield comparedKeys(this.#parts, standing, found, ownKeysIn(site, scan, answer));
-        behind = upTo;
+        yield comparedKeys(this.#parts, header, found, localKeysIn(site, scan, response));
+        afterKey = upTo;
       }
     }
   }
@@ -152,18 +153,18 @@ export class Comparison {
 
   #changed(): CoxswainError {
     const { site } = this.#parts.peer;
-    const message = `${site} has changed how it compares, or another member answered: check again`;
+    const message = `${site} has changed its sketch plan, or another member responded: check again`;
     return new CoxswainError('ERR_CONDITION', message, { retryable: true });
   }
 
   #shared(): readonly string[] {
     const { peer, site } = this.#parts;
-    return site.books.sharedOf(peer.standing?.namespaces ?? site.books.namespaces);
+    return site.metadata.sharedOf(peer.header?.namespaces ?? site.metadata.namespaces);
   }
 
-  /** `changed`: the other side no longer has the sketch from which the first cells were. */
+  /** Returns `changed` if the peer no longer has the sketch that the first cells came from. */
   async #decode(
-    { planId, sketch: own }: TakenSketch,
+    { planId, sketch: own }: SketchSnapshot,
     first: SyncResponse,
   ): Promise<Suspects | 'changed' | undefined> {
     if (first.cells === undefined || first.sketch === undefined) return 'changed';
@@ -172,40 +173,42 @@ export class Comparison {
       const decoded = RatelessSketch.decode(own, cells);
       if (decoded.ok) return this.#named(decoded, planId);
       const from = cells.length / CELL_BYTES;
-      if (from === own.size) return this.#tooMany(first.standing, own.size);
+      if (from === own.size) return this.#tooMany(first.header, own.size);
       const to = Math.min(own.size, Math.ceil(from * 1.5) + MORE_CELLS);
-      const next = await this.#ask({ type: 'cells', sketch: first.sketch, from, to });
+      const next = await this.#request({ type: 'cells', sketch: first.sketch, from, to });
       // Each member numbers its own sketches, so another one may have a sketch with the same id.
-      if (next.cells === undefined || next.standing.run !== first.standing.run) return 'changed';
+      if (next.cells === undefined || next.header.runId !== first.header.runId) return 'changed';
       cells = joinBytes([cells, this.#checkedCells(next.cells, to - from, to - from)]);
     }
   }
 
-  #checkedCells(cells: Uint8Array, least: number, most: number): Uint8Array {
+  #checkedCells(cells: Uint8Array, min: number, max: number): Uint8Array {
     const count = cells.length / CELL_BYTES;
-    if (Number.isInteger(count) && count >= least && count <= most) return cells;
+    if (Number.isInteger(count) && count >= min && count <= max) return cells;
     const sent = `${this.#parts.peer.site} has sent ${cells.length} bytes of cells`;
-    throw frameError(`${sent}; accepted: ${least} to ${most} cells, each ${CELL_BYTES} bytes long`);
+    throw frameError(`${sent}; accepted: ${min} to ${max} cells, each ${CELL_BYTES} bytes long`);
   }
 
   /**
-   * During a first copy, nothing tells what is missing from what is on its way. One of the sites
-   * may never take anything from the other.
+   * During an initial copy, missing keys cannot be distinguished from keys in flight. Replication
+   * may be one-way, so one site may have no checkpoint at all.
    */
-  #checkCopied({ held }: SiteHeader): void {
+  #checkCopied({ checkpoint }: SiteHeader): void {
     const { peer, site } = this.#parts;
-    const places = [site.placeIn(peer).place, held].filter((place) => place !== undefined);
-    if (places.length > 0 && places.every(({ scan }) => scan === undefined)) return;
+    const checkpoints = [site.checkpointIn(peer).checkpoint, checkpoint].filter(
+      (each) => each !== undefined,
+    );
+    if (checkpoints.length > 0 && checkpoints.every(({ scan }) => scan === undefined)) return;
     const message = `${peer.site} and ${site.name} have not copied all keys from each other yet`;
     throw new CoxswainError('ERR_CONDITION', message, { retryable: true });
   }
 
-  /** Many changes that are on their way look like many differences. */
-  #tooMany(standing: SiteHeader, size: number): undefined {
+  /** A large replication lag looks like many differences. */
+  #tooMany(header: SiteHeader, size: number): undefined {
     const { peer, site } = this.#parts;
-    const lag = lagBetween(this.#parts, standing);
+    const lag = lagBetween(this.#parts, header);
     if (lag < size / 4) return undefined;
-    const message = `${lag} changes are on their way between ${site.name} and ${peer.site}`;
+    const message = `${lag} changes are in flight between ${site.name} and ${peer.site}`;
     throw new CoxswainError('ERR_CONDITION', `${message}: compare later`, { retryable: true });
   }
 
@@ -214,27 +217,27 @@ export class Comparison {
     planId: number,
   ): Promise<Suspects | 'changed'> {
     const { sketches } = this.#parts;
-    // The sketches may have begun again since they were taken, and would then lack names.
+    // The sketches may have been reset since the snapshot, and would then lack keys.
     await sketches.catchUp(this.#shared(), Number.POSITIVE_INFINITY, this.#signal);
     if (planId !== sketches.planId) return 'changed';
-    // A key that is gone since then has changed, and the next comparison looks at it.
+    // A key that has disappeared since then has changed, and the next check will cover it.
     const names = localOnly.flatMap((key) => sketches.nameOf(key) ?? []);
     return { names, hashes: [...changed, ...remoteOnly], planId };
   }
 
-  async #ask(question: CompareRequest): Promise<SyncResponse> {
-    const { ask, peer } = this.#parts;
-    const { bytes, roundTrips } = this.tally;
+  async #request(request: CompareRequest): Promise<SyncResponse> {
+    const { peer, send } = this.#parts;
+    const { bytes, roundTrips } = this.traffic;
     try {
-      return await ask(question, this.tally, this.#signal);
+      return await send(request, this.traffic, this.#signal);
     } catch (error) {
       const { code } = error as Partial<CoxswainError>;
-      const isOlder = code === 'ERR_VERSION_UNSUPPORTED' && this.tally.roundTrips === roundTrips;
+      const isOlder = code === 'ERR_VERSION_UNSUPPORTED' && this.traffic.roundTrips === roundTrips;
       if (!isOlder) throw error;
       const message = `${peer.site} runs a release that cannot compare keys: upgrade that site`;
       throw new CoxswainError(code, message, { cause: error });
     } finally {
-      await this.#pause(this.tally.bytes - bytes);
+      await this.#pause(this.traffic.bytes - bytes);
       this.#signal.throwIfAborted();
     }
   }

@@ -1,5 +1,6 @@
-// Finds out whether two sites hold the same keys. Replication only sends what is new, so it never
-// notices a key that was lost or damaged after it had arrived.
+// Anti-entropy: checks whether two sites hold the same keys, and optionally repairs them.
+// Replication only sends changes, so it never notices a key that was lost or damaged after it
+// arrived.
 import type { Cancel, Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostEmitter, pause, systemClock } from '../../host/index.ts';
@@ -15,55 +16,58 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { namespaceGap, SyncEngine } from '../engine/index.ts';
-import { type ComparedKey, Comparison, type Suspects } from './comparison.ts';
+import { type ComparedKey, PeerComparison, type Suspects } from './comparison.ts';
 import { type ConsistencyReport, ReportBuilder } from './consistency-report.ts';
 import { repairKey } from './repair-key.ts';
 
+/** The options of a `ConsistencyChecker`. */
 export interface ConsistencyCheckerOptions {
-  /** The engine of this site. It has to run. */
+  /** This site's engine. It must be running. */
   readonly engine: SyncEngine;
   /**
-   * How long to wait between two checks of all peers that have an address, in ms. In a cluster,
-   * only the leader checks. Default: `check` has to be called.
+   * The interval between automatic checks of all peers that have an address, in ms. In a cluster,
+   * only the leader checks. Default: no automatic checks.
    */
   readonly checkIntervalMs?: number;
   /**
-   * If more keys differ, the check stops and repairs nothing: then something else is wrong. Default
-   * 1000.
+   * If more keys differ, the check stops and repairs nothing, because the cause is probably
+   * systematic. Default 1000.
    */
   readonly maxInconsistencies?: number;
   /**
    * - `report`: changes nothing.
-   * - `resolve`: takes the other site's version of each key that differs, through the resolver of
-   *   its receiver. Only keys of this site are repaired, so run a checker at each site.
+   * - `resolve`: applies the other site's version of each key that differs, through the resolver of
+   *   its receiver. Only this site's keys are repaired, so run a checker at each site.
    *
    * Default `report`.
    */
   readonly repair?: 'report' | 'resolve';
-  /** How much a check may send and receive, in bytes a second. Default: no limit. */
+  /** The bandwidth limit of a check, in bytes per second. Default: no limit. */
   readonly maxBytesPerSec?: number;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Clock;
-  /** Is told of listeners that throw. Default: nothing is logged. */
+  /** Logs errors thrown by listeners. Default: nothing is logged. */
   readonly logger?: Logger;
 }
 
+/** The options of `ConsistencyChecker.check`. */
 export interface CheckOptions {
   /** Only reports, whatever `repair` says. */
   readonly dryRun?: boolean;
 }
 
+/** The events of a `ConsistencyChecker`. */
 export interface ConsistencyEvents {
   /** A check has ended. */
   report: (report: ConsistencyReport) => void;
-  /** A check that nobody has called failed. The next one follows after `checkIntervalMs`. */
+  /** An automatic check has failed. The next one follows after `checkIntervalMs`. */
   failed: (site: string, error: CoxswainError) => void;
 }
 
-/** The most hashes, and the most names, that a peer accepts in one question. */
+/** The maximum number of hashes, and of names, that a peer accepts in one request. */
 const KEYS_AT_ONCE = 1000;
 const MAX_INCONSISTENCIES = 80_000;
-/** Cells for each key: 1.5 to find it, and as many for a change that is on its way. */
+/** Cells for each key: 1.5 to find it, and as many again for a change in flight. */
 const CELLS = 3;
 
 const ENGINE: Rule = {
@@ -81,8 +85,14 @@ const OPTIONS = {
 };
 
 /**
- * Compares the keys of this site with those of its peers, at a cost that follows the differences:
- * two equal sites need one round trip, however many keys they have.
+ * Compares this site's keys with those of its peers (anti-entropy). The cost is proportional to the
+ * number of differences: two identical sites need one round trip, however many keys they have.
+ *
+ * @example
+ * ```ts
+ * const checker = new ConsistencyChecker({ engine });
+ * const { equal, missing, mismatch, extra } = await checker.check('us');
+ * ```
  */
 export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implements AsyncDisposable {
   readonly #options: ConsistencyCheckerOptions;
@@ -103,10 +113,10 @@ export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implement
   }
 
   /**
-   * Compares all keys with those of a peer, and repairs those of this site if the options say so.
-   * Changes that are on their way are no differences. Rejects with ERR_CONDITION, retryable, while
-   * the sites still copy their keys, with ERR_VERSION_UNSUPPORTED if the peer runs a release that
-   * cannot compare, and as other questions to a peer do.
+   * Compares all keys with those of a peer, and repairs this site's keys if the options say so.
+   * Changes in flight do not count as differences. Rejects with a retryable ERR_CONDITION during
+   * the initial copy, with ERR_VERSION_UNSUPPORTED if the peer runs a release without consistency
+   * checks, and with the error of any request that fails.
    */
   check(site: string, options: CheckOptions = {}): Promise<ConsistencyReport> {
     const result = this.#last.then(() => this.#check(site, options)).catch(throwTyped);
@@ -114,7 +124,7 @@ export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implement
     return result;
   }
 
-  /** Ends the check that is under way. */
+  /** Aborts the running check, and stops automatic checks. */
   async close(): Promise<void> {
     this.#timer();
     this.#closing.abort(closed());
@@ -131,7 +141,7 @@ export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implement
     this.#closing.signal.throwIfAborted();
     const link = SyncEngine.checkedLink(engine, 'check', site);
     const signal = AbortSignal.any([link.signal, this.#closing.signal]);
-    const comparison = new Comparison(link, signal, (bytes) => this.#keepRate(bytes, signal));
+    const comparison = new PeerComparison(link, signal, (bytes) => this.#keepRate(bytes, signal));
     link.sketches.makeRoom(maxInconsistencies * CELLS);
     const found = new ReportBuilder(site, maxInconsistencies);
     for await (const keys of suspectedKeys(comparison)) {
@@ -143,14 +153,14 @@ export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implement
       for (const key of found.keys()) if (await repairKey(link, comparison, key)) repaired++;
     }
     const report = found.report(
-      { repaired, ...comparison.tally },
+      { repaired, ...comparison.traffic },
       namespaceGap(link.site, link.peer),
     );
     this.emit('report', report);
     return report;
   }
 
-  /** A check must leave bandwidth for replication, so time spent waiting earns it no bytes. */
+  /** A check must leave bandwidth for replication, so idle time does not earn it a burst. */
   async #keepRate(bytes: number, signal: AbortSignal): Promise<void> {
     const { maxBytesPerSec } = this.#options;
     if (maxBytesPerSec === undefined || bytes === 0) return;
@@ -175,13 +185,13 @@ export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implement
   }
 }
 
-/** Yields both sides of the keys that may differ, one answer at a time. */
+/** Yields both sides of the keys that may differ, one response at a time. */
 async function* suspectedKeys(
-  comparison: Comparison,
+  comparison: PeerComparison,
 ): AsyncGenerator<readonly ComparedKey[], void, undefined> {
   const suspects = await comparison.suspects();
   if (suspects === undefined) yield* comparison.ranges();
-  else for (const some of partsOf(suspects)) yield await comparison.look(some);
+  else for (const some of partsOf(suspects)) yield await comparison.fetchKeys(some);
 }
 
 function* partsOf(suspects: Suspects): Generator<Suspects, void, undefined> {
@@ -192,7 +202,7 @@ function* partsOf(suspects: Suspects): Generator<Suspects, void, undefined> {
   }
 }
 
-/** An engine that is closed aborts its signal without a reason. */
+/** A closed engine aborts its signal without a reason. */
 function throwTyped(cause: unknown): never {
   if (!(cause instanceof DOMException) || cause.name !== 'AbortError') throw cause;
   throw new CoxswainError('ERR_CLOSED', 'the SyncEngine was closed during a check', { cause });

@@ -1,12 +1,13 @@
-// What a comparison of two sites has found, key by key.
+// The report of a consistency check: the keys that differ between two sites.
 import type { Version } from '../../versions/index.ts';
 import type { NamespaceGap } from '../engine/index.ts';
-import { type Deletion, judgeKey, type KeyView, wasDeleted } from '../stream/index.ts';
+import { classifyKey, type Deletion, type KeyView, wasDeleted } from '../stream/index.ts';
 import type { ComparedKey } from './compared-keys.ts';
 
 /** A version without its content, its labels and its reason. */
 export type VersionSummary = Omit<Version, 'content' | 'labels' | 'reason'>;
 
+/** A key that differs between two sites. */
 export interface KeyDifference {
   readonly namespace: string;
   readonly key: string;
@@ -18,34 +19,35 @@ export interface KeyDifference {
 /** A key that only one of the two sites has. */
 export interface AbsentKey extends KeyDifference {
   /**
-   * Whether the site that lacks the key has deleted it. `no`: it never had it. `unknown`: it had
-   * it, and has no trace of it any more. Then it was deleted long ago, or is lost.
+   * Whether the site that lacks the key has deleted it. `no`: it never had the key. `unknown`: it
+   * had the key but has no trace of it now, so the key was deleted long ago or is lost.
    */
   readonly wasDeleted: 'yes' | 'no' | 'unknown';
 }
 
+/** The result of a consistency check with one peer. */
 export interface ConsistencyReport extends NamespaceGap {
   /** The other site. */
   readonly site: string;
   /**
-   * True if both sites replicate the same namespaces and no key differs, apart from changes that
-   * are on their way.
+   * True if both sites replicate the same namespaces and no key differs, apart from changes in
+   * flight.
    */
   readonly equal: boolean;
   /** Keys that only the other site has. */
   readonly missing: readonly AbsentKey[];
-  /** Keys of which the two sites have different versions. */
+  /** Keys that have different versions at the two sites. */
   readonly mismatch: readonly KeyDifference[];
   /** Keys that only this site has. */
   readonly extra: readonly AbsentKey[];
   /**
-   * True if more than `maxInconsistencies` keys differ. The lists are not complete then. So many
-   * differences have another cause than single lost writes: find it first.
+   * True if more than `maxInconsistencies` keys differ, in which case the lists are incomplete. So
+   * many differences are not caused by individual lost writes: find the cause first.
    */
   readonly isTruncated: boolean;
-  /** The number of keys of this site that were written. */
+  /** The number of keys that were repaired at this site. */
   readonly repaired: number;
-  /** What the check has sent and received. */
+  /** The number of bytes that the check sent and received. */
   readonly bytes: number;
   readonly roundTrips: number;
 }
@@ -53,14 +55,14 @@ export interface ConsistencyReport extends NamespaceGap {
 export class ReportBuilder {
   isTruncated = false;
   readonly #site: string;
-  readonly #most: number;
+  readonly #max: number;
   readonly #missing: AbsentKey[] = [];
   readonly #mismatch: KeyDifference[] = [];
   readonly #extra: AbsentKey[] = [];
 
-  constructor(site: string, most: number) {
+  constructor(site: string, max: number) {
     this.#site = site;
-    this.#most = most;
+    this.#max = max;
   }
 
   get #count(): number {
@@ -70,17 +72,17 @@ export class ReportBuilder {
   add(keys: readonly ComparedKey[]): void {
     for (const compared of keys) {
       const { here, there } = compared;
-      const judgement = judgeKey(here, there);
-      if (judgement === 'same') continue;
-      if (this.#count === this.#most) {
+      const classification = classifyKey(here, there);
+      if (classification === 'same') continue;
+      if (this.#count === this.#max) {
         this.isTruncated = true;
         return;
       }
       const { key, namespace } = compared;
       const found = { namespace, key, here: summaryOf(here), there: summaryOf(there) };
-      if (judgement === 'mismatch') this.#mismatch.push(found);
-      if (judgement === 'missing') this.#missing.push({ ...found, ...deletion(here, there) });
-      if (judgement === 'extra') this.#extra.push({ ...found, ...deletion(there, here) });
+      if (classification === 'mismatch') this.#mismatch.push(found);
+      if (classification === 'missing') this.#missing.push({ ...found, ...deletion(here, there) });
+      if (classification === 'extra') this.#extra.push({ ...found, ...deletion(there, here) });
     }
   }
 

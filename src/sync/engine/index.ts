@@ -8,15 +8,11 @@ export {
 } from './client/strategies.ts';
 export { type SyncTaskFilter, type SyncTaskOptions, SyncTasks } from './client/sync-tasks.ts';
 export type { SyncTask } from './client/task-run.ts';
+export type { SyncEvents, SyncPoint, SyncPreviewOptions } from './engine-types.ts';
 export { DeadLetters, type DropOptions } from './site/dead-letters.ts';
 export type { SyncEngineOptions, SyncPeer, SyncProposer } from './site/engine-options.ts';
 export { MemoryBudget } from './site/memory-budget.ts';
 export { type NamespaceGap, namespaceGap } from './site/namespace-gap.ts';
 export type { EpochEvent } from './site/own-site.ts';
 export { parseJson } from './site/parse-json.ts';
-export {
-  SyncEngine,
-  type SyncEvents,
-  type SyncPoint,
-  type SyncPreviewOptions,
-} from './sync-engine.ts';
+export { SyncEngine } from './sync-engine.ts';

@@ -1,5 +1,6 @@
-// Replicates versions between sites. It asks its peers, and answers them. What it must remember is
-// in the site's own machine, so it has no store of its own.
+// Multi-leader replication between sites. The engine is both a client and a server of its peers. It
+// has no store of its own: its checkpoints are in the site's KvMachine, next to the data. The
+// protocol is described in `../stream/index.ts`.
 import { randomInt } from 'node:crypto';
 import type { Cancel, Clock, SyncAnswer, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -16,20 +17,19 @@ import { loadChecksum } from '../../lib/checksum.ts';
 import { checkAddresses } from '../line/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
-import { type CompareRequest, METADATA_NAMESPACE, type SyncResponse } from '../stream/index.ts';
+import { METADATA_NAMESPACE } from '../stream/index.ts';
 import {
-  type LinkParts,
   noAddress,
   PeerLink,
+  type PeerLinkParts,
   type SyncPeerStatus,
   type SyncPreview,
 } from './client/peer-link.ts';
 import { PeerReports } from './client/peer-reports.ts';
 import { PullStrategy, PushStrategy } from './client/strategies.ts';
-import type { Tally } from './client/sync-client.ts';
 import { SyncTasks } from './client/sync-tasks.ts';
-import type { SyncTask } from './client/task-run.ts';
-import { CompareAnswers } from './server/compare-answers.ts';
+import type { CheckedLink, SyncEvents, SyncPoint, SyncPreviewOptions } from './engine-types.ts';
+import { CompareHandler } from './server/compare-answers.ts';
 import { SyncServer } from './server/sync-server.ts';
 import { BatchApplier } from './site/batch-applier.ts';
 import { ChangeNotifier } from './site/change-notifier.ts';
@@ -43,80 +43,44 @@ import {
   type SyncPeer,
 } from './site/engine-options.ts';
 import { MessageCodec } from './site/message-codec.ts';
-import { type EpochEvent, OwnSite } from './site/own-site.ts';
-import type { Peer } from './site/peer.ts';
+import { LocalSite } from './site/own-site.ts';
 import { expectedNameOf, prepareSite } from './site/prepare-site.ts';
 import { Sketches } from './site/sketches.ts';
-import { Upkeep } from './site/upkeep.ts';
+import { SyncMaintenance } from './site/upkeep.ts';
 
-export interface SyncEvents {
-  /** The state of a peer has changed. */
-  peer: (peer: SyncPeerStatus) => void;
-  /** Calls to all addresses of a peer keep failing, or a peer without addresses is silent. */
-  lost: (peer: SyncPeerStatus) => void;
-  /** A peer that was lost is heard again. */
-  back: (peer: SyncPeerStatus) => void;
-  /** This site has begun a new epoch: at the first start, or because it was restored. */
-  epoch: (event: EpochEvent) => void;
-  /** The state of a task has changed. */
-  task: (task: SyncTask) => void;
-}
-
-/** What a call of `waitFor` waits for. Both are revisions. */
-export interface SyncPoint {
-  /** The peer has everything that was written here up to this revision. */
-  readonly sent?: number;
-  /** This site has everything that was written there up to this revision. */
-  readonly taken?: number;
-}
-
-export interface SyncPreviewOptions {
-  /** The most keys to look at. A transaction is never split. Default 1000. */
-  readonly batchSize?: number;
-}
-
-/** What exists once the engine has started. */
+/** The components that exist once the engine has started. */
 interface Running {
-  readonly site: OwnSite;
-  readonly taker: BatchApplier;
-  readonly parts: LinkParts;
-  readonly upkeep: Upkeep;
+  readonly site: LocalSite;
+  readonly applier: BatchApplier;
+  readonly parts: PeerLinkParts;
+  readonly maintenance: SyncMaintenance;
   readonly sketches: Sketches;
-  readonly silence: Cancel;
+  readonly unsubscribe: Cancel;
 }
 
-/** The parts of the engine that a comparison with one peer uses. */
-export interface ComparisonParts {
-  readonly site: OwnSite;
-  readonly sketches: Sketches;
-  readonly peer: Peer;
-  readonly ask: (
-    question: CompareRequest,
-    tally: Tally,
-    signal: AbortSignal,
-  ) => Promise<SyncResponse>;
-}
-
-/** What a `ConsistencyChecker` works with. */
-export interface CheckedLink extends ComparisonParts {
-  readonly taker: BatchApplier;
-  /** Is aborted when the engine is closed. */
-  readonly signal: AbortSignal;
-}
-
-/** For proposers that cannot tell which cluster they write to. */
+/** The cluster id for proposers that do not report one. */
 const ONLY_CLUSTER = 'only';
-/** How much a dry run asks for. */
+/** The batch size of a dry run. */
 const PREVIEW_BYTES = 4 * 1024 * 1024;
 
 /**
- * Keeps the keys of this site and of its peers the same. Each write is kept: it is the current
- * version everywhere, or somebody has written on top of it, or it is in the record of a conflict.
+ * Replicates keys between this site and its peers, with eventual consistency. Every site accepts
+ * writes, and no write is lost: it becomes the current version everywhere, is overwritten by a
+ * writer that has seen it, or is kept in a conflict record.
+ *
+ * @example
+ * ```ts
+ * const receivers = [new VersionReceiver({ proposer, machine, namespace: 'shop' })];
+ * const peers = [{ site: 'us', addresses: ['https://us.example.com'] }];
+ * const engine = new SyncEngine({ proposer, machine, receivers, carrier, peers });
+ * await engine.start();
+ * await engine.waitFor('us');
+ * ```
  */
 export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposable {
-  /** Exchanges that somebody asks for, with their progress. */
+  /** One-shot replications, with their progress. */
   readonly tasks: SyncTasks;
-  /** Versions that this site could not take. */
+  /** The versions that this site could not apply. */
   readonly deadLetters: DeadLetters;
   readonly #options: SyncEngineOptions;
   readonly #clock: Clock;
@@ -127,8 +91,8 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   readonly #conflicts: ConflictCounter;
   #running: Running | undefined;
   #starting: Promise<void> | undefined;
-  #asking: Promise<void> = Promise.resolve();
-  #isAsking = false;
+  #leading: Promise<void> = Promise.resolve();
+  #isLeading = false;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: SyncEngineOptions) {
@@ -151,9 +115,10 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   }
 
   /**
-   * Begins to ask and to answer. Let nobody write to this site before that: `start` resolves when
-   * the site has its epoch, which tells its writes from those of an earlier copy of its data. If
-   * the cluster has no leader, it waits for one for half a minute. After that, call it again.
+   * Starts replicating. Do not write to this site until `start` resolves: only then does the site
+   * have its epoch, which distinguishes its writes from those of an earlier copy of its data. If
+   * the cluster has no leader, it waits up to 30 seconds for one and then rejects; you can call it
+   * again.
    */
   start(): Promise<void> {
     this.#starting ??= this.#start().catch((error: unknown) => {
@@ -164,8 +129,8 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   }
 
   /**
-   * Throws ERR_INVALID_OPTION if the peer is known already, is this site, or has a malformed
-   * address. An `HttpCarrier` needs the peer's secret, too: see its `setSecrets`.
+   * Adds a peer. Throws ERR_INVALID_OPTION if the peer already exists, is this site, or has a
+   * malformed address. An `HttpCarrier` also needs the peer's secret: see its `setSecrets`.
    */
   addPeer(peer: SyncPeer): void {
     checkPeer('addPeer', peer);
@@ -175,16 +140,16 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     if (isSelf || this.#peers.has(peer.site)) {
       const message = isSelf
         ? `addPeer: '${peer.site}' is this site itself`
-        : `addPeer: there is a peer '${peer.site}' already`;
+        : `addPeer: the peer '${peer.site}' already exists`;
       throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
     }
     this.#peers.set(peer.site, peer);
     if (this.#running !== undefined) this.#link(peer, this.#running.parts);
   }
 
-  /** Nothing is exchanged with the peer any more, and deletions do not wait for it. */
+  /** Stops replicating with a peer. Tombstones are no longer kept for it. */
   removePeer(site: string): void {
-    this.#known('removePeer', site);
+    this.#checkIsPeer('removePeer', site);
     this.#links.get(site)?.close();
     for (const map of [this.#links, this.#peers]) map.delete(site);
     this.tasks.end(site, removed(site));
@@ -201,10 +166,10 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   }
 
   /**
-   * Waits until a peer has what was written here, or this site has what was written there. Without
-   * revisions, it waits for everything that this site has written so far. In a cluster, ask the
-   * leader: only it talks to other sites. Rejects with ERR_TIMEOUT, after 30 seconds by default,
-   * also if this site has keys in a namespace that the peer lacks.
+   * Waits until a peer has this site's writes, or this site has the peer's. Without revisions, it
+   * waits for everything that this site has written so far. In a cluster, call it on the leader,
+   * because only the leader connects to other sites. Rejects with ERR_TIMEOUT after 30 seconds by
+   * default, which also happens if this site has keys in a namespace that the peer lacks.
    */
   async waitFor(
     site: string,
@@ -219,11 +184,11 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     const find = () => {
       if (this.#links.get(site) !== link) throw removed(site);
       const isSent = sent === undefined || link.hasDelivered('push', sent);
-      const isTaken = taken === undefined || link.hasDelivered('pull', taken);
-      return isSent && isTaken ? link.status() : undefined;
+      const isReceived = taken === undefined || link.hasDelivered('pull', taken);
+      return isSent && isReceived ? link.status() : undefined;
     };
     const what = [
-      sent === undefined ? [] : `${site} did not take revision ${sent}`,
+      sent === undefined ? [] : `${site} did not apply revision ${sent}`,
       taken === undefined ? [] : `revision ${taken} of ${site} did not arrive`,
     ];
     const why = () => [what.flat().join(', or '), link.obstacle() ?? []].flat().join(': ');
@@ -231,8 +196,8 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   }
 
   /**
-   * Shows what this site would take next from a peer, conflicts included. It asks the peer for one
-   * batch, and writes nothing. Rejects as a question to that peer does.
+   * Previews the next batch from a peer, including its conflicts. It pulls one batch and writes
+   * nothing. Rejects with the error of the request if that fails.
    */
   async dryRun(site: string, options: SyncPreviewOptions = {}): Promise<SyncPreview> {
     checkOptions('dryRun', options, { batchSize: wholeNumber(1, 100_000) });
@@ -242,39 +207,39 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     return link.preview({ maxKeys, maxBytes: PREVIEW_BYTES }, this.#closing.signal);
   }
 
-  /** Stops asking a peer, or all of them. They are still answered. */
+  /** Stops sending requests to one peer, or to all. Their requests are still served. */
   pause(site?: string): void {
     for (const link of this.#chosen('pause', site)) link.pause();
   }
 
-  /** Goes on, also with a peer that could not be reached for a while. */
+  /** Resumes replication, and at once retries a peer that has been unreachable. */
   resume(site?: string): void {
     for (const link of this.#chosen('resume', site)) link.resume();
   }
 
   /**
-   * Begins a new epoch. Call it after the disk of this site was put back to an earlier state by
-   * hand, before anybody writes. Peers would find out, but maybe too late for the first writes.
+   * Begins a new epoch. Call it after you have restored this site's disk to an earlier state, and
+   * before any write. Peers would detect the restore, but possibly too late for the first writes.
    */
   async beginEpoch(): Promise<string> {
     await this.start();
     const { site } = this.#ready('beginEpoch');
     await site.refresh();
-    await site.beginEpoch(site.books.confirmed(), 'asked');
+    await site.beginEpoch(site.metadata.confirmed(), 'asked');
     return site.log.site;
   }
 
-  /** Ends every question. The machine and the carrier's server belong to the host. */
+  /** Aborts all requests. The machine and the carrier's server are yours to close. */
   async close(): Promise<void> {
     if (!this.#closing.signal.aborted) this.#closing.abort();
     await this.#starting?.catch(() => undefined);
-    this.#running?.silence();
-    this.#rest();
+    this.#running?.unsubscribe();
+    this.#stopStreams();
     this.#waits.close(closed());
     this.tasks.end(undefined, closed());
     for (const link of this.#links.values()) link.close();
     await this.#options.carrier.close();
-    await this.#asking;
+    await this.#leading;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -282,12 +247,12 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   }
 
   /**
-   * The sites that this member can compare with. Only one member of a cluster does.
+   * The sites that this member can run consistency checks with. In a cluster, only the leader can.
    *
    * @internal
    */
   static checkedPeers(engine: SyncEngine): readonly string[] {
-    const links = engine.#isAsking ? [...engine.#links.values()] : [];
+    const links = engine.#isLeading ? [...engine.#links.values()] : [];
     return links.filter(({ hasAddress }) => hasAddress).map(({ peer }) => peer.site);
   }
 
@@ -295,14 +260,14 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   static checkedLink(engine: SyncEngine, call: string, site: string): CheckedLink {
     const link = engine.#linkOf(call, site);
     if (!link.hasAddress) throw noAddress(call, site);
-    const { sketches, site: own, taker } = engine.#ready(call);
+    const { sketches, site: own, applier } = engine.#ready(call);
     return {
       site: own,
       sketches,
-      taker,
+      applier,
       peer: link.peer,
       signal: engine.#closing.signal,
-      ask: (question, tally, signal) => link.compare(question, tally, signal),
+      send: (request, traffic, signal) => link.compare(request, traffic, signal),
     };
   }
 
@@ -313,7 +278,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     const checksum = await loadChecksum();
     const { signal } = this.#closing;
     if (signal.aborted) throw closed();
-    const site = new OwnSite({
+    const site = new LocalSite({
       machine,
       proposer,
       planners: receivers,
@@ -330,12 +295,12 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     if (this.#closing.signal.aborted) throw closed();
     checkNotPeer(site.name, this.#peers);
     const codec = new MessageCodec(checksum);
-    const taker = new BatchApplier(site);
-    const bell = new ChangeNotifier(machine, site.books.namespaces, this.#clock);
+    const applier = new BatchApplier(site);
+    const notifier = new ChangeNotifier(machine, site.metadata.namespaces, this.#clock);
     const reports = new PeerReports(logger, (event, status) => void this.emit(event, status));
-    const parts: LinkParts = {
+    const parts: PeerLinkParts = {
       site,
-      taker,
+      applier,
       carrier,
       codec,
       random,
@@ -346,48 +311,51 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
         this.#waits.look();
       },
     };
-    const pause = bell.pause.bind(bell);
+    const pause = notifier.pause.bind(notifier);
     const sketches = new Sketches(site.log, this.#clock, random, pause);
-    const comparing = new CompareAnswers(site, sketches);
-    const answerer = new SyncServer({
+    const compareHandler = new CompareHandler(site, sketches);
+    const server = new SyncServer({
       site,
-      taker,
+      applier,
       codec,
-      bell,
-      comparing,
+      notifier,
+      compareHandler,
       peerOf: (name) => this.#links.get(name)?.peer,
-      onCall: ({ site }) => {
+      onRequest: ({ site }) => {
         const link = this.#links.get(site);
-        link?.called();
+        link?.recordRequest();
         if (link !== undefined) parts.onChange(link);
       },
     });
     const expected = () => [...this.#links.values()];
-    const upkeep = new Upkeep(site, taker, expected, (error) => {
-      logger.warn({ error }, 'the upkeep of the sync engine failed; it is tried again');
+    const maintenance = new SyncMaintenance(site, applier, expected, (error) => {
+      logger.warn(
+        { error },
+        'background maintenance of the sync engine failed; it will be retried',
+      );
     });
-    const silence = this.#listen(bell, sketches);
-    this.#running = { site, taker, parts, upkeep, sketches, silence };
+    const unsubscribe = this.#listen(notifier, sketches);
+    this.#running = { site, applier, parts, maintenance, sketches, unsubscribe };
     for (const peer of this.#peers.values()) this.#link(peer, parts);
-    await this.#serve(answerer, this.#running);
-    this.#asking = this.#askWhileLeader(proposer);
+    await this.#serve(server, this.#running);
+    this.#leading = this.#replicateWhileLeader(proposer);
   }
 
-  async #serve(answerer: SyncServer, { silence, site }: Running): Promise<void> {
-    const answer: SyncAnswer = async (from, question, signal) => {
-      this.#links.get(from)?.heard();
+  async #serve(server: SyncServer, { unsubscribe, site }: Running): Promise<void> {
+    const handler: SyncAnswer = async (from, request, signal) => {
+      this.#links.get(from)?.recordContact();
       try {
-        return await answerer.answer(from, question, signal);
+        return await server.handle(from, request, signal);
       } finally {
-        // The question may have brought news, or have said what has arrived there.
+        // The request may have delivered changes, or acknowledged those of this site.
         this.#waits.look();
       }
     };
     try {
-      await this.#options.carrier.open(site.name, answer);
+      await this.#options.carrier.open(site.name, handler);
     } catch (error) {
-      // The port of the carrier may be taken. `start` can be called again when it is free.
-      silence();
+      // The carrier's port may be in use. `start` can be called again once it is free.
+      unsubscribe();
       for (const link of this.#links.values()) link.discard();
       this.#links.clear();
       this.#running = undefined;
@@ -395,71 +363,75 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     }
   }
 
-  #listen(bell: ChangeNotifier, sketches: Sketches): Cancel {
-    const silence = bell.listen(() => {
+  #listen(notifier: ChangeNotifier, sketches: Sketches): Cancel {
+    const unsubscribe = notifier.listen(() => {
       sketches.follow();
-      if (this.#isAsking) for (const link of this.#links.values()) link.changed();
+      if (this.#isLeading) for (const link of this.#links.values()) link.changed();
     });
-    // What another member has taken is known from the books.
-    const books = new ChangeNotifier(this.#options.machine, [METADATA_NAMESPACE], this.#clock);
-    const leave = books.listen(() => this.#waits.look());
+    // Batches that another member has applied show up as changes to the metadata.
+    const metadataNotifier = new ChangeNotifier(
+      this.#options.machine,
+      [METADATA_NAMESPACE],
+      this.#clock,
+    );
+    const unsubscribeMetadata = metadataNotifier.listen(() => this.#waits.look());
     return () => {
-      silence();
-      leave();
+      unsubscribe();
+      unsubscribeMetadata();
     };
   }
 
-  async #askWhileLeader(proposer: SyncEngineOptions['proposer']): Promise<void> {
+  async #replicateWhileLeader(proposer: SyncEngineOptions['proposer']): Promise<void> {
     const { signal } = this.#closing;
-    if (proposer.whileLeader === undefined) return this.#ask();
+    if (proposer.whileLeader === undefined) return this.#startStreams();
     const work = async (leadership: { readonly signal: AbortSignal }) => {
-      this.#ask();
+      this.#startStreams();
       const ended = AbortSignal.any([leadership.signal, signal]);
       await new Promise<void>((resolve) => void whenAborted(ended, resolve));
-      this.#rest();
+      this.#stopStreams();
     };
     // It rejects when the engine or the node is closed.
     await proposer.whileLeader(work, { signal }).catch(() => undefined);
   }
 
-  #ask(): void {
-    this.#isAsking = true;
-    this.#running?.upkeep.start();
+  #startStreams(): void {
+    this.#isLeading = true;
+    this.#running?.maintenance.start();
     for (const link of this.#links.values()) link.start();
   }
 
-  #rest(): void {
-    this.#isAsking = false;
-    this.#running?.upkeep.stop();
+  #stopStreams(): void {
+    this.#isLeading = false;
+    this.#running?.maintenance.stop();
     for (const link of this.#links.values()) link.stop();
   }
 
-  #link(peer: SyncPeer, parts: LinkParts): void {
+  #link(peer: SyncPeer, parts: PeerLinkParts): void {
     const link = new PeerLink(peer, parts);
     this.#links.set(peer.site, link);
-    if (this.#isAsking) link.start();
+    if (this.#isLeading) link.start();
   }
 
   #chosen(call: string, site: string | undefined): readonly PeerLink[] {
     this.#ready(call);
     if (site === undefined) return [...this.#links.values()];
-    this.#known(call, site);
+    this.#checkIsPeer(call, site);
     const link = this.#links.get(site);
     return link === undefined ? [] : [link];
   }
 
   #linkOf(call: string, site: string): PeerLink {
     this.#ready(call);
-    this.#known(call, site);
+    this.#checkIsPeer(call, site);
     const link = this.#links.get(site);
     if (link === undefined) throw closed();
     return link;
   }
 
-  #known(call: string, site: string): void {
+  #checkIsPeer(call: string, site: string): void {
     if (this.#peers.has(site)) return;
     const names = [...this.#peers.keys()].join(', ');
-    const message = `${call}: there is no peer '${site}'; there are: ${names}`;
+    const message = `${call}: there is no peer '${site}'; the peers are: ${names}`;
     throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
   }
 
@@ -485,5 +457,5 @@ function randomPart(): number {
 }
 
 function removed(site: string): CoxswainError {
-  return new CoxswainError('ERR_ABORTED', `'${site}' is no peer any more`, { outcome: 'unknown' });
+  return new CoxswainError('ERR_ABORTED', `'${site}' is no longer a peer`, { outcome: 'unknown' });
 }

@@ -1,7 +1,7 @@
-// Finds the batch size that a line can carry, much as TCP finds its window. A batch that timed out
-// or was reset would fail in the same way again, so the next one has a quarter of its size. Each
-// success doubles the size. A size that has failed is tried again only after several successes, and
-// after more of them each time that it fails.
+// Adapts the batch size to the network, much like TCP's congestion control. A batch that timed out
+// or was reset would fail the same way again, so the next one is a quarter of its size. Each
+// success doubles the size. A size that has failed is retried only after several successes, and
+// needs more of them each time it fails.
 
 const FIRST_PATIENCE = 4;
 const MAX_PATIENCE = 64;
@@ -10,11 +10,11 @@ export class BatchSize {
   readonly #min: number;
   #size = Number.POSITIVE_INFINITY;
   #failedSize = Number.POSITIVE_INFINITY;
-  /** The successes that are needed before `#failedSize` is tried again, and those so far. */
+  /** The number of successes needed before `#failedSize` is retried, and the number so far. */
   #patience = FIRST_PATIENCE;
   #successes = 0;
 
-  /** Sizes have any unit: bytes or keys. */
+  /** Sizes may be in any unit: bytes or keys. */
   constructor(min: number) {
     this.#min = min;
   }

@@ -1,13 +1,14 @@
-// Decides when another site counts as lost, and when it is back.
+// The failure detector for one remote site. The site is lost once requests to all of its addresses
+// have failed for a grace period, or once an expected request from it is overdue.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 
-/** A restart or a single reset is over sooner, and nobody needs to hear of it. */
+/** A restart or a single reset is over sooner than this, and is not worth reporting. */
 const GRACE_MS = 2000;
 
-export class Contact {
+export class FailureDetector {
   readonly #clock: Clock;
   readonly #addresses: number;
-  /** The addresses that have failed since the site was last heard, and when the first one did. */
+  /** The addresses that have failed since the last contact, and the time of the first failure. */
   readonly #failed = new Set<string>();
   #failedMs = 0;
   #reason: string | undefined;
@@ -18,12 +19,12 @@ export class Contact {
     this.#addresses = new Set(addresses).size;
   }
 
-  /** Why the site counts as lost. Undefined while it does not. */
+  /** The reason why the site is considered lost. Undefined while it is not. */
   get reason(): string | undefined {
     return this.#reason;
   }
 
-  heard(): void {
+  recordContact(): void {
     this.#failed.clear();
     this.#reason = undefined;
   }
@@ -36,7 +37,7 @@ export class Contact {
     if (isLost) this.#reason = reason;
   }
 
-  /** The site is lost unless it is heard within `ms`. This replaces an earlier expectation. */
+  /** Marks the site as lost after `ms`. Each call replaces the previous deadline. */
   expect(ms: number, reason: string, onLost: () => void): void {
     this.close();
     this.#timer = this.#clock.after(ms, () => {

@@ -1,60 +1,60 @@
-// Sends requests to another site over a real line: one that may be slow, may have a proxy with an
-// idle limit, and may lead to a member that hangs. Engines and observers share it.
+// Sends requests to another site over an unreliable network: it may be slow, pass through a proxy
+// with an idle timeout, or lead to a member that hangs. Engines and observers both use this class.
 //
-// | what happens                | what follows                                                  |
-// | --------------------------- | ------------------------------------------------------------- |
-// | any failure                 | the next address; the next request does not wait for changes  |
-// | a reset, or a proxy's error | a smaller batch                                               |
-// | a timeout                   | a smaller batch; more time, if a handshake is answered        |
-// | a waiting request is cut    | the same request at once, without waiting; then shorter waits |
+// - After any failure: fail over to the next address, and send the next request without long
+//   polling.
+// - After a reset or a proxy error: shrink the batch.
+// - After a timeout: shrink the batch, and raise the timeout if a handshake succeeds.
+// - After an interrupted long poll: repeat the request at once without waiting, then shorten later
+//   long polls.
 import type { Clock, SyncCarrier } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { Contact } from './contact.ts';
-import { ANSWER_MS, type Lane } from './lane.ts';
+import type { FailureDetector } from './contact.ts';
+import { RESPONSE_MS, type RequestTuning } from './lane.ts';
 
-export interface LineParts {
+export interface SiteConnectionParts {
   readonly carrier: SyncCarrier;
   readonly clock: Clock;
   readonly site: string;
   readonly addresses: readonly string[];
-  readonly contact: Pick<Contact, 'failed' | 'heard'>;
+  readonly failureDetector: Pick<FailureDetector, 'failed' | 'recordContact'>;
 }
 
-export interface LineRequest<T> {
-  /** `waitMs`: how long the request may wait for changes at the other site. */
+export interface SiteRequest<T> {
+  /** `waitMs` is the long polling time: how long the other site may hold the request. */
   readonly encode: (waitMs: number) => Uint8Array;
-  /** Throws if the answer is damaged, or is from another site. */
-  readonly decode: (answer: Uint8Array, address: string) => T;
+  /** Throws if the response is damaged, or comes from the wrong site. */
+  readonly decode: (response: Uint8Array, address: string) => T;
   readonly signal: AbortSignal;
 }
 
-export interface BatchRequest<T> extends LineRequest<T> {
-  readonly lane: Lane;
-  /** The size of the batch, in the unit of the lane. */
+export interface BatchRequest<T> extends SiteRequest<T> {
+  readonly tuning: RequestTuning;
+  /** The size of the batch, in the unit that `tuning` uses. */
   readonly size: number;
-  /** The longest time to wait for changes. */
+  /** The maximum long polling time. */
   readonly waitMs: number;
-  /** A request with a short answer. */
-  readonly handshake: LineRequest<unknown>;
+  /** A request with a short response, used to probe the site after a timeout. */
+  readonly handshake: SiteRequest<unknown>;
 }
 
-/** The time limit of the first handshake after a timeout. Later ones have `ANSWER_MS`. */
+/** The timeout of the first handshake after a timed-out request. Later ones get `RESPONSE_MS`. */
 const HANDSHAKE_MS = 10_000;
-/** These refusals are about the request. Another member would say the same. */
-const ABOUT_REQUEST: readonly unknown[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_COMPACTED'];
+/** These errors are caused by the request, so failing over to another member would not help. */
+const REQUEST_ERRORS: readonly unknown[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_COMPACTED'];
 
-export class Line {
-  readonly #parts: LineParts;
-  /** The index of the address that is in use. */
+export class SiteConnection {
+  readonly #parts: SiteConnectionParts;
+  /** The index of the current address. */
   #at = 0;
   #handshakeMs = HANDSHAKE_MS;
 
-  constructor(parts: LineParts) {
+  constructor(parts: SiteConnectionParts) {
     this.#parts = parts;
   }
 
-  /** Sends a request that neither waits for changes nor can be made smaller. */
-  async ask<T>(request: LineRequest<T>, timeoutMs: number = ANSWER_MS): Promise<T> {
+  /** Sends a request that does not use long polling and cannot be made smaller. */
+  async request<T>(request: SiteRequest<T>, timeoutMs: number = RESPONSE_MS): Promise<T> {
     const at = this.#at;
     try {
       return await this.#send(at, request, 0, timeoutMs);
@@ -64,73 +64,73 @@ export class Line {
     }
   }
 
-  /** Sends a batch or asks for one, and adapts the lane to what happens. */
-  async askBatch<T>(request: BatchRequest<T>): Promise<T> {
+  /** Pushes or pulls a batch, and adapts `request.tuning` to the outcome. */
+  async requestBatch<T>(request: BatchRequest<T>): Promise<T> {
     const { clock } = this.#parts;
-    const { lane, signal, size } = request;
-    if (lane.hasTimedOut) await this.#shakeHands(request);
-    // After a cut, the request does not wait, so it is repeated only once.
+    const { tuning, signal, size } = request;
+    if (tuning.hasTimedOut) await this.#probe(request);
+    // The retry after an interrupted long poll does not wait, so there is at most one retry.
     for (;;) {
-      const [at, startMs, waitMs] = [this.#at, clock.now(), lane.poll.limit(request.waitMs)];
-      const timeoutMs = waitMs + lane.answerMs;
+      const [at, startMs, waitMs] = [this.#at, clock.now(), tuning.poll.limit(request.waitMs)];
+      const timeoutMs = waitMs + tuning.responseMs;
       try {
-        const answer = await this.#send(at, request, waitMs, timeoutMs);
-        lane.succeeded(clock.now(), clock.now() - startMs - waitMs);
-        return answer;
+        const response = await this.#send(at, request, waitMs, timeoutMs);
+        tuning.succeeded(clock.now(), clock.now() - startMs - waitMs);
+        return response;
       } catch (error) {
         if (signal.aborted) throw error;
         const { code = 'ERR_TRANSPORT', retryAfterMs } = (error ?? {}) as Partial<CoxswainError>;
         const tookMs = clock.now() - startMs;
         const hasTimedOut = code === 'ERR_TIMEOUT' || tookMs >= timeoutMs;
-        const isBroken = !hasTimedOut && !retryAfterMs && isOfLine(code);
-        if (isBroken && lane.poll.wasCut(waitMs, tookMs)) continue;
-        if (isBroken || hasTimedOut) lane.size.failed(size);
-        lane.hasTimedOut = hasTimedOut;
-        lane.poll.failed(waitMs, hasTimedOut);
+        const isBroken = !hasTimedOut && !retryAfterMs && isNetworkError(code);
+        if (isBroken && tuning.poll.wasInterrupted(waitMs, tookMs)) continue;
+        if (isBroken || hasTimedOut) tuning.size.failed(size);
+        tuning.hasTimedOut = hasTimedOut;
+        tuning.poll.failed(waitMs, hasTimedOut);
         this.#failed(at, error);
         throw error;
       }
     }
   }
 
-  async #shakeHands({ handshake, lane }: BatchRequest<unknown>): Promise<void> {
+  async #probe({ handshake, tuning }: BatchRequest<unknown>): Promise<void> {
     try {
-      await this.ask(handshake, this.#handshakeMs);
+      await this.request(handshake, this.#handshakeMs);
     } catch (error) {
-      this.#handshakeMs = ANSWER_MS;
-      lane.poll.failed(0, false);
+      this.#handshakeMs = RESPONSE_MS;
+      tuning.poll.failed(0, false);
       throw error;
     }
     this.#handshakeMs = HANDSHAKE_MS;
-    lane.allowMoreTime();
+    tuning.allowMoreTime();
   }
 
-  async #send<T>(at: number, request: LineRequest<T>, waitMs: number, timeoutMs: number) {
-    const { addresses, carrier, contact, site } = this.#parts;
+  async #send<T>(at: number, request: SiteRequest<T>, waitMs: number, timeoutMs: number) {
+    const { addresses, carrier, failureDetector, site } = this.#parts;
     const { decode, encode, signal } = request;
     const address = addresses[at] ?? '';
     const options = { timeoutMs: Math.ceil(timeoutMs), signal };
-    const answer = decode(await carrier.ask(site, address, encode(waitMs), options), address);
-    contact.heard();
-    return answer;
+    const response = decode(await carrier.ask(site, address, encode(waitMs), options), address);
+    failureDetector.recordContact();
+    return response;
   }
 
   #failed(at: number, error: unknown): void {
-    const { addresses, contact } = this.#parts;
+    const { addresses, failureDetector } = this.#parts;
     const { code, message = String(error) } = (error ?? {}) as Partial<CoxswainError>;
-    if (ABOUT_REQUEST.includes(code)) return;
-    // Several requests may fail at one address. If each moved on, they could arrive there again.
+    if (REQUEST_ERRORS.includes(code)) return;
+    // Concurrent requests may fail at one address. If each advanced, they could wrap around to it.
     if (this.#at === at) this.#at = (at + 1) % addresses.length;
-    if (code !== 'ERR_QUEUE_FULL') contact.failed(addresses[at] ?? '', message);
+    if (code !== 'ERR_QUEUE_FULL') failureDetector.failed(addresses[at] ?? '', message);
   }
 }
 
-/** A carrier of the host may pass on the errors of its sockets, such as ECONNRESET. */
-function isOfLine(code: unknown): boolean {
+/** A custom carrier may pass through socket errors, such as ECONNRESET. */
+function isNetworkError(code: unknown): boolean {
   return code === 'ERR_TRANSPORT' || !String(code).startsWith('ERR_');
 }
 
-/** Throws ERR_INVALID_OPTION for an address that the carrier could never call. */
+/** Throws ERR_INVALID_OPTION for an address that the carrier could never connect to. */
 export function checkAddresses(
   carrier: SyncCarrier,
   site: string,

@@ -1,9 +1,10 @@
-// The keys that an observer has, and how they follow those of its source: PURE.
+// An observer's in-memory copy of its source's keys. A full copy works by mark and sweep: keys that
+// it does not include are removed at its end. This file does no I/O.
 import type { Version } from '../../versions/index.ts';
 
 interface Observed {
   readonly version: Version;
-  /** The number of the copy that has last shown it. */
+  /** The number of the last full copy that included the key. */
   readonly copy: number;
 }
 
@@ -25,19 +26,19 @@ export class ObservedKeys {
     return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, { version }]) => version);
   }
 
-  /** All keys are shown again, page by page. Until then, those that are here stay. */
+  /** Starts a full copy. Existing keys stay readable until it ends. */
   beginCopy(): void {
     this.#copy++;
   }
 
-  /** Returns what has changed here. A key may be shown again as it was. */
-  take(versions: readonly Version[]): readonly Version[] {
-    return versions.filter((version) => this.#takes(version));
+  /** Returns the versions that changed something. A key may be received again unchanged. */
+  apply(versions: readonly Version[]): readonly Version[] {
+    return versions.filter((version) => this.#applyOne(version));
   }
 
   /**
-   * Everything was shown. Returns the last versions of the keys that the source does not have any
-   * more, and removes them.
+   * Ends a full copy. Removes the keys that the source no longer has, and returns their last
+   * versions.
    */
   endCopy(): readonly Version[] {
     const gone = [...this.#keys.values()].filter(({ copy }) => copy < this.#copy);
@@ -45,11 +46,11 @@ export class ObservedKeys {
     return gone.map(({ version }) => version);
   }
 
-  #takes(version: Version): boolean {
+  #applyOne(version: Version): boolean {
     const { checksum, deleted, key, revision, stamp } = version;
     const known = this.#keys.get(key);
-    // A page may be newer than the changes that are read after it. The revisions of an earlier copy
-    // tell nothing: they may be from a history that the source has lost.
+    // A page may be newer than the changes that are read after it. Revisions from an earlier copy
+    // are not comparable: they may belong to a history that the source has lost.
     if (known?.copy === this.#copy && revision < known.version.revision) return false;
     if (deleted) return this.#keys.delete(key);
     this.#keys.set(key, { version, copy: this.#copy });

@@ -13,31 +13,34 @@ import {
 } from '../../lib/check-arguments.ts';
 import { checkAddresses, MAX_LONG_POLL_MS } from '../line/index.ts';
 
+/** The options of a `SyncObserver`. */
 export interface SyncObserverOptions<V> {
   /** The name of this observer. The source has a secret for it, and no peer of that name. */
   readonly name: string;
   /** The site whose keys are read, without its epoch. */
   readonly source: string;
-  /** Where its members can be reached. If one does not answer, the next one is asked. */
+  /** The addresses of the source's members. If one fails, the next one is tried. */
   readonly addresses: readonly string[];
-  /** Takes questions to the source: an `HttpCarrier` of its own. */
+  /** Carries requests to the source: an `HttpCarrier` that only this observer uses. */
   readonly carrier: SyncCarrier;
   /** One of the namespaces that the source replicates. */
   readonly namespace: string;
   /** Only keys that begin with one of these are read. Default: all. */
   readonly prefixes?: readonly string[];
   /**
-   * The longest time that a request waits at the source (long polling), in ms, from 1000 to 25 000.
-   * It shrinks by itself behind a proxy that ends idle requests sooner. Default 25 000.
+   * The maximum long polling time, in ms, from 1000 to 25 000. It shrinks automatically behind a
+   * proxy with a shorter idle timeout. Default 25 000.
    */
   readonly longPollMs?: number;
   /** How values are stored. Default `jsonValues()`. */
   readonly codec?: ValueCodec<V>;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Clock;
   /** Default: nothing is logged. */
   readonly logger?: Logger;
-  /** Draws numbers from 0 to 1, so that a test can repeat a run. Default: `Math.random`. */
+  /**
+   * Returns random numbers from 0 to 1. Set it to make a test repeatable. Default: `Math.random`.
+   */
   readonly random?: () => number;
 }
 

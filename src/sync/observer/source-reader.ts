@@ -1,27 +1,28 @@
-// Asks a site for its keys and changes, as any program can: in JSON.
+// An observer's client for a site's JSON API: it lists keys and pulls changes. The API uses the
+// wire names `meet` (handshake), `mark` (history hash) and `behind` (the key before a page).
 import type { Clock, SyncCarrier } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { isSiteId, siteNameOf, type Version, versionFromJson } from '../../versions/index.ts';
 import { MemoryBudget, parseJson } from '../engine/index.ts';
-import { type Contact, Lane, Line } from '../line/index.ts';
+import { type FailureDetector, RequestTuning, SiteConnection } from '../line/index.ts';
 import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../stream/index.ts';
 
-/** A place in the log of the source. */
-export interface SourcePlace {
+/** A position in the source's log. */
+export interface SourceCheckpoint {
   /** The site with its epoch, which changes when the site knows that it was restored. */
   readonly site: string;
   readonly revision: number;
-  /** The fingerprint of the history up to there. It also shows a restore that nobody announced. */
-  readonly mark: number | undefined;
+  /** The hash of the log up to `revision`. It also reveals an unannounced restore. */
+  readonly historyHash: number | undefined;
 }
 
-export interface Shown extends SourcePlace {
+export interface SourceResponse extends SourceCheckpoint {
   readonly isMore: boolean;
   readonly versions: readonly Version[];
   /** The last key of a page. */
-  readonly behind: string | undefined;
+  readonly afterKey: string | undefined;
 }
 
 export interface SourceReaderOptions {
@@ -32,86 +33,98 @@ export interface SourceReaderOptions {
   readonly prefixes?: readonly string[] | undefined;
 }
 
-/** The most keys in one answer. */
+/** The maximum number of keys in one response. */
 const BATCH_KEYS = 1000;
-/** After a failure, the answer is wanted soon. Only a request that waits tests the member. */
+/**
+ * The long polling time after a failure. It is short, but not 0: only a long poll makes the member
+ * check that it is still connected to its cluster.
+ */
 const PROBE_MS = 1000;
 
 export class SourceReader {
   readonly #options: SourceReaderOptions;
-  readonly #line: Line;
-  readonly #lane = new Lane(1, PROBE_MS);
+  readonly #connection: SiteConnection;
+  readonly #tuning = new RequestTuning(1, PROBE_MS);
   readonly #budget = new MemoryBudget();
   readonly #matches: (key: string) => boolean;
-  /** Undefined if there are more than a source accepts. All keys travel then. */
+  /** Undefined if there are more than a source accepts. All keys are then transferred. */
   readonly #sentPrefixes: readonly string[] | undefined;
 
-  constructor(options: SourceReaderOptions, clock: Clock, contact: Contact) {
+  constructor(options: SourceReaderOptions, clock: Clock, failureDetector: FailureDetector) {
     const { addresses, carrier, prefixes, source: site } = options;
     this.#options = options;
-    this.#line = new Line({ addresses, carrier, clock, contact, site });
+    this.#connection = new SiteConnection({ addresses, carrier, clock, failureDetector, site });
     this.#matches = matcherOf(prefixes ?? ['']);
     this.#sentPrefixes = prefixes && areSendable(prefixes) ? prefixes : undefined;
   }
 
-  /** A page of the keys as they are now. */
-  page(behind: string, signal: AbortSignal): Promise<Shown> {
+  /** Reads a page of the current keys. */
+  page(afterKey: string, signal: AbortSignal): Promise<SourceResponse> {
     const { namespace } = this.#options;
-    return this.#ask({ type: 'list', namespace, behind }, 0, signal);
+    return this.#request({ type: 'list', namespace, behind: afterKey }, 0, signal);
   }
 
   /**
-   * The changes after a place. Waits for the first one, for `waitMs` at most. Rejects with
-   * ERR_COMPACTED if the source no longer has that place.
+   * Reads the changes after a checkpoint, long polling for up to `waitMs`. Rejects with
+   * ERR_COMPACTED if the source no longer has that checkpoint.
    */
-  changes({ mark, revision }: SourcePlace, waitMs: number, signal: AbortSignal): Promise<Shown> {
+  changes(
+    { historyHash, revision }: SourceCheckpoint,
+    waitMs: number,
+    signal: AbortSignal,
+  ): Promise<SourceResponse> {
     const { namespace } = this.#options;
-    return this.#ask({ type: 'pull', namespace, after: revision, mark }, waitMs, signal);
+    return this.#request(
+      { type: 'pull', namespace, after: revision, mark: historyHash },
+      waitMs,
+      signal,
+    );
   }
 
-  async #ask(question: object, waitMs: number, signal: AbortSignal): Promise<Shown> {
-    const lane = this.#lane;
-    const limit = lane.size.limit(BATCH_KEYS);
+  async #request(body: object, waitMs: number, signal: AbortSignal): Promise<SourceResponse> {
+    const tuning = this.#tuning;
+    const limit = tuning.size.limit(BATCH_KEYS);
     const encode = (ms: number) => {
       const wait = ms === 0 ? 0 : Math.max(1, Math.floor(ms / 1000));
-      return encodeUtf8(JSON.stringify({ ...question, limit, wait, prefixes: this.#sentPrefixes }));
+      return encodeUtf8(JSON.stringify({ ...body, limit, wait, prefixes: this.#sentPrefixes }));
     };
-    const decode = (answer: Uint8Array, address: string) => this.#read(answer, address);
+    const decode = (response: Uint8Array, address: string) => this.#read(response, address);
     const handshake = { encode: () => encodeUtf8('{"type":"meet"}'), decode: () => null, signal };
-    const request = { encode, decode, signal, lane, size: limit, waitMs, handshake };
+    const request = { encode, decode, signal, tuning, size: limit, waitMs, handshake };
     try {
-      return await this.#line.askBatch(request);
+      return await this.#connection.requestBatch(request);
     } catch (error) {
       const { code } = (error ?? {}) as Partial<CoxswainError>;
       if (code !== 'ERR_COMMAND_TOO_LARGE' || limit === 1) throw error;
       // Values can be many times as long in JSON, or as objects.
-      lane.size.failed(limit);
-      return this.#ask(question, waitMs, signal);
+      tuning.size.failed(limit);
+      return this.#request(body, waitMs, signal);
     }
   }
 
-  #read(bytes: Uint8Array, address: string): Shown {
-    const answer = parseJson(bytes, this.#budget.alone());
-    const { behind, isMore, mark, revision, site, versions } = isPlainObject(answer) ? answer : {};
+  #read(bytes: Uint8Array, address: string): SourceResponse {
+    const response = parseJson(bytes, this.#budget.alone());
+    const fields = isPlainObject(response) ? response : {};
+    const { behind: afterKey, isMore, mark: historyHash, revision, site, versions } = fields;
     const isWhole = typeof site === 'string' && isSiteId(site) && isCount(revision);
     if (!isWhole || !Array.isArray(versions)) {
-      throw new CoxswainError('ERR_FRAME', `${address} gave an answer that lacks its versions`);
+      throw new CoxswainError('ERR_FRAME', `${address} sent a response without versions`);
     }
     const { namespace, source } = this.#options;
     if (siteNameOf(site) !== source) {
       const message = `${address} belongs to the site ${siteNameOf(site)}, not to ${source}`;
       throw new CoxswainError('ERR_PEER_REFUSED', message);
     }
-    // Earlier releases ignore the prefixes, and changes are those of all namespaces.
+    // Earlier releases ignore the prefixes, and a pull returns the changes of all namespaces.
     const isWanted = (version: Version) =>
       version.namespace === namespace && this.#matches(version.key);
     return {
       site,
       revision,
-      mark: isCount(mark) ? mark : undefined,
+      historyHash: isCount(historyHash) ? historyHash : undefined,
       isMore: isMore === true,
       versions: versions.map(versionFromJson).filter(isWanted),
-      behind: typeof behind === 'string' ? behind : undefined,
+      afterKey: typeof afterKey === 'string' ? afterKey : undefined,
     };
   }
 }

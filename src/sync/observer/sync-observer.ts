@@ -1,4 +1,5 @@
-// A copy of a site's keys that only reads: it has no vote, writes nothing, and nobody waits for it.
+// An in-memory read replica of a site's keys. It copies all keys and then follows the changes by
+// long polling. It does not vote or write, and the source keeps no state for it.
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
@@ -13,56 +14,68 @@ import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Version } from '../../versions/index.ts';
-import { Contact, MAX_LONG_POLL_MS } from '../line/index.ts';
+import { FailureDetector, MAX_LONG_POLL_MS } from '../line/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { MAX_RETRY_AFTER_MS } from '../stream/index.ts';
 import { ObservedKeys } from './observed-keys.ts';
 import { checkObserver, type SyncObserverOptions } from './observer-options.ts';
-import { type Shown, type SourcePlace, SourceReader } from './source-reader.ts';
+import { type SourceCheckpoint, SourceReader, type SourceResponse } from './source-reader.ts';
 
 /**
- * - `copying`: all keys are being read. The first time, keys are missing; later they may be old.
- * - `current`: as far as is known, it has everything.
- * - `unreachable`: the last question has failed. It asks again, and has what it had before.
+ * The state of a `SyncObserver`.
+ *
+ * - `copying`: it is reading all keys. During the first copy keys are missing; during later ones
+ *   they may be stale.
+ * - `current`: it has everything, as far as it knows.
+ * - `unreachable`: the last request failed. It keeps its keys and retries.
  */
 export type SyncObserverState = 'copying' | 'current' | 'unreachable' | 'closed';
 
+/** The progress and health of a `SyncObserver`. */
 export interface SyncObserverStatus {
   readonly state: SyncObserverState;
   /** The number of keys. */
   readonly keys: number;
-  /** It has everything up to this revision of the source's log. */
+  /** The observer has everything up to this revision of the source's log. */
   readonly revision: number;
-  /** Why the last question has failed. */
+  /** The reason why the last request failed. */
   readonly reason?: string | undefined;
-  /** When the source was last heard, in ms since 1970. 0: never. */
+  /** The time of the last response from the source, in ms since 1970. 0 if there was none. */
   readonly heardAt: number;
 }
 
+/** The events of a `SyncObserver`. */
 export interface SyncObserverEvents<V> {
   /** A key has changed. After a deletion, the version is `deleted`. */
   change: (version: KvVersion<V>) => void;
   /** Requests to all addresses of the source have failed for some seconds. */
   lost: (status: SyncObserverStatus) => void;
-  /** The source answers again after `lost`. */
+  /** The source responds again after `lost`. */
   back: (status: SyncObserverStatus) => void;
 }
 
-/** How far a copy of all keys is. */
+/** The progress of a full copy. */
 interface Copy {
-  /** The last key that was read. Undefined once all pages were. */
-  readonly behind: string | undefined;
+  /** The last key that was read. Undefined once all pages have been read. */
+  readonly afterKey: string | undefined;
   /** The revision at which the last page was read. */
   readonly revision: number;
 }
 
-/** The time between two requests while no more of them may wait at the source. */
+/** The polling interval while the source accepts no more long polls. */
 const POLL_MS = 1000;
 const RETRY = { firstMs: 200, maxMs: 30_000 };
 
 /**
- * Follows the keys of another site, for programs that read and never write. It keeps them in
- * memory.
+ * An in-memory read replica of one namespace of a site, for programs that never write.
+ *
+ * @example
+ * ```ts
+ * const source = { source: 'eu', addresses: ['https://eu.example.com'], namespace: 'shop' };
+ * const observer = new SyncObserver<string>({ ...source, name: 'edge-1', carrier });
+ * await observer.start();
+ * console.log(observer.get('notice'));
+ * ```
  */
 export class SyncObserver<V = unknown>
   extends HostEmitter<SyncObserverEvents<V>>
@@ -72,14 +85,14 @@ export class SyncObserver<V = unknown>
   readonly #clock: Clock;
   readonly #codec: ValueCodec<V>;
   readonly #reader: SourceReader;
-  readonly #contact: Contact;
+  readonly #failureDetector: FailureDetector;
   readonly #logger: Logger;
   readonly #keys = new ObservedKeys();
   readonly #waits: Waits;
   readonly #closing = new AbortController();
   #following: Promise<void> | undefined;
-  /** The changes up to here were taken. Undefined: all keys have to be copied, maybe again. */
-  #place: SourcePlace | undefined;
+  /** The changes up to here have been applied. Undefined if a full copy is needed. */
+  #checkpoint: SourceCheckpoint | undefined;
   #copy: Copy | undefined;
   #revision = 0;
   #isComplete = false;
@@ -95,15 +108,16 @@ export class SyncObserver<V = unknown>
     this.#options = options;
     this.#clock = clock;
     this.#codec = codec;
-    this.#contact = new Contact(clock, options.addresses);
+    this.#failureDetector = new FailureDetector(clock, options.addresses);
     this.#logger = guardLogger(options.logger ?? silentLogger);
-    this.#reader = new SourceReader(options, clock, this.#contact);
+    this.#reader = new SourceReader(options, clock, this.#failureDetector);
     this.#waits = new Waits(clock);
   }
 
   /**
-   * Begins to follow, and resolves when every key is here. Rejects with ERR_TIMEOUT after 30
-   * seconds, or your `timeoutMs`. It goes on then, and `start` can be called again.
+   * Starts replicating, and resolves when every key has arrived. Rejects with ERR_TIMEOUT after 30
+   * seconds, or your `timeoutMs`. Replication continues in that case, and `start` can be called
+   * again.
    */
   async start(options: WaitOptions = {}): Promise<void> {
     checkWait('start', options);
@@ -142,7 +156,7 @@ export class SyncObserver<V = unknown>
     };
   }
 
-  /** Ends every question, and closes the carrier. What has arrived can still be read. */
+  /** Aborts all requests, and closes the carrier. The keys that have arrived stay readable. */
   async close(): Promise<void> {
     if (!this.#closing.signal.aborted) this.#closing.abort();
     this.#waits.close(new CoxswainError('ERR_CLOSED', 'the observer was closed'));
@@ -157,7 +171,7 @@ export class SyncObserver<V = unknown>
   #state(): SyncObserverState {
     if (this.#closing.signal.aborted) return 'closed';
     if (this.#error !== undefined) return 'unreachable';
-    const isCopying = this.#place === undefined || this.#copy !== undefined;
+    const isCopying = this.#checkpoint === undefined || this.#copy !== undefined;
     return isCopying ? 'copying' : 'current';
   }
 
@@ -180,16 +194,16 @@ export class SyncObserver<V = unknown>
         this.#failed(error);
         this.#reportContact();
         const random = (this.#options.random ?? Math.random)();
-        const askedMs = Math.min(this.#error?.retryAfterMs ?? 0, MAX_RETRY_AFTER_MS);
-        const delayMs = Math.max(askedMs, retryDelayMs(++failures, RETRY, random));
+        const retryAfterMs = Math.min(this.#error?.retryAfterMs ?? 0, MAX_RETRY_AFTER_MS);
+        const delayMs = Math.max(retryAfterMs, retryDelayMs(++failures, RETRY, random));
         await pause(this.#clock, delayMs, signal);
       }
     }
   }
 
   #reportContact(): void {
-    const { reason } = this.#contact;
-    // An answer to a handshake does not end an outage: changes have to arrive again.
+    const { reason } = this.#failureDetector;
+    // A successful handshake does not end an outage: changes have to arrive again.
     const isLost = reason !== undefined || (this.#isLost && this.#error !== undefined);
     if (isLost === this.#isLost) return;
     this.#isLost = isLost;
@@ -200,56 +214,61 @@ export class SyncObserver<V = unknown>
   }
 
   /**
-   * Asks one question. The changes are read between the pages of a copy: at its end, a busy source
-   * would no longer have them. After a failure, the copy goes on where it was.
+   * Sends one request. Changes are pulled between the pages of a copy, because a busy source would
+   * have compacted them by its end. After a failure, the copy resumes where it stopped.
    */
   #step(signal: AbortSignal): Promise<void> {
-    const [copy, place] = [this.#copy, this.#place];
-    if (place === undefined) return this.#firstPage(signal);
-    if (copy?.behind === undefined || copy.revision > place.revision)
-      return this.#tail(place, signal);
-    return this.#nextPage(place, copy.behind, signal);
+    const [copy, checkpoint] = [this.#copy, this.#checkpoint];
+    if (checkpoint === undefined) return this.#firstPage(signal);
+    if (copy?.afterKey === undefined || copy.revision > checkpoint.revision)
+      return this.#tail(checkpoint, signal);
+    return this.#nextPage(checkpoint, copy.afterKey, signal);
   }
 
-  /** The keys that are here stay until the copy is complete. */
+  /** Existing keys stay until the copy is complete. */
   async #firstPage(signal: AbortSignal): Promise<void> {
     const page = await this.#reader.page('', signal);
     this.#keys.beginCopy();
-    this.#place = placeOf(page);
-    this.#takePage(page);
+    this.#checkpoint = checkpointOf(page);
+    this.#applyPage(page);
   }
 
-  async #nextPage(place: SourcePlace, behind: string, signal: AbortSignal): Promise<void> {
-    const page = await this.#reader.page(behind, signal);
-    if (page.site !== place.site) this.#place = undefined;
-    else if (page.revision >= place.revision) this.#takePage(page);
+  async #nextPage(
+    checkpoint: SourceCheckpoint,
+    afterKey: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const page = await this.#reader.page(afterKey, signal);
+    if (page.site !== checkpoint.site) this.#checkpoint = undefined;
+    else if (page.revision >= checkpoint.revision) this.#applyPage(page);
     else {
-      // Either a load balancer has led to a member that lags, and lacks keys, or the source was
-      // restored. A question for changes tells which.
-      await this.#tail(place, signal);
-      if (this.#place !== undefined) throw lagging();
+      // Either a load balancer has picked a lagging member, which lacks keys, or the source was
+      // restored. Pulling the changes shows which.
+      await this.#tail(checkpoint, signal);
+      if (this.#checkpoint !== undefined) throw lagging();
     }
   }
 
-  #takePage(page: Shown): void {
-    this.#copy = { behind: page.isMore ? page.behind : undefined, revision: page.revision };
-    this.#take(page);
+  #applyPage(page: SourceResponse): void {
+    this.#copy = { afterKey: page.isMore ? page.afterKey : undefined, revision: page.revision };
+    this.#apply(page);
   }
 
-  async #tail(place: SourcePlace, signal: AbortSignal): Promise<void> {
-    const changes = await this.#changes(place, signal);
-    if (changes?.site !== place.site || changes.revision < place.revision) {
-      this.#place = undefined;
+  async #tail(checkpoint: SourceCheckpoint, signal: AbortSignal): Promise<void> {
+    const changes = await this.#changes(checkpoint, signal);
+    if (changes?.site !== checkpoint.site || changes.revision < checkpoint.revision) {
+      this.#checkpoint = undefined;
       return;
     }
-    this.#take(changes);
-    this.#place = placeOf(changes);
+    this.#apply(changes);
+    this.#checkpoint = checkpointOf(changes);
     const copy = this.#copy;
     if (copy !== undefined) {
       if (changes.isMore) return;
-      // The member may lag behind the one that gave the page. The next page must not wait for it.
+      // This member may lag behind the one that served the page. The next page must not wait for
+      // it.
       this.#copy = { ...copy, revision: changes.revision };
-      if (copy.behind !== undefined) return;
+      if (copy.afterKey !== undefined) return;
       this.#endCopy();
     }
     this.#revision = changes.revision;
@@ -258,34 +277,37 @@ export class SyncObserver<V = unknown>
   #endCopy(): void {
     this.#copy = undefined;
     for (const gone of this.#keys.endCopy()) {
-      this.#tell({ ...gone, content: undefined, deleted: true });
+      this.#emitChange({ ...gone, content: undefined, deleted: true });
     }
     this.#isComplete = true;
   }
 
-  /** Undefined if the source no longer has that place. */
-  async #changes(place: SourcePlace, signal: AbortSignal): Promise<Shown | undefined> {
+  /** Undefined if the source no longer has that checkpoint. */
+  async #changes(
+    checkpoint: SourceCheckpoint,
+    signal: AbortSignal,
+  ): Promise<SourceResponse | undefined> {
     const { longPollMs = MAX_LONG_POLL_MS } = this.#options;
     for (let waitMs = this.#copy === undefined ? longPollMs : 0; ; waitMs = 0) {
       try {
-        return await this.#reader.changes(place, waitMs, signal);
+        return await this.#reader.changes(checkpoint, waitMs, signal);
       } catch (error) {
         const { code } = error as Partial<CoxswainError>;
         if (code === 'ERR_COMPACTED') return undefined;
         if (code !== 'ERR_QUEUE_FULL' || waitMs === 0) throw error;
       }
-      // Too many requests wait there already. One that does not wait is still answered.
+      // The source has too many long polls open. It still serves a request that does not wait.
       await pause(this.#clock, POLL_MS, signal);
       signal.throwIfAborted();
     }
   }
 
-  #take({ versions }: Shown): void {
+  #apply({ versions }: SourceResponse): void {
     this.#heardAt = Math.floor(this.#clock.wallMs());
-    for (const version of this.#keys.take(versions)) this.#tell(version);
+    for (const version of this.#keys.apply(versions)) this.#emitChange(version);
   }
 
-  #tell(version: Version): void {
+  #emitChange(version: Version): void {
     if (this.listenerCount('change') > 0) this.emit('change', this.#decoded(version));
   }
 
@@ -300,13 +322,13 @@ export class SyncObserver<V = unknown>
   }
 }
 
-/** Leaves out the versions, so that they are not kept. */
-function placeOf({ mark, revision, site }: Shown): SourcePlace {
-  return { site, revision, mark };
+/** Drops the versions, so that they can be garbage-collected. */
+function checkpointOf({ historyHash, revision, site }: SourceResponse): SourceCheckpoint {
+  return { site, revision, historyHash };
 }
 
 async function refuse(): Promise<never> {
-  throw new CoxswainError('ERR_PEER_REFUSED', 'an observer answers no questions');
+  throw new CoxswainError('ERR_PEER_REFUSED', 'an observer does not serve requests');
 }
 
 function lagging(): CoxswainError {

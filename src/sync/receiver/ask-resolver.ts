@@ -1,4 +1,4 @@
-// Asks a resolver, which may take its time, and waits for its decision up to a limit.
+// Runs a conflict resolver, which may be asynchronous, with a timeout.
 import {
   type Conflict,
   type ConflictResolver,
@@ -10,7 +10,8 @@ import { CoxswainError } from '../../errors.ts';
 import { withDeadline } from '../../host/index.ts';
 
 /**
- * Rejects with ERR_RESOLVER when the resolver fails or takes too long. A later decision is ignored.
+ * Returns a resolver's decision for a conflict. Rejects with ERR_RESOLVER if the resolver fails or
+ * takes longer than `timeoutMs`. A late decision is ignored.
  */
 export function askResolver<V>(
   resolver: ConflictResolver<V>,

@@ -27,7 +27,7 @@ import {
 
 /** The number of versions to search, which is one page. Older versions count as pruned. */
 const DEPTH = 1000;
-/** The most merges in one search. */
+/** The maximum number of merges in one search. */
 const MAX_MERGES = 100;
 
 export class BaseFinder<V> {
@@ -43,7 +43,7 @@ export class BaseFinder<V> {
   }
 
   /**
-   * If both sides have merged the same versions, each on its own, the result is a merge of these.
+   * If both sides merged the same versions independently, the result is a virtual merge of those.
    */
   async find(a: Version<unknown>, b: Version<unknown>): Promise<Base<Version>> {
     const search = await this.#search(a.key);
@@ -73,9 +73,9 @@ export class BaseFinder<V> {
     return base.type === 'found' ? { ...found, base: base.version } : found;
   }
 
-  async #search(key: string): Promise<Search<V>> {
+  async #search(key: string): Promise<AncestorSearch<V>> {
     const [checksum, versions] = await Promise.all([loadChecksum(), this.#versionsOf(key)]);
-    return new Search(this.#codec, checksum, versions);
+    return new AncestorSearch(this.#codec, checksum, versions);
   }
 
   async #versionsOf(key: string): Promise<readonly Version[]> {
@@ -92,7 +92,7 @@ export class BaseFinder<V> {
   }
 }
 
-class Search<V> {
+class AncestorSearch<V> {
   readonly versions: readonly Version[];
   readonly #codec: ValueCodec<V>;
   readonly #checksum: Checksum;
@@ -104,7 +104,7 @@ class Search<V> {
     this.versions = versions;
   }
 
-  /** The newest stored version that both know. */
+  /** Returns the newest stored version that is an ancestor of both. */
   newest(a: Version<unknown>, b: Version<unknown>): Version | undefined {
     const [newest, ...others] = findShared(a, b, this.versions).latest;
     return newest && others.reduce((base, other) => this.#merge(base, other), newest);

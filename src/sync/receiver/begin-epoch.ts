@@ -1,12 +1,14 @@
-// A site that was restored from a backup has lost its latest writes, and gives their revisions to
-// others. Other sites know these revisions, and would ignore the new writes. So the site begins a
-// new epoch, of which nobody knows a revision. It notices the loss when it receives a version that
-// knows more of its writes than there are.
+// A site that was restored from a backup has lost its latest writes, and reuses their revisions.
+// Other sites already know these revisions, and would ignore the new writes. So the site begins a
+// new epoch, which is in no version vector yet. It detects the loss when it receives a version
+// whose causal context includes a write that it does not have.
 import { randomBytes } from 'node:crypto';
 import { CoxswainError } from '../../errors.ts';
 import type { KvCommand, KvProposer } from '../../kv/index.ts';
 
-/** The machine's refusal, which names its site. The text is a result, so it never changes. */
+/**
+ * The machine's refusal, which names its site. The text is a command result, so it never changes.
+ */
 const LOST_WRITES = /^a received version knows a write of (\S+) that never was$/;
 
 /**
@@ -19,7 +21,7 @@ export async function beginEpochAfter(error: unknown, proposer: KvProposer): Pro
   if (from === undefined) return false;
   const { revision: since } = await proposer.read({ type: 'get', namespace: '.sync', key: from });
   const epoch = randomBytes(8).toString('hex');
-  // Without a sync engine nobody would ever forget deletions, so none are kept for other sites.
+  // Without a sync engine nothing would purge tombstones, so none are kept for other sites.
   const command: KvCommand = { type: 'epoch', from, epoch, since, cluster: '' };
   const { result } = await proposer.propose(command);
   return result.ok;

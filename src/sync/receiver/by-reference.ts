@@ -1,6 +1,6 @@
-// Proposes the records of conflicts with references in place of long values. The sides of a
-// conflict are in the same command, in the history of the key, or in the record before. So a
-// command holds two of them at most: the value that was received, and the result.
+// Proposes conflict records with references instead of long values. Each side of a conflict is
+// already in the same command, in the key's history, or in the previous record. So a command holds
+// at most two values: the one that was received, and the result.
 import type {
   ComposedContent,
   ContentPart,
@@ -16,14 +16,14 @@ import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conf
 
 /** A reference to a shorter value would save too little. */
 const MIN_BYTES = 1025;
-/** MessagePack writes so many bytes before the first field of an object. */
+/** MessagePack writes this many bytes before the first field of an object. */
 const OBJECT_BYTES = 3;
 
-type WriteCommand = KvCommand & { readonly type: 'write' };
+type TransactionCommand = KvCommand & { readonly type: 'write' };
 type Get = (query: KvQuery & { readonly type: 'get' }) => Promise<Version | undefined>;
 
-/** A long value of a conflict, and where it is in the bytes of the record. */
-interface Placed {
+/** A long value in a conflict record, and its byte range there. */
+interface ValueRange {
   readonly side: Version;
   readonly content: Uint8Array;
   readonly from: number;
@@ -31,8 +31,8 @@ interface Placed {
 }
 
 /**
- * Like `given`, and stores the same bytes. A transaction that is still too long is proposed in
- * chunks. `reader` looks up what can be referred to.
+ * Wraps a proposer, which still stores the same bytes. A transaction that remains too long is
+ * proposed in chunks. `reader` looks up the values that can be referenced.
  */
 export function byReference(
   given: KvProposer,
@@ -59,7 +59,7 @@ function isLongRecord({ content, namespace }: Write): boolean {
   return (content?.length ?? 0) > MIN_BYTES && namespace.endsWith(conflictsOf(''));
 }
 
-async function shortened(command: WriteCommand, get: Get): Promise<KvCommand> {
+async function shortened(command: TransactionCommand, get: Get): Promise<KvCommand> {
   const writes = [...command.writes];
   const contents: ComposedContent[] = [];
   for (const [at, write] of command.writes.entries()) {
@@ -84,17 +84,17 @@ async function shortened(command: WriteCommand, get: Get): Promise<KvCommand> {
   return { type: 'compose', transaction: { ...command, writes }, contents };
 }
 
-async function inHistory(value: Placed, get: Get): Promise<ContentPart | undefined> {
+async function inHistory(value: ValueRange, get: Get): Promise<ContentPart | undefined> {
   const { key, namespace, version } = value.side;
   const stored = await get({ type: 'get', namespace, key, version });
-  // The number may be that of another site, and then names another version here.
+  // The version number may come from another site, and then names a different version here.
   if (stored === undefined || !isSame(stored.content, value)) return undefined;
   return rangeOf(stored, 0, value.content.length);
 }
 
 async function inLastRecord(
   { key, namespace }: Write,
-  value: Placed,
+  value: ValueRange,
   get: Get,
 ): Promise<ContentPart | undefined> {
   const stored = await get({ type: 'get', namespace, key });
@@ -108,18 +108,18 @@ function rangeOf(stored: Version, from: number, to: number): ContentPart {
   return { namespace, key, version, revision, from, to };
 }
 
-function isSame(bytes: Uint8Array | undefined, { content }: Placed): boolean {
+function isSame(bytes: Uint8Array | undefined, { content }: ValueRange): boolean {
   return bytes !== undefined && Buffer.compare(bytes, content) === 0;
 }
 
 /** The long values in a record, in the order of its bytes. */
-function valuesIn(record: Uint8Array): readonly Placed[] {
+function valuesIn(record: Uint8Array): readonly ValueRange[] {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
-  const values: Placed[] = [];
+  const values: ValueRange[] = [];
   for (const side of sidesIn(record)) {
     const { content } = side;
     if (content === undefined || content.length < MIN_BYTES) continue;
-    // A search for the value itself could take the square of its length.
+    // Searching for the value itself could take quadratic time.
     const head = new MsgpackWriter().write({ content }).subarray(OBJECT_BYTES, -content.length);
     const from = bytes.indexOf(head, values.at(-1)?.to ?? 0) + head.length;
     const value = { side, content, from, to: from + content.length };
@@ -128,7 +128,7 @@ function valuesIn(record: Uint8Array): readonly Placed[] {
   return values;
 }
 
-/** None if the bytes are not a record: the planner of a host may have records of its own. */
+/** Empty if the bytes are not a conflict record: a custom planner may have its own records. */
 function sidesIn(record: Uint8Array): readonly Version[] {
   try {
     const { conflict }: ConflictRecord = conflictRecords().decode(record);

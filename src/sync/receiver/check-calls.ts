@@ -30,7 +30,7 @@ const OPTIONS: Rules = {
   clock: withMethods('after'),
 };
 
-/** The member that answers the read checks `consistency`. */
+/** The member that serves the read checks `consistency`. */
 const READ: Rules = { ...WAIT, consistency: ANYTHING };
 
 const VERSION: Rule = {
@@ -43,7 +43,7 @@ const VERSION: Rule = {
   },
 };
 
-/** Each throws ERR_INVALID_OPTION. */
+/** Each of these checks throws ERR_INVALID_OPTION. */
 export function checkClass(name: string, options: unknown): void {
   checkOptions(name, options, OPTIONS);
   const { namespace, proposer } = options as { namespace?: unknown; proposer?: unknown };

@@ -1,5 +1,5 @@
-// Counts the open conflicts in a member's own machine. It follows the log, so each record is
-// decoded once, and a count costs only as much as has changed since the last one.
+// Counts the open conflicts in a member's local machine. It tails the log, so each record is
+// decoded once, and a count only pays for the changes since the previous one.
 import { type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { conflictRecords, conflictsOf, isOpenOutcome } from './stored-conflict.ts';
 
@@ -12,7 +12,7 @@ export class ConflictCounter {
   readonly #counts = new Map<string, number>();
   #revision = -1;
 
-  /** `namespaces` are those of the keys. */
+  /** `namespaces` are the namespaces of the keys, not those of the conflict records. */
   constructor(log: SiteLog, namespaces: readonly string[]) {
     this.#log = log;
     this.#namespaces = new Set(namespaces.map(conflictsOf));
@@ -31,17 +31,18 @@ export class ConflictCounter {
     this.#open.clear();
     this.#counts.clear();
     for (const namespace of this.#namespaces) {
-      for (const version of this.#log.behind(namespace, '')) this.#note(version);
+      for (const version of this.#log.behind(namespace, '')) this.#update(version);
     }
   }
 
   #follow(): void {
     for (let next = this.#log.after(this.#revision); next; next = this.#log.after(next.revision)) {
-      for (const each of next.versions) if (this.#namespaces.has(each.namespace)) this.#note(each);
+      for (const each of next.versions)
+        if (this.#namespaces.has(each.namespace)) this.#update(each);
     }
   }
 
-  #note(version: Version): void {
+  #update(version: Version): void {
     const name = `${version.namespace}/${version.key}`;
     const [before, site] = [this.#open.get(name), this.#siteIfOpen(version)];
     if (before !== undefined) this.#counts.set(before, (this.#counts.get(before) ?? 0) - 1);
@@ -56,7 +57,7 @@ export class ConflictCounter {
       const { conflict, outcome } = this.#codec.decode(content);
       return isOpenOutcome(outcome) ? siteNameOf(conflict.source.stamp.dot.site) : undefined;
     } catch {
-      // As for `ConflictStore`, a record that cannot be decoded may be open.
+      // As in `ConflictStore`, a record that cannot be decoded counts as open.
       return 'unknown';
     }
   }

@@ -1,8 +1,9 @@
-// Stores the conflicts about the keys of one namespace, open and resolved, next to the keys.
+// Stores the open and resolved conflicts of one namespace, next to its keys.
 //
-// A decision about a conflict is a write like any other. It names the revision that it was made for
-// (`seen`), so it is refused, and made again, if the key was written since. The record of the
-// conflict is part of the same transaction, so a crash cannot leave one without the other.
+// A resolution is an ordinary write with optimistic concurrency control. It names the revision that
+// it was decided for (`seen`), so it is refused, and decided again, if the key has been written
+// since. The conflict record is part of the same transaction, so a crash cannot leave one without
+// the other.
 import { ConflictDetector, type Decision } from '../../conflicts/index.ts';
 import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -36,45 +37,56 @@ import {
   type StoredConflict,
 } from './stored-conflict.ts';
 
+/** The options of a `ConflictStore`. */
 export interface ConflictStoreOptions<V> extends KvClientOptions<V> {
   /**
-   * The most conflicts to keep, open and resolved ones together: a count. When there is no room,
-   * the oldest resolved ones are removed. Default 10 000.
+   * The maximum number of conflicts to keep, open and resolved together. At the limit, the oldest
+   * resolved ones are removed. Default 10 000.
    */
   readonly maxConflicts?: number;
 }
 
+/** The options of `ConflictStore.resolve`. */
 export interface ResolveOptions extends WaitOptions {
-  /** Why it was decided so, for the history. */
+  /** The reason for the decision, which is recorded in the history. */
   readonly reason?: string | undefined;
 }
 
-/** What the history records about a write. */
+/** The author, reason and labels that the history records for a write. */
 export interface ConflictOrigin {
   readonly by: string;
   readonly reason: string;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** A conflict that is not written yet. */
+/** A conflict record that has not been written yet. */
 export interface RecordedConflict {
   readonly write: Write;
-  /** The record that it replaces is as it was read. */
+  /** Requires that the record which it replaces has not changed since it was read. */
   readonly condition: KeyCondition;
-  /** Who decided, and why. It goes with all writes that carry the decision out. */
+  /** The author and reason of the decision, attached to all writes that carry it out. */
   readonly origin: ConflictOrigin;
 }
 
 const DEFAULT_MAX_CONFLICTS = 10_000;
-/** How many conflicts one command removes at most. */
+/** The maximum number of conflicts that one command removes. */
 const MAX_REMOVED = 1000;
 /** Records that would be longer, in bytes, are stored without the common ancestor. */
 const MAX_WITH_BASE = 512 * 1024;
 
-/** The longest text that is written to the history, in characters. */
+/** The maximum length of an author or reason in the history, in characters. */
 const MAX_TEXT = 300;
 
-/** The conflicts about the keys of one namespace. A person decides the open ones with `resolve`. */
+/**
+ * The conflicts of one namespace. Use `resolve` to decide the open ones manually.
+ *
+ * @example
+ * ```ts
+ * for await (const stored of receiver.conflicts.list({ isOpen: true })) {
+ *   await receiver.conflicts.resolve(stored, { type: 'source', by: 'ada' });
+ * }
+ * ```
+ */
 export class ConflictStore<V> {
   readonly #options: ConflictStoreOptions<V>;
   readonly #codec: ValueCodec<V>;
@@ -101,7 +113,7 @@ export class ConflictStore<V> {
     return stored?.content && readConflict(stored, stored.content, this.#codec);
   }
 
-  /** The conflicts about one key. There is at most one for each site. */
+  /** Returns the conflicts for one key. There is at most one for each site. */
   async about(key: string): Promise<readonly StoredConflict<V>[]> {
     checkKey('about', key);
     const found: StoredConflict<V>[] = [];
@@ -115,7 +127,7 @@ export class ConflictStore<V> {
 
   /**
    * Lists all conflicts, or only the open or the resolved ones. If one cannot be decoded, the list
-   * goes on with the others, and then fails with ERR_VERSION_RECORD.
+   * continues with the others, and then fails with ERR_VERSION_RECORD.
    */
   list(
     which: { readonly isOpen?: boolean } = {},
@@ -160,8 +172,8 @@ export class ConflictStore<V> {
   }
 
   /**
-   * Used by `VersionReceiver`. Returns the record of what was decided about a received version, and
-   * writes nothing. The record replaces `known`. Write it right after the key.
+   * Used by `VersionReceiver`. Builds the conflict record for a received version, and writes
+   * nothing. The record replaces `known`. Write it right after the key.
    */
   record(
     record: ConflictRecord,
@@ -192,7 +204,9 @@ export class ConflictStore<V> {
     return [...same, { namespace: this.#namespace, fewerThan: maxConflicts - count + 1 }];
   }
 
-  /** Compares an open conflict again if its key was written since: that may have resolved it. */
+  /**
+   * Re-evaluates an open conflict if its key has been written since, which may have resolved it.
+   */
   async renew(id: string): Promise<void> {
     const stored = await this.#records.get(id);
     const record = stored?.content;
@@ -206,7 +220,7 @@ export class ConflictStore<V> {
     const openedAt = record.openedAt ?? stored.createdAt;
     const reason = target === undefined ? 'the key was removed' : 'a later write includes it';
     const settled = { outcome: 'target', reason } as const;
-    // A person who decides again has to see the present version of the key.
+    // A person who revises the decision must see the current version of the key.
     const next: ConflictRecord =
       found === undefined
         ? { ...record, conflict: { ...record.conflict, target: target ?? before }, ...settled }
@@ -214,7 +228,7 @@ export class ConflictStore<V> {
     try {
       await this.#records.set(id, { ...next, openedAt }, { ifRevision: stored.revision });
     } catch (error) {
-      // Another call has written the record meanwhile, and has compared the key, too.
+      // Another call has written the record in the meantime, and has also re-evaluated it.
       if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
     }
   }
@@ -265,7 +279,7 @@ export class ConflictStore<V> {
     return true;
   }
 
-  /** The conditions keep one that was opened again meanwhile: its source is stored nowhere else. */
+  /** The conditions protect a conflict that was reopened: its source is stored nowhere else. */
   async #remove(records: readonly KeyCondition[]): Promise<void> {
     const writes = records.map(({ key, namespace }) => ({ namespace, key, delete: true }));
     const reason = 'removed to make room for new conflicts';
@@ -316,12 +330,12 @@ async function* readConflicts<V>(
   if (failure !== undefined) throw failure;
 }
 
-/** Tells from the id alone: see `conflictIdOf`. */
+/** Decides from the id alone: see `conflictIdOf`. */
 function isAbout(id: string, key: string): boolean {
   return conflictPrefixesOf(key).includes(id.slice(0, id.lastIndexOf(' ') + 1));
 }
 
-/** Cuts a text, and replaces half a surrogate pair at its end, which no command may contain. */
+/** Truncates a string, and replaces a trailing lone surrogate, which no command may contain. */
 function shortened(text: string): string {
   return Buffer.from(text.slice(0, MAX_TEXT)).toString();
 }

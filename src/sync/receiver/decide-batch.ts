@@ -1,17 +1,17 @@
-// Decides about a batch of versions. Most of them are simply new: these are decided in one go, from
-// the machine in this process, without a promise for each. The others are decided at the same time,
-// because their resolvers may be slow.
+// Decides the outcome of each version in a batch. Most versions have no conflict and take a fast
+// path, which reads the local machine synchronously. The others are decided concurrently, because
+// their resolvers may be slow.
 import type { Write } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
 import type { RecordedConflict } from './conflict-store.ts';
-import type { OwnKeys } from './own-keys.ts';
-import { type Verdict, type VersionDecider, writeOfReceived } from './version-decider.ts';
+import type { LocalKeys } from './own-keys.ts';
+import { type VersionDecider, type VersionVerdict, writeOfReceived } from './version-decider.ts';
 import type { Reception } from './version-planner.ts';
 
-/** How many versions are compared, and how many resolvers asked, at the same time. */
+/** The maximum number of versions to compare, and of resolvers to run, concurrently. */
 const MAX_AT_ONCE = 100;
 
-export interface Batch {
+export interface DecidedBatch {
   /** In the order of the versions. Each key occurs once. */
   readonly writes: readonly Write[];
   readonly receptions: readonly Reception[];
@@ -19,50 +19,50 @@ export interface Batch {
   readonly open: readonly string[];
 }
 
-/** A version that takes more than a look at its key. */
-interface Harder {
+/** A version that cannot be decided on the fast path. */
+interface SlowPathVersion {
   readonly version: Version;
-  /** Its place among the versions. */
+  /** Its index among the versions. */
   readonly at: number;
-  /** The number of simple writes before it. */
-  readonly place: number;
+  /** The number of fast-path writes before it. */
+  readonly writesBefore: number;
 }
 
 const TAKEN: Reception = { type: 'taken' };
 const KNOWN: Reception = { type: 'known' };
 
-/** Without `own`, every version is read through the proposer of `decider`. */
+/** Without `localKeys`, every version is read through the proposer of `decider`. */
 export async function decideBatch<V>(
   versions: readonly Version[],
   known: Vector,
   decider: VersionDecider<V>,
-  own: OwnKeys | undefined,
-): Promise<Batch> {
+  localKeys: LocalKeys | undefined,
+): Promise<DecidedBatch> {
   const receptions: Reception[] = [];
   const writes: Write[] = [];
-  const harder: Harder[] = [];
-  const hasConflicts = own?.hasConflict('') === true;
+  const slowPath: SlowPathVersion[] = [];
+  const hasConflicts = localKeys?.hasConflict('') === true;
   for (const version of versions) {
     const { key } = version;
-    const isFree = own !== undefined && !(hasConflicts && own.hasConflictAbout(key));
-    const local = isFree ? own.latest(key) : undefined;
-    const decided = isFree ? decider.decideAtOnce(local, version, known) : undefined;
+    const isFree = localKeys !== undefined && !(hasConflicts && localKeys.hasConflictAbout(key));
+    const local = isFree ? localKeys.latest(key) : undefined;
+    const decided = isFree ? decider.decideFast(local, version, known) : undefined;
     if (decided === undefined) {
-      harder.push({ version, at: receptions.length, place: writes.length });
+      slowPath.push({ version, at: receptions.length, writesBefore: writes.length });
     } else if (decided === 'source') writes.push(writeOfReceived(version, local, 'source'));
     receptions.push(decided === 'source' ? TAKEN : KNOWN);
   }
-  if (harder.length === 0) return { writes, receptions, records: [], open: [] };
-  const verdicts = await mapTogether(harder, async ({ at, version }) => {
+  if (slowPath.length === 0) return { writes, receptions, records: [], open: [] };
+  const verdicts = await mapConcurrently(slowPath, async ({ at, version }) => {
     const verdict = await decider.decide(checkVersion(version), known);
     receptions[at] = verdict.reception;
     return verdict;
   });
-  const all = harder.flatMap(({ place }, at) => {
-    const simple = writes.slice(harder[at - 1]?.place ?? 0, place);
+  const all = slowPath.flatMap(({ writesBefore }, at) => {
+    const simple = writes.slice(slowPath[at - 1]?.writesBefore ?? 0, writesBefore);
     return [...simple, ...writesOf(verdicts[at])];
   });
-  const rest = writes.slice(harder.at(-1)?.place);
+  const rest = writes.slice(slowPath.at(-1)?.writesBefore);
   return {
     writes: withoutClashes([...all, ...rest]),
     receptions,
@@ -72,16 +72,16 @@ export async function decideBatch<V>(
 }
 
 /** Each decision has its own author, reason and labels, so they are part of its writes. */
-function writesOf(verdict: Verdict | undefined): readonly Write[] {
+function writesOf(verdict: VersionVerdict | undefined): readonly Write[] {
   const { recorded, writes = [] } = verdict ?? {};
   if (recorded === undefined) return writes;
   return [...writes, recorded.write].map((write) => ({ ...write, ...recorded.origin }));
 }
 
 /**
- * A decision to keep both sides writes a copy to another key, which may be written as well. Then a
- * received version goes before a copy, and a later copy before an earlier one. What is left out is
- * still in the record of its conflict.
+ * A decision to keep both sides writes a copy to another key, which the batch may also write. A
+ * received version then wins over a copy, and a later copy over an earlier one. The write that is
+ * dropped remains in its conflict record.
  */
 function withoutClashes(writes: readonly Write[]): readonly Write[] {
   const nameOf = ({ key, namespace }: Write) => `${namespace}/${key}`;
@@ -97,8 +97,8 @@ function isReceived({ received }: Write): boolean {
   return received !== undefined;
 }
 
-/** Like `Promise.all(items.map(run))`, but with a limit. */
-export async function mapTogether<T, R>(
+/** Like `Promise.all(items.map(run))`, but with limited concurrency. */
+export async function mapConcurrently<T, R>(
   items: readonly T[],
   run: (item: T) => Promise<R>,
 ): Promise<readonly R[]> {

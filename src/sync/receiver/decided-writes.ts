@@ -18,8 +18,8 @@ export interface Decided<V> {
 }
 
 /**
- * The writes for a resolver's decision. The winner stays the write that it was, so that other sites
- * can choose it, too.
+ * Returns the writes for a resolver's decision. The winner keeps its identity (its dot), so other
+ * sites can choose the same write.
  */
 export function writesOfResolver<V>(decided: Decided<V>, codec: ValueCodec<V>): readonly Write[] {
   const { conflict, decision } = decided;

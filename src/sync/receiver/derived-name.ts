@@ -1,5 +1,5 @@
-// Names that are made from a key or a namespace, such as the id of a conflict. A key may be as long
-// as a name can be, so a long one is replaced by its beginning and its hash.
+// Derives names from a key or a namespace, such as the id of a conflict. A key may already have the
+// maximum length, so a long one is replaced by its prefix and its hash.
 import { createHash } from 'node:crypto';
 
 const MAX_NAME_BYTES = 1400;
@@ -8,13 +8,13 @@ const KEPT_UNITS = 256;
 /** A separator and a site's id, which has up to 121 units. */
 const MAX_SUFFIX_BYTES = 1 + 3 * 121;
 
-/** The same at every site. */
+/** Deterministic, so every site derives the same name. */
 export function withSuffix(name: string, suffix: string): string {
   const whole = name + suffix;
   return Buffer.byteLength(whole) <= MAX_NAME_BYTES ? whole : shortened(name) + suffix;
 }
 
-/** What `withSuffix` may have put before a suffix. */
+/** Returns the strings that `withSuffix` may have put before a suffix. */
 export function stemsOf(name: string): readonly string[] {
   const isShort = name.length * 3 + MAX_SUFFIX_BYTES <= MAX_NAME_BYTES;
   return isShort ? [name] : [name, shortened(name)];

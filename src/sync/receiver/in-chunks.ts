@@ -1,5 +1,6 @@
-// Proposes a transaction in chunks if it is longer than `limits.maxCommandBytes`. What one site has
-// accepted is longer when it arrives at another, and that site may also have a lower limit.
+// Proposes a transaction in chunks if it is longer than `limits.maxCommandBytes`. A transaction
+// that one site accepted has grown by the time it reaches another, which may also have a lower
+// limit.
 import { randomUUID } from 'node:crypto';
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -10,7 +11,7 @@ const MAX_SLICE_BYTES = 512 * 1024;
 /** The first chunk is this short: before machine version 7, it is logged only to be refused. */
 const MIN_SLICE_BYTES = 256;
 
-/** Like `proposer`. Before machine version 7, a long transaction is refused as it is there. */
+/** Wraps a proposer. Before machine version 7, a long transaction fails with the original error. */
 export function inChunks(proposer: KvProposer): KvProposer {
   return {
     read: (query, options) => proposer.read(query, options),
@@ -39,8 +40,8 @@ export function inChunks(proposer: KvProposer): KvProposer {
 }
 
 /**
- * Calls `send` with the bytes from `from` on, until it returns false. A proposer does not tell its
- * limit, so a slice that is refused as too large is halved.
+ * Calls `send` with the bytes from offset `from`, until it returns false. A proposer does not
+ * expose its limit, so a slice that is refused as too large is halved.
  */
 export async function sendInSlices(
   bytes: Uint8Array,

@@ -1,31 +1,31 @@
-// Reads the keys of one namespace from a machine in this process, without a promise and without a
-// copy. A batch from another site has a thousand keys, and most of them need nothing else.
+// Reads the keys of one namespace from the local machine, synchronously and without copying. A
+// batch from another site has a thousand keys, and most of them need no other read.
 import type { KvMachine, KvProposer } from '../../kv/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import { conflictPrefixesOf, conflictsOf } from './stored-conflict.ts';
 
-type OwnMachine = Pick<KvMachine, 'query' | 'siteLog'>;
+type LocalMachine = Pick<KvMachine, 'query' | 'siteLog'>;
 
-export class OwnKeys {
-  readonly #machine: OwnMachine;
+export class LocalKeys {
+  readonly #machine: LocalMachine;
   readonly #log: SiteLog;
   readonly #namespace: string;
   readonly #conflicts: string;
 
-  /** Undefined if `machine` is no whole `KvMachine`, because it only serves watches. */
-  static of(machine: object | undefined, namespace: string): OwnKeys | undefined {
+  /** Undefined if `machine` only serves watches, and is not a full `KvMachine`. */
+  static of(machine: object | undefined, namespace: string): LocalKeys | undefined {
     const isWhole = machine !== undefined && 'query' in machine && 'siteLog' in machine;
-    return isWhole ? new OwnKeys(machine as OwnMachine, namespace) : undefined;
+    return isWhole ? new LocalKeys(machine as LocalMachine, namespace) : undefined;
   }
 
-  private constructor(machine: OwnMachine, namespace: string) {
+  private constructor(machine: LocalMachine, namespace: string) {
     this.#machine = machine;
     this.#log = machine.siteLog;
     this.#namespace = namespace;
     this.#conflicts = conflictsOf(namespace);
   }
 
-  /** The latest version, which may be a deletion. It is the machine's own: do not change it. */
+  /** The latest version, which may be a deletion. It belongs to the machine: do not change it. */
   latest(key: string): Version | undefined {
     return this.#log.latest(this.#namespace, key);
   }
@@ -36,12 +36,12 @@ export class OwnKeys {
     return false;
   }
 
-  /** True if there may be a conflict about this key. */
+  /** True if this key may have a conflict. */
   hasConflictAbout(key: string): boolean {
     return conflictPrefixesOf(key).some((prefix) => this.hasConflict(prefix));
   }
 
-  /** Like `proposer`, but answers reads from the machine. */
+  /** Wraps a proposer so that reads are served from the local machine. */
   readsFor(proposer: KvProposer): KvProposer {
     return {
       propose: (command, wait) => proposer.propose(command, wait),

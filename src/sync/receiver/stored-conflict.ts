@@ -1,4 +1,4 @@
-// A conflict as it is stored: both sides, their common ancestor, what was decided and by whom.
+// The conflict record: both sides, their common ancestor, the decision and its author.
 import type { Conflict, Resolution } from '../../conflicts/index.ts';
 import { decodeVersion, type KvClient, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
@@ -18,7 +18,7 @@ export interface StoredConflict<V> {
    */
   readonly conflict: Conflict<V>;
   readonly isOpen: boolean;
-  /** What was decided, or `deferred` or `passed` while it is open. */
+  /** The decision, or `deferred` or `passed` while the conflict is open. */
   readonly outcome: Resolution<V>['type'];
   /** The resolver or person that decided or deferred it. */
   readonly by: string;
@@ -40,21 +40,21 @@ export interface ConflictRecord {
   readonly openedAt?: number | undefined;
 }
 
-/** The namespace that holds the conflicts about the keys of `namespace`. */
+/** Returns the namespace that holds the conflict records for `namespace`. */
 export function conflictsOf(namespace: string): string {
   return withSuffix(namespace, '.conflicts');
 }
 
 /**
- * The id under which a conflict with this source is stored. It names the key and the site, not the
- * two writes: the site's next version knows the one before, and replaces it. So there are never
- * more open conflicts than decisions to make.
+ * Returns the id of a conflict with this source. It names the key and the site, not the two writes,
+ * because the site's next version supersedes the previous one. So there are never more open
+ * conflicts than decisions to make.
  */
 export function conflictIdOf({ key, stamp }: Version<unknown>): string {
   return withSuffix(key, ` ${stamp.dot.site}`);
 }
 
-/** The ids of all conflicts about a key begin with one of these. Ids of other keys may, too. */
+/** The ids of all conflicts for a key begin with one of these. Ids of other keys may, too. */
 export function conflictPrefixesOf(key: string): readonly string[] {
   return stemsOf(key).map((stem) => `${stem} `);
 }

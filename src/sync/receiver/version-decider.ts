@@ -1,6 +1,6 @@
-// Decides about one version from another site, and writes nothing. A newer version replaces the one
-// at this site, a version that is already known changes nothing, and a conflict goes to the
-// resolver. If that cannot decide, the conflict stays open.
+// Decides the outcome of one version from another site, and writes nothing. A newer version
+// replaces the local one, a version that is already known changes nothing, and a conflict goes to
+// the resolver. If the resolver cannot decide, the conflict stays open.
 import {
   type Conflict,
   type ConflictDetector,
@@ -42,7 +42,7 @@ import {
 import type { Reception } from './version-planner.ts';
 
 export interface DeciderOptions<V> {
-  /** Is only read from. */
+  /** Used only for reads. */
   readonly proposer: KvProposer;
   readonly namespace: string;
   readonly codec: ValueCodec<V>;
@@ -54,20 +54,20 @@ export interface DeciderOptions<V> {
   readonly clock: Pick<Clock, 'after'>;
 }
 
-/** What was decided about one version. */
-export interface Verdict {
+/** The outcome for one version, and the writes that carry it out. */
+export interface VersionVerdict {
   readonly reception: Reception;
   /** The write of the key, if there is one. A copy of the older side goes before it. */
   readonly writes: readonly Write[];
   /** The record of the conflict, if there is one. It is written right after the key. */
   readonly recorded?: RecordedConflict;
-  /** Open conflicts about the key that have to be compared again once all this is written. */
+  /** The key's open conflicts, which must be re-evaluated after these writes. */
   readonly open: readonly string[];
 }
 
-type Outcome = Omit<Verdict, 'open'>;
+type VersionOutcome = Omit<VersionVerdict, 'open'>;
 
-const KNOWN: Outcome = { reception: { type: 'known' }, writes: [] };
+const KNOWN: VersionOutcome = { reception: { type: 'known' }, writes: [] };
 /** The author of decisions that need no resolver. */
 const KNOWN_WRITES = 'known-writes';
 
@@ -87,10 +87,10 @@ export class VersionDecider<V> {
   }
 
   /**
-   * Decides in simple cases, without reading or decoding anything. `source`: the received version
+   * The fast path, which reads and decodes nothing. `source` means that the received version
    * becomes the current one. Undefined if there may be a conflict. It ignores earlier conflicts.
    */
-  decideAtOnce(
+  decideFast(
     local: Version | undefined,
     remote: Version,
     known: Vector,
@@ -100,12 +100,12 @@ export class VersionDecider<V> {
     if (order === 'concurrent') return undefined;
     if (this.#options.detector.detect(local, remote) !== undefined) return undefined;
     if (order !== 'ahead') return 'known';
-    // Of two deletions, the later one need not have come here. What it covers must not come back.
+    // The later of two deletions may not have arrived here. Do not resurrect a version it covers.
     const isDeletedSince = local.deleted && remote.settled !== true && knows(known, remote);
     return isDeletedSince ? 'known' : 'source';
   }
 
-  async decide(remote: Version, known: Vector): Promise<Verdict> {
+  async decide(remote: Version, known: Vector): Promise<VersionVerdict> {
     const [[local], about] = await Promise.all([
       this.#keys.history(remote.key, { limit: 1 }),
       this.#conflicts.about(remote.key),
@@ -123,32 +123,32 @@ export class VersionDecider<V> {
     return { ...outcome, open: open.map(({ id }) => id) };
   }
 
-  /** `earlier` is the last conflict with that site about the key, if there was one. */
+  /** `earlier` is the key's last conflict with that site, if there was one. */
   async #compare(
     local: Version | undefined,
     remote: Version,
     known: Vector,
     earlier: StoredConflict<Uint8Array> | undefined,
-  ): Promise<Outcome> {
+  ): Promise<VersionOutcome> {
     const open = earlier?.isOpen === true ? earlier : undefined;
     const before = open && compareStamps(remote.stamp, open.conflict.source.stamp);
     if (before === 'behind') return KNOWN;
-    const simple = this.decideAtOnce(local, remote, known);
+    const simple = this.decideFast(local, remote, known);
     if (simple === 'known') return KNOWN;
-    if (local === undefined || simple === 'source') return taken(remote, local, 'source');
+    if (local === undefined || simple === 'source') return outcomeOf(remote, local, 'source');
     const found = this.#options.detector.detect(local, remote);
     if (found !== undefined) {
       if (open?.conflict.id !== found.id) return this.#settle(found, earlier);
       return { reception: { type: 'open', id: open.id }, writes: [] };
     }
     const side = sideOfKnown(remote, local) ?? this.#sideOfEqual(remote, local);
-    return taken(remote, local, side);
+    return outcomeOf(remote, local, side);
   }
 
   async #settle(
     found: Conflict<Uint8Array>,
     earlier: StoredConflict<Uint8Array> | undefined,
-  ): Promise<Outcome> {
+  ): Promise<VersionOutcome> {
     const { source, target } = found;
     const side = found.type === 'concurrentModification' ? sideOfKnown(source, target) : undefined;
     if (side === 'target' && includes(target.stamp.ctx, source.stamp.ctx)) return KNOWN;
@@ -166,28 +166,28 @@ export class VersionDecider<V> {
     return { reception: { type, id: recorded.write.key }, writes, recorded };
   }
 
-  async #resolve(raw: Conflict<Uint8Array>): Promise<Decided> {
+  async #resolve(raw: Conflict<Uint8Array>): Promise<DecisionWrites> {
     const { codec, resolver, resolverOfBytes } = this.#options;
     let conflict: Conflict<V>;
     try {
       conflict = decodeConflict(raw, codec);
     } catch (error) {
       if (resolverOfBytes === undefined) return undecided(resolver.name, error);
-      return this.#ask(resolverOfBytes, raw, raw, byteValues());
+      return this.#runResolver(resolverOfBytes, raw, raw, byteValues());
     }
-    return this.#ask(resolver, raw, conflict, codec);
+    return this.#runResolver(resolver, raw, conflict, codec);
   }
 
   /**
    * If the resolver fails, or returns a value that cannot be encoded, the conflict stays open, for
    * a person or a later decision.
    */
-  async #ask<T>(
+  async #runResolver<T>(
     resolver: ConflictResolver<T>,
     raw: Conflict<Uint8Array>,
     conflict: Conflict<T>,
     codec: ValueCodec<T>,
-  ): Promise<Decided> {
+  ): Promise<DecisionWrites> {
     const { clock, resolverTimeoutMs } = this.#options;
     try {
       const decision = await askResolver(resolver, conflict, resolverTimeoutMs, clock);
@@ -207,7 +207,7 @@ export class VersionDecider<V> {
   }
 }
 
-interface Decided {
+interface DecisionWrites {
   readonly decision: Decision<unknown>;
   readonly writes: readonly Write[];
 }
@@ -217,19 +217,19 @@ function decided<T>(
   conflict: Conflict<T>,
   decision: Decision<T>,
   codec: ValueCodec<T>,
-): Decided {
+): DecisionWrites {
   const seen = target.revision;
   return { decision, writes: writesOfResolver({ conflict, decision, source, seen }, codec) };
 }
 
-function undecided(by: string, error: unknown): Decided {
+function undecided(by: string, error: unknown): DecisionWrites {
   // A parser's message may end within a character, and no record can hold that.
   const reason = Buffer.from(String((error as Error)?.message ?? error)).toString();
   return { decision: { type: 'deferred', by, reason }, writes: [] };
 }
 
-function taken(version: Version, local: Version | undefined, take: Side): Outcome {
-  // The local version stays and already knows the other one, so there is nothing to write.
+function outcomeOf(version: Version, local: Version | undefined, take: Side): VersionOutcome {
+  // The local version wins and already covers the other one, so there is nothing to write.
   const isKnown = local !== undefined && includes(local.stamp.ctx, version.stamp.ctx);
   if (take === 'target' && isKnown) return KNOWN;
   const writes = [writeOfReceived(version, local, take)];

@@ -31,6 +31,7 @@ import {
 import { BaseFinder } from './base-finder.ts';
 import { checkClass, checkNumber, checkRead, checkVersions, checkWait } from './check-calls.ts';
 
+/** Selects versions in `VersionManager.getVersionHistory`. */
 export interface VersionRange extends ReadOptions {
   /** Only versions with lower numbers, the latest first, which is the default order. */
   readonly before?: number | undefined;
@@ -41,7 +42,17 @@ export interface VersionRange extends ReadOptions {
 /** The number of versions to read at a time. */
 const PAGE = 1000;
 
-/** The versions of the keys of one namespace. */
+/**
+ * Reads and writes the version history of the keys in one namespace.
+ *
+ * @example
+ * ```ts
+ * const versions = new VersionManager<string>({ proposer, namespace: 'shop' });
+ * const first = await versions.createVersion('notice', 'Open');
+ * await versions.createVersion('notice', 'Closed');
+ * await versions.rollbackVersion('notice', first.version);
+ * ```
+ */
 export class VersionManager<V> {
   readonly #options: KvClientOptions<V>;
   readonly #client: KvClient<V>;

@@ -1,13 +1,13 @@
-// What a sync engine needs from a receiver. The engine takes whole transactions from another site
-// in one command, so deciding about versions and writing them are two steps.
+// The interface between a sync engine and a receiver. The engine applies whole transactions from
+// another site in one command, so planning the writes and proposing them are separate steps.
 import type { Condition, Write } from '../../kv/index.ts';
 import type { Vector, Version } from '../../versions/index.ts';
 
-/** What became of a received version. */
+/** The outcome of a received version. */
 export type Reception =
   /** This site already had it, or a newer one. */
   | { readonly type: 'known' }
-  /** It is the current version of the key. */
+  /** It became the current version of the key. */
   | { readonly type: 'taken' }
   /** There was a conflict. `id` is its id in the `ConflictStore`. */
   | { readonly type: 'resolved' | 'open'; readonly id: string };
@@ -23,23 +23,23 @@ export interface VersionPlan {
    */
   readonly writes: readonly Write[];
   readonly conditions: readonly Condition[];
-  /** One for each version, in their order. They are true once the plan is written. */
+  /** One for each version, in order. They take effect once the plan is written. */
   readonly receptions: readonly Reception[];
   /** The ids of open conflicts to `renew` once the plan is written. */
   readonly open: readonly string[];
 }
 
-/** Decides about versions from other sites. A `VersionReceiver` is one. */
+/** Plans the writes for versions from other sites. `VersionReceiver` implements it. */
 export interface VersionPlanner {
   /** The namespace of all keys. */
   readonly namespace: string;
   /**
-   * Decides about versions from another site, and writes nothing. Each key may occur once. `known`
-   * covers all writes that this site knows: a version that it includes, for a key that does not
-   * exist here, was deleted and is ignored.
+   * Plans the writes for versions from another site, and writes nothing. Each key may occur once.
+   * `known` is this site's version vector. If it covers a version whose key does not exist here,
+   * the key was deleted, and the version is ignored.
    */
   plan(versions: readonly Version[], known: Vector): Promise<VersionPlan>;
-  /** Compares open conflicts with their keys again, which may have resolved them. */
+  /** Re-evaluates open conflicts against their keys, whose new versions may have resolved them. */
   renew(ids: readonly string[]): Promise<void>;
   /**
    * Removes the oldest resolved conflicts. Call it when a plan was refused with ERR_QUEUE_FULL, and

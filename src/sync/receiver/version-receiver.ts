@@ -15,16 +15,17 @@ import { beginEpochAfter } from './begin-epoch.ts';
 import { byReference } from './by-reference.ts';
 import { checkClass, checkPlan } from './check-calls.ts';
 import { ConflictStore, type ConflictStoreOptions, countNew } from './conflict-store.ts';
-import { decideBatch, mapTogether } from './decide-batch.ts';
-import { OwnKeys } from './own-keys.ts';
-import { type Verdict, VersionDecider } from './version-decider.ts';
+import { decideBatch, mapConcurrently } from './decide-batch.ts';
+import { LocalKeys } from './own-keys.ts';
+import { VersionDecider, type VersionVerdict } from './version-decider.ts';
 import type { Reception, VersionPlan, VersionPlanner } from './version-planner.ts';
 
+/** The options of a `VersionReceiver`. */
 export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
   /**
-   * Decides conflicts. The side that loses stays in the record of the conflict. Default:
-   * `threeWayJson`, with `lastWriterWins` for parts that both sides have changed, and for values
-   * that `codec` cannot decode. With a resolver of yours, conflicts about such values stay open.
+   * Resolves conflicts. The losing side is kept in the conflict record. Default: `threeWayJson`,
+   * with `lastWriterWins` for parts that both sides have changed, and for values that `codec`
+   * cannot decode. With your own resolver, conflicts between such values stay open.
    */
   readonly resolver?: ConflictResolver<V>;
   /**
@@ -32,30 +33,39 @@ export interface VersionReceiverOptions<V> extends ConflictStoreOptions<V> {
    * 5000.
    */
   readonly resolverTimeoutMs?: number;
-  /** Tells what is a conflict. Default: a `ConflictDetector` without options. */
+  /** Detects conflicts. Default: a `ConflictDetector` without options. */
   readonly detector?: ConflictDetector;
-  /** The clock that limits the time of resolvers. Default: the system's. */
+  /** The clock for resolver timeouts. Default: the system clock. */
   readonly clock?: Pick<Clock, 'after'>;
   /**
-   * The `KvMachine` of the member that `proposer` is. `plan` then reads it directly, which is much
+   * The `KvMachine` of the same member as `proposer`. `plan` then reads it directly, which is much
    * faster.
    */
   readonly machine?: WatchedMachine;
 }
 
-/** How often to decide about a version again because the key was written meanwhile. */
+/** The maximum number of attempts for a version whose key is written concurrently. */
 const MAX_ATTEMPTS = 10;
 
-/** Takes in the versions that other sites have written to the keys of one namespace. */
+/**
+ * Applies versions from other sites to one namespace, and detects and resolves their conflicts.
+ * Pass it to a `SyncEngine`, or call `receive` with versions that you transfer yourself.
+ *
+ * @example
+ * ```ts
+ * const receiver = new VersionReceiver({ proposer, machine, namespace: 'shop' });
+ * const { type } = await receiver.receive(version); // 'taken', 'known', 'resolved' or 'open'
+ * ```
+ */
 export class VersionReceiver<V> implements VersionPlanner {
   readonly namespace: string;
   readonly conflicts: ConflictStore<V>;
   readonly #options: VersionReceiverOptions<V>;
   readonly #decider: VersionDecider<V>;
-  readonly #own: OwnKeys | undefined;
-  /** Reads from `#own`, if there is one. */
+  readonly #localKeys: LocalKeys | undefined;
+  /** Reads from `#localKeys`, if that is set. */
   readonly #planner: VersionDecider<V>;
-  /** The most new conflicts that a plan has had. */
+  /** The highest number of new conflicts in any plan so far. */
   #maxNew = 1;
 
   /** Throws ERR_INVALID_OPTION for an option that is wrong, missing or misspelt. */
@@ -78,23 +88,24 @@ export class VersionReceiver<V> implements VersionPlanner {
       resolverTimeoutMs: options.resolverTimeoutMs ?? 5000,
       clock: options.clock ?? systemClock,
     };
-    const own = OwnKeys.of(machine, namespace);
+    const localKeys = LocalKeys.of(machine, namespace);
     this.namespace = namespace;
     this.conflicts = new ConflictStore(options);
     this.#options = options;
     this.#decider = new VersionDecider(deciding);
-    this.#own = own;
+    this.#localKeys = localKeys;
     this.#planner =
-      own === undefined
+      localKeys === undefined
         ? this.#decider
-        : new VersionDecider({ ...deciding, proposer: own.readsFor(proposer) });
+        : new VersionDecider({ ...deciding, proposer: localKeys.readsFor(proposer) });
   }
 
   /**
-   * Receiving a version again changes nothing. If the version knows a write that this site has
-   * lost, as after a restore from a backup, the site begins a new epoch first. Rejects with
-   * ERR_VERSION_RECORD when the version is malformed, with ERR_CONDITION when the key is written
-   * too often to decide, and with ERR_QUEUE_FULL when too many conflicts are open.
+   * Applies one version. It is idempotent: receiving a version again changes nothing. If the
+   * version depends on a write that this site has lost, as after a restore from a backup, the site
+   * first begins a new epoch. Rejects with ERR_VERSION_RECORD when the version is malformed, with
+   * ERR_CONDITION when the key is written too often to decide, and with ERR_QUEUE_FULL when too
+   * many conflicts are open.
    */
   async receive(input: Version): Promise<Reception> {
     const version = checkVersion(input);
@@ -126,7 +137,7 @@ export class VersionReceiver<V> implements VersionPlanner {
     for (const version of versions) {
       this.#checkOrigin(isWhole(version) ? version : checkVersion(version));
     }
-    const batch = await decideBatch(versions, known, this.#planner, this.#own);
+    const batch = await decideBatch(versions, known, this.#planner, this.#localKeys);
     const { open, receptions, records, writes } = batch;
     const conditions = this.conflicts.conditionsFor(records);
     this.#maxNew = Math.max(this.#maxNew, countNew(records));
@@ -134,7 +145,7 @@ export class VersionReceiver<V> implements VersionPlanner {
   }
 
   async renew(ids: readonly string[]): Promise<void> {
-    await mapTogether(ids, (id) => this.conflicts.renew(id));
+    await mapConcurrently(ids, (id) => this.conflicts.renew(id));
   }
 
   makeRoom(): Promise<boolean> {
@@ -142,7 +153,7 @@ export class VersionReceiver<V> implements VersionPlanner {
   }
 
   /** The command has the author and the labels, which works under every machine version. */
-  async #write({ recorded, writes }: Verdict): Promise<void> {
+  async #write({ recorded, writes }: VersionVerdict): Promise<void> {
     const proposer = byReference(this.#options.proposer);
     if (recorded === undefined) {
       await proposeWrites(proposer, { writes });
@@ -175,8 +186,8 @@ export class VersionReceiver<V> implements VersionPlanner {
 }
 
 /**
- * Has the version all that a decision needs? The machine checks the rest when it is written, so a
- * whole check here would only take time.
+ * True if the version has all the fields that a decision needs. The machine validates the rest when
+ * it is written, so a full check here would only cost time.
  */
 function isWhole(version: Version | undefined): boolean {
   const { checksum, key, stamp } = version ?? {};

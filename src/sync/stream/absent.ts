@@ -1,5 +1,5 @@
-// Finds keys that were deleted at the sender, and whose deletion the sender has forgotten. Being
-// absent is not enough: the key may be new here, and the sender may never have heard of it.
+// Infers deletions during a scan, for keys whose tombstones the sender has already purged. Absence
+// from the page is not enough: the key may be new here and not yet replicated to the sender.
 import {
   joinVectors,
   knows,
@@ -9,24 +9,27 @@ import {
 } from '../../versions/index.ts';
 import type { ScanPage, VersionBatch } from './messages.ts';
 
-/** The XXH64 checksum of no bytes. */
+/** The XXH64 checksum of empty content. */
 const NO_CONTENT = 'ef46db3751d8e999';
 
 /**
- * Returns a deletion for each key of this site that the page lacks, if the sender knows every write
- * that the key stands for.
+ * Returns a deletion for each local key that is missing from the batch's page, provided that the
+ * sender's version vector covers the key's whole causal context.
  */
-export function absentIn({ next, page, versions }: VersionBatch, log: SiteLog): readonly Version[] {
+export function inferDeletions(
+  { next, page, versions }: VersionBatch,
+  log: SiteLog,
+): readonly Version[] {
   if (page === undefined) return [];
-  const { behind, namespace, same, upTo } = page;
-  /** A site that is new has no keys here, so it does not need them. */
+  const { afterKey, namespace, same, upTo } = page;
+  /** Built lazily: a new site has no local keys, and never needs this set. */
   let sent: ReadonlySet<string> | undefined;
   const deletions: Version[] = [];
-  for (const local of log.behind(namespace, behind)) {
+  for (const local of log.behind(namespace, afterKey)) {
     const { deleted, key } = local;
     if (upTo !== undefined && key > upTo) break;
     sent ??= keysIn(namespace, versions);
-    if (deleted || sent.has(key) || !knows(page.known, local)) continue;
+    if (deleted || sent.has(key) || !knows(page.versionVector, local)) continue;
     if (same.some(([from, end]) => key > from && key <= end)) continue;
     deletions.push(deletionOf(local, page, next.cursor.site));
   }
@@ -39,8 +42,8 @@ function keysIn(namespace: string, versions: readonly Version[]): ReadonlySet<st
 }
 
 /**
- * The deletion has a time just after the deleted version. With the time of now it would also win
- * against a key that was created again elsewhere.
+ * The deletion is timestamped just after the deleted version. With the current time, it would also
+ * win against a key that was recreated elsewhere.
  */
 function deletionOf(local: Version, { revision }: ScanPage, site: string): Version {
   const { createdAt, key, namespace, stamp, version } = local;

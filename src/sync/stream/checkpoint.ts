@@ -1,30 +1,34 @@
-// Where one site stands in the log of another. The receiver keeps its own place, in the same
-// command as the data, so the two cannot contradict each other.
+// A checkpoint records how much of a peer's log a site has applied. The receiver stores its own
+// checkpoint in the same command as the data, so the two can never disagree.
 import { type SiteId, siteNameOf } from '../../versions/index.ts';
 
-/** Everything up to `revision` has been taken from that log. */
-export interface Cursor {
+/** A position in a site's log. Everything up to `revision` has been applied. */
+export interface LogCursor {
   readonly site: SiteId;
   readonly revision: number;
-  /** The mark of that log at `revision`. It tells one history of a site from another. */
-  readonly mark: number;
+  /**
+   * The hash of that log up to `revision`. It differs after the site is restored and written to.
+   */
+  readonly historyHash: number;
 }
 
-/** While a site has no usable cursor, it walks through the keys as they are now. */
+/** The progress of a full copy. A site without a usable cursor scans the peer's current keys. */
 export interface Scan {
   readonly namespace: string;
-  /** The last key that was taken. */
-  readonly behind: string;
+  /** The last key that was applied. */
+  readonly afterKey: string;
 }
 
 export interface Checkpoint {
-  readonly cursor: Cursor;
+  readonly cursor: LogCursor;
   /**
-   * The namespaces that both sites replicated, sorted. When there are more, the keys of the others
-   * are missing, however far the cursor is.
+   * The namespaces that both sites replicated, sorted. A namespace that is added later has not been
+   * copied, however far the cursor has advanced.
    */
   readonly namespaces: readonly string[];
-  /** Keys behind this one have not been taken, apart from changes after the cursor. */
+  /**
+   * Set during a scan. Later keys have not been copied, except for changes that the cursor passed.
+   */
   readonly scan?: Scan | undefined;
 }
 
@@ -34,19 +38,19 @@ export function isSameCheckpoint(a: Checkpoint | undefined, b: Checkpoint | unde
   return isSame && isSameSet(a.namespaces, b.namespaces);
 }
 
-export function isSameCursor(a: Cursor, b: Cursor): boolean {
-  return a.revision === b.revision && a.mark === b.mark && a.site === b.site;
+export function isSameCursor(a: LogCursor, b: LogCursor): boolean {
+  return a.revision === b.revision && a.historyHash === b.historyHash && a.site === b.site;
 }
 
 export function isSameName(a: SiteId, b: SiteId): boolean {
   return siteNameOf(a) === siteNameOf(b);
 }
 
-/** Both have to be sorted. */
+/** Both lists must be sorted. */
 export function isSameSet(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((namespace, at) => namespace === b[at]);
 }
 
 function isSameScan(a: Scan | undefined, b: Scan | undefined): boolean {
-  return a?.namespace === b?.namespace && a?.behind === b?.behind;
+  return a?.namespace === b?.namespace && a?.afterKey === b?.afterKey;
 }

@@ -1,100 +1,100 @@
-// Builds the next batch for a peer, from this site's log and from what the peer has said about
-// itself.
+// Builds the next batch for a peer: the changes in the local log after the peer's checkpoint, minus
+// those that its version vector covers. Without a usable checkpoint, it starts a scan of all keys.
 import { covers, type SiteLog, type Vector, type Version } from '../../versions/index.ts';
-import type { Checkpoint, Cursor, Scan } from './checkpoint.ts';
+import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
 import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from './messages.ts';
 import { readPage } from './read-page.ts';
-import { fitOneMessage, Room } from './room.ts';
+import { BatchBudget, fitOneMessage } from './room.ts';
 import type { SyncMetadata } from './sync-metadata.ts';
 
-/** The most revisions to look through for one batch, however few of them the peer lacks. */
+/** The maximum number of revisions to read for one batch, even if the peer needs few of them. */
 const MAX_REVISIONS = 10_000;
 
 /**
- * Returns an empty batch if there is nothing new. The peer's place must have been recognised
- * before.
+ * Returns an empty batch if there are no changes. The caller must first check the peer's header
+ * with `detectRestore`.
  */
-export function collect(
-  books: SyncMetadata,
-  { digests, held, known, namespaces }: SiteHeader,
+export function collectBatch(
+  metadata: SyncMetadata,
+  { digests, checkpoint, versionVector, namespaces }: SiteHeader,
   limits: BatchLimits,
 ): VersionBatch {
-  const { log } = books;
-  const shared = books.sharedOf(namespaces);
-  const isSameSet = books.isSameSet(namespaces);
+  const { log } = metadata;
+  const shared = metadata.sharedOf(namespaces);
+  const isSameSet = metadata.isSameSet(namespaces);
   const { floor, revision } = log;
-  const after = revisionAfter(log, held);
-  const isElsewhere = held?.scan !== undefined && !shared.includes(held.scan.namespace);
-  const isNew = shared.some((namespace) => held?.namespaces.includes(namespace) !== true);
+  const after = revisionAfter(log, checkpoint);
+  const isElsewhere = checkpoint?.scan !== undefined && !shared.includes(checkpoint.scan.namespace);
+  const isNew = shared.some((namespace) => checkpoint?.namespaces.includes(namespace) !== true);
   if (after === undefined || after < floor || isNew || isElsewhere) {
     const [namespace] = shared;
-    const scan = namespace === undefined ? undefined : { namespace, behind: '' };
+    const scan = namespace === undefined ? undefined : { namespace, afterKey: '' };
     const next = { cursor: cursorAt(log, revision), scan, namespaces: shared };
-    return { after: held, next, versions: [], isMore: scan !== undefined, floor };
+    return { after: checkpoint, next, versions: [], isMore: scan !== undefined, floor };
   }
-  const tail = new Tail(log, after, limits, {
+  const tail = new LogTail(log, after, limits, {
     namespaces: shared,
-    known: isSameSet ? known : {},
+    versionVector: isSameSet ? versionVector : {},
   });
   const cursor = cursorAt(log, tail.revision);
-  const isBehind = tail.revision < revision;
-  // A page and a change that are both large may not fit into one command.
+  const isLagging = tail.revision < revision;
+  // A large page and a large change may not fit into one command together.
   const isFull = limits.maxKeys === 1 && tail.versions.size > 0;
-  if (held?.scan === undefined || isFull) {
-    const scan = held?.scan;
+  if (checkpoint?.scan === undefined || isFull) {
+    const scan = checkpoint?.scan;
     const versions = [...tail.versions.values()];
-    const vector = isSameSet && scan === undefined ? books.knowledge(tail.wholeRevision) : {};
-    const isMore = isBehind || scan !== undefined;
+    const vector = isSameSet && scan === undefined ? metadata.hashedVector(tail.wholeRevision) : {};
+    const isMore = isLagging || scan !== undefined;
     const next = { cursor, scan, namespaces: shared };
     const count = versions.length > 1 ? { transactions: tail.transactions } : {};
-    return { after: held, next, versions, ...count, ...vector, isMore, floor };
+    return { after: checkpoint, next, versions, ...count, ...vector, isMore, floor };
   }
-  const { upTo, same, versions } = readPage(log, held.scan, limits, digests);
+  const { upTo, same, versions } = readPage(log, checkpoint.scan, limits, digests);
   const page: ScanPage = {
-    ...held.scan,
+    ...checkpoint.scan,
     upTo,
     same,
-    known: isSameSet ? books.known() : {},
+    versionVector: isSameSet ? metadata.versionVector() : {},
     revision,
   };
-  const scan = placeBehind(held.scan, upTo, shared);
-  // The page has the latest versions.
+  const scan = nextScan(checkpoint.scan, upTo, shared);
+  // The page has the latest version of each of its keys.
   if (tail.versions.size > 0) {
     for (const { key, namespace } of versions) tail.versions.delete(`${namespace}/${key}`);
   }
-  const vector = isSameSet && scan === undefined ? books.knowledge(tail.wholeRevision) : {};
+  const vector = isSameSet && scan === undefined ? metadata.hashedVector(tail.wholeRevision) : {};
   return {
-    after: held,
+    after: checkpoint,
     next: { cursor, scan, namespaces: shared },
     versions: [...tail.versions.values(), ...versions],
     page,
-    isMore: isBehind || scan !== undefined,
+    isMore: isLagging || scan !== undefined,
     floor,
     ...vector,
   };
 }
 
-/** A batch without versions still moves the peer on, if more follows it. */
-export function isNothing({ isMore, next, page, versions }: VersionBatch): boolean {
+/** A batch without versions is not empty if more follows: it advances the peer's checkpoint. */
+export function isEmptyBatch({ isMore, next, page, versions }: VersionBatch): boolean {
   return !isMore && versions.length === 0 && page === undefined && next.scan === undefined;
 }
 
-/** Is there anything to send to a peer with this standing? */
-export function hasChanges(books: SyncMetadata, standing: SiteHeader): boolean {
-  return !isNothing(collect(books, standing, { maxKeys: 1, maxBytes: 1 }));
+/** True if there is anything to send to the peer that sent this header. */
+export function hasChanges(metadata: SyncMetadata, header: SiteHeader): boolean {
+  return !isEmptyBatch(collectBatch(metadata, header, { maxKeys: 1, maxBytes: 1 }));
 }
 
-function cursorAt(log: SiteLog, revision: number): Cursor {
-  return { site: log.site, revision, mark: log.markAt(revision) ?? 0 };
+function cursorAt(log: SiteLog, revision: number): LogCursor {
+  return { site: log.site, revision, historyHash: log.markAt(revision) ?? 0 };
 }
 
-/** The revision from which to go on. Undefined if everything has to be sent. */
+/** Returns the revision to resume from. Undefined if a full scan is needed. */
 export function revisionAfter(
   { closed, site }: SiteLog,
-  held: Checkpoint | undefined,
+  checkpoint: Checkpoint | undefined,
 ): number | undefined {
-  if (held === undefined) return undefined;
-  const { cursor } = held;
+  if (checkpoint === undefined) return undefined;
+  const { cursor } = checkpoint;
   if (cursor.site === site) return cursor.revision;
   const at = closed.findIndex((epoch) => epoch.site === cursor.site);
   const epoch = closed[at];
@@ -102,40 +102,40 @@ export function revisionAfter(
   return Math.min(cursor.revision, epoch.end);
 }
 
-interface Wanted {
+interface VersionFilter {
   readonly namespaces: readonly string[];
-  readonly known: Vector;
+  readonly versionVector: Vector;
 }
 
-/** The changes after a cursor: whole transactions, or a part of one that no message can hold. */
-class Tail {
+/** The changes after a cursor: whole transactions, or part of one that exceeds a message. */
+class LogTail {
   readonly versions = new Map<string, Version>();
   /** The last revision that was read. */
   revision: number;
   /** The end of the last transaction that was read completely. */
   wholeRevision: number;
-  /** The number of transactions of which the peer lacks something. */
+  /** The number of transactions that contain a version which the peer lacks. */
   transactions = 0;
-  readonly #room: Room;
-  readonly #wanted: Wanted;
+  readonly #budget: BatchBudget;
+  readonly #filter: VersionFilter;
 
-  constructor(log: SiteLog, after: number, limits: BatchLimits, wanted: Wanted) {
+  constructor(log: SiteLog, after: number, limits: BatchLimits, filter: VersionFilter) {
     this.revision = after;
     this.wholeRevision = after;
-    this.#room = new Room(limits);
-    this.#wanted = wanted;
+    this.#budget = new BatchBudget(limits);
+    this.#filter = filter;
     while (this.revision < log.revision && this.revision - after < MAX_REVISIONS) {
       const next = log.after(this.revision);
       if (next === undefined) return;
       const start = next.revision - next.versions.length;
-      const news = start < this.revision ? undefined : this.#newsIn(next.versions);
-      if (news === undefined || !fitOneMessage(news)) {
-        if (this.#room.isEmpty) this.#readPart(next.versions, start);
+      const needed = start < this.revision ? undefined : this.#neededIn(next.versions);
+      if (needed === undefined || !fitOneMessage(needed)) {
+        if (this.#budget.isEmpty) this.#readPart(next.versions, start);
         return;
       }
-      if (!this.#room.takes(news)) return;
+      if (!this.#budget.tryAdd(needed)) return;
       for (const version of next.versions) this.#add(version);
-      if (news.length > 0) this.transactions++;
+      if (needed.length > 0) this.transactions++;
       this.revision = next.revision;
       this.wholeRevision = next.revision;
     }
@@ -146,39 +146,43 @@ class Tail {
     this.wholeRevision = start;
     for (let at = this.revision - start; at < versions.length; at++) {
       const version = versions[at] as Version;
-      if (!this.#room.takes(this.#newsIn([version]))) return;
+      if (!this.#budget.tryAdd(this.#neededIn([version]))) return;
       this.#add(version);
       this.revision++;
     }
     this.wholeRevision = this.revision;
   }
 
-  #newsIn(versions: readonly Version[]): readonly Version[] {
-    const { known, namespaces } = this.#wanted;
-    return versions.filter((each) => namespaces.includes(each.namespace) && isNews(each, known));
+  #neededIn(versions: readonly Version[]): readonly Version[] {
+    const { versionVector, namespaces } = this.#filter;
+    return versions.filter(
+      (each) => namespaces.includes(each.namespace) && isNeeded(each, versionVector),
+    );
   }
 
-  /** Of each key only the latest version is sent. The peer may know it although it lacks others. */
+  /**
+   * Only the latest version of a key is sent. The peer may have it even if it lacks earlier ones.
+   */
   #add(version: Version): void {
-    const { known, namespaces } = this.#wanted;
+    const { versionVector, namespaces } = this.#filter;
     if (!namespaces.includes(version.namespace)) return;
     const name = `${version.namespace}/${version.key}`;
     this.versions.delete(name);
-    if (isNews(version, known)) this.versions.set(name, version);
+    if (isNeeded(version, versionVector)) this.versions.set(name, version);
   }
 }
 
-/** A decision without a write of its own is news to everybody who knows both sides. */
-function isNews({ settled, stamp }: Version, known: Vector): boolean {
-  return settled === true || !covers(known, stamp.dot);
+/** A resolved conflict has no dot of its own, so a peer that knows both sides still needs it. */
+function isNeeded({ settled, stamp }: Version, versionVector: Vector): boolean {
+  return settled === true || !covers(versionVector, stamp.dot);
 }
 
-function placeBehind(
+function nextScan(
   { namespace }: Scan,
   upTo: string | undefined,
   namespaces: readonly string[],
 ): Scan | undefined {
-  if (upTo !== undefined) return { namespace, behind: upTo };
+  if (upTo !== undefined) return { namespace, afterKey: upTo };
   const next = namespaces[namespaces.indexOf(namespace) + 1];
-  return next === undefined ? undefined : { namespace: next, behind: '' };
+  return next === undefined ? undefined : { namespace: next, afterKey: '' };
 }

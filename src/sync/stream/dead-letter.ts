@@ -1,5 +1,5 @@
-// A version that this site cannot take now, or not at all. It is stored with the cursor that passes
-// it, so it is never forgotten.
+// A dead letter is a received version that this site cannot apply, for now or for good. It is
+// stored together with the checkpoint that passes it, so it is never lost.
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
 import {
@@ -11,103 +11,112 @@ import {
 } from '../../versions/index.ts';
 
 /**
- * - `clock`: it was written by a clock that is too far ahead. It is taken when its time has come.
- * - `checksum`: its content is not what was written.
- * - `type`: a field of it is malformed, or its site had no name.
- * - `refused`: this site could not write it, as when it is over a limit. It is tried again after a
- *   restart or an upgrade.
+ * The reason why a version could not be applied.
+ *
+ * - `clock`: its timestamp is too far in the future. It is applied automatically once it is due.
+ * - `checksum`: its content does not match its checksum.
+ * - `type`: one of its fields is malformed, or its site had no name.
+ * - `refused`: this site could not write it, for example because it exceeds a limit. It is retried
+ *   after a restart or an upgrade.
  */
 export type DeadLetterReason = 'clock' | 'checksum' | 'type' | 'refused';
 
+/** A version from a peer that this site could not apply, and has set aside. */
 export interface DeadLetter {
-  /** Names the key and the write. */
+  /** Identifies the key and the write. */
   readonly id: string;
   /** The peer that sent it. */
   readonly from: string;
   readonly reason: DeadLetterReason;
   readonly message: string;
-  /** When it can be taken, in ms since 1970. */
+  /** The time at which it can be applied, in ms since 1970. */
   readonly dueMs?: number | undefined;
-  /** All writes that the version stands for. They do not count as known while it waits. */
+  /** The version's causal context. These writes do not count as known while it is a dead letter. */
   readonly ctx: Vector;
   /** The version in its JSON form. */
   readonly version: JsonValue;
 }
 
-/** A letter without its content. */
-export interface LetterHead extends Omit<DeadLetter, 'version'> {
+/** A dead letter without its content. */
+export interface DeadLetterHead extends Omit<DeadLetter, 'version'> {
   /** Undefined if the version is too malformed to have them. */
   readonly namespace: string | undefined;
   readonly key: string | undefined;
-  /** Undefined if the letter is stored whole. */
-  readonly parts: LetterParts | undefined;
+  /** Undefined if the dead letter is stored in one piece. */
+  readonly parts: DeadLetterParts | undefined;
 }
 
-/** A letter that is too long for one command is stored in parts, each under a key of its own. */
-export interface LetterParts {
+/** A dead letter that is too long for one command is stored in parts, each under its own key. */
+export interface DeadLetterParts {
   readonly id: string;
   readonly count: number;
 }
 
-type StoredLetter = Omit<DeadLetter, 'id'> & {
-  readonly parts?: LetterParts & Pick<DeadLetter, 'dueMs'>;
+type StoredDeadLetter = Omit<DeadLetter, 'id'> & {
+  readonly parts?: DeadLetterParts & Pick<DeadLetter, 'dueMs'>;
 };
 
-/** In characters. The site of a malformed version may be longer. */
+/** In characters. The site id of a malformed version may be longer. */
 const MAX_SITE = 200;
 const PART = 'part ';
 export const FIRST_PART_KEY: string = PART;
-const LETTER = 'letter ';
-export const FIRST_LETTER_KEY: string = LETTER;
+const DEAD_LETTER = 'letter ';
+export const FIRST_DEAD_LETTER_KEY: string = DEAD_LETTER;
 
-export function isLetterKey(key: string): boolean {
-  return key.startsWith(LETTER);
+export function isDeadLetterKey(key: string): boolean {
+  return key.startsWith(DEAD_LETTER);
 }
 
-/** `digest` shortens the name of the version's key, which may be as long as a key can be. */
-export function keyOfLetter(
+/** `digest` shortens the version's key, which may already have the maximum key length. */
+export function keyOfDeadLetter(
   { key, namespace, stamp }: Version,
   digest: (text: string) => string,
 ): string {
   const { revision, site } = stamp?.dot ?? {};
   const name = digest(`${textOf(namespace) ?? ''}/${textOf(key) ?? ''}`);
-  return `${LETTER}${name} ${textOf(site)?.slice(0, MAX_SITE) ?? 'unknown'}:${revision}`;
+  return `${DEAD_LETTER}${name} ${textOf(site)?.slice(0, MAX_SITE) ?? 'unknown'}:${revision}`;
 }
 
 export function keyOfPart(id: string, at: number): string {
   return `${PART}${id} ${at}`;
 }
 
-/** The id of the parts that this key belongs to. Undefined for other keys. */
+/** Returns the id of the parts that this key belongs to. Undefined for other keys. */
 export function idOfPart(key: string): string | undefined {
   return key.startsWith(PART) ? key.split(' ')[1] : undefined;
 }
 
-export function encodeLetter(
+export function encodeDeadLetter(
   version: Version,
   about: Pick<DeadLetter, 'dueMs' | 'from' | 'message' | 'reason'>,
 ): Uint8Array {
-  // Canonical JSON has a limit of depth, which a value may have used up.
-  const letter = { format: 1, ...about, ctx: contextOf(version), version: versionToJson(version) };
-  return encodeUtf8(JSON.stringify(letter));
+  // Canonical JSON has a depth limit, which the value may already have reached.
+  const deadLetter = {
+    format: 1,
+    ...about,
+    ctx: contextOf(version),
+    version: versionToJson(version),
+  };
+  return encodeUtf8(JSON.stringify(deadLetter));
 }
 
 /**
- * Returns what is stored under a letter's key when its bytes are in `parts`. Earlier releases show
- * it as a letter without content. They must not try to take it, so they are not shown `dueMs`.
+ * Returns the content for a dead letter's key when its bytes are stored in `parts`. Earlier
+ * releases show it as a dead letter without content. They must not try to apply it, so `dueMs` is
+ * hidden from them.
  */
-export function encodeHead(whole: Uint8Array, parts: LetterParts): Uint8Array {
+export function encodeHead(whole: Uint8Array, parts: DeadLetterParts): Uint8Array {
   const { dueMs, version, ...about } = parse(whole);
   const { key, namespace, stamp } = fieldsOf(version);
   const head = { ...about, version: { key, namespace, stamp }, parts: { ...parts, dueMs } };
   return encodeUtf8(JSON.stringify(head));
 }
 
-export function decodeLetter(id: string, content: Uint8Array): DeadLetter {
+export function decodeDeadLetter(id: string, content: Uint8Array): DeadLetter {
   return { id, ...parse(content) };
 }
 
-export function decodeHead(id: string, content: Uint8Array): LetterHead {
+export function decodeHead(id: string, content: Uint8Array): DeadLetterHead {
   const { ctx, dueMs, from, message, parts, reason, version } = parse(content);
   const { key, namespace } = fieldsOf(version);
   const name = { namespace: textOf(namespace), key: textOf(key) };
@@ -123,8 +132,8 @@ export function contextOf({ stamp }: Version): Vector {
   return Object.fromEntries(Object.entries(ctx).filter(isDot)) as Vector;
 }
 
-function parse(content: Uint8Array): StoredLetter {
-  return JSON.parse(decodeUtf8(content)) as StoredLetter;
+function parse(content: Uint8Array): StoredDeadLetter {
+  return JSON.parse(decodeUtf8(content)) as StoredDeadLetter;
 }
 
 function fieldsOf(version: JsonValue): Readonly<Record<string, unknown>> {

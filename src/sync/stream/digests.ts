@@ -1,40 +1,39 @@
-// Fingerprints of runs of keys. Two sites that have much in common compare them first, and then
-// send only the runs that differ.
+// Range digests: one hash for each run of consecutive keys. Two sites that have many keys in common
+// compare digests first, and then transfer only the runs that differ.
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { fingerprint } from '../../lib/fingerprint.ts';
 import { dotText, type SiteLog, type Version } from '../../versions/index.ts';
 import type { Scan } from './checkpoint.ts';
 import type { Digests, RangeDigest } from './messages.ts';
 
-/** The number of keys behind one digest. */
+/** The number of keys that one digest covers. */
 export const RUN_KEYS = 64;
 
-/** The most runs in one question. */
+/** The maximum number of runs in one request. */
 const MAX_RUNS = 16;
-/** No run has this digest. */
+/** A digest that matches no run. */
 const DIFFERENT = -1;
 
 /**
- * Digests of the keys that this site has behind a place, deletions left out.
+ * Returns the digests of the local keys after a scan position, ignoring deletions.
  *
- * `waiting` are keys of which a version waits here as a dead letter. Their runs always differ: the
- * other site may have deleted the key since, and without that deletion the letter would bring it
- * back.
+ * `deadKeys` are the keys that have a dead letter here. Their runs always differ: the other site
+ * may have deleted the key since, and without that deletion the dead letter would resurrect it.
  */
-export function digestsBehind(
+export function digestsAfter(
   log: SiteLog,
-  { behind, namespace }: Scan,
-  waiting: readonly string[] = [],
+  { afterKey, namespace }: Scan,
+  deadKeys: readonly string[] = [],
   runKeys: number = RUN_KEYS,
 ): Digests {
   const runs: RangeDigest[] = [];
   let run: Version[] = [];
   const add = (upTo: string): void => {
-    const from = runs.at(-1)?.upTo ?? behind;
-    const isWaiting = waiting.some((key) => key > from && key <= upTo);
-    runs.push({ upTo, digest: isWaiting ? DIFFERENT : digestOf(run) });
+    const from = runs.at(-1)?.upTo ?? afterKey;
+    const hasDeadLetter = deadKeys.some((key) => key > from && key <= upTo);
+    runs.push({ upTo, digest: hasDeadLetter ? DIFFERENT : digestOf(run) });
   };
-  for (const version of log.behind(namespace, behind)) {
+  for (const version of log.behind(namespace, afterKey)) {
     if (version.deleted) continue;
     if (runs.length === MAX_RUNS) return { runs, isAll: false };
     run.push(version);
@@ -47,7 +46,7 @@ export function digestsBehind(
   return { runs, isAll: true };
 }
 
-/** Equal only if the keys, their contents and their contexts are. */
+/** Two digests are equal only if the keys, their contents and their causal contexts are. */
 export function digestOf(versions: readonly Version[]): number {
   let text = '';
   for (const { checksum, key, stamp } of versions) {

@@ -1,32 +1,32 @@
-// What can happen to a stream, and what it wants done.
+// The inputs (events) and outputs (effects) of a replication stream's state machine.
 import type { Lag } from './strategy.ts';
 
 export type StreamEvent =
-  /** This site has written, or has heard that the peer has. */
+  /** This site has written, or has learned that the peer has. */
   | { readonly type: 'changed'; readonly lag: Lag }
-  /** The timer of the last `wait` has run out. */
+  /** The timer of the last `wait` has expired. */
   | { readonly type: 'due' }
-  /** The question was answered, and everything in the answer is written. */
-  | { readonly type: 'answered'; readonly isMore: boolean; readonly lag: Lag }
+  /** The response has arrived, and everything in it has been applied. */
+  | { readonly type: 'succeeded'; readonly isMore: boolean; readonly lag: Lag }
   | {
       readonly type: 'failed';
       /** Another attempt would fail in the same way. */
       readonly isFinal: boolean;
-      /** How long the peer wants to be left alone. */
+      /** The delay that the peer requested before the next attempt. */
       readonly retryAfterMs?: number | undefined;
-      /** From 0 to 1. It spreads the attempts of many sites. */
+      /** From 0 to 1. It adds jitter to the backoff. */
       readonly random: number;
     }
-  /** The peer has called, so it can be reached. */
-  | { readonly type: 'called' }
+  /** The peer has sent a request, so it is reachable. */
+  | { readonly type: 'contacted' }
   | { readonly type: 'paused' }
   | { readonly type: 'resumed' }
   | { readonly type: 'stopped' };
 
 export type StreamEffect =
-  /** Ask the peer, take what it answers, and then say `answered` or `failed`. */
-  | { readonly type: 'ask' }
-  /** Say `due` after this time. It replaces an earlier timer. */
+  /** Exchange one batch with the peer, and then report `succeeded` or `failed`. */
+  | { readonly type: 'request' }
+  /** Report `due` after this time. Replaces any earlier timer. */
   | { readonly type: 'wait'; readonly ms: number }
-  /** End the question that is under way, and the timer. */
+  /** Abort the request in flight, and cancel the timer. */
   | { readonly type: 'cancel' };

@@ -1,12 +1,13 @@
-// Small readers for the fields of a decoded message, which may be anything. Each returns a checked
-// value, or throws ERR_FRAME with the path of the field and what is accepted there.
+// Validators for the fields of a decoded message, which is untrusted. Each returns a checked value,
+// or throws ERR_FRAME with the field's path on the wire and the values that it accepts.
 import { frameError } from '../../lib/bytes.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
+import { wireNameOf } from './wire-names.ts';
 
 /** `path` begins with the name of the message and a colon. */
 export type FieldReader<T> = (value: unknown, path: string) => T;
 
-/** A reader for every field, so that a field that is added to a type cannot go unchecked. */
+/** Requires a reader for every field, so a field that is added to a type cannot go unchecked. */
 export type FieldReaders<T> = { readonly [Name in keyof Required<T>]: FieldReader<T[Name]> };
 
 export function checked<T>(accepted: string, accepts: (value: unknown) => boolean): FieldReader<T> {
@@ -16,7 +17,7 @@ export function checked<T>(accepted: string, accepts: (value: unknown) => boolea
   };
 }
 
-/** Programs in other languages write null for a field that is absent. */
+/** Programs in other languages send null for an absent field. */
 export function optional<T>(read: FieldReader<T>): FieldReader<T | undefined> {
   return (value, path) => (value === undefined || value === null ? undefined : read(value, path));
 }
@@ -37,14 +38,19 @@ export function pairOf<A, B>(a: FieldReader<A>, b: FieldReader<B>): FieldReader<
   };
 }
 
-/** Leaves out unknown fields: a later release may send them, and they must not be stored here. */
+/**
+ * Reads each field from its wire name. Drops unknown fields: a later release may send them, and
+ * they must not be stored here.
+ */
 export function objectOf<T>(readers: FieldReaders<T>): FieldReader<T> {
-  const entries = Object.entries<FieldReader<unknown>>(readers);
+  const entries = Object.entries<FieldReader<unknown>>(readers).map(
+    ([name, read]) => [name, wireNameOf(name), read] as const,
+  );
   return (value, path) => {
     if (!isPlainObject(value)) throw refused(path, 'an object');
     const fields: Record<string, unknown> = {};
-    for (const [name, read] of entries) {
-      const field = read(value[name], path + (path.endsWith(':') ? ' ' : '.') + name);
+    for (const [name, wireName, read] of entries) {
+      const field = read(value[wireName], path + (path.endsWith(':') ? ' ' : '.') + wireName);
       if (field !== undefined) fields[name] = field;
     }
     return fields as T;

@@ -1,27 +1,28 @@
-// Decides when a stream to a peer asks, waits, rests and goes on. It has no clock and no
-// connection: what happens comes in as events, and what to do goes out as effects.
+// The state machine of a replication stream: when to send a request, wait, back off and resume. It
+// has no clock and does no I/O: events come in, and effects go out.
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { StreamEffect, StreamEvent } from './events.ts';
 import type { Lag, SyncStrategy } from './strategy.ts';
 
 /**
- * - `paused`: does nothing. A stream begins like that.
- * - `idle`: waits for a change. `waiting`: waits for a timer.
- * - `asking`: a question is under way. There is never more than one.
- * - `resting`: it has failed too often. It goes on after a minute, or when the peer calls.
+ * - `paused`: does nothing. This is the initial phase.
+ * - `idle`: waits for a change.
+ * - `waiting`: waits for a timer, either the strategy's interval or a backoff.
+ * - `requesting`: a request is in flight. There is never more than one.
+ * - `resting`: the retries are exhausted. It resumes after a minute, or when the peer connects.
  */
-export type Phase = 'idle' | 'waiting' | 'asking' | 'resting' | 'paused' | 'stopped';
+export type Phase = 'idle' | 'waiting' | 'requesting' | 'resting' | 'paused' | 'stopped';
 
 export interface Stream {
   readonly phase: Phase;
   readonly strategy: SyncStrategy;
-  /** How often in a row it has failed. */
+  /** The number of consecutive failures. */
   readonly failures: number;
-  /** True if the timer is for another attempt, so that a change does not end it. */
+  /** True if the timer is a backoff, which a change must not cut short. */
   readonly isRetry: boolean;
 }
 
-export interface Step {
+export interface StreamStep {
   readonly stream: Stream;
   readonly effects: readonly StreamEffect[];
 }
@@ -35,7 +36,7 @@ export function createStream(strategy: SyncStrategy): Stream {
   return { phase: 'paused', strategy, failures: 0, isRetry: false };
 }
 
-export function step(stream: Stream, event: StreamEvent): Step {
+export function step(stream: Stream, event: StreamEvent): StreamStep {
   const { phase } = stream;
   if (phase === 'stopped') return { stream, effects: [] };
   if (phase === 'paused' && event.type !== 'resumed' && event.type !== 'stopped') {
@@ -47,37 +48,37 @@ export function step(stream: Stream, event: StreamEvent): Step {
       return isFree ? schedule(stream, event.lag) : { stream, effects: [] };
     }
     case 'due':
-      return phase === 'waiting' || phase === 'resting' ? ask(stream) : { stream, effects: [] };
-    case 'answered': {
+      return phase === 'waiting' || phase === 'resting' ? request(stream) : { stream, effects: [] };
+    case 'succeeded': {
       const { isMore, lag } = event;
-      const calm = { ...stream, failures: 0 };
-      return isMore ? ask(calm) : schedule(calm, lag);
+      const recovered = { ...stream, failures: 0 };
+      return isMore ? request(recovered) : schedule(recovered, lag);
     }
     case 'failed':
       return fail(stream, event);
-    case 'called':
-      return phase === 'resting' ? ask({ ...stream, failures: 0 }) : { stream, effects: [] };
+    case 'contacted':
+      return phase === 'resting' ? request({ ...stream, failures: 0 }) : { stream, effects: [] };
     case 'paused':
       return enter(stream, 'paused', [{ type: 'cancel' }]);
     case 'resumed':
-      // A question may be under way, and another one would be a second one.
-      if (phase === 'asking') return { stream, effects: [] };
-      return ask({ ...stream, failures: 0 });
+      // A stream never has two requests in flight.
+      if (phase === 'requesting') return { stream, effects: [] };
+      return request({ ...stream, failures: 0 });
     case 'stopped':
       return enter(stream, 'stopped', [{ type: 'cancel' }]);
   }
 }
 
-function schedule(stream: Stream, lag: Lag): Step {
+function schedule(stream: Stream, lag: Lag): StreamStep {
   const delayMs = stream.strategy.due(lag);
   if (delayMs === undefined) return enter(stream, 'idle', [{ type: 'cancel' }]);
-  if (delayMs <= 0) return ask(stream);
-  // A second change must not put off what the first one has caused.
+  if (delayMs <= 0) return request(stream);
+  // A second change must not postpone the request that the first one scheduled.
   if (stream.phase === 'waiting') return { stream, effects: [] };
   return enter(stream, 'waiting', [{ type: 'wait', ms: delayMs }]);
 }
 
-function fail(stream: Stream, event: StreamEvent & { readonly type: 'failed' }): Step {
+function fail(stream: Stream, event: StreamEvent & { readonly type: 'failed' }): StreamStep {
   const failures = stream.failures + 1;
   const { isFinal, random } = event;
   const retryAfterMs = Math.min(event.retryAfterMs ?? 0, MAX_RETRY_AFTER_MS);
@@ -90,10 +91,10 @@ function fail(stream: Stream, event: StreamEvent & { readonly type: 'failed' }):
   return { ...next, stream: { ...next.stream, isRetry: true } };
 }
 
-function ask(stream: Stream): Step {
-  return enter(stream, 'asking', [{ type: 'ask' }]);
+function request(stream: Stream): StreamStep {
+  return enter(stream, 'requesting', [{ type: 'request' }]);
 }
 
-function enter(stream: Stream, phase: Phase, effects: readonly StreamEffect[]): Step {
+function enter(stream: Stream, phase: Phase, effects: readonly StreamEffect[]): StreamStep {
   return { stream: { ...stream, phase, isRetry: false }, effects };
 }

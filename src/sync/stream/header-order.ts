@@ -1,28 +1,30 @@
-// Compares two things that a peer has said about itself. Questions and answers travel on several
-// connections, and overtake each other. Within one run, a site never loses what it had.
+// Orders two headers from the same peer. Requests and responses travel on several connections, so
+// they can arrive out of order. Within one run id, a site's state only moves forward.
 import type { SiteLog } from '../../versions/index.ts';
 import type { SiteHeader } from './messages.ts';
-import { recognise } from './recognise.ts';
+import { detectRestore } from './recognise.ts';
 
-/** True if `heard` tells nothing, because the peer has said `known` later. */
-export function isOvertaken(heard: SiteHeader, known: SiteHeader | undefined): boolean {
-  return heard.marks === undefined && known !== undefined && isLater(known, heard);
+/** True if `received` can be ignored, because the peer sent `latest` after it. */
+export function isStaleHeader(received: SiteHeader, latest: SiteHeader | undefined): boolean {
+  return received.cursorHistory === undefined && latest !== undefined && isLater(latest, received);
 }
 
 /**
- * The standing of a question, with what the peer has learned while the question waited.
- * Otherwise each write of the peer would be news to it, and be sent back.
+ * Returns a request's header, updated with the version vector that the peer reached during the long
+ * poll. Otherwise each of the peer's own writes would be echoed back to it.
  */
-export function withLaterKnowledge(
+export function withLatestVector(
   log: SiteLog,
-  asked: SiteHeader,
+  requested: SiteHeader,
   latest: SiteHeader | undefined,
 ): SiteHeader {
-  if (latest === undefined || !isLater(latest, asked)) return asked;
-  // The peer's knowledge of a history that this site has lost says nothing about the present one.
-  return recognise(log, latest).type === 'recognised' ? { ...asked, known: latest.known } : asked;
+  if (latest === undefined || !isLater(latest, requested)) return requested;
+  // A version vector that refers to a lost history of this site does not apply to the current one.
+  return detectRestore(log, latest).type === 'recognised'
+    ? { ...requested, versionVector: latest.versionVector }
+    : requested;
 }
 
 function isLater(one: SiteHeader, other: SiteHeader): boolean {
-  return one.run !== undefined && one.run === other.run && one.revision > other.revision;
+  return one.runId !== undefined && one.runId === other.runId && one.revision > other.revision;
 }

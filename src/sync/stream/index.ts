@@ -1,57 +1,88 @@
-export { absentIn } from './absent.ts';
+// The replication protocol between sites, as pure functions. Like CouchDB's, it is multi-leader and
+// checkpoint-based: each site has one log of transactions, and its peers read that log. Five terms:
+//
+// - Checkpoint: how much of a peer's log a site has applied. The receiver stores it.
+// - Version vector: for each site, the revision up to which its writes are known here.
+// - History hash: a hash of a log up to a revision. It distinguishes two histories of one site.
+// - Epoch: the part of a site's id after `@`. A site whose revisions may be reused gets a new one.
+// - Header: the sender's id, checkpoint and version vector. Every message carries one.
+//
+// A pull. The site us has applied the log of eu up to revision 40:
+//
+//   us -> eu   pull, with the checkpoint eu@1 at 40 and the version vector { eu@1: 40, us@1: 7 }
+//   eu         verifies the checkpoint's history hash, then long-polls until there is a change
+//   eu -> us   a batch { after: 40, next: 43 } without the versions that the vector covers
+//   us         resolves conflicts; one command stores the versions and the checkpoint 43
+//
+// A batch applies only at the checkpoint `after`, so duplicate and late messages are harmless. The
+// vector keeps writes from echoing or looping between sites. A push sends the same batch without a
+// pull. A site that has no usable checkpoint first scans all keys, page by page.
+//
+// A restore. The site eu is restored to revision 41, and a new write reuses revision 42:
+//
+//   us -> eu   pull, with the checkpoint eu@1 at 43
+//   eu -> us   no batch: eu has no such revision and hash, and requests the cursor history of us
+//   us -> eu   pull, with the cursor history 43, 40, 32
+//   eu         finds its own hash at 40, and begins the epoch eu@7c1e for its writes after 40
+//
+// No version vector covers eu@7c1e, so us receives the new write, and eu gets the lost ones back
+// from us. See `messages.ts` for the messages, `collect.ts` for batches, `detect-restore.ts` for
+// restores, and `wire-names.ts` for the field names on the wire.
+export { inferDeletions } from './absent.ts';
 export { type Checkpoint, isSameCheckpoint, type Scan } from './checkpoint.ts';
-export { collect, hasChanges, isNothing, revisionAfter } from './collect.ts';
-export { isComparing } from './comparing.ts';
+export { collectBatch, hasChanges, isEmptyBatch, revisionAfter } from './collect.ts';
+export { isCompareRequest } from './comparing.ts';
 export {
   contextOf,
   type DeadLetter,
+  type DeadLetterHead,
   type DeadLetterReason,
+  encodeDeadLetter,
   encodeHead,
-  encodeLetter,
   FIRST_PART_KEY,
   idOfPart,
-  keyOfLetter,
+  keyOfDeadLetter,
   keyOfPart,
-  type LetterHead,
 } from './dead-letter.ts';
-export { digestsBehind } from './digests.ts';
+export { digestsAfter } from './digests.ts';
 export type { StreamEffect, StreamEvent } from './events.ts';
 export { createStream, MAX_RETRY_AFTER_MS, type Phase, type Stream, step } from './flow.ts';
-export { isOvertaken, withLaterKnowledge } from './header-order.ts';
+export { isStaleHeader, withLatestVector } from './header-order.ts';
 export {
+  classifyKey,
   type Deletion,
-  judgeKey,
   type KeyView,
-  type Reach,
+  type ReplicationProgress,
   wasDeleted,
 } from './judge-key.ts';
-export { joinKnowledge, type Knowledge } from './knowledge.ts';
+export { type HashedVector, joinHashedVectors } from './knowledge.ts';
 export type {
   BatchLimits,
-  Compare,
+  CellsRequest,
   CompareRequest,
   CompareResult,
   Digests,
-  Find,
+  FindRequest,
   Handshake,
-  MoreCells,
   RequestBody,
   SiteHeader,
+  SummaryRequest,
   SyncRequest,
   SyncResponse,
   VersionBatch,
 } from './messages.ts';
 export {
-  addMark,
+  addToCursorHistory,
+  decodeRecord,
   encodeRecord,
   keyOfPeer,
   METADATA_NAMESPACE,
-  type PeerRecord,
+  type SyncPeerRecord,
 } from './peer-record.ts';
 export { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from './prefixes.ts';
 export { readRequest, readResponse } from './read-message.ts';
 export { readPage } from './read-page.ts';
-export { isFromLostHistory, recognise, restoredAt } from './recognise.ts';
+export { detectRestore, findDivergence, isFromLostHistory } from './recognise.ts';
 export { MAX_BATCH_VERSIONS } from './room.ts';
 export {
   commonPlan,
@@ -68,5 +99,6 @@ export {
   type SyncTaskState,
   type TaskCall,
   taskAfterCall,
-  taskAfterNews,
+  taskAfterExchange,
 } from './task-state.ts';
+export { toWireMessage, wireNameOf } from './wire-names.ts';

@@ -1,17 +1,17 @@
-// Tells a real difference of a key from one that is on its way. Two sites that write are never
-// quite equal, and a check that reports their lag is of no use.
+// Distinguishes a real inconsistency in a key from replication lag. Two sites that accept writes
+// are never exactly equal, and a check that reports changes in flight would be useless.
 import { covers, type Vector, type Version } from '../../versions/index.ts';
 import type { Checkpoint } from './checkpoint.ts';
 
-/** What a site has had of the other one's writes, at the moment when its key was read. */
-export interface Reach {
-  /** The writes that it knows. It only forgets a deletion if this covers it. */
-  readonly known: Vector;
-  /** False if the sites replicate different namespaces: then `known` proves no arrival. */
+/** The replication progress of a site, at the moment when its key was read. */
+export interface ReplicationProgress {
+  /** The site's version vector. It purges a tombstone only if this vector covers it. */
+  readonly versionVector: Vector;
+  /** False if the sites replicate different namespaces. The version vector then proves nothing. */
   readonly isSameSet: boolean;
-  /** Its place in the log of the other site. */
-  readonly held: Checkpoint | undefined;
-  /** Up to this revision of that log it has taken everything. */
+  /** The site's checkpoint in the other site's log. */
+  readonly checkpoint: Checkpoint | undefined;
+  /** The site has applied that log up to this revision. */
   readonly revision: number;
 }
 
@@ -19,32 +19,37 @@ export interface Reach {
 export interface KeyView {
   /** Undefined if the site has no trace of the key. */
   readonly version: Version | undefined;
-  readonly reach: Reach;
+  readonly progress: ReplicationProgress;
 }
 
 /**
- * - `same`: there is no difference, or one that is on its way.
- * - `missing`: only the other site has the key. `extra`: only this one has it.
+ * - `same`: there is no difference, or only a change in flight.
+ * - `missing`: only the other site has the key.
+ * - `extra`: only this site has it.
  */
-export type KeyJudgement = 'same' | 'missing' | 'mismatch' | 'extra';
+export type KeyClassification = 'same' | 'missing' | 'mismatch' | 'extra';
 
-/** Has the other side told whether a key that a site lacks was deleted there? */
+/** Whether a site that lacks a key has deleted it. */
 export type Deletion = 'yes' | 'no' | 'unknown';
 
-/** Has this version come to the site that `reach` is about? */
-function hasReached({ held, isSameSet, known, revision }: Reach, version: Version): boolean {
+/** True if this version has been replicated to the site with the given progress. */
+function hasReached(
+  { checkpoint, isSameSet, versionVector, revision }: ReplicationProgress,
+  version: Version,
+): boolean {
   const { namespace, settled, stamp } = version;
-  const isPassed = version.revision <= revision && held?.namespaces.includes(namespace) === true;
+  const isPassed =
+    version.revision <= revision && checkpoint?.namespaces.includes(namespace) === true;
   if (isPassed) return true;
-  // A decision about a conflict has no dot of its own, so knowing the dot is not enough.
-  return isSameSet && settled !== true && covers(known, stamp.dot);
+  // A resolved conflict has no dot of its own, so covering the dot is not enough.
+  return isSameSet && settled !== true && covers(versionVector, stamp.dot);
 }
 
-export function judgeKey(here: KeyView, there: KeyView): KeyJudgement {
+export function classifyKey(here: KeyView, there: KeyView): KeyClassification {
   const [own, theirs] = [here.version, there.version];
   if (own !== undefined && theirs !== undefined && isSameVersion(own, theirs)) return 'same';
-  if (theirs !== undefined && !hasReached(here.reach, theirs)) return 'same';
-  if (own !== undefined && !hasReached(there.reach, own)) return 'same';
+  if (theirs !== undefined && !hasReached(here.progress, theirs)) return 'same';
+  if (own !== undefined && !hasReached(there.progress, own)) return 'same';
   const [isHere, isThere] = [own?.deleted === false, theirs?.deleted === false];
   if (isHere && isThere) return 'mismatch';
   if (isHere) return 'extra';
@@ -52,12 +57,12 @@ export function judgeKey(here: KeyView, there: KeyView): KeyJudgement {
 }
 
 /**
- * Why does the site of `view` lack this version of the other one? A deletion is forgotten once
- * everybody has taken it. So without a trace, a key may have been deleted long ago, or be lost.
+ * Determines why the site of `view` lacks the other site's version. A tombstone is purged once all
+ * peers have applied it, so a key without a trace may have been deleted long ago, or be lost.
  */
-export function wasDeleted({ reach, version }: KeyView, other: Version): Deletion {
+export function wasDeleted({ progress, version }: KeyView, other: Version): Deletion {
   if (version?.deleted === true) return 'yes';
-  return covers(reach.known, other.stamp.dot) ? 'unknown' : 'no';
+  return covers(progress.versionVector, other.stamp.dot) ? 'unknown' : 'no';
 }
 
 function isSameVersion(a: Version, b: Version): boolean {

@@ -1,16 +1,16 @@
-// Finds keys by their hashes: a sketch tells which hashes differ, and only somebody who has the key
-// can tell its name. A `Map` would take three times the memory, and stop the process for long each
-// time it grows.
+// An open-addressing hash table from key hashes to keys. A sketch only reveals which hashes differ,
+// so the site that has the key must look up its name. A `Map` would use three times the memory, and
+// block the event loop for a long time whenever it grows.
 
-/** The keys are spread over so many tables, each of which grows by itself. */
+/** Keys are sharded over this many tables, each of which grows independently. */
 const TABLES = 256;
 const FIRST_SLOTS = 8;
-/** The words of a slot: the halves of the hash and of the version, side by side in memory. */
+/** The 32-bit words in a slot: both halves of the hash and of the version, adjacent in memory. */
 const WORDS = 4;
 
 export class KeyTable {
   readonly #tables: readonly SmallTable[] = Array.from({ length: TABLES }, () => new SmallTable());
-  /** Takes a bigint apart. Its own operators would create several for each call. */
+  /** Splits a bigint into words. Bigint operators would allocate several values for each call. */
   readonly #whole = new BigUint64Array(2);
   readonly #entry = new Int32Array(this.#whole.buffer);
 
@@ -18,13 +18,13 @@ export class KeyTable {
     return this.#tableOf(hash).nameOf(this.#entry);
   }
 
-  /** Returns the version that the key had before. */
+  /** Returns the key's previous version. */
   set(hash: bigint, name: string, version: bigint): bigint | undefined {
     this.#whole[1] = version;
     return this.#tableOf(hash).set(this.#entry, name) ? this.#whole[1] : undefined;
   }
 
-  /** Returns the version that the key had. */
+  /** Returns the key's last version. */
   delete(hash: bigint): bigint | undefined {
     return this.#tableOf(hash).delete(this.#entry) ? this.#whole[1] : undefined;
   }
@@ -35,10 +35,7 @@ export class KeyTable {
   }
 }
 
-/**
- * A key is in the first free slot from the one on that its hash names. An `entry` has the words of
- * one slot.
- */
+/** One shard, with linear probing. An `entry` holds the words of one slot. */
 class SmallTable {
   /** Zeros in a free slot. */
   #words = new Int32Array(FIRST_SLOTS * WORDS);
@@ -70,7 +67,7 @@ class SmallTable {
     if (this.#isFree(free)) return false;
     this.#swapVersions(free, entry);
     this.#size--;
-    // Keys behind the free slot move up, unless that would put them before their own slot.
+    // Backward-shift deletion: later keys move up, unless that would pass their home slot.
     for (let slot = (free + 1) & mask; !this.#isFree(slot); slot = (slot + 1) & mask) {
       const own = this.#firstSlotOf(this.#words[slot * WORDS] ?? 0);
       if (((slot - own) & mask) < ((slot - free) & mask)) continue;
@@ -82,7 +79,7 @@ class SmallTable {
     return true;
   }
 
-  /** The slot that has the key of the entry at `at`, or the free one where it belongs. */
+  /** Returns the slot that holds the key of the entry at `at`, or the free slot for it. */
   #slotOf(entries: Int32Array, at: number): number {
     const [words, mask] = [this.#words, this.#names.length - 1];
     const first = entries[at] ?? 0;
@@ -93,7 +90,7 @@ class SmallTable {
     }
   }
 
-  /** The names are elsewhere in memory, so they are only read where the words cannot tell. */
+  /** The names are elsewhere in memory, so they are only read when the words are ambiguous. */
   #isFree(slot: number): boolean {
     return this.#words[slot * WORDS] === 0 && this.#names[slot] === undefined;
   }

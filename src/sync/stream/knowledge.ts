@@ -1,35 +1,36 @@
-// What a site knows of all logs: up to which revision, and the mark of that log there.
+// A version vector, together with the history hash of each site's log at that revision.
 //
-// The marks travel with the revisions from site to site. So a site that was put back to a backup is
-// told so by the first peer that it meets, even if that peer has the lost writes from others.
+// The hashes travel with the revisions from site to site. A site that was restored from a backup
+// therefore finds out from the first peer it contacts, even if that peer got the lost writes
+// through other sites.
 import type { SiteId, Vector } from '../../versions/index.ts';
 
-export interface Knowledge {
-  readonly known: Vector;
-  /** Undefined for sites whose mark there is not known. */
-  readonly tips?: Vector | undefined;
+export interface HashedVector {
+  readonly versionVector: Vector;
+  /** Has no entry for a site whose history hash at that revision is unknown. */
+  readonly historyHashes?: Vector | undefined;
 }
 
-/** Joins what several sites know. */
-export class KnowledgeSum implements Knowledge {
-  readonly known: Record<SiteId, number> = {};
-  readonly tips: Record<SiteId, number> = {};
+/** Joins version vectors: keeps the highest revision of each site, with its history hash. */
+export class VectorJoin implements HashedVector {
+  readonly versionVector: Record<SiteId, number> = {};
+  readonly historyHashes: Record<SiteId, number> = {};
 
-  add({ known, tips = {} }: Knowledge): this {
-    for (const [site, revision] of Object.entries(known)) {
-      if (revision > (this.known[site] ?? 0)) this.set(site, revision, tips[site]);
+  add({ versionVector, historyHashes = {} }: HashedVector): this {
+    for (const [site, revision] of Object.entries(versionVector)) {
+      if (revision > (this.versionVector[site] ?? 0)) this.set(site, revision, historyHashes[site]);
     }
     return this;
   }
 
-  set(site: SiteId, revision: number, tip?: number | undefined): void {
-    this.known[site] = revision;
-    if (tip === undefined) delete this.tips[site];
-    else this.tips[site] = tip;
+  set(site: SiteId, revision: number, historyHash?: number | undefined): void {
+    this.versionVector[site] = revision;
+    if (historyHash === undefined) delete this.historyHashes[site];
+    else this.historyHashes[site] = historyHash;
   }
 }
 
-export function joinKnowledge(a: Knowledge, b: Knowledge): Knowledge {
-  const { known, tips } = new KnowledgeSum().add(a).add(b);
-  return { known, tips };
+export function joinHashedVectors(a: HashedVector, b: HashedVector): HashedVector {
+  const { versionVector, historyHashes } = new VectorJoin().add(a).add(b);
+  return { versionVector, historyHashes };
 }

@@ -1,40 +1,40 @@
-// Keeps the dead letters of a site at hand. Every exchange with a peer needs to know something of
-// them, so reading them all each time would let one broken peer slow down the others. The index
-// follows the log, and reads all letters again only when that is less work.
+// An in-memory index of a site's dead letters. Every exchange with a peer consults it, so reading
+// all dead letters each time would let one broken peer slow down the others. The index tails the
+// log, and is rebuilt only when that is less work.
 import { joinBytes } from '../../lib/bytes.ts';
 import type { SiteId, SiteLog, Vector, Version } from '../../versions/index.ts';
 import {
   type DeadLetter,
+  type DeadLetterHead,
+  decodeDeadLetter,
   decodeHead,
-  decodeLetter,
-  FIRST_LETTER_KEY,
-  isLetterKey,
+  FIRST_DEAD_LETTER_KEY,
+  isDeadLetterKey,
   keyOfPart,
-  type LetterHead,
 } from './dead-letter.ts';
 import { METADATA_NAMESPACE } from './peer-record.ts';
 
-interface Entry extends LetterHead {
-  /** Of the stored content. */
+interface IndexedDeadLetter extends DeadLetterHead {
+  /** The checksum of the stored content. */
   readonly checksum: string;
 }
 
-export class LetterIndex {
+export class DeadLetterIndex {
   readonly #log: SiteLog;
-  #entries = new Map<string, Entry>();
-  /** By the name of their key. */
-  readonly #byKey = new Map<string, readonly Entry[]>();
-  /** By the peer that has sent them. */
+  #entries = new Map<string, IndexedDeadLetter>();
+  /** Indexed by namespace and key. */
+  readonly #byKey = new Map<string, readonly IndexedDeadLetter[]>();
+  /** The number of dead letters from each peer. */
   readonly #counts = new Map<string, number>();
-  /** See `lowest`. Undefined if it has to be computed again. */
+  /** See `lowest`. Undefined if it must be recomputed. */
   #lowest: Record<SiteId, number> | undefined = {};
   /** `#lowest` has been the same since this revision. */
   #lowestSince = 0;
-  /** Roughly the number of keys that reading all letters would visit, deleted ones included. */
+  /** Roughly the number of keys that a rebuild would visit, including deleted ones. */
   #keys = 0;
   #additions = 0;
   #revision = -1;
-  #mark: number | undefined;
+  #historyHash: number | undefined;
 
   constructor(log: SiteLog) {
     this.#log = log;
@@ -45,7 +45,7 @@ export class LetterIndex {
     return this.#entries.size;
   }
 
-  /** A number that grows whenever a letter is added. */
+  /** A counter that grows whenever a dead letter is added. */
   get additions(): number {
     this.#follow();
     return this.#additions;
@@ -56,33 +56,33 @@ export class LetterIndex {
     return this.#counts.get(peer) ?? 0;
   }
 
-  /** The letters with a version of this key. */
-  about(name: Pick<LetterHead, 'key' | 'namespace'>): readonly LetterHead[] {
+  /** The dead letters for this key. */
+  about(name: Pick<DeadLetterHead, 'key' | 'namespace'>): readonly DeadLetterHead[] {
     this.#follow();
     return this.#byKey.get(nameOf(name)) ?? [];
   }
 
-  /** In the order of their ids. */
-  all(): readonly LetterHead[] {
+  /** Sorted by id. */
+  all(): readonly DeadLetterHead[] {
     this.#follow();
     return [...this.#entries.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  /** The whole letter. Undefined if there is none with this id. */
+  /** Returns the dead letter with its content. Undefined if there is none with this id. */
   read(id: string): DeadLetter | undefined {
     this.#follow();
     const { parts } = this.#entries.get(id) ?? {};
     const contentOf = (key: string) => this.#log.latest(METADATA_NAMESPACE, key)?.content;
     const stored = this.#entries.has(id) ? contentOf(id) : undefined;
-    if (stored === undefined || parts === undefined) return stored && decodeLetter(id, stored);
+    if (stored === undefined || parts === undefined) return stored && decodeDeadLetter(id, stored);
     const all = Array.from({ length: parts.count }, (_, at) => contentOf(keyOfPart(parts.id, at)));
-    return decodeLetter(id, all.every((part) => part !== undefined) ? joinBytes(all) : stored);
+    return decodeDeadLetter(id, all.every((part) => part !== undefined) ? joinBytes(all) : stored);
   }
 
-  /** For each site, its first write that a letter stands for. With `revision`, as it was then. */
+  /** The lowest revision of each site in any dead letter's context, now or as of `revision`. */
   lowest(revision: number = this.#log.revision): Vector {
     this.#follow();
-    if (revision < this.#lowestSince) return lowestOf(this.#lettersAt(revision));
+    if (revision < this.#lowestSince) return lowestOf(this.#deadLettersAt(revision));
     this.#lowest ??= lowestOf(this.#entries.values());
     return this.#lowest;
   }
@@ -90,19 +90,20 @@ export class LetterIndex {
   #follow(): void {
     const log = this.#log;
     const lag = log.revision - this.#revision;
-    const isSameLog = this.#revision >= log.floor && log.markAt(this.#revision) === this.#mark;
+    const isSameLog =
+      this.#revision >= log.floor && log.markAt(this.#revision) === this.#historyHash;
     if (isSameLog && lag === 0) return;
     if (isSameLog && lag > 0 && lag <= this.#keys) this.#readChanges();
     else this.#readAll();
     this.#revision = log.revision;
-    this.#mark = log.markAt(log.revision);
+    this.#historyHash = log.markAt(log.revision);
   }
 
   #readChanges(): void {
     const log = this.#log;
     for (let next = log.after(this.#revision); next; next = log.after(next.revision)) {
       for (const version of next.versions) {
-        if (version.namespace !== METADATA_NAMESPACE || !isLetterKey(version.key)) continue;
+        if (version.namespace !== METADATA_NAMESPACE || !isDeadLetterKey(version.key)) continue;
         if (version.version === 1) this.#keys++;
         this.#remove(version);
         this.#add(version, undefined);
@@ -126,7 +127,7 @@ export class LetterIndex {
     this.#lowestSince = since;
   }
 
-  #add(version: Version, known: Entry | undefined): void {
+  #add(version: Version, known: IndexedDeadLetter | undefined): void {
     const entry = entryOf(version, known);
     if (entry === undefined) return;
     if (entry !== known) this.#additions++;
@@ -154,7 +155,7 @@ export class LetterIndex {
     this.#lowestSince = revision;
   }
 
-  *#lettersAt(revision: number): Generator<LetterHead, void, undefined> {
+  *#deadLettersAt(revision: number): Generator<DeadLetterHead, void, undefined> {
     for (const latest of this.#stored()) {
       const { key } = latest;
       const then =
@@ -165,26 +166,29 @@ export class LetterIndex {
   }
 
   *#stored(): Generator<Version, void, undefined> {
-    for (const version of this.#log.behind(METADATA_NAMESPACE, FIRST_LETTER_KEY)) {
-      if (!isLetterKey(version.key)) return;
+    for (const version of this.#log.behind(METADATA_NAMESPACE, FIRST_DEAD_LETTER_KEY)) {
+      if (!isDeadLetterKey(version.key)) return;
       yield version;
     }
   }
 }
 
-/** Decodes the letter, unless it is the `known` one. Undefined for a deletion. */
-function entryOf({ checksum, content, key }: Version, known: Entry | undefined): Entry | undefined {
+/** Decodes the dead letter, unless it is the `known` one. Undefined for a deletion. */
+function entryOf(
+  { checksum, content, key }: Version,
+  known: IndexedDeadLetter | undefined,
+): IndexedDeadLetter | undefined {
   if (content === undefined) return undefined;
   return known?.checksum === checksum ? known : { ...decodeHead(key, content), checksum };
 }
 
-function nameOf({ key, namespace }: Pick<LetterHead, 'key' | 'namespace'>): string {
+function nameOf({ key, namespace }: Pick<DeadLetterHead, 'key' | 'namespace'>): string {
   return `${namespace}/${key}`;
 }
 
-function lowestOf(letters: Iterable<LetterHead>): Record<SiteId, number> {
+function lowestOf(deadLetters: Iterable<DeadLetterHead>): Record<SiteId, number> {
   const lowest: Record<SiteId, number> = {};
-  for (const { ctx } of letters) lower(lowest, ctx);
+  for (const { ctx } of deadLetters) lower(lowest, ctx);
   return lowest;
 }
 

@@ -1,42 +1,43 @@
-// What two sites say to each other. Each message begins with the standing of its sender, from which
-// the other side can work out what the sender lacks.
+// The messages of the replication protocol. Each one carries its sender's header, from which the
+// other site works out what the sender lacks. Some fields have other names on the wire: see
+// `wire-names.ts`.
 import type { SiteId, Vector, Version } from '../../versions/index.ts';
-import type { Checkpoint, Cursor, Scan } from './checkpoint.ts';
-import type { Knowledge } from './knowledge.ts';
+import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
+import type { HashedVector } from './knowledge.ts';
 
-/** How a site stands towards the one that it talks to. */
-export interface SiteHeader extends Knowledge {
+/** The sender's replication state, sent with every message. */
+export interface SiteHeader extends HashedVector {
   /** The sender, with its epoch. */
   readonly site: SiteId;
   /**
-   * A random number, which is another one after each start of the process and in each epoch. After
-   * those, the site may have less than before: it may have been put back to a backup.
+   * A random number that changes with each process start and each epoch. After either, the site may
+   * have less data than before, because it may have been restored from a backup.
    */
-  readonly run?: number | undefined;
-  /** The sender's place in the log of the receiver. Undefined if it has taken nothing. */
-  readonly held: Checkpoint | undefined;
-  /** In a scan: the keys that the sender has behind its place. */
+  readonly runId?: number | undefined;
+  /** The sender's checkpoint in the receiver's log. Undefined if it has applied nothing. */
+  readonly checkpoint: Checkpoint | undefined;
+  /** During a scan: the digests of the sender's keys after its scan position. */
   readonly digests?: Digests | undefined;
   /** The namespaces that the sender replicates. */
   readonly namespaces: readonly string[];
   /** The revision of the sender's log. */
   readonly revision: number;
-  /** The time of day there, in ms. */
+  /** The sender's wall clock, in ms since 1970. */
   readonly wallMs: number;
-  /** Earlier places in the log of the receiver, the latest first. Only sent when asked for. */
-  readonly marks?: readonly Cursor[] | undefined;
+  /** The sender's earlier cursors in the receiver's log, latest first. Sent only on request. */
+  readonly cursorHistory?: readonly LogCursor[] | undefined;
 }
 
-/** A fingerprint of a run of keys that ends with `upTo`. */
+/** The hash of a run of keys that ends with `upTo`. */
 export interface RangeDigest {
   readonly upTo: string;
   readonly digest: number;
 }
 
-/** The keys that a site has behind its place in a scan. */
+/** The digests of a site's keys after its scan position. */
 export interface Digests {
   readonly runs: readonly RangeDigest[];
-  /** False if the site has more keys behind the last run. */
+  /** False if the site has more keys after the last run. */
   readonly isAll: boolean;
 }
 
@@ -45,134 +46,139 @@ export interface BatchLimits {
   readonly maxBytes: number;
 }
 
-/** A part of the key space, as it is at the sender. */
+/** A range of keys, as they currently are at the sender. */
 export interface ScanPage extends Scan {
-  /** The last key of the page. Undefined if the namespace ends with it. */
+  /** The last key of the page. Undefined if the page reaches the end of the namespace. */
   readonly upTo: string | undefined;
   /** Runs of keys that are the same on both sides. Their versions are not sent. */
-  readonly same: readonly (readonly [behind: string, upTo: string])[];
-  /** All writes that the sender knows, and the revision of its log. */
-  readonly known: Vector;
+  readonly same: readonly (readonly [afterKey: string, upTo: string])[];
+  /** The sender's version vector, and the revision of its log. */
+  readonly versionVector: Vector;
   readonly revision: number;
 }
 
 /**
- * All transactions between two places in a log: each key once, as it is at the second place. It
- * ends inside a transaction only if that is too long for one message.
+ * All transactions between two checkpoints, with only the latest version of each key. A batch ends
+ * inside a transaction only if that transaction is too long for one message.
  */
 export interface VersionBatch {
-  /** The batch follows this place. It is out of date if the receiver is at another one. */
+  /**
+   * The checkpoint that the batch follows. The batch is stale if the receiver is at another one.
+   */
   readonly after: Checkpoint | undefined;
   readonly next: Checkpoint;
   readonly versions: readonly Version[];
-  /** The number of transactions that several versions are from. Earlier releases do not say. */
+  /** The number of transactions, if there are several versions. Earlier releases omit it. */
   readonly transactions?: number | undefined;
-  /** The versions as they were received, in their byte form. */
+  /** The versions in the encoded form in which they were received. */
   readonly block?: Uint8Array | undefined;
-  /** All writes that the sender knew at `next`. Undefined while a scan goes on. */
-  readonly known?: Vector | undefined;
-  /** See `Knowledge`. */
-  readonly tips?: Vector | undefined;
+  /** The sender's version vector as of `next`. Undefined during a scan. */
+  readonly versionVector?: Vector | undefined;
+  /** See `HashedVector`. */
+  readonly historyHashes?: Vector | undefined;
   readonly page?: ScanPage | undefined;
-  /** True if more follows at once. */
+  /** True if another batch is available at once. */
   readonly isMore: boolean;
   /** The sender's log begins after this revision. */
   readonly floor: number;
 }
 
+/** Exchanges headers, and nothing else. */
 export interface Handshake {
-  readonly type: 'meet';
+  readonly type: 'handshake';
   /**
-   * The answer waits for up to `waitMs`, until the receiver's log has a revision above this one.
-   * Earlier releases ignore both fields, and answer at once.
+   * Long polling: the receiver holds the request for up to `waitMs`, until its revision exceeds
+   * this one. Earlier releases ignore both fields, and respond at once.
    */
   readonly above?: number | undefined;
   readonly waitMs?: number | undefined;
 }
 
+/** Requests the batch that follows the sender's checkpoint. */
 export interface Pull {
   readonly type: 'pull';
   readonly limits: BatchLimits;
-  /** How long to wait for the first change, in ms. */
+  /** Long polling: how long to wait for the first change, in ms. */
   readonly waitMs: number;
 }
 
+/** Delivers the batch that a pull by the receiver would have returned. */
 export interface Push {
   readonly type: 'push';
   readonly batch: VersionBatch;
   /**
-   * The `run` of the standing by which the batch leaves out what the receiver has. It must not be
-   * taken in any other run.
+   * The `runId` of the receiver's header that the batch was built for. The batch omits what the
+   * receiver had in that run, so it must not be applied in any other.
    */
   readonly to?: number | undefined;
 }
 
-/** Asks whether the keys of both sites are the same. */
-export interface Compare {
+/** Starts a consistency check by sending the summary of the sender's sketch. */
+export interface SummaryRequest {
   readonly type: 'compare';
   /** The id of the plan in four bytes, and the summary of the sender's sketch. */
   readonly summary: Uint8Array;
-  /** Is sent once the two sites have seen that they have different plans. */
+  /** Sent only after the two sites have found that their plans differ. */
   readonly plan?: Uint8Array | undefined;
 }
 
-/** Asks for more cells of the sketch from which the first ones came. */
-export interface MoreCells {
+/** Requests more cells of the sketch that the first cells came from. */
+export interface CellsRequest {
   readonly type: 'cells';
   readonly sketch: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** Asks for the versions of keys. */
-export interface Find {
+/** Requests the latest versions of some keys. */
+export interface FindRequest {
   readonly type: 'find';
   /** The hashes of keys whose names the sender does not know, eight bytes each. */
   readonly hashes: Uint8Array;
-  /** The plan by which the hashes were made, if there are any. */
+  /** The plan that the hashes were computed with, if there are any. */
   readonly planId?: number;
   readonly names?: readonly (readonly [namespace: string, keys: readonly string[]])[];
-  /** Asks for the content as well, which is only allowed for a single key. */
+  /** Requests the content as well, which is only allowed for a single key. */
   readonly isWhole?: true;
 }
 
-/** Asks for the next keys, apart from the runs of which the sender has the same digest. */
-interface Range extends Scan {
+/** Requests the next range of keys, except for the runs whose digests match the sender's. */
+interface RangeRequest extends Scan {
   readonly type: 'range';
   readonly digests: Digests;
 }
 
-/** Earlier releases do not know these questions. */
-export type CompareRequest = Compare | MoreCells | Find | Range;
+/** The requests of a consistency check. Earlier releases do not support them. */
+export type CompareRequest = SummaryRequest | CellsRequest | FindRequest | RangeRequest;
 
 export type RequestBody = Handshake | Pull | Push | CompareRequest;
 
 export type SyncRequest = RequestBody & {
-  readonly standing: SiteHeader;
-  readonly wantsMarks?: boolean | undefined;
+  readonly header: SiteHeader;
+  readonly wantsCursorHistory?: boolean | undefined;
 };
 
-/** What answers to `Comparing` have. Nothing if something has to be settled first. */
+/** The response to a `CompareRequest`. Empty if the handshake is not complete. */
 export interface CompareResult {
   readonly isEqual?: true;
-  /** The sender still reads its keys for the first time. Then the question has to be repeated. */
+  /** The sender is still building its first sketch. The request must be repeated. */
   readonly isReading?: true;
-  /** The plan of the sender, which is another one. */
+  /** The sender's plan, if it differs from the one in the request. */
   readonly plan?: Uint8Array;
   readonly cells?: Uint8Array;
-  /** Names the sketch that the cells are from. */
+  /** The id of the sketch that the cells come from. */
   readonly sketch?: number;
   /** A block of versions: the latest one of each key, which may be a deletion. */
   readonly found?: Uint8Array;
-  /** An answer to `Range` has these two fields of a `Page`. */
+  /** A response to a `RangeRequest` has these two fields of a `ScanPage`. */
   readonly same?: ScanPage['same'];
   readonly upTo?: ScanPage['upTo'];
 }
 
 export interface SyncResponse extends CompareResult {
-  readonly standing: SiteHeader;
-  /** The answer to a pull. Undefined if something has to be settled first. */
+  readonly header: SiteHeader;
+  /** The response to a pull. Undefined if the handshake is not complete. */
   readonly batch?: VersionBatch | undefined;
-  /** The sender does not recognise the other side's place, and has to see earlier ones. */
-  readonly wantsMarks?: boolean | undefined;
+  /** The sender does not recognise the other site's checkpoint, and needs its cursor history. */
+  readonly wantsCursorHistory?: boolean | undefined;
 }

@@ -1,59 +1,65 @@
-// What a site stores about each peer: its place in the peer's log, and which writes the peer knew
-// there. The record is a key like any other, in the namespace `.sync`, so its own history shows
-// what was known at an earlier revision.
+// The record that a site stores for each peer: its checkpoint in the peer's log, and the peer's
+// version vector at that checkpoint. The record is an ordinary key in the namespace `.sync`, so its
+// own history shows what the site knew at an earlier revision.
 import { decodeUtf8 } from '../../lib/encodings.ts';
 import { canonicalBytes, type JsonValue } from '../../versions/index.ts';
-import { type Checkpoint, type Cursor, isSameCursor } from './checkpoint.ts';
-import type { Knowledge } from './knowledge.ts';
+import { type Checkpoint, isSameCursor, type LogCursor } from './checkpoint.ts';
+import type { HashedVector } from './knowledge.ts';
+import { fromStoredRecord, toStoredRecord } from './wire-names.ts';
 
-/** The namespace of all bookkeeping. It is never replicated. */
+/** The namespace for replication metadata. It is never replicated. */
 export const METADATA_NAMESPACE = '.sync';
 const PEER = 'from ';
-const MAX_MARKS = 64;
+const MAX_CURSORS = 64;
 
-export interface PeerRecord extends Knowledge {
-  readonly place: Checkpoint;
-  /** Vectors only mean something between sites that replicate the same namespaces. */
+export interface SyncPeerRecord extends HashedVector {
+  readonly checkpoint: Checkpoint;
+  /** Version vectors are only comparable between sites that replicate the same namespaces. */
   readonly namespaces: readonly string[];
-  /** Earlier cursors, the latest first. The further back, the fewer there are. */
-  readonly marks: readonly Cursor[];
+  /** Earlier cursors, latest first, exponentially thinned out. */
+  readonly cursorHistory: readonly LogCursor[];
 }
 
 export function keyOfPeer(site: string): string {
   return PEER + site;
 }
 
-/** The name of the peer, if the key is that of a record about one. */
+/** Returns the peer's name if the key is that of a peer record. */
 export function peerOfKey(key: string): string | undefined {
   return key.startsWith(PEER) ? key.slice(PEER.length) : undefined;
 }
 
 export const FIRST_PEER_KEY: string = PEER;
 
-export function encodeRecord(record: PeerRecord): Uint8Array {
-  return canonicalBytes({ format: 1, ...record } as unknown as JsonValue);
+export function encodeRecord(record: SyncPeerRecord): Uint8Array {
+  return canonicalBytes(toStoredRecord({ format: 1, ...record }) as JsonValue);
 }
 
-export function decodeRecord(content: Uint8Array): PeerRecord {
-  return JSON.parse(decodeUtf8(content)) as PeerRecord;
+export function decodeRecord(content: Uint8Array): SyncPeerRecord {
+  return fromStoredRecord(JSON.parse(decodeUtf8(content))) as SyncPeerRecord;
 }
 
 /**
- * Adds a cursor to earlier ones, and keeps fewer the further back they are: for each power of two
- * the oldest, and the last one of each epoch. So a site that lost its last writes finds a place
- * that it recognises not much before the loss, however long ago that was.
+ * Adds a cursor to the history and thins it out. It keeps the oldest cursor for each power of two
+ * of distance, and the last cursor of each epoch. A site that has lost its latest writes therefore
+ * finds a common cursor shortly before the loss, however long ago that was.
  */
-export function addMark(marks: readonly Cursor[], next: Cursor): readonly Cursor[] {
-  const older = marks.filter((mark) => !isSameCursor(mark, next) && mark.revision <= next.revision);
-  const kept = older.filter((mark, at) => {
+export function addToCursorHistory(
+  history: readonly LogCursor[],
+  next: LogCursor,
+): readonly LogCursor[] {
+  const older = history.filter(
+    (cursor) => !isSameCursor(cursor, next) && cursor.revision <= next.revision,
+  );
+  const kept = older.filter((cursor, at) => {
     const after = older[at + 1];
-    const isLastOfEpoch = (older[at - 1] ?? next).site !== mark.site;
-    const isOldest = after === undefined || powerOf(next, after) > powerOf(next, mark);
+    const isLastOfEpoch = (older[at - 1] ?? next).site !== cursor.site;
+    const isOldest = after === undefined || powerOf(next, after) > powerOf(next, cursor);
     return isLastOfEpoch || isOldest;
   });
-  return [next, ...kept].slice(0, MAX_MARKS);
+  return [next, ...kept].slice(0, MAX_CURSORS);
 }
 
-function powerOf(next: Cursor, { revision }: Cursor): number {
+function powerOf(next: LogCursor, { revision }: LogCursor): number {
   return Math.floor(Math.log2(next.revision - revision + 1));
 }

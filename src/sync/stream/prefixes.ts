@@ -1,12 +1,12 @@
-// Tells whether a key begins with one of many prefixes, by binary search.
+// Matches a key against many prefixes, by binary search.
 
-/** The most prefixes that a reader may send. An observer with more filters the keys itself. */
+/** The maximum number of prefixes in a request. An observer with more filters the keys locally. */
 export const MAX_PREFIXES = 10_000;
-/** The longest request from a program that is not a peer. */
+/** The maximum size of a request from a client that is not a peer. */
 export const MAX_READER_BYTES: number = 1024 * 1024;
 
 export function matcherOf(prefixes: readonly string[]): (key: string) => boolean {
-  // Once no prefix begins with another one, only the last one up to a key can match it.
+  // Once no prefix begins with another, only the last one that sorts at or before a key can match.
   const sorted: string[] = [];
   for (const prefix of [...prefixes].sort()) {
     const last = sorted.at(-1);

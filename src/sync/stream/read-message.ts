@@ -1,10 +1,10 @@
-// Checks every field of a message from another site, before anything of it is remembered. The
-// limits are above what any site sends. Versions are checked later, one by one, because a malformed
-// version must not keep the others back.
+// Validates every field of a message from another site before any of it is used or stored. The
+// limits exceed what any site sends. Versions are validated later, one by one, because a malformed
+// version must not block the others.
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { isSiteId, type Vector, type Version } from '../../versions/index.ts';
-import type { Checkpoint, Cursor, Scan } from './checkpoint.ts';
-import { isWholeComparing } from './comparing.ts';
+import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
+import { isValidCompareRequest } from './comparing.ts';
 import {
   checked,
   type FieldReader,
@@ -16,28 +16,29 @@ import {
 } from './field-readers.ts';
 import type {
   BatchLimits,
-  Compare,
   Digests,
-  Find,
+  FindRequest,
   RangeDigest,
   RequestBody,
   ScanPage,
   SiteHeader,
+  SummaryRequest,
   SyncRequest,
   SyncResponse,
   VersionBatch,
 } from './messages.ts';
+import { wireTypeOf } from './wire-names.ts';
 
 /** In UTF-16 units. A key or a namespace has at most 1,400 bytes. */
 const MAX_NAME = 2048;
 const MAX_NAMESPACES = 10_000;
 const MAX_SITES = 1000;
-const MAX_MARKS = 1000;
+const MAX_CURSORS = 1000;
 const MAX_RUNS = 64;
 const MAX_KEYS = 1000;
 
-const QUESTION = 'a question between sites:';
-const ANSWER = 'an answer from another site:';
+const REQUEST = 'a request from another site:';
+const RESPONSE = 'a response from another site:';
 
 const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0;
 const isSite = (value: unknown) => typeof value === 'string' && isSiteId(value);
@@ -63,11 +64,11 @@ function vectorOf(isNumber: (value: unknown) => boolean): FieldReader<Vector> {
   });
 }
 
-const KNOWN = vectorOf(isCount);
-const TIPS = optional(vectorOf(Number.isSafeInteger));
-const CURSOR = objectOf<Cursor>({ site: SITE, revision: COUNT, mark: WHOLE });
-const SCAN: FieldReaders<Scan> = { namespace: NAME, behind: NAME };
-const PLACE = objectOf<Checkpoint>({
+const VERSION_VECTOR = vectorOf(isCount);
+const HISTORY_HASHES = optional(vectorOf(Number.isSafeInteger));
+const CURSOR = objectOf<LogCursor>({ site: SITE, revision: COUNT, historyHash: WHOLE });
+const SCAN: FieldReaders<Scan> = { namespace: NAME, afterKey: NAME };
+const CHECKPOINT = objectOf<Checkpoint>({
   cursor: CURSOR,
   scan: optional(objectOf(SCAN)),
   namespaces: NAMESPACES,
@@ -77,30 +78,30 @@ const DIGESTS = objectOf<Digests>({
   isAll: BOOLEAN,
 });
 
-const STANDING = objectOf<SiteHeader>({
+const SITE_HEADER = objectOf<SiteHeader>({
   site: SITE,
-  run: optional(COUNT),
-  held: optional(PLACE),
-  known: KNOWN,
-  tips: TIPS,
+  runId: optional(COUNT),
+  checkpoint: optional(CHECKPOINT),
+  versionVector: VERSION_VECTOR,
+  historyHashes: HISTORY_HASHES,
   digests: optional(DIGESTS),
   namespaces: NAMESPACES,
   revision: COUNT,
   wallMs: WHOLE,
-  marks: optional(listOf(CURSOR, MAX_MARKS)),
+  cursorHistory: optional(listOf(CURSOR, MAX_CURSORS)),
 });
 
 const PACKED_BATCH = objectOf<Omit<VersionBatch, 'block' | 'versions'> & { versions: Uint8Array }>({
-  after: optional(PLACE),
-  next: PLACE,
-  known: optional(KNOWN),
-  tips: TIPS,
+  after: optional(CHECKPOINT),
+  next: CHECKPOINT,
+  versionVector: optional(VERSION_VECTOR),
+  historyHashes: HISTORY_HASHES,
   page: optional(
     objectOf<ScanPage>({
       ...SCAN,
       upTo: optional(NAME),
       same: SAME,
-      known: KNOWN,
+      versionVector: VERSION_VECTOR,
       revision: COUNT,
     }),
   ),
@@ -110,12 +111,14 @@ const PACKED_BATCH = objectOf<Omit<VersionBatch, 'block' | 'versions'> & { versi
   versions: BYTES,
 });
 
-const HEADER = { standing: STANDING, wantsMarks: optional(BOOLEAN) };
+const ENVELOPE = { header: SITE_HEADER, wantsCursorHistory: optional(BOOLEAN) };
 
-type Fields<Type> = FieldReaders<Omit<Extract<RequestBody, { type: Type }>, 'batch' | 'type'>>;
+type RequestReaders<Type> = FieldReaders<
+  Omit<Extract<RequestBody, { type: Type }>, 'batch' | 'type'>
+>;
 
-const QUESTIONS: { readonly [Type in RequestBody['type']]: Fields<Type> } = {
-  meet: { waitMs: optional(NUMBER), above: optional(COUNT) },
+const REQUESTS: { readonly [Type in RequestBody['type']]: RequestReaders<Type> } = {
+  handshake: { waitMs: optional(NUMBER), above: optional(COUNT) },
   pull: { limits: objectOf<BatchLimits>({ maxKeys: COUNT, maxBytes: COUNT }), waitMs: NUMBER },
   push: { to: optional(COUNT) },
   compare: { summary: BYTES, plan: optional(BYTES) },
@@ -128,15 +131,18 @@ const QUESTIONS: { readonly [Type in RequestBody['type']]: Fields<Type> } = {
   },
   range: { ...SCAN, digests: DIGESTS },
 };
-const TYPE = checked<RequestBody['type']>(
-  `one of ${Object.keys(QUESTIONS).join(', ')}`,
-  (value) => {
-    return typeof value === 'string' && Object.hasOwn(QUESTIONS, value);
-  },
+/** The request types, by their values on the wire. */
+const TYPES: ReadonlyMap<string, string> = new Map(
+  Object.keys(REQUESTS).map((type) => [wireTypeOf(type), type]),
 );
+const WIRE_TYPE = checked<string>(`one of ${[...TYPES.keys()].join(', ')}`, (value) =>
+  TYPES.has(value as string),
+);
+const TYPE: FieldReader<RequestBody['type']> = (value, path) =>
+  TYPES.get(WIRE_TYPE(value, path)) as RequestBody['type'];
 const TYPED = objectOf({ type: TYPE });
-const COMPARING = checked<SyncRequest>(`a summary, or at most ${MAX_KEYS} keys`, (question) =>
-  isWholeComparing(question as Compare | Find),
+const COMPARE_REQUEST = checked<SyncRequest>(`a summary, or at most ${MAX_KEYS} keys`, (request) =>
+  isValidCompareRequest(request as SummaryRequest | FindRequest),
 );
 
 /** Decodes the versions in a block. */
@@ -144,17 +150,17 @@ export type ReadBlock = (block: Uint8Array) => readonly Version[];
 
 /** Throws ERR_FRAME, which names the field. */
 export function readRequest(message: unknown, readBlock: ReadBlock): SyncRequest {
-  const { type } = TYPED(message, QUESTION);
+  const { type } = TYPED(message, REQUEST);
   const batch = type === 'push' ? { batch: batchReader(readBlock) } : {};
-  const readers = { type: TYPE, ...HEADER, ...QUESTIONS[type], ...batch };
-  const question = objectOf<object>(readers)(message, QUESTION) as SyncRequest;
-  return type === 'compare' || type === 'find' ? COMPARING(question, QUESTION) : question;
+  const readers = { type: TYPE, ...ENVELOPE, ...REQUESTS[type], ...batch };
+  const request = objectOf<object>(readers)(message, REQUEST) as SyncRequest;
+  return type === 'compare' || type === 'find' ? COMPARE_REQUEST(request, REQUEST) : request;
 }
 
 /** Throws ERR_FRAME, which names the field. */
 export function readResponse(message: unknown, readBlock: ReadBlock): SyncResponse {
-  const answer = objectOf<SyncResponse>({
-    ...HEADER,
+  const response = objectOf<SyncResponse>({
+    ...ENVELOPE,
     batch: optional(batchReader(readBlock)),
     isEqual: FLAG,
     isReading: FLAG,
@@ -164,9 +170,9 @@ export function readResponse(message: unknown, readBlock: ReadBlock): SyncRespon
     found: optional(BYTES),
     same: optional(SAME),
     upTo: optional(NAME),
-  })(message, ANSWER);
-  if (answer.cells !== undefined) COUNT(answer.sketch, `${ANSWER} sketch`);
-  return answer;
+  })(message, RESPONSE);
+  if (response.cells !== undefined) COUNT(response.sketch, `${RESPONSE} sketch`);
+  return response;
 }
 
 function batchReader(readBlock: ReadBlock): FieldReader<VersionBatch> {

@@ -1,10 +1,10 @@
-// Reads the next keys for a site that walks through all of them. Runs of keys that are the same on
-// both sides are left out.
+// Reads the next page of a scan, in which a site copies all keys of a peer. Runs of keys whose
+// digests match on both sides are skipped.
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { Scan } from './checkpoint.ts';
 import { digestOf, RUN_KEYS } from './digests.ts';
 import type { BatchLimits, Digests, RangeDigest, ScanPage } from './messages.ts';
-import { Room } from './room.ts';
+import { BatchBudget } from './room.ts';
 
 const NOTHING: Digests = { runs: [], isAll: true };
 
@@ -14,14 +14,14 @@ export interface ReadPage extends Pick<ScanPage, 'same' | 'upTo'> {
 
 export function readPage(
   log: SiteLog,
-  { behind, namespace }: Scan,
+  { afterKey, namespace }: Scan,
   limits: BatchLimits,
   { isAll, runs }: Digests = NOTHING,
 ): ReadPage {
-  const page = new OpenPage(behind, limits);
+  const page = new OpenPage(afterKey, limits);
   const left = [...runs];
   let run: Version[] = [];
-  for (const version of log.behind(namespace, behind)) {
+  for (const version of log.behind(namespace, afterKey)) {
     for (let next = left[0]; next !== undefined && version.key > next.upTo; next = left[0]) {
       if (!page.endRun(run, next)) return page;
       run = [];
@@ -32,7 +32,7 @@ export function readPage(
       continue;
     }
     run.push(version);
-    // The other side has fewer keys here, so the run differs. It may be as long as the whole page.
+    // The other site has fewer keys here, so the run differs. It may be as long as the whole page.
     if (run.length <= 2 * RUN_KEYS) continue;
     if (!page.addAll(run)) return page;
     run = [];
@@ -46,24 +46,24 @@ export function readPage(
 }
 
 /**
- * Keeps the limits within a run, too: with large values, one run would not fit into a command of
- * the other side, however few keys that asks for.
+ * A page under construction. It enforces the limits even within a run: with large values, one run
+ * would not fit into a command at the other site, however few keys that site requests.
  */
 class OpenPage implements ReadPage {
   readonly versions: Version[] = [];
-  readonly same: (readonly [behind: string, upTo: string])[] = [];
-  /** The page has everything up to this key. */
+  readonly same: (readonly [afterKey: string, upTo: string])[] = [];
+  /** The page is complete up to this key. */
   upTo: string;
-  readonly #room: Room;
+  readonly #budget: BatchBudget;
 
-  constructor(behind: string, limits: BatchLimits) {
-    this.upTo = behind;
-    this.#room = new Room(limits);
+  constructor(afterKey: string, limits: BatchLimits) {
+    this.upTo = afterKey;
+    this.#budget = new BatchBudget(limits);
   }
 
   /** Returns false if the page is full. */
   add(version: Version): boolean {
-    if (!this.#room.takes([version])) return false;
+    if (!this.#budget.tryAdd([version])) return false;
     this.versions.push(version);
     this.upTo = version.key;
     return true;

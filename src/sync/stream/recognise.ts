@@ -1,77 +1,83 @@
-// Tells whether a peer remembers a history of this site that this site has lost. That happens when
-// a site is put back to a backup, and nobody tells it. New writes would get numbers that lost ones
-// had, and every peer would believe that it knows them.
+// Detects an unannounced restore from a backup: a peer's header refers to a history that this site
+// no longer has. Undetected, new writes would reuse the revisions of lost ones, and every peer
+// would skip them as already known.
 import type { SiteLog, Vector, Version } from '../../versions/index.ts';
-import { type Cursor, isSameName } from './checkpoint.ts';
-import type { Knowledge } from './knowledge.ts';
+import { isSameName, type LogCursor } from './checkpoint.ts';
+import type { HashedVector } from './knowledge.ts';
 import type { SiteHeader } from './messages.ts';
 
-export type Recognition =
+export type RestoreCheck =
   | { readonly type: 'recognised' }
-  /** Earlier places have to be seen before it can be decided. */
+  /** The peer's cursor history is needed to decide. */
   | { readonly type: 'unclear' }
-  /** Everything after `since` was written by a history that only this site has. */
+  /** The histories diverge after `since`: later revisions exist only at this site. */
   | { readonly type: 'restored'; readonly since: number };
 
-const RECOGNISED: Recognition = { type: 'recognised' };
+const RECOGNISED: RestoreCheck = { type: 'recognised' };
 
 /**
- * A member that lags behind its own cluster seems restored as well. So the caller has to make sure
- * that its state is fresh, and ask again, before it acts on anything but `recognised`.
+ * Checks a peer's header against the local log. A member that lags behind its own cluster also
+ * looks restored, so the caller must catch up and check again before it acts on any result other
+ * than `recognised`.
  */
-export function recognise(log: SiteLog, standing: SiteHeader): Recognition {
-  const { held, marks } = standing;
-  if (hasHeardOfLost(log, standing)) return restoredAt(log, standing);
-  if (held === undefined || isHere(log, held.cursor)) return RECOGNISED;
-  const { cursor } = held;
-  // The address may have belonged to another site before. Then everything is sent.
+export function detectRestore(log: SiteLog, header: SiteHeader): RestoreCheck {
+  const { checkpoint, cursorHistory } = header;
+  if (knowsLostWrites(log, header)) return findDivergence(log, header);
+  if (checkpoint === undefined || isInLocalHistory(log, checkpoint.cursor)) return RECOGNISED;
+  const { cursor } = checkpoint;
+  // The address may have belonged to another site before. The peer then gets a full scan.
   if (!isSameName(cursor.site, log.site)) return RECOGNISED;
-  if (marks === undefined) return { type: 'unclear' };
-  // An epoch that the peer has seen end is in force here, or a part of it is missing.
-  const isMine = [cursor, ...marks].some(({ site }) => site === log.site);
-  return isMine ? restoredAt(log, standing) : RECOGNISED;
+  if (cursorHistory === undefined) return { type: 'unclear' };
+  // An epoch that the peer has seen end is the current one here, or part of it is missing.
+  const isMine = [cursor, ...cursorHistory].some(({ site }) => site === log.site);
+  return isMine ? findDivergence(log, header) : RECOGNISED;
 }
 
 /**
- * Returns the last revision that is in the lost history as well, as far as the peer can tell.
+ * Finds the last revision that the lost and the current history share, according to the peer's
+ * cursor history.
  *
- * The peer may have been here since the restore. Then it remembers writes that are only in the new
- * history, and this site recognises them, too. So a place counts only if the peer was at a lost
- * one later.
+ * The peer may have replicated since the restore. It then has cursors from the new history, which
+ * this site also recognises. So a cursor counts only if it is older than a lost one.
  */
-export function restoredAt(log: SiteLog, { held, marks }: SiteHeader): Recognition {
-  if (marks === undefined) return { type: 'unclear' };
-  const places = held === undefined ? marks : [held.cursor, ...marks];
-  const lost = places.findIndex((place) => isSameName(place.site, log.site) && !isHere(log, place));
-  const before = lost < 0 ? [] : places.slice(lost + 1);
-  const found = before.filter((place) => log.markAt(place.revision) === place.mark);
+export function findDivergence(
+  log: SiteLog,
+  { checkpoint, cursorHistory }: SiteHeader,
+): RestoreCheck {
+  if (cursorHistory === undefined) return { type: 'unclear' };
+  const cursors = checkpoint === undefined ? cursorHistory : [checkpoint.cursor, ...cursorHistory];
+  const lost = cursors.findIndex(
+    (cursor) => isSameName(cursor.site, log.site) && !isInLocalHistory(log, cursor),
+  );
+  const before = lost < 0 ? [] : cursors.slice(lost + 1);
+  const found = before.filter((cursor) => log.markAt(cursor.revision) === cursor.historyHash);
   return { type: 'restored', since: Math.max(0, ...found.map(({ revision }) => revision)) };
 }
 
-/** Does a received version know a write of this site that this site never made? */
+/** True if a version's causal context includes a write that this site has no record of making. */
 export function isFromLostHistory(log: SiteLog, { key, namespace, stamp }: Version): boolean {
-  const known = ownRevision(log, stamp?.ctx);
-  if (known === 0 || known <= log.floor) return false;
-  if (known > log.revision) return true;
-  const then = log.latest(namespace, key, known);
-  return then !== undefined && then.revision !== known;
+  const versionVector = ownRevision(log, stamp?.ctx);
+  if (versionVector === 0 || versionVector <= log.floor) return false;
+  if (versionVector > log.revision) return true;
+  const then = log.latest(namespace, key, versionVector);
+  return then !== undefined && then.revision !== versionVector;
 }
 
 /**
- * The peer may never have asked this site, and still know of lost writes, because others told it.
+ * A peer that has never pulled from this site may still have received lost writes through others.
  */
-function hasHeardOfLost(log: SiteLog, { known, tips }: Knowledge): boolean {
-  const revision = ownRevision(log, known);
+function knowsLostWrites(log: SiteLog, { versionVector, historyHashes }: HashedVector): boolean {
+  const revision = ownRevision(log, versionVector);
   if (revision > log.revision) return true;
-  const [own, heard] = [log.markAt(revision), tips?.[log.site]];
-  return revision > 0 && own !== undefined && heard !== undefined && own !== heard;
+  const [own, reported] = [log.markAt(revision), historyHashes?.[log.site]];
+  return revision > 0 && own !== undefined && reported !== undefined && own !== reported;
 }
 
-function isHere(log: SiteLog, { mark, revision, site }: Cursor): boolean {
+function isInLocalHistory(log: SiteLog, { historyHash, revision, site }: LogCursor): boolean {
   if (log.closed.some((epoch) => epoch.site === site)) return true;
   if (site !== log.site || revision > log.revision) return false;
   const own = log.markAt(revision);
-  return own === undefined || own === mark;
+  return own === undefined || own === historyHash;
 }
 
 function ownRevision({ site }: SiteLog, ctx: Vector | undefined): number {

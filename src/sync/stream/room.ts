@@ -1,22 +1,24 @@
-// Counts what a batch holds, so that it stays within its limits, and fits into one message.
+// Tracks the size of a batch, so that it stays within its limits and fits into one message.
 import type { Version } from '../../versions/index.ts';
 import type { BatchLimits } from './messages.ts';
 
-/** Roughly what a version takes beside its content. */
+/** The approximate size of a version without its content. */
 const VERSION_BYTES = 100;
-/** A message has 8 MiB. The rest is for what the sender says about itself. */
+/** A message may be 8 MiB long. The rest is reserved for the header. */
 const MAX_MESSAGE_BYTES = 7 * 1024 * 1024;
-/** A receiver writes its cursor with the versions, and a transaction has at most 8192 writes. */
+/**
+ * A receiver writes its checkpoint with the versions, and a transaction has at most 8192 writes.
+ */
 export const MAX_BATCH_VERSIONS = 8191;
-/** The most that the names of the fields, the numbers and the checksum take in JSON. */
+/** The maximum size of a version's field names, numbers and checksum in JSON. */
 const FIELD_BYTES = 450;
-/** The most for one dot or label, without its strings. */
+/** The maximum size of one dot or label, without its strings. */
 const ITEM_BYTES = 42;
 /** JSON writes a control character as `\u0001`. */
 const MAX_UNIT_BYTES = 6;
-const NOT_PLAIN = /[^ !#-[\]-~]/;
+const NEEDS_ESCAPE = /[^ !#-[\]-~]/;
 
-export class Room {
+export class BatchBudget {
   readonly #limits: BatchLimits;
   #keys = 0;
   #bytes = 0;
@@ -32,10 +34,10 @@ export class Room {
   }
 
   /**
-   * Takes all of these versions, unless they would go over a limit. An empty room takes any
+   * Adds all of these versions, or none if they would exceed a limit. An empty batch accepts any
    * versions.
    */
-  takes(versions: readonly Version[]): boolean {
+  tryAdd(versions: readonly Version[]): boolean {
     const { maxBytes, maxKeys } = this.#limits;
     const keys = this.#keys + versions.length;
     let [bytes, messageBytes] = [this.#bytes, this.#messageBytes];
@@ -53,7 +55,7 @@ export class Room {
   }
 }
 
-/** Can these versions travel in one message, as bytes or as JSON? Any single version can. */
+/** True if these versions fit into one message, binary or JSON. A single version always fits. */
 export function fitOneMessage(versions: readonly Version[]): boolean {
   if (versions.length <= 1) return true;
   const areShort = (bytesOf: (text: string) => number) =>
@@ -63,7 +65,7 @@ export function fitOneMessage(versions: readonly Version[]): boolean {
   );
 }
 
-/** The most that a version takes as JSON, where its content may be in base64. */
+/** The maximum size of a version in JSON, where its content may be base64. */
 function messageBytesOf(version: Version, bytesOf: (text: string) => number): number {
   const { content, contentType = '', createdBy, key, labels, parents, reason = '' } = version;
   const { ctx, dot } = version.stamp;
@@ -82,5 +84,5 @@ function roughBytesOf(text: string): number {
 }
 
 function closerBytesOf(text: string): number {
-  return NOT_PLAIN.test(text) ? roughBytesOf(text) : text.length;
+  return NEEDS_ESCAPE.test(text) ? roughBytesOf(text) : text.length;
 }

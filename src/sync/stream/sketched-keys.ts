@@ -1,16 +1,16 @@
-// Keeps a sketch of the keys of one namespace. It follows the log of the site, so that writes do
-// not wait for it, and a check after some changes costs no more than these.
+// Maintains a set reconciliation sketch of the keys in one namespace. It tails the site's log, so
+// writes do not wait for it, and a check only pays for the changes since the previous one.
 import { KeyedHash, RatelessSketch } from '../../reconcile/index.ts';
 import type { SiteId, SiteLog, Version } from '../../versions/index.ts';
 import { KeyTable } from './key-table.ts';
 import type { SketchPlan } from './sketch-plan.ts';
 
-/** How far the keys are in the log. */
+/** The position in the log that the sketch reflects. */
 interface Position {
   /** The site with its epoch. */
   readonly site: SiteId;
   readonly revision: number;
-  readonly mark: number | undefined;
+  readonly historyHash: number | undefined;
 }
 
 interface HashedText {
@@ -24,17 +24,17 @@ export class SketchedKeys {
   readonly #log: SiteLog;
   readonly #plan: SketchPlan;
   readonly #hash: KeyedHash;
-  /** The hash of a text that occurs again and again is computed once. */
+  /** Cached, because the same string is hashed for every key. */
   readonly #namespaceHash: HashedText;
   #siteHash: HashedText = { text: '', high: 0, low: 0 };
   #sketch: RatelessSketch;
   #table = new KeyTable();
   #position: Position;
   /**
-   * In the first walk through all keys: the last one that the sketch has. It is always up to date
-   * with these, so the walk goes on while keys change. Undefined once the sketch has all keys.
+   * During the initial scan: the last key in the sketch. Changes to the keys up to it are applied,
+   * so the scan can continue under writes. Undefined once the sketch has all keys.
    */
-  #behind: string | undefined = '';
+  #afterKey: string | undefined = '';
 
   constructor(log: SiteLog, namespace: string, plan: SketchPlan) {
     this.namespace = namespace;
@@ -46,54 +46,54 @@ export class SketchedKeys {
     this.#position = this.#at(log.revision);
   }
 
-  /** It is that of the present state only right after `advance` has returned true. */
+  /** Reflects the current state only right after `advance` has returned true. */
   get sketch(): RatelessSketch {
     return this.#sketch;
   }
 
-  /** The revisions that the sketch does not have. */
+  /** The number of revisions that the sketch does not yet reflect. */
   get lag(): number {
     return this.#log.revision - this.#position.revision;
   }
 
-  /** The name of a key that the sketch has. */
+  /** Returns the key in the sketch that has this hash. */
   nameOf(hash: bigint): string | undefined {
     return this.#table.nameOf(hash);
   }
 
   /**
-   * Looks at up to so many versions, apart from a last transaction that is larger. Returns true if
-   * the sketch is that of the present state then.
+   * Processes up to `max` versions, or more to finish a transaction. Returns true if the sketch is
+   * then up to date.
    */
-  advance(most: number): boolean {
-    if (this.#isOvertaken()) this.#beginAgain();
-    let left = most;
+  advance(max: number): boolean {
+    if (this.#isInvalidated()) this.#reset();
+    let left = max;
     for (;;) {
       const next = this.#log.after(this.#position.revision);
       if (next === undefined) break;
       if (left <= 0) return false;
       for (const version of next.versions) {
-        const isIn = this.#behind === undefined || version.key <= this.#behind;
-        if (isIn && version.namespace === this.namespace) this.#take(version);
+        const isIn = this.#afterKey === undefined || version.key <= this.#afterKey;
+        if (isIn && version.namespace === this.namespace) this.#applyVersion(version);
       }
       left -= next.versions.length;
       this.#position = this.#at(next.revision);
     }
-    return this.#behind === undefined || this.#walk(this.#behind, left);
+    return this.#afterKey === undefined || this.#scan(this.#afterKey, left);
   }
 
-  #walk(behind: string, most: number): boolean {
-    let left = most;
-    for (const version of this.#log.behind(this.namespace, behind)) {
+  #scan(afterKey: string, max: number): boolean {
+    let left = max;
+    for (const version of this.#log.behind(this.namespace, afterKey)) {
       if (left-- <= 0) return false;
-      this.#take(version);
-      this.#behind = version.key;
+      this.#applyVersion(version);
+      this.#afterKey = version.key;
     }
-    this.#behind = undefined;
+    this.#afterKey = undefined;
     return true;
   }
 
-  #take({ checksum, deleted, key, stamp }: Version): void {
+  #applyVersion({ checksum, deleted, key, stamp }: Version): void {
     const { revision, site } = stamp.dot;
     if (site !== this.#siteHash.text) this.#siteHash = this.#hashed(site);
     const hash = this.#after(this.#namespaceHash).text(key).value();
@@ -115,26 +115,26 @@ export class SketchedKeys {
   }
 
   /**
-   * True if the changes since then are no longer stored, or if the history before has changed: the
-   * site was restored, or has begun a new epoch.
+   * True if the changes after `#position` have been compacted, or if the history before it has
+   * changed because the site was restored or began a new epoch.
    */
-  #isOvertaken(): boolean {
-    const { mark, revision, site } = this.#position;
+  #isInvalidated(): boolean {
+    const { historyHash, revision, site } = this.#position;
     const { closed, floor, revision: last } = this.#log;
-    // The versions behind the end of an epoch have new names, also those that no mark covers.
+    // Versions after the end of an epoch get new dots, even those that no history hash covers.
     const epoch = closed.find((each) => each.site === site);
     if (epoch !== undefined && epoch.end < revision) return true;
-    return revision < floor || revision > last || this.#log.markAt(revision) !== mark;
+    return revision < floor || revision > last || this.#log.markAt(revision) !== historyHash;
   }
 
-  #beginAgain(): void {
+  #reset(): void {
     this.#sketch = new RatelessSketch(this.#plan);
     this.#table = new KeyTable();
     this.#position = this.#at(this.#log.revision);
-    this.#behind = '';
+    this.#afterKey = '';
   }
 
   #at(revision: number): Position {
-    return { site: this.#log.site, revision, mark: this.#log.markAt(revision) };
+    return { site: this.#log.site, revision, historyHash: this.#log.markAt(revision) };
   }
 }

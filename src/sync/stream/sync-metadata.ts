@@ -1,64 +1,68 @@
-// Reads what a site has stored about its peers, now or as of an earlier revision, and works out
-// which writes the site knows.
+// Reads the replication metadata in the namespace `.sync`: peer records and dead letters. From
+// these it derives the site's version vector, either now or as of an earlier revision.
 import type { SiteId, SiteLog, Vector, Version } from '../../versions/index.ts';
 import { isSameName, isSameSet } from './checkpoint.ts';
-import { type Knowledge, KnowledgeSum } from './knowledge.ts';
-import { LetterIndex } from './letter-index.ts';
+import { type HashedVector, VectorJoin } from './knowledge.ts';
+import { DeadLetterIndex } from './letter-index.ts';
 import {
   decodeRecord,
   FIRST_PEER_KEY,
   keyOfPeer,
   METADATA_NAMESPACE,
-  type PeerRecord,
   peerOfKey,
+  type SyncPeerRecord,
 } from './peer-record.ts';
 
-/** The most sites in a vector. Others are left out, so more is sent, and deletions stay longer. */
+/** The maximum number of sites in a vector. Dropping others causes resends and older tombstones. */
 const MAX_SITES = 64;
 
 export class SyncMetadata {
   readonly log: SiteLog;
   /** The namespaces that this site replicates, sorted. */
   readonly namespaces: readonly string[];
-  /** Versions that could not be taken. */
-  readonly letters: LetterIndex;
+  /** The versions that could not be applied. */
+  readonly deadLetters: DeadLetterIndex;
   /** Decoded records, by the version that holds them. */
-  readonly #records = new WeakMap<Version, PeerRecord>();
-  /** What `knowledge` returned last, and for which state. */
-  #last: { readonly at: string; readonly knowledge: Knowledge } | undefined;
+  readonly #records = new WeakMap<Version, SyncPeerRecord>();
+  /** The last result of `hashedVector`, and the log state that it was computed for. */
+  #last: { readonly at: string; readonly hashedVector: HashedVector } | undefined;
 
   constructor(log: SiteLog, namespaces: readonly string[]) {
     this.log = log;
-    this.letters = new LetterIndex(log);
+    this.deadLetters = new DeadLetterIndex(log);
     this.namespaces = [...namespaces].sort();
   }
 
-  /** What is stored about a peer, and the revision of the record, which is 0 if there is none. */
-  recordOf(peer: string): { readonly record: PeerRecord | undefined; readonly revision: number } {
+  /** Returns a peer's record and the record's revision, which is 0 if there is none. */
+  recordOf(peer: string): {
+    readonly record: SyncPeerRecord | undefined;
+    readonly revision: number;
+  } {
     const version = this.log.latest(METADATA_NAMESPACE, keyOfPeer(peer));
     if (version === undefined || version.deleted) return { record: undefined, revision: 0 };
     return { record: this.#decoded(version), revision: version.revision };
   }
 
-  /** All writes that this site knows. */
-  known(): Vector {
-    return this.knowledge().known;
+  /** The version vector of this site: all writes that it knows. */
+  versionVector(): Vector {
+    return this.hashedVector().versionVector;
   }
 
-  /** What this site knows. With `revision`, what it knew then. */
-  knowledge(revision?: number): Knowledge {
-    if (revision !== undefined && revision < this.log.revision) return this.#knowledgeAt(revision);
+  /** The version vector with its history hashes, either now or as of `revision`. */
+  hashedVector(revision?: number): HashedVector {
+    if (revision !== undefined && revision < this.log.revision)
+      return this.#hashedVectorAt(revision);
     const { closed, revision: last, site } = this.log;
-    // Every question needs it, and most of them find the log as it was.
+    // Cached: every request needs it, and the log has usually not changed.
     const at = `${last} ${site} ${closed.length}`;
-    if (this.#last?.at !== at) this.#last = { at, knowledge: this.#knowledgeAt() };
-    return this.#last.knowledge;
+    if (this.#last?.at !== at) this.#last = { at, hashedVector: this.#hashedVectorAt() };
+    return this.#last.hashedVector;
   }
 
-  #knowledgeAt(revision?: number): Knowledge {
+  #hashedVectorAt(revision?: number): HashedVector {
     const { closed, revision: last, site } = this.log;
     const at = revision ?? last;
-    const sum = new KnowledgeSum();
+    const sum = new VectorJoin();
     for (const version of this.#keys(FIRST_PEER_KEY, revision)) {
       if (peerOfKey(version.key) === undefined) break;
       const record = version.deleted ? undefined : this.#decoded(version);
@@ -66,39 +70,41 @@ export class SyncMetadata {
       sum.add(record);
     }
     for (const { end, site: former } of closed) {
-      sum.add({ known: { [former]: Math.min(end, at) } });
+      sum.add({ versionVector: { [former]: Math.min(end, at) } });
     }
     if (at > 0) sum.set(site, at, this.log.markAt(at));
-    exclude(sum, this.letters.lowest(at), site);
+    exclude(sum, this.deadLetters.lowest(at), site);
     return limited(sum, site);
   }
 
   /**
-   * The last revision of this site that a peer had heard of when this site last heard of the peer.
-   * Peers only hear of what a majority has confirmed.
+   * The highest revision of this site in any stored peer record. Peers only receive committed
+   * writes, so a majority has confirmed it.
    */
   confirmed(): number {
     let revision = 0;
     for (const version of this.#keys(FIRST_PEER_KEY, undefined)) {
       if (peerOfKey(version.key) === undefined) break;
       if (version.deleted) continue;
-      revision = Math.max(revision, this.#decoded(version).known[this.log.site] ?? 0);
+      revision = Math.max(revision, this.#decoded(version).versionVector[this.log.site] ?? 0);
     }
     return revision;
   }
 
-  /** The keys of which a version waits. */
-  waitingIn(namespace: string): readonly string[] {
-    const letters = this.letters.all().filter((letter) => letter.namespace === namespace);
-    return letters.flatMap(({ key }) => key ?? []);
+  /** The keys that have a dead letter. */
+  deadLetterKeysIn(namespace: string): readonly string[] {
+    const deadLetters = this.deadLetters
+      .all()
+      .filter((deadLetter) => deadLetter.namespace === namespace);
+    return deadLetters.flatMap(({ key }) => key ?? []);
   }
 
-  /** Those of the namespaces that this site replicates, too. */
+  /** The given namespaces that this site also replicates. */
   sharedOf(namespaces: readonly string[]): readonly string[] {
     return this.namespaces.filter((namespace) => namespaces.includes(namespace));
   }
 
-  /** True if the peer replicates the same namespaces: only then its vector means anything here. */
+  /** True if the peer replicates the same namespaces. Only then is its version vector usable. */
   isSameSet(namespaces: readonly string[]): boolean {
     return isSameSet(namespaces, this.namespaces);
   }
@@ -113,7 +119,7 @@ export class SyncMetadata {
     }
   }
 
-  #decoded(version: Version): PeerRecord {
+  #decoded(version: Version): SyncPeerRecord {
     let record = this.#records.get(version);
     if (record === undefined) {
       record = decodeRecord(version.content ?? new Uint8Array(0));
@@ -123,22 +129,24 @@ export class SyncMetadata {
   }
 }
 
-/** A version that waits is not known, and neither is anything that it stands for. */
-function exclude(sum: KnowledgeSum, ctx: Vector, own: SiteId): void {
+/** Lowers the vector so that it covers neither a dead letter nor its causal context. */
+function exclude(sum: VectorJoin, ctx: Vector, own: SiteId): void {
   for (const [site, revision] of Object.entries(ctx)) {
-    if (site === own || (sum.known[site] ?? 0) < revision) continue;
+    if (site === own || (sum.versionVector[site] ?? 0) < revision) continue;
     sum.set(site, revision - 1);
   }
 }
 
-function limited({ known, tips }: KnowledgeSum, own: SiteId): Knowledge {
-  const sites = Object.entries(known).filter(([, revision]) => revision > 0);
+function limited({ versionVector, historyHashes }: VectorJoin, own: SiteId): HashedVector {
+  const sites = Object.entries(versionVector).filter(([, revision]) => revision > 0);
   const first = sites.filter(([site]) => isSameName(site, own));
   const others = sites.filter(([site]) => !isSameName(site, own));
   const kept = sites.length <= MAX_SITES ? sites : [...first, ...others].slice(0, MAX_SITES);
   const vector = Object.fromEntries(kept);
   return {
-    known: vector,
-    tips: Object.fromEntries(Object.entries(tips).filter(([site]) => vector[site] !== undefined)),
+    versionVector: vector,
+    historyHashes: Object.fromEntries(
+      Object.entries(historyHashes).filter(([site]) => vector[site] !== undefined),
+    ),
   };
 }

@@ -1,13 +1,17 @@
-// How far a task is: one exchange with a peer, which somebody has asked for. It is not in the log,
-// as the place in the peer's log is.
+// The state machine of a task: a one-shot replication with a peer, started by the application.
+// Unlike the checkpoint, a task's state is not stored.
 import { CoxswainError } from '../../errors.ts';
 
 /**
- * - `pending`: it begins soon. `running`: changes are on their way.
- * - `retrying`: the last attempt has failed, and another one follows.
- * - `completed`: everything has arrived that the sender had when the task began.
- * - `failed`: all attempts have failed. `retry` begins again.
- * - `paused`: `resume` goes on. `cancelled`: it never will.
+ * The state of a `SyncTask`.
+ *
+ * - `pending`: it is about to start.
+ * - `running`: it is transferring changes.
+ * - `retrying`: the last attempt failed, and another one follows.
+ * - `completed`: the receiver has everything that the sender had when the task started.
+ * - `failed`: all attempts have failed. `retry` restarts it.
+ * - `paused`: `resume` continues it.
+ * - `cancelled`: it has ended for good.
  */
 export type SyncTaskState =
   | 'pending'
@@ -18,7 +22,7 @@ export type SyncTaskState =
   | 'paused'
   | 'cancelled';
 
-/** What callers can do with a task, and in which states. */
+/** The operations on a task. `calls` lists the states that allow each one. */
 export type TaskCall = 'pause' | 'resume' | 'cancel' | 'retry';
 
 const LIVE: readonly SyncTaskState[] = ['pending', 'running', 'retrying'];
@@ -32,10 +36,10 @@ const calls: Readonly<
   retry: { from: ['failed'], to: 'pending' },
 };
 
-/** What an exchange with the peer has shown. */
-export interface TaskNews {
+/** The outcome of one exchange with the peer. */
+export interface ExchangeOutcome {
   readonly hasFailed: boolean;
-  /** It will not try again by itself. */
+  /** The retries are exhausted. */
   readonly hasGivenUp: boolean;
   readonly isDone: boolean;
 }
@@ -44,18 +48,18 @@ export function isEnded(state: SyncTaskState): boolean {
   return state === 'completed' || state === 'cancelled';
 }
 
-/** Throws ERR_CONDITION if a task in this state cannot do that. */
+/** Throws ERR_CONDITION if the task's state does not allow the call. */
 export function taskAfterCall(call: TaskCall, task: string, state: SyncTaskState): SyncTaskState {
   const { from, to } = calls[call];
   if (from.includes(state)) return to;
-  const message = `${call}: ${task} is ${state}; that needs one that is ${from.join(' or ')}`;
+  const message = `${call}: ${task} is ${state}, but must be ${from.join(' or ')}`;
   throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
 }
 
-/** News that arrive after a task was paused or has ended change nothing. */
-export function taskAfterNews(state: SyncTaskState, news: TaskNews): SyncTaskState {
+/** An outcome that arrives after the task was paused or has ended changes nothing. */
+export function taskAfterExchange(state: SyncTaskState, outcome: ExchangeOutcome): SyncTaskState {
   if (!LIVE.includes(state)) return state;
-  if (news.isDone) return 'completed';
-  if (news.hasGivenUp) return 'failed';
-  return news.hasFailed ? 'retrying' : 'running';
+  if (outcome.isDone) return 'completed';
+  if (outcome.hasGivenUp) return 'failed';
+  return outcome.hasFailed ? 'retrying' : 'running';
 }

@@ -1,5 +1,5 @@
-// A receiver with a bug: it leaves out some keys, and the engine never hears of it. So two sites
-// come to differ although both believe that everything has arrived.
+// A receiver with a bug: it silently skips some keys. Two sites then differ although both believe
+// that everything has arrived.
 
 export class Forgetful {
   namespace = 'shop';

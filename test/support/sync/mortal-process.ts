@@ -1,5 +1,5 @@
-// A process within a test. It can stand still for a while, and end without a word: its timers,
-// messages and calls are then never heard of again.
+// A simulated process within a test. It can stall for a while, and crash: its timers, messages and
+// calls then never complete.
 import type { Clock, Transport } from 'coxswain';
 
 type State = 'running' | 'paused' | 'dead';

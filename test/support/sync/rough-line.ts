@@ -1,4 +1,5 @@
-// A line between sites of a SyncWorld that is slow, has a proxy, or leads to a member that hangs.
+// A network between the sites of a SyncWorld that is slow, has a proxy, or leads to a member that
+// hangs.
 import { CoxswainError } from 'coxswain';
 import type { SyncCarrier } from '../../../src/contracts/index.ts';
 import { pause, withDeadline } from '../../../src/host/index.ts';
@@ -7,21 +8,21 @@ import type { SyncWorld } from './sync-world.ts';
 export interface Passed {
   readonly address: string;
   readonly startMs: number;
-  /** The bytes of the request and of its answer. */
+  /** The bytes of the request and of its response. */
   bytes: number;
   outcome?: 'answered' | 'cut' | 'reset' | 'timeout';
 }
 
 export class RoughLine {
   readonly passed: Passed[] = [];
-  /** Requests to these addresses are never answered. */
+  /** Requests to these addresses never get a response. */
   readonly silent = new Set<string>();
   bytesPerSec = Number.POSITIVE_INFINITY;
-  /** A proxy ends a request that has no answer for so long. */
+  /** A proxy ends a request that has had no response for this long. */
   idleMs = Number.POSITIVE_INFINITY;
-  /** Instead, a firewall forgets the connection, and tells nobody. */
+  /** Instead, a firewall silently drops the connection. */
   dropsIdle = false;
-  /** A longer request or answer is reset. */
+  /** A longer request or response is reset. */
   maxBytes = Number.POSITIVE_INFINITY;
   readonly #world: SyncWorld;
 
@@ -33,7 +34,7 @@ export class RoughLine {
     return this.passed.filter((each) => each.outcome === outcome).length;
   }
 
-  /** The carrier of the member at `own`, whose requests take this line. */
+  /** The carrier of the member at `own`, whose requests use this network. */
   carrier(own: string): SyncCarrier {
     const { clock, lines } = this.#world;
     const inner = lines.carrier(`${own} (rough)`);

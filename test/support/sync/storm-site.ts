@@ -291,5 +291,5 @@ function clusterOf(site: string, number: 1 | 2): string {
 }
 
 function knownBy(machine: KvMachine): Vector {
-  return new SyncMetadata(machine.siteLog, [NAMESPACE]).known();
+  return new SyncMetadata(machine.siteLog, [NAMESPACE]).versionVector();
 }

@@ -1,14 +1,14 @@
-// Carries questions between the sites of a test, in this process. A test can watch what passes,
-// change it, and cut the lines.
+// Carries requests between the sites of a test, in this process. A test can watch the messages,
+// change them, and disconnect members.
 import { type Clock, CoxswainError } from 'coxswain';
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../../../src/contracts/index.ts';
 
-/** A question or an answer on its way. */
+/** A request or a response in flight. */
 export interface Passing {
-  /** The site that asks, and which of its members. */
+  /** The site that sends the request, and which of its members. */
   readonly from: string;
   readonly asker: string;
-  /** The site that answers, and which of its members. */
+  /** The site that responds, and which of its members. */
   readonly to: string;
   readonly address: string;
   readonly bytes: Uint8Array;
@@ -22,8 +22,8 @@ const TRAVEL_MS = 1;
 export class SyncLines {
   readonly clock: Clock;
   readonly asked: Passing[] = [];
-  onQuestion: Change = unchanged;
-  onAnswer: Change = unchanged;
+  onRequest: Change = unchanged;
+  onResponse: Change = unchanged;
   readonly #carriers = new Map<string, LineCarrier>();
   readonly #cut = new Set<string>();
 
@@ -38,14 +38,14 @@ export class SyncLines {
     return carrier;
   }
 
-  /** Nobody can reach the member at `address`, and it reaches nobody. */
+  /** Disconnects the member at `address` in both directions. */
   cut(address: string): void {
     this.#cut.add(address);
   }
 
   heal(): void {
     this.#cut.clear();
-    [this.onQuestion, this.onAnswer] = [unchanged, unchanged];
+    [this.onRequest, this.onResponse] = [unchanged, unchanged];
   }
 
   /** Hands a request straight to the member at `address`, in the name of the site `from`. */
@@ -67,10 +67,10 @@ export class SyncLines {
     if (this.#cut.has(from.address) || this.#cut.has(address) || there === undefined) {
       throw new CoxswainError('ERR_TRANSPORT', `${address} is out of reach`, { retryable: true });
     }
-    const question = await this.onQuestion(passing);
-    const bytes = await there.receive(passing.from, Uint8Array.from(question), signal);
+    const request = await this.onRequest(passing);
+    const bytes = await there.receive(passing.from, Uint8Array.from(request), signal);
     await this.#travel(signal);
-    return Uint8Array.from(await this.onAnswer({ ...passing, bytes }));
+    return Uint8Array.from(await this.onResponse({ ...passing, bytes }));
   }
 
   async #travel(signal: AbortSignal): Promise<void> {
@@ -107,11 +107,11 @@ export class LineCarrier implements SyncCarrier {
   ask(
     site: string,
     address: string,
-    question: Uint8Array,
+    request: Uint8Array,
     { signal, timeoutMs }: AskOptions,
   ): Promise<Uint8Array> {
     const all = AbortSignal.any([signal, this.#closing.signal]);
-    const passing = { from: this.#site, asker: this.address, to: site, address, bytes: question };
+    const passing = { from: this.#site, asker: this.address, to: site, address, bytes: request };
     this.#lines.asked.push(passing);
     return new Promise((resolve, reject) => {
       const fail = (message: string) => {
@@ -126,12 +126,12 @@ export class LineCarrier implements SyncCarrier {
     });
   }
 
-  receive(from: string, question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  receive(from: string, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     if (this.#answer === undefined || this.#closing.signal.aborted) {
       const message = `${this.address} is closed`;
       return Promise.reject(new CoxswainError('ERR_CLOSED', message, { retryable: true }));
     }
-    return this.#answer(from, question, AbortSignal.any([signal, this.#closing.signal]));
+    return this.#answer(from, request, AbortSignal.any([signal, this.#closing.signal]));
   }
 
   async close(): Promise<void> {

@@ -114,7 +114,7 @@ it.each<[string, () => unknown]>([
   expect(make).toThrow(message);
 });
 
-it('a resolver that answers "merged" without a value fails, and does not delete the key', () => {
+it('a resolver that returns "merged" without a value fails, and does not delete the key', () => {
   const answer = { type: 'merged', vaule: 1 } as never;
   const resolver = custom<unknown>('mine', () => answer, { deterministic: true });
   expect(() => decide(resolver, {} as never)).toThrow('without a value');

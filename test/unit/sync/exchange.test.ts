@@ -33,7 +33,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     site,
     version: fc.integer({ min: 1, max: 4 }),
   }),
-  // What is on the way arrives in any order, and again.
+  // Versions in flight arrive in any order, and more than once.
   fc.record({
     type: fc.constantFrom('arrive' as const, 'resolve' as const),
     site,
@@ -88,7 +88,7 @@ class Exchange {
     else await this.#write(site, step);
   }
 
-  /** Somebody decides about all that is open, one way or the other. */
+  /** A person resolves all open conflicts, one way or the other. */
   async resolve(site: Site, which: number): Promise<void> {
     const { conflicts } = site.receiver();
     const decision = DECISIONS[which % DECISIONS.length] ?? { type: 'source', by: 'ann' };
@@ -115,7 +115,7 @@ class Exchange {
     await site.receiver(resolver && { resolver }).receive(version);
   }
 
-  /** Each site hears all others, in another order. */
+  /** Each site receives from all others, in a different order. */
   async exchangeAll(): Promise<void> {
     const sent = this.sites.flatMap(latestOf);
     for (const [at, site] of this.sites.entries()) {
@@ -145,7 +145,7 @@ class Exchange {
 
 const textOf = ({ content }: Version) => content && Buffer.from(content).toString();
 
-/** What is current, or was there for whoever wrote the next one, or is part of a conflict. */
+/** The values that are current, were seen by the next writer, or are part of a conflict. */
 function accountedFor({ seen, sites }: Exchange): (version: Version) => boolean {
   const changes = sites.flatMap((site) => [...changesOf(site)]);
   const kept = new Set([...seen, ...sites.map((site) => dotText(site.latest().stamp.dot))]);

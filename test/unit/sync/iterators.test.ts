@@ -1,9 +1,9 @@
-// Whoever reads a history or conflicts can stop, also while the member does not answer.
+// Iteration over a history or over conflicts can be stopped, even while a read is pending.
 import type { KvProposer } from 'coxswain/kv';
 import { ConflictStore, VersionManager } from 'coxswain/sync';
 import { expect, test } from 'vitest';
 
-test('return() ends a history or a list of conflicts that still waits for an answer', async () => {
+test('return() ends a history or a list of conflicts that still waits for a read', async () => {
   const signals: (AbortSignal | undefined)[] = [];
   const proposer: KvProposer = {
     propose: () => Promise.reject(new Error('nobody writes here')),

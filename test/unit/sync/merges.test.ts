@@ -1,4 +1,4 @@
-// Sites that each change a field of their own, and hear of each other in any order.
+// Sites that each change their own field, and receive each other's versions in any order.
 import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import type { Version } from 'coxswain/versions';
 import fc from 'fast-check';
@@ -9,7 +9,7 @@ import { Site } from '../../support/sync/site.ts';
 const NAMES = ['asia', 'eu', 'moon', 'us'];
 type Resolvers = readonly (ConflictResolver<unknown> | undefined)[];
 
-/** Each number is a step: somebody writes, or hears what another one has by then, or had once. */
+/** Each number is a step: a site writes, or receives a current or earlier version of another. */
 const steps = fc.array(fc.nat(2 ** 30), { minLength: 5, maxLength: 40 });
 
 class Fields {
@@ -66,7 +66,7 @@ class Fields {
     else await this.hear(at, this.sent[which % this.sent.length] ?? this.latest(0));
   }
 
-  /** All hear all others until nobody writes anything. */
+  /** All sites receive from all others until none writes any more. */
   async settle(): Promise<void> {
     for (let round = 0; round < 10; round++) {
       const before = this.sites.map(({ machine }) => machine.revision);
@@ -106,7 +106,7 @@ it('three and four sites keep every field that each has changed before the excha
       fc.asyncProperty(order, async (order) => {
         const fields = await Fields.create(count);
         for (const at of fields.sites.keys()) await fields.write(at);
-        // Nobody writes on, so all that is common has been somebody's latest version.
+        // No site writes further, so every common ancestor has been some site's latest version.
         for (const step of order) {
           const at = step % count;
           await fields.hear(at, fields.latest((at + 1 + ((step >> 8) % (count - 1))) % count));
@@ -128,7 +128,7 @@ it('a change back to an older value is kept though the version between never arr
   for (const site of [us, asia]) await site.receiver().receive(eu.latest());
   await us.versions.createVersion('k', { isOn: true });
   await eu.receiver().receive(us.latest());
-  // Asia hears of the switch only by the next version.
+  // Asia only learns of the switch from the next version.
   await us.versions.createVersion('k', { isOn: true, by: 'us' });
   await asia.receiver().receive(us.latest());
   eu.timeMs += 10;

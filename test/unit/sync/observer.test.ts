@@ -1,4 +1,4 @@
-// A copy that only reads: it follows a site, and nobody waits for it.
+// Observers: read replicas that follow a site, which keeps no state for them.
 import { SyncObserver, type SyncObserverOptions } from 'coxswain/sync';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type EngineSite, SyncWorld } from '../../support/sync/sync-world.ts';
@@ -38,7 +38,7 @@ function observe(options: Partial<SyncObserverOptions<unknown>> = {}) {
 const keysOf = (observer: SyncObserver) =>
   observer.list().map(({ content, key }) => [key, content]);
 
-test('an observer has all keys, and hears of each change', async () => {
+test('an observer has all keys, and emits each change', async () => {
   for (let at = 0; at < 20; at++) await eu.keys().set(`key ${at % 7}`, at);
   const { observer, seen } = observe();
   await world.value(observer.start());
@@ -67,19 +67,19 @@ test('the source writes nothing for an observer, and keeps no deletion for it', 
 test('with prefixes, only keys that begin with one of them arrive', async () => {
   for (const key of ['flag.a', 'price.a', 'flag.b', 'secret']) await eu.keys().set(key, key);
   const { observer, seen } = observe({ prefixes: ['flag.', 'price.'] });
-  const answers: string[] = [];
-  world.lines.onAnswer = ({ bytes }) => {
-    answers.push(Buffer.from(bytes).toString());
+  const responses: string[] = [];
+  world.lines.onResponse = ({ bytes }) => {
+    responses.push(Buffer.from(bytes).toString());
     return bytes;
   };
   await world.value(observer.start());
   expect(observer.list('flag.').map(({ key }) => key)).toEqual(['flag.a', 'flag.b']);
-  // More changes that it does not want than one answer holds, and then one that it wants.
+  // More unwanted changes than one response holds, and then one that it wants.
   for (let at = 0; at < 4; at++) await eu.keys().set('secret', at);
   await eu.keys().set('price.a', 2);
   await world.clock.until(() => seen.includes('price.a 2'));
   expect(observer.get('secret')).toBeUndefined();
-  expect(answers.join('\n')).not.toContain('secret');
+  expect(responses.join('\n')).not.toContain('secret');
 });
 
 test('an observer that was away for long has what the source has, deletions included', async () => {
@@ -104,12 +104,12 @@ test('an observer that was away for long has what the source has, deletions incl
   ]);
 });
 
-test('an observer follows a site that was put back to a backup', async () => {
+test('an observer follows a site that was restored from a backup', async () => {
   await eu.keys().set('a', 1);
   await eu.keys().set('b', 1);
   const { observer } = observe();
   await world.value(observer.start());
-  // Another machine answers under that name, with fewer writes and another epoch.
+  // Another machine serves under that name, with fewer writes and another epoch.
   await world.value(eu.engine.close());
   const restored = await world.site('eu');
   await restored.keys().set('a', 'restored');
@@ -122,7 +122,7 @@ test.each([
   ['still has', 100],
   ['no longer has', 2],
 ])(
-  'an observer notices a restored disk, if the site %s the changes since its place',
+  'an observer notices a restored disk, if the site %s the changes since its checkpoint',
   async (_title, keepRevisions) => {
     await eu.proposer.propose({ type: 'configure', settings: { keepRevisions } });
     await eu.keys().set('a', 'old');
@@ -145,17 +145,17 @@ test.each([
 /** Writes six keys, and makes each of them a page. */
 async function writePages(): Promise<void> {
   for (let at = 0; at < 6; at++) await eu.keys().set(`key ${at}`, at);
-  world.lines.onQuestion = ({ bytes }) => {
-    const question = JSON.parse(Buffer.from(bytes).toString());
-    const limit = question.type === 'list' ? 1 : undefined;
-    return Buffer.from(JSON.stringify({ ...question, limit }));
+  world.lines.onRequest = ({ bytes }) => {
+    const request = JSON.parse(Buffer.from(bytes).toString());
+    const limit = request.type === 'list' ? 1 : undefined;
+    return Buffer.from(JSON.stringify({ ...request, limit }));
   };
 }
 
 test('the first copy of an observer ends although the source drops changes meanwhile', async () => {
   await writePages();
   let written = 0;
-  world.lines.onAnswer = async ({ bytes }) => {
+  world.lines.onResponse = async ({ bytes }) => {
     await eu.keys().set('busy', ++written);
     if (written === 4) await eu.keys().delete('key 0');
     return bytes;
@@ -165,10 +165,10 @@ test('the first copy of an observer ends although the source drops changes meanw
   expect(observer.list('key').map(({ content }) => content)).toEqual([1, 2, 3, 4, 5]);
 });
 
-test('the first copy of an observer ends although every third answer is lost', async () => {
+test('the first copy of an observer ends although every third response is lost', async () => {
   await writePages();
-  let answers = 0;
-  world.lines.onAnswer = ({ bytes }) => (++answers % 3 === 0 ? new Uint8Array(0) : bytes);
+  let responses = 0;
+  world.lines.onResponse = ({ bytes }) => (++responses % 3 === 0 ? new Uint8Array(0) : bytes);
   const { observer } = observe();
   await world.value(observer.start());
   expect(observer.status().keys).toBe(6);
@@ -177,19 +177,19 @@ test('the first copy of an observer ends although every third answer is lost', a
 test('a key that is missing in the page of a member that lags arrives all the same', async () => {
   for (let at = 0; at < 1100; at++) await eu.keys().set(`key ${String(at).padStart(4, '0')}`, at);
   const probe = world.lines.carrier('probe');
-  const question = { type: 'list', namespace: 'shop', behind: 'key 0999' };
-  const bytes = Buffer.from(JSON.stringify(question));
+  const request = { type: 'list', namespace: 'shop', behind: 'key 0999' };
+  const bytes = Buffer.from(JSON.stringify(request));
   const { signal } = new AbortController();
   const old = await world.value(probe.ask('eu', 'eu', bytes, { signal, timeoutMs: 1000 }));
   await eu.keys().set('last', 1);
-  let answers = 0;
-  world.lines.onAnswer = ({ bytes: answer }) => (++answers === 2 ? old : answer);
+  let responses = 0;
+  world.lines.onResponse = ({ bytes: response }) => (++responses === 2 ? old : response);
   const { observer } = observe();
   await world.value(observer.start());
   expect(observer.get('last')).toBe(1);
 });
 
-test('a start in vain says why, and goes on', async () => {
+test('a start that times out says why, and the observer keeps trying', async () => {
   world.lines.cut('eu');
   const { observer } = observe();
   const message = expect.stringMatching(/not every key of eu arrived: eu is out of reach/);

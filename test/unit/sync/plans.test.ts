@@ -24,7 +24,7 @@ async function sitesWith(here: Record<string, unknown>, there: Record<string, un
 const write = ({ options }: Site, { conditions, writes }: VersionPlan) =>
   proposeWrites(options.proposer, { writes, conditions });
 
-/** Takes a batch as a sync engine does. */
+/** Applies a batch as a sync engine does. */
 async function take(site: Site, receiver: VersionReceiver<unknown>, versions: readonly Version[]) {
   const plan = await receiver.plan(versions, {});
   if (plan.writes.length > 0) await write(site, plan);
@@ -95,7 +95,7 @@ describe('a plan', () => {
     expect(await contentOf(us, 'b')).toEqual({ x: 1, y: 1 });
   });
 
-  it('ignores a version whose deletion was forgotten here, and takes one that is new', async () => {
+  it('ignores a version whose deletion was forgotten here, and applies a new one', async () => {
     const { us, sent } = await sitesWith({ a: 1, b: 2 }, {});
     for (const machine of [{}, { machine: undefined }]) {
       const { receptions, writes } = await us.receiver(machine).plan(sent, { 'eu@1': 1 });
@@ -116,7 +116,7 @@ describe('a plan', () => {
     expect((await knowing(between.revision + 1)).receptions).toEqual([{ type: 'known' }]);
   });
 
-  it('does not bring back a deleted key whose author had heard of another site', async () => {
+  it('does not bring back a deleted key whose context includes another site', async () => {
     const { us, sent } = await sitesWith({ a: 1 }, {});
     const [version] = sent as [Version];
     const ctx = { ...version.stamp.ctx, 'ap@1': 9 };

@@ -15,7 +15,7 @@ async function restored() {
 }
 
 describe('a site that was restored from a backup', () => {
-  it('begins an epoch when it hears of a write that it has lost, and takes it back', async () => {
+  it('begins an epoch when it receives a write that it has lost, and recovers it', async () => {
     const { laptop, phone } = await restored();
     expect(await laptop.receiver().receive(phone.latest())).toEqual({ type: 'taken' });
     expect(await contentOf(laptop)).toBe('Tuesday');
@@ -23,7 +23,7 @@ describe('a site that was restored from a backup', () => {
     expect(laptop.machine.siteLog.closed).toMatchObject([{ site: 'laptop@1', end: 1 }]);
   });
 
-  it('writes versions after that which other sites take', async () => {
+  it('writes versions after that which other sites apply', async () => {
     const { laptop, phone } = await restored();
     await laptop.receiver().receive(phone.latest());
     await laptop.versions.createVersion('k', 'new');

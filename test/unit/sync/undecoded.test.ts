@@ -39,7 +39,7 @@ test('of values that cannot be decoded, the later wins; the other is in the reco
   expect(sides.flat()).toContainEqual([1, 2]);
 });
 
-test('a resolver that needs such values leaves the conflict open; the rest goes on', async () => {
+test('a resolver that needs such values leaves only that conflict open', async () => {
   const { eu, us } = await apart({ resolver: resolvers.threeWayJson() });
   await world.clock.until(() => us.get('other') === 1 && us.isCurrent && eu.isCurrent);
   expect([eu, us].map((site) => site.latest('logo')?.content?.[0])).toEqual([1, 2]);

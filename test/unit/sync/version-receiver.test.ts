@@ -1,4 +1,4 @@
-// What becomes of versions from other sites.
+// The outcomes of versions from other sites.
 import { CoxswainError } from 'coxswain';
 import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import { type KvCommand, KvMachine, type KvProposer } from 'coxswain/kv';
@@ -133,7 +133,7 @@ describe('a resolver that fails', () => {
 });
 
 describe('ConflictStore', () => {
-  it('keeps both sides and the base of a conflict until somebody decides', async () => {
+  it('keeps both sides and the base of a conflict until it is resolved', async () => {
     const { eu, us } = await apart();
     const receiver = us.receiver({ resolver: manual() });
     await receiver.receive(eu.latest());
@@ -259,7 +259,7 @@ describe('ConflictStore', () => {
 });
 
 describe('resolved conflicts are removed to make room', () => {
-  /** `us` has a resolved conflict about `a`, and hears of one about `b`. */
+  /** `us` has a resolved conflict for `a`, and receives one for `b`. */
   async function full(maxConflicts: number, before: (command: KvCommand) => Promise<void>) {
     const [eu, us] = [await Site.create('eu'), await Site.create('us')];
     for (const key of ['a', 'b']) {

@@ -28,73 +28,93 @@ const version = {
   stamp: { dot: { site: 'eu@1', revision: 7 }, ctx: { 'eu@1': 7 }, hlc: '0000000003e80000' },
 };
 const namespaces = ['shop'];
-const cursor = { site: 'eu@1', revision: 7, mark: 1234 };
-const marks = [cursor, { site: 'eu@0', revision: 2, mark: 99 }];
-const scan = { namespace: 'shop', behind: 'j' };
-const place = { cursor, namespaces };
+const cursor = { site: 'eu@1', revision: 7, historyHash: 1234 };
+const cursorHistory = [cursor, { site: 'eu@0', revision: 2, historyHash: 99 }];
+const scan = { namespace: 'shop', afterKey: 'j' };
+const checkpoint = { cursor, namespaces };
 const scanning = { cursor, scan, namespaces };
-const known = { 'eu@1': 7, 'us@1': 3 };
-const tips = { 'eu@1': 1234 };
+const versionVector = { 'eu@1': 7, 'us@1': 3 };
+const historyHashes = { 'eu@1': 1234 };
 const digests = { runs: [{ upTo: 'm', digest: 77 }], isAll: false };
 const same = [['j', 'm']];
-const standing = {
+const header = {
   site: 'us@1',
-  run: 5,
-  held: place,
-  known,
-  tips,
+  runId: 5,
+  checkpoint,
+  versionVector,
+  historyHashes,
   namespaces,
   revision: 3,
   wallMs: 9,
 };
-const batch = { after: place, next: place, transactions: 1, known, tips, isMore: false, floor: 2 };
-const page = { ...scan, upTo: 'z', same, known, revision: 7 };
+const batch = {
+  after: checkpoint,
+  next: checkpoint,
+  transactions: 1,
+  versionVector,
+  historyHashes,
+  isMore: false,
+  floor: 2,
+};
+const page = { ...scan, upTo: 'z', same, versionVector, revision: 7 };
 const bytesOf = (length: number) => Uint8Array.from({ length }, (_, at) => at);
 
 const REQUESTS = {
   'first handshake': {
-    type: 'meet',
-    standing: { ...standing, held: undefined },
-    wantsMarks: false,
+    type: 'handshake',
+    header: { ...header, checkpoint: undefined },
+    wantsCursorHistory: false,
   },
-  'waiting handshake': { type: 'meet', above: 7, waitMs: 100, standing, wantsMarks: true },
-  'handshake with cursor history': { type: 'meet', standing: { ...standing, marks } },
-  pull: { type: 'pull', limits: { maxKeys: 10, maxBytes: 2000 }, waitMs: 25_000, standing },
+  'waiting handshake': {
+    type: 'handshake',
+    above: 7,
+    waitMs: 100,
+    header,
+    wantsCursorHistory: true,
+  },
+  'handshake with cursor history': { type: 'handshake', header: { ...header, cursorHistory } },
+  pull: { type: 'pull', limits: { maxKeys: 10, maxBytes: 2000 }, waitMs: 25_000, header },
   'pull during a scan': {
     type: 'pull',
     limits: { maxKeys: 10, maxBytes: 2000 },
     waitMs: 0,
-    standing: { ...standing, held: scanning, digests },
+    header: { ...header, checkpoint: scanning, digests },
   },
-  push: { type: 'push', batch: { ...batch, versions: [version] }, to: 6, standing },
-  compare: { type: 'compare', summary: bytesOf(4 + SUMMARY_BYTES), plan: bytesOf(12), standing },
-  cells: { type: 'cells', sketch: 1, from: 2, to: 9, standing, wantsMarks: true },
-  'find by hash': { type: 'find', hashes: bytesOf(8), planId: 4, standing },
+  push: { type: 'push', batch: { ...batch, versions: [version] }, to: 6, header },
+  compare: { type: 'compare', summary: bytesOf(4 + SUMMARY_BYTES), plan: bytesOf(12), header },
+  cells: { type: 'cells', sketch: 1, from: 2, to: 9, header, wantsCursorHistory: true },
+  'find by hash': { type: 'find', hashes: bytesOf(8), planId: 4, header },
   'find by name': {
     type: 'find',
     hashes: bytesOf(0),
     names: [['shop', ['k']]],
     isWhole: true,
-    standing,
+    header,
   },
-  range: { type: 'range', ...scan, digests, standing },
+  range: { type: 'range', ...scan, digests, header },
 };
 
 const RESPONSES = {
-  'header only': { standing, batch: undefined, wantsMarks: true },
-  batch: { standing, batch: { ...batch, versions: [version] }, wantsMarks: false },
-  'scan page': { standing, batch: { ...batch, next: scanning, page, versions: [version] } },
-  equal: { standing, isEqual: true },
-  'still reading': { standing, isReading: true },
-  'other plan': { standing, plan: bytesOf(12) },
-  cells: { standing, cells: bytesOf(21), sketch: 1 },
-  found: { standing, found: encodeVersions([version], checksum), same, upTo: 'z' },
+  'header only': { header, batch: undefined, wantsCursorHistory: true },
+  batch: { header, batch: { ...batch, versions: [version] }, wantsCursorHistory: false },
+  'scan page': { header, batch: { ...batch, next: scanning, page, versions: [version] } },
+  equal: { header, isEqual: true },
+  'still reading': { header, isReading: true },
+  'other plan': { header, plan: bytesOf(12) },
+  cells: { header, cells: bytesOf(21), sketch: 1 },
+  found: { header, found: encodeVersions([version], checksum), same, upTo: 'z' },
 };
 
 const RECORDS = {
-  'after a batch': { place, known, tips, namespaces, marks },
-  'during a scan': { place: scanning, known: {}, tips: {}, namespaces, marks: [] },
-  'without history hashes': { place, known, namespaces, marks },
+  'after a batch': { checkpoint, versionVector, historyHashes, namespaces, cursorHistory },
+  'during a scan': {
+    checkpoint: scanning,
+    versionVector: {},
+    historyHashes: {},
+    namespaces,
+    cursorHistory: [],
+  },
+  'without history hashes': { checkpoint, versionVector, namespaces, cursorHistory },
 };
 
 /** Drops undefined fields and the received block, and makes all byte arrays comparable. */
@@ -111,13 +131,13 @@ const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 describe('the wire format', () => {
   test.each(Object.entries(REQUESTS))('of the request "%s" is unchanged', (name, request) => {
     expect(hexOf(codec.encode(request))).toBe(GOLDEN.requests[name]);
-    const decoded = codec.decodeQuestion(Buffer.from(GOLDEN.requests[name], 'hex'));
+    const decoded = codec.decodeRequest(Buffer.from(GOLDEN.requests[name], 'hex'));
     expect(plain(decoded)).toEqual(plain(request));
   });
 
   test.each(Object.entries(RESPONSES))('of the response "%s" is unchanged', (name, response) => {
     expect(hexOf(codec.encode(response))).toBe(GOLDEN.responses[name]);
-    const decoded = codec.decodeAnswer(Buffer.from(GOLDEN.responses[name], 'hex'));
+    const decoded = codec.decodeResponse(Buffer.from(GOLDEN.responses[name], 'hex'));
     expect(plain(decoded)).toEqual(plain(response));
   });
 });

@@ -2,34 +2,34 @@
 // come back, sites that never go idle.
 import type { Mutant } from '../mutant.ts';
 
-const TAKER = 'src/sync/engine/site/batch-applier.ts';
+const APPLIER = 'src/sync/engine/site/batch-applier.ts';
 const COLLECT = 'src/sync/stream/collect.ts';
-const BOOKS = 'src/sync/stream/sync-metadata.ts';
+const METADATA = 'src/sync/stream/sync-metadata.ts';
 
 export const SITES: readonly Mutant[] = [
   {
     name: 'empty-batches-are-written',
-    bug: 'a site stores its place after each question, which is news to its peers, for ever',
+    bug: 'a site stores its checkpoint after each pull, which triggers another pull, forever',
     source: 'pouchdb#6597',
     edits: [
-      { file: TAKER, find: 'if (writes.length === 0 &&', replace: 'if (writes.length < 0 &&' },
+      { file: APPLIER, find: 'if (writes.length === 0 &&', replace: 'if (writes.length < 0 &&' },
     ],
   },
   {
     name: 'absent-is-deleted',
-    bug: 'a key that the other site has never heard of is deleted after a new copy',
+    bug: 'a key that the other site has never received is deleted after a new scan',
     source: 'consul-replicate#82',
     edits: [
       {
         file: 'src/sync/stream/absent.ts',
-        find: ' || !knows(page.known, local)',
+        find: ' || !knows(page.versionVector, local)',
         replace: '',
       },
     ],
   },
   {
     name: 'decided-again-for-ever',
-    bug: 'sites that have settled a conflict in two ways go on to settle it',
+    bug: 'sites that have resolved a conflict in two ways keep resolving it',
     source: 'pouchdb#6597',
     edits: [
       {
@@ -41,7 +41,7 @@ export const SITES: readonly Mutant[] = [
   },
   {
     name: 'deletions-go-with-the-change-log',
-    bug: 'a deletion is forgotten before a slow peer has heard of it, and the key comes back',
+    bug: 'a tombstone is purged before a slow peer has applied it, and the key is resurrected',
     source: 'Parker et al. 1983: detection of mutual inconsistency',
     edits: [
       {
@@ -53,72 +53,72 @@ export const SITES: readonly Mutant[] = [
   },
   {
     name: 'restored-site-is-not-recognised',
-    bug: 'a site that was put back to a backup writes under numbers that its peers know',
+    bug: 'a site that was restored from a backup reuses revisions that its peers know',
     source: 'cht-core#8093',
     edits: [
       {
         file: 'src/sync/stream/recognise.ts',
-        find: 'if (held === undefined || isHere(log, held.cursor)) return RECOGNISED;',
-        replace: 'if (held === undefined || log.revision >= 0) return RECOGNISED;',
+        find: 'if (checkpoint === undefined || isInLocalHistory(log, checkpoint.cursor))',
+        replace: 'if (checkpoint === undefined || log.revision >= 0)',
       },
     ],
   },
   {
     name: 'unconfirmed-writes-keep-their-names',
-    bug: 'a site that was recovered from one member has writes under numbers that peers know',
+    bug: 'a site that was recovered from one member has writes under revisions that peers know',
     source: 'cht-core#8093',
     edits: [
       {
         file: 'src/sync/engine/site/prepare-site.ts',
-        find: "books.confirmed(), 'recovered'",
+        find: "metadata.confirmed(), 'recovered'",
         replace: "log.revision, 'recovered'",
       },
     ],
   },
   {
     name: 'settled-versions-are-not-sent',
-    bug: 'a site that knows both sides of a conflict never hears how it was settled',
+    bug: 'a site that knows both sides of a conflict never receives its resolution',
     source: 'Parker et al. 1983: detection of mutual inconsistency',
     edits: [{ file: COLLECT, find: 'settled === true || ', replace: '' }],
   },
   {
     name: 'waiting-versions-count-as-known',
-    bug: 'a version that waits for its time is not sent again, and a deletion takes it along',
+    bug: 'a dead letter counts as known, so it is not sent again and a deletion discards it',
     source: 'earthstar#39',
     edits: [
       {
-        file: BOOKS,
-        find: 'exclude(sum, this.letters.lowest(at), site);',
+        file: METADATA,
+        find: 'exclude(sum, this.deadLetters.lowest(at), site);',
         replace: '',
       },
     ],
   },
   {
     name: 'vector-of-now-with-the-place-of-then',
-    bug: 'the peer believes that it has writes which are behind the end of the batch',
+    bug: 'the peer believes that it has writes which come after the end of the batch',
     source: 'rxdb#3393',
     edits: [
       {
-        file: BOOKS,
-        find: 'revision < this.log.revision) return this.#knowledgeAt(revision);',
-        replace: 'revision < 0) return this.#knowledgeAt(revision);',
+        file: METADATA,
+        find: 'revision !== undefined && revision < this.log.revision',
+        replace: 'revision !== undefined && revision < 0',
       },
     ],
   },
   {
     name: 'late-batch-is-taken',
-    bug: 'a batch that was overtaken by another one moves the place back, or past what is missing',
+    bug: 'a stale batch moves the checkpoint backwards, or past changes that are missing',
     source: 'etcd#13271',
     edits: [
       {
-        file: TAKER,
-        find: 'if (!isSameCheckpoint(batch.after, this.#site.placeIn(peer).place)) return false;',
-        replace: '',
+        file: APPLIER,
+        find: '!isSameCheckpoint(batch.after, this.#site.checkpointIn(peer).checkpoint)',
+        replace: 'false',
       },
       {
-        file: TAKER,
-        find: 'if (run !== site.run || !isSameCheckpoint(batch.after, place)) return false;',
-        replace: 'if (run !== site.run) return false;',
+        file: APPLIER,
+        find: ' || !isSameCheckpoint(batch.after, checkpoint)) return false;',
+        replace: ') return false;',
       },
     ],
   },
@@ -129,8 +129,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: COLLECT,
-        find: '!covers(known, stamp.dot)',
-        replace: '!Object.keys(known).some((site) => site[0] === stamp.dot.site[0])',
+        find: '!covers(versionVector, stamp.dot)',
+        replace: '!Object.keys(versionVector).some((site) => site[0] === stamp.dot.site[0])',
       },
     ],
   },
@@ -141,7 +141,7 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/engine/site/own-site.ts',
-        find: '// This member may only lag behind its own cluster.\n    await this.refresh();',
+        find: 'lagging behind its own cluster.\n    await this.refresh();',
         replace: '',
       },
     ],
@@ -153,21 +153,20 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: COLLECT,
-        find: 'const cursor = cursorAt(log, tail.revision);',
-        replace:
-          'const cursor = cursorAt(log, held?.scan === undefined ? tail.revision : revision);',
+        find: 'cursorAt(log, tail.revision)',
+        replace: 'cursorAt(log, checkpoint?.scan === undefined ? tail.revision : revision)',
       },
     ],
   },
   {
     name: 'new-history-taken-for-the-lost-one',
-    bug: 'a restored site begins its epoch behind a new write, since a peer has seen that one',
+    bug: 'a restored site begins its epoch after a new write, since a peer has seen that one',
     source: 'cht-core#8093',
     edits: [
       {
         file: 'src/sync/stream/recognise.ts',
-        find: 'const before = lost < 0 ? [] : places',
-        replace: 'const before = lost < 0 ? places : places',
+        find: 'const before = lost < 0 ? [] : cursors',
+        replace: 'const before = lost < 0 ? cursors : cursors',
       },
     ],
   },

@@ -1,5 +1,5 @@
-// Bugs in what sites take from each other: lag taken for a conflict, writes that vanish or come
-// back, merges that never end.
+// Bugs in how sites apply each other's versions: lag mistaken for a conflict, writes that vanish or
+// come back, merges that never end.
 import type { Mutant } from '../mutant.ts';
 
 const STAMP = 'src/versions/stamp.ts';
@@ -8,7 +8,7 @@ const REFUSALS = 'src/kv/machine/refusals.ts';
 export const SYNC: readonly Mutant[] = [
   {
     name: 'winner-does-not-know-the-loser',
-    bug: 'the version that wins a conflict does not stand for the other one, which comes back',
+    bug: 'the version that wins a conflict does not supersede the other one, which comes back',
     source: 'Parker et al. 1983: detection of mutual inconsistency',
     edits: [
       {
@@ -20,7 +20,7 @@ export const SYNC: readonly Mutant[] = [
   },
   {
     name: 'later-clock-is-newer',
-    bug: 'of two versions that do not know each other the one with the later clock is taken',
+    bug: 'of two concurrent versions, the one with the later clock wins without a conflict',
     source: 'Jepsen: Cassandra 2013, last write wins',
     edits: [
       {
@@ -64,7 +64,7 @@ export const SYNC: readonly Mutant[] = [
   },
   {
     name: 'late-version-hides-a-later-one',
-    bug: 'a repeated version takes the place of the later one that waits for a decision',
+    bug: 'a repeated version replaces the later one that waits for a decision',
     source: 'Almeida et al. 2014: dotted version vectors',
     edits: [
       {

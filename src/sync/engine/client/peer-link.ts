@@ -1,14 +1,14 @@
-// One peer of the engine: its streams, and how far each side is.
+// Replication with one peer: runs its push and pull streams, and derives its status and lag.
 import type { SyncCarrier } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { Contact, Line } from '../../line/index.ts';
+import { FailureDetector, SiteConnection } from '../../line/index.ts';
 import {
   type BatchLimits,
   type Checkpoint,
   type CompareRequest,
+  detectRestore,
   hasChanges,
   type Lag,
-  recognise,
   revisionAfter,
   type StreamEvent,
   type SyncResponse,
@@ -16,50 +16,53 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier, PlannedVersion } from '../site/batch-applier.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
-import { ExpectedCalls } from '../site/expected-calls.ts';
+import { SilenceTimeout } from '../site/expected-calls.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
 import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from '../site/namespace-gap.ts';
-import type { OwnSite } from '../site/own-site.ts';
-import { Peer } from '../site/peer.ts';
-import { Pace } from './pace.ts';
+import type { LocalSite } from '../site/own-site.ts';
+import { PeerSession } from '../site/peer.ts';
+import { BandwidthLimiter } from './pace.ts';
 import { StreamDriver } from './stream-driver.ts';
-import { type Exchanged, SyncClient, type Tally } from './sync-client.ts';
+import { type ExchangeResult, SyncClient, type Traffic } from './sync-client.ts';
 
 /**
- * - `syncing`: changes are on their way, or may be because the peer is lost. `current`: as far as
- *   this member knows, nothing is missing on either side.
- * - `resting`: the peer could not be reached for a while. It is tried again after a minute.
- * - `refused`: one of the sites refuses the other. `reason` says why.
+ * The state of replication with a peer.
+ *
+ * - `syncing`: changes are in flight, or may be because the peer is lost.
+ * - `current`: as far as this member knows, neither side lacks anything.
+ * - `resting`: the retries are exhausted. The peer is tried again after a minute.
+ * - `refused`: one site refuses the other. `reason` says why.
  */
 export type SyncPeerState = 'syncing' | 'current' | 'resting' | 'paused' | 'stopped' | 'refused';
 
+/** The progress and health of replication with one peer. */
 export interface SyncPeerStatus extends NamespaceGap {
   readonly site: string;
   readonly state: SyncPeerState;
-  /** The last failure, while there is one. Otherwise, a namespace that one of the sites lacks. */
+  /** The current failure, if there is one. Otherwise, a namespace that one of the sites lacks. */
   readonly reason?: string | undefined;
   /** True from the event `lost` until the event `back`. */
   readonly isLost: boolean;
-  /** The peer has taken everything up to this revision of the log here. */
+  /** The peer has applied this site's log up to this revision. */
   readonly sent: number;
-  /** This site has taken everything up to this revision of the peer's log. */
+  /** This site has applied the peer's log up to this revision. */
   readonly taken: number;
   /**
-   * False while the first copy goes on. Until then keys are missing, and transactions may be seen
-   * in part.
+   * False during the initial copy. Until it completes, keys are missing and transactions may be
+   * partly visible.
    */
   readonly isComplete: boolean;
-  /** The number of versions from the peer that could not be taken. */
+  /** The number of versions from the peer that could not be applied. */
   readonly deadLetters: number;
-  /** How many revisions of the peer's log are not here, as far as this member knows. */
+  /** The number of the peer's revisions that this site lacks, as far as this member knows. */
   readonly lag: { readonly revisions: number };
-  /** By how much the peer's clock is ahead, in ms. */
+  /** How far the peer's clock is ahead, in ms. */
   readonly clockOffsetMs: number;
-  /** When the peer was last heard, in ms since 1970. 0: not since this process began. */
+  /** The time of the last contact, in ms since 1970. 0 if there was none in this process. */
   readonly heardAt: number;
 }
 
-/** What a site would do with the next batch of a peer. */
+/** The result of a dry run: what this site would do with a peer's next batch. */
 export interface SyncPreview {
   readonly changes: readonly {
     readonly namespace: string;
@@ -67,19 +70,20 @@ export interface SyncPreview {
     /** The change is a deletion. */
     readonly deleted: boolean;
     /**
-     * - `taken`: it would be the current version here. `known`: this site has it, or a newer one.
-     * - `resolved`, `open`: it is in conflict with a change here.
+     * - `taken`: it would become the current version here.
+     * - `known`: this site already has it, or a newer version.
+     * - `resolved`, `open`: it conflicts with a local change.
      * - `refused`: it would become a dead letter.
      */
     readonly outcome: PlannedVersion['outcome'];
   }[];
-  /** More follows behind these. */
+  /** More changes follow these. */
   readonly isMore: boolean;
 }
 
-export interface LinkParts {
-  readonly site: OwnSite;
-  readonly taker: BatchApplier;
+export interface PeerLinkParts {
+  readonly site: LocalSite;
+  readonly applier: BatchApplier;
   readonly carrier: SyncCarrier;
   readonly codec: MessageCodec;
   readonly random: () => number;
@@ -91,64 +95,70 @@ export interface LinkParts {
 
 type Direction = SyncStrategy['direction'];
 
-/** The time between two requests for the peer's revision. Earlier releases answer at once. */
+/** The delay between two polls for the peer's revision. Earlier releases respond at once. */
 const WATCH_PAUSE_MS = 1000;
 const EXPIRY_MS = 30 * 86_400_000;
 
 export class PeerLink {
-  readonly peer: Peer;
+  readonly peer: PeerSession;
   readonly expiryMs: number;
-  /** This site can ask the peer. */
+  /** This site can send requests to the peer. */
   readonly hasAddress: boolean;
-  readonly #site: OwnSite;
-  readonly #caller: SyncClient;
-  readonly #pace: Pace | undefined;
-  readonly #taker: BatchApplier;
+  readonly #site: LocalSite;
+  readonly #client: SyncClient;
+  readonly #limiter: BandwidthLimiter | undefined;
+  readonly #applier: BatchApplier;
   readonly #drivers: readonly StreamDriver[];
-  /** They learn how far this site lags, for the strategies that have a `maxLag`. */
+  /** Streams that only poll the peer's revision, for strategies that have a `maxLag`. */
   readonly #watchers: readonly StreamDriver[];
-  readonly #contact: Contact;
-  readonly #calls: ExpectedCalls | undefined;
+  readonly #failureDetector: FailureDetector;
+  readonly #silenceTimeout: SilenceTimeout | undefined;
   readonly #onChange: () => void;
   #wasLost = false;
   #isClosed = false;
   #isPaused = false;
   #isRunning = false;
 
-  constructor(options: SyncPeer, parts: LinkParts) {
+  constructor(options: SyncPeer, parts: PeerLinkParts) {
     const { addresses = [], expiryMs = EXPIRY_MS, maxBytesPerSec: rate, site } = options;
-    this.peer = new Peer(site, options.unsharedNamespaces);
+    this.peer = new PeerSession(site, options.unsharedNamespaces);
     this.expiryMs = expiryMs;
     this.#site = parts.site;
-    this.#taker = parts.taker;
+    this.#applier = parts.applier;
     const strategies = addresses.length === 0 ? [] : (options.strategies ?? parts.defaults());
     this.hasAddress = addresses.length > 0;
-    this.#pace = rate === undefined ? undefined : new Pace(parts.site.clock, rate);
+    this.#limiter = rate === undefined ? undefined : new BandwidthLimiter(parts.site.clock, rate);
     const { clock } = parts.site;
     const { carrier, members, random } = parts;
     const { peer } = this;
-    this.#contact = new Contact(clock, addresses);
-    const contact = {
-      heard: () => this.#contact.heard(),
-      // A peer whose request waits here is not lost, even if this site cannot call it.
+    this.#failureDetector = new FailureDetector(clock, addresses);
+    const failureDetector = {
+      recordContact: () => this.#failureDetector.recordContact(),
+      // A peer with an open long poll here is not lost, even if this site cannot reach it.
       failed: (address: string, reason: string) => {
-        if (peer.waiting === 0) this.#contact.failed(address, reason);
+        if (peer.waiting === 0) this.#failureDetector.failed(address, reason);
       },
     };
-    const line = new Line({ carrier, clock, site, addresses, contact });
-    this.#caller = new SyncClient(parts, peer, line, this.#pace);
+    const connection = new SiteConnection({ carrier, clock, site, addresses, failureDetector });
+    this.#client = new SyncClient(parts, peer, connection, this.#limiter);
     const onChange = () => {
       parts.onChange(this);
       this.#followPeer();
     };
     this.#onChange = onChange;
-    const calls = { site: parts.site, peer, contact: this.#contact, members, onLost: onChange };
-    this.#calls = this.hasAddress ? undefined : new ExpectedCalls(options, calls);
+    const silenceParts = {
+      site: parts.site,
+      peer,
+      failureDetector: this.#failureDetector,
+      members,
+      onLost: onChange,
+    };
+    this.#silenceTimeout = this.hasAddress ? undefined : new SilenceTimeout(options, silenceParts);
     this.#watchers = strategies.flatMap(({ batch, direction, maxLag, maxRetries }) => {
       if (direction !== 'pull' || maxLag === undefined) return [];
       const exchange = async (_maxKeys: number, signal: AbortSignal) => {
-        const above = Math.min(Number.MAX_SAFE_INTEGER, this.#taken().revision + maxLag);
-        await this.#caller.watch(above, signal);
+        const above = Math.min(Number.MAX_SAFE_INTEGER, this.#applied().revision + maxLag);
+        await this.#client.watch(above, signal);
         return { isMore: false };
       };
       const work = { exchange, lag: () => this.lagOf(direction), onChange };
@@ -160,7 +170,7 @@ export class PeerLink {
       const work = {
         exchange: (maxKeys: number, signal: AbortSignal) => {
           const limits = { maxKeys, maxBytes: batch.maxBytes };
-          return this.exchange(direction, limits, this.#taken().isWhole ? waitMs : 0, signal);
+          return this.exchange(direction, limits, this.#applied().isWhole ? waitMs : 0, signal);
         },
         lag: () => this.lagOf(direction),
         onChange,
@@ -169,35 +179,36 @@ export class PeerLink {
     });
   }
 
-  /** Sends one batch, or asks for one. `waitMs`: how long a question may wait for news. */
+  /** Pushes or pulls one batch. `waitMs` is the long polling time of a pull. */
   async exchange(
     direction: Direction,
-    most: BatchLimits,
+    maxLimits: BatchLimits,
     waitMs: number,
     signal: AbortSignal,
-  ): Promise<Exchanged> {
-    const limits = this.#pace === undefined ? most : await this.#pace.next(most, signal);
+  ): Promise<ExchangeResult> {
+    const limits =
+      this.#limiter === undefined ? maxLimits : await this.#limiter.next(maxLimits, signal);
     if (signal.aborted) return { isMore: true };
-    if (direction === 'push') return this.#caller.push(limits, signal);
-    return this.#caller.pull(limits, waitMs, signal);
+    if (direction === 'push') return this.#client.push(limits, signal);
+    return this.#client.pull(limits, waitMs, signal);
   }
 
-  /** Asks about the differences between the keys here and there. */
-  compare(question: CompareRequest, tally: Tally, signal: AbortSignal): Promise<SyncResponse> {
-    return this.#caller.compare(question, tally, signal);
+  /** Sends one request of a consistency check. */
+  compare(request: CompareRequest, traffic: Traffic, signal: AbortSignal): Promise<SyncResponse> {
+    return this.#client.compare(request, traffic, signal);
   }
 
-  /** What this site would take next, and what would become of it. */
+  /** Returns the next batch's changes and their outcomes, without applying them. */
   async preview(limits: BatchLimits, signal: AbortSignal): Promise<SyncPreview> {
-    const batch = await this.#caller.preview(limits, signal);
+    const batch = await this.#client.preview(limits, signal);
     if (batch === undefined) {
-      const message = `${this.peer.site} and this site have not settled from where they go on`;
+      const message = `${this.peer.site} and this site have not found a common checkpoint yet`;
       throw new CoxswainError('ERR_CONDITION', message, {
         outcome: 'not-applied',
         retryable: true,
       });
     }
-    const planned = await this.#taker.preview(this.peer, batch);
+    const planned = await this.#applier.preview(this.peer, batch);
     const changes = planned.map(({ outcome, version }) => {
       const { deleted, key, namespace } = version;
       return { namespace, key, deleted, outcome };
@@ -205,52 +216,53 @@ export class PeerLink {
     return { changes, isMore: batch.isMore };
   }
 
-  /** Up to this revision of the sender's log, the receiver has everything. */
+  /** The revision of the sender's log up to which the receiver has everything. */
   cursorOf(direction: Direction): number {
     if (direction === 'push') return this.peer.acknowledged;
-    // A copy goes through the keys before its place in the log means anything.
-    return this.#taken().isWhole ? this.#taken().revision : 0;
+    // The cursor is meaningless until the initial scan is complete.
+    return this.#applied().isWhole ? this.#applied().revision : 0;
   }
 
-  /** Where the sender's log ends. Undefined until the peer was heard. */
+  /** The last revision of the sender's log. Undefined until the peer has sent a header. */
   endOf(direction: Direction): number | undefined {
-    return direction === 'push' ? this.#site.log.revision : this.peer.standing?.revision;
+    return direction === 'push' ? this.#site.log.revision : this.peer.header?.revision;
   }
 
-  /** Does the receiver have everything up to this revision of the sender's log? */
+  /** True if the receiver has everything up to this revision of the sender's log. */
   hasAll(direction: Direction, revision: number | undefined): boolean {
-    const { standing } = this.peer;
-    if (standing === undefined || revision === undefined) return false;
+    const { header } = this.peer;
+    if (header === undefined || revision === undefined) return false;
     if (direction === 'pull') {
-      const { place } = this.#site.placeIn(this.peer);
-      const isSameLog = place?.cursor.site === standing.site && !this.peer.owesMarks;
-      return isSameLog && this.#isCopied(place) && place.cursor.revision >= revision;
+      const { checkpoint } = this.#site.checkpointIn(this.peer);
+      const isSameLog = checkpoint?.cursor.site === header.site && !this.peer.owesCursorHistory;
+      return isSameLog && this.#isCopied(checkpoint) && checkpoint.cursor.revision >= revision;
     }
     const { log } = this.#site;
-    if (revision > log.revision || recognise(log, standing).type !== 'recognised') return false;
-    const held = revisionAfter(log, standing.held) ?? 0;
-    if (this.#isCopied(standing.held) && held >= revision) return true;
-    // The peer may have it from others.
-    return !hasChanges(this.#site.books, standing);
+    if (revision > log.revision || detectRestore(log, header).type !== 'recognised') return false;
+    const applied = revisionAfter(log, header.checkpoint) ?? 0;
+    if (this.#isCopied(header.checkpoint) && applied >= revision) return true;
+    // The peer may have received the changes through other sites.
+    return !hasChanges(this.#site.metadata, header);
   }
 
-  /** Like `hasAll`, but by whichever route, and false while a namespace keeps keys from it. */
+  /** Like `hasAll`, but by any route, and false while a namespace gap withholds keys. */
   hasDelivered(direction: Direction, revision: number): boolean {
     if (isCutOff(this.#site, this.peer, direction)) return false;
     return direction === 'push' ? this.hasAll('push', revision) : this.#hasArrived(revision);
   }
 
-  /** Is everything here that was written at the peer up to this revision, by whichever route? */
+  /** True if the peer's writes up to this revision have arrived here, by any route. */
   #hasArrived(revision: number): boolean {
-    const { owesMarks, standing } = this.peer;
-    if (standing === undefined || owesMarks) return false;
-    // The peer does not send what has come through other sites, so the place in its log may stay.
+    const { owesCursorHistory, header } = this.peer;
+    if (header === undefined || owesCursorHistory) return false;
+    // The peer skips changes that came through other sites, so the checkpoint may not advance.
     return (
-      this.hasAll('pull', revision) || (this.#site.books.known()[standing.site] ?? -1) >= revision
+      this.hasAll('pull', revision) ||
+      (this.#site.metadata.versionVector()[header.site] ?? -1) >= revision
     );
   }
 
-  /** Begins to ask. Only one member of a cluster does. */
+  /** Starts the streams. In a cluster, only the leader does. */
   start(): void {
     this.#isRunning = true;
     if (!this.#isPaused) this.#send({ type: 'resumed' });
@@ -263,13 +275,13 @@ export class PeerLink {
 
   close(): void {
     this.#isClosed = true;
-    this.#contact.close();
+    this.#failureDetector.close();
     this.#send({ type: 'stopped' });
   }
 
-  /** The engine could not start, so there is nothing to report. */
+  /** Drops the link silently, because the engine could not start. */
   discard(): void {
-    this.#contact.close();
+    this.#failureDetector.close();
   }
 
   pause(): void {
@@ -282,76 +294,77 @@ export class PeerLink {
     if (this.#isRunning) this.start();
   }
 
-  /** This site has written. */
+  /** Signals a local write. */
   changed(): void {
     for (const driver of this.#drivers) if (driver.strategy.direction === 'push') driver.changed();
   }
 
-  /** The peer has called, so it can be reached. */
-  called(): void {
-    this.#send({ type: 'called' });
+  /** The peer has sent a protocol request, so it is reachable. */
+  recordRequest(): void {
+    this.#send({ type: 'contacted' });
     this.changed();
     this.#followPeer();
   }
 
-  /** A request of any kind has arrived from the peer. */
-  heard(): void {
+  /** Records a request of any kind from the peer. */
+  recordContact(): void {
     if (this.#isClosed) return;
-    this.#contact.heard();
-    this.#calls?.called();
-    // A request in JSON reports nothing by itself.
+    this.#failureDetector.recordContact();
+    this.#silenceTimeout?.recordRequest();
+    // JSON requests trigger no status report of their own.
     if (this.#wasLost) this.#onChange();
   }
 
-  /** Says why a wait may be in vain, as far as this member knows. */
+  /** Explains why `waitFor` may not complete, as far as this member knows. */
   obstacle(): string | undefined {
     if (this.#isPaused) return `replication with ${this.peer.site} is paused`;
     const { reason } = this.status();
     if (reason !== undefined) return reason;
-    if (!this.#isRunning) return 'this member is not the leader, and only the leader calls peers';
+    if (!this.#isRunning)
+      return 'this member is not the leader, and only the leader connects to peers';
     if (this.hasAddress) return this.#drivers.length > 0 ? undefined : 'the peer has no strategies';
-    const isHeard = this.peer.heardMs !== undefined;
-    return isHeard ? undefined : `${this.peer.site} has no address here, and has not called`;
+    const hasContact = this.peer.lastContactMs !== undefined;
+    return hasContact ? undefined : `${this.peer.site} has no address here, and has not connected`;
   }
 
   #send(event: StreamEvent): void {
     for (const driver of [...this.#drivers, ...this.#watchers]) driver.send(event);
   }
 
-  /** The peer may have been heard: it may be back, or further ahead than a strategy allows. */
+  /** Wakes the streams if the peer is back, or is further ahead than a strategy allows. */
   #followPeer(): void {
-    const isLost = this.#contact.reason !== undefined;
+    const isLost = this.#failureDetector.reason !== undefined;
     const isBack = this.#wasLost && !isLost;
     this.#wasLost = isLost;
     for (const driver of [...this.#drivers, ...this.#watchers]) {
       const { error, phase, strategy } = driver;
-      if (phase === 'paused' || phase === 'stopped' || phase === 'asking') continue;
+      if (phase === 'paused' || phase === 'stopped' || phase === 'requesting') continue;
       if (isBack && error !== undefined) driver.send({ type: 'resumed' });
       else if (strategy.direction === 'pull' && error === undefined) driver.changed();
     }
   }
 
   status(): SyncPeerStatus {
-    const { clockOffsetMs, heardMs, site } = this.peer;
+    const { clockOffsetMs, lastContactMs, site } = this.peer;
     const { clock } = this.#site;
-    const { isWhole, revision } = this.#taken();
-    const isHeard = heardMs !== undefined;
-    const failure = this.#errors()[0]?.message ?? this.#contact.reason;
+    const { isWhole, revision } = this.#applied();
+    const hasContact = lastContactMs !== undefined;
+    const failure = this.#errors()[0]?.message ?? this.#failureDetector.reason;
     // A peer that expects another name refuses this site.
     const why = failure && [failure, this.#site.nameWarning ?? []].flat().join('; ');
     return {
       site,
       state: this.#state(),
       reason: why ?? describeGap(this.#site, this.peer),
-      isLost: this.#contact.reason !== undefined,
+      isLost: this.#failureDetector.reason !== undefined,
       ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
       taken: revision,
       isComplete: isWhole,
-      deadLetters: this.#site.books.letters.countFrom(site),
+      deadLetters: this.#site.metadata.deadLetters.countFrom(site),
       lag: { revisions: this.lagOf('pull').revisions },
       clockOffsetMs,
-      heardAt: isHeard ? Math.round(clock.wallMs() - (clock.now() - heardMs)) : 0,
+      heardAt: hasContact ? Math.round(clock.wallMs() - (clock.now() - lastContactMs)) : 0,
     };
   }
 
@@ -365,44 +378,44 @@ export class PeerLink {
     const phases = this.#drivers.map(({ phase }) => phase);
     if (this.#errors().some(({ code }) => code === 'ERR_PEER_REFUSED')) return 'refused';
     if (phases.includes('resting')) return 'resting';
-    // Nobody knows what a lost peer has written meanwhile.
-    if (this.#contact.reason !== undefined) return 'syncing';
-    const { hasMore, standing } = this.peer;
-    if (standing === undefined || !this.#taken().isWhole) return 'syncing';
+    // A lost peer may have written anything in the meantime.
+    if (this.#failureDetector.reason !== undefined) return 'syncing';
+    const { hasMore, header } = this.peer;
+    if (header === undefined || !this.#applied().isWhole) return 'syncing';
     const isCut = (direction: Direction) => isCutOff(this.#site, this.peer, direction);
     if (isCut('push') || isCut('pull')) return 'syncing';
-    // Another member of this site may have taken the rest.
-    if (hasMore && !this.hasAll('pull', standing.revision)) return 'syncing';
-    // Many revisions of this site mean nothing to the peer: it has them from elsewhere.
-    return hasChanges(this.#site.books, standing) ? 'syncing' : 'current';
+    // Another member of this site may have applied the rest.
+    if (hasMore && !this.hasAll('pull', header.revision)) return 'syncing';
+    // Revisions cannot be compared directly: the peer got many of these changes elsewhere.
+    return hasChanges(this.#site.metadata, header) ? 'syncing' : 'current';
   }
 
-  #taken(): { readonly revision: number; readonly isWhole: boolean } {
-    const { place } = this.#site.placeIn(this.peer);
-    return { revision: place?.cursor.revision ?? 0, isWhole: this.#isCopied(place) };
+  #applied(): { readonly revision: number; readonly isWhole: boolean } {
+    const { checkpoint } = this.#site.checkpointIn(this.peer);
+    return { revision: checkpoint?.cursor.revision ?? 0, isWhole: this.#isCopied(checkpoint) };
   }
 
-  /** False during a first copy, and before that of a namespace that one of the sites has added. */
-  #isCopied(place: Checkpoint | undefined): boolean {
-    if (place === undefined || place.scan) return false;
-    const shared = this.#site.books.sharedOf(this.peer.standing?.namespaces ?? []);
-    return shared.every((namespace) => place.namespaces.includes(namespace));
+  /** False until the initial scan is complete, including that of a newly shared namespace. */
+  #isCopied(checkpoint: Checkpoint | undefined): boolean {
+    if (checkpoint === undefined || checkpoint.scan) return false;
+    const shared = this.#site.metadata.sharedOf(this.peer.header?.namespaces ?? []);
+    return shared.every((namespace) => checkpoint.namespaces.includes(namespace));
   }
 
-  /** How far the receiver of this direction is behind. */
+  /** The lag of the receiver in this direction. */
   lagOf(direction: Direction): Lag {
     const { peer } = this;
-    const idleMs = this.#site.clock.now() - peer.movedMs;
+    const idleMs = this.#site.clock.now() - peer.lastBatchMs;
     if (direction === 'push') {
       const known = Math.max(peer.acknowledged, peer.checked);
       return { idleMs, revisions: Math.max(0, this.#site.log.revision - known) };
     }
-    const there = peer.standing?.revision ?? 0;
-    return { idleMs, revisions: Math.max(0, there - this.#taken().revision) };
+    const there = peer.header?.revision ?? 0;
+    return { idleMs, revisions: Math.max(0, there - this.#applied().revision) };
   }
 }
 
 export function noAddress(call: string, site: string): CoxswainError {
-  const message = `${call}: '${site}' has no address, so only that site can ask`;
+  const message = `${call}: '${site}' has no address, so this site cannot send requests to it`;
   return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }

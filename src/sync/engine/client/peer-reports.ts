@@ -1,21 +1,20 @@
-// Reports what changes about a peer, by events and in the log: its state, that it is lost, and that
-// it is back.
+// Emits events and logs when a peer changes its state, is lost, or is back.
 import type { Logger } from '../../../contracts/index.ts';
 import type { PeerLink, SyncPeerStatus } from './peer-link.ts';
 
-type Emit = (event: 'peer' | 'lost' | 'back', status: SyncPeerStatus) => void;
+type EmitPeerEvent = (event: 'peer' | 'lost' | 'back', status: SyncPeerStatus) => void;
 
 interface Reported extends Pick<SyncPeerStatus, 'isLost' | 'state'> {
-  /** The last reason for a rest that was logged. A peer that stays away rests again and again. */
+  /** The last failure that was logged. An unreachable peer enters `resting` repeatedly. */
   readonly logged: string | undefined;
 }
 
 export class PeerReports {
   readonly #logger: Logger;
-  readonly #emit: Emit;
+  readonly #emit: EmitPeerEvent;
   readonly #reported = new WeakMap<PeerLink, Reported>();
 
-  constructor(logger: Logger, emit: Emit) {
+  constructor(logger: Logger, emit: EmitPeerEvent) {
     this.#logger = logger;
     this.#emit = emit;
   }
@@ -26,17 +25,20 @@ export class PeerReports {
     const before = this.#reported.get(link);
     const isStopped = (state === 'resting' || state === 'refused') && !isLost;
     const logged = reason === undefined ? undefined : isStopped ? reason : before?.logged;
-    // Listeners may call the engine, which then reports again.
+    // Listeners may call the engine, which re-enters this method.
     this.#reported.set(link, { isLost, state, logged });
     if (isStopped && logged !== before?.logged && state !== before?.state) {
-      this.#logger.warn({ peer, reason, state }, 'replication with a peer rests for a minute');
+      this.#logger.warn(
+        { peer, reason, state },
+        'replication with a peer failed; retrying in a minute',
+      );
     }
     if (isLost !== (before?.isLost ?? false)) {
       if (isLost) this.#logger.warn({ peer, reason }, 'a peer is lost');
       else this.#logger.info({ peer }, 'a peer is back');
       this.#emit(isLost ? 'lost' : 'back', status);
     }
-    // A listener of those events may have changed the state, and that was reported then.
+    // A listener may have changed the state, and the nested call has already reported that.
     const isLatest = this.#reported.get(link)?.state === state;
     if (state !== before?.state && isLatest) this.#emit('peer', status);
   }

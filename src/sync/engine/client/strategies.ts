@@ -1,4 +1,4 @@
-// The two strategies of the library. A host can write its own, or pass several for one peer.
+// The built-in push and pull strategies. You can write your own, or pass several for one peer.
 
 import {
   checkArgument,
@@ -9,43 +9,44 @@ import {
 import { MAX_LONG_POLL_MS } from '../../line/index.ts';
 import type { Lag, SyncStrategy } from '../../stream/index.ts';
 
-/** What both strategies accept. */
+/** The options that both strategies accept. */
 export interface StrategyOptions {
-  /** The most keys in one batch: a count. A transaction is never split. Default 1000. */
+  /** The maximum number of keys in one batch. A transaction is never split. Default 1000. */
   readonly batchSize?: number;
-  /** Roughly the most bytes in one batch. Default 512 KiB. */
+  /** The approximate maximum size of one batch, in bytes. Default 512 KiB. */
   readonly batchBytes?: number;
   /**
-   * How often a failed attempt is repeated, with growing delays, before the stream rests for a
-   * minute. It never gives up for good. Default 8.
+   * The number of retries, with exponential backoff, before the stream pauses for a minute. It
+   * never gives up for good. Default 8.
    */
   readonly maxRetries?: number;
 }
 
+/** The options of a `PushStrategy`. */
 export interface PushStrategyOptions extends StrategyOptions {
   /**
-   * The least time between two batches, in ms. A change after a pause is sent at once, and others
-   * gather meanwhile. Default 20.
+   * The minimum time between two batches, in ms. The first change after a quiet period is sent at
+   * once, and later ones are batched. Default 20.
    */
   readonly pushIntervalMs?: number;
 }
 
+/** The options of a `PullStrategy`. */
 export interface PullStrategyOptions extends StrategyOptions {
   /**
-   * The time between two questions, in ms. 0: the question waits at the peer until something is new
-   * there, so changes arrive at once. Default 0.
+   * The time between two pulls, in ms. With 0, pulls use long polling, so changes arrive at once.
+   * Default 0.
    */
   readonly pullIntervalMs?: number;
   /**
-   * The longest time that a request waits at the peer (long polling), in ms, from 100 to 25 000. It
-   * shrinks by itself behind a proxy that ends idle requests sooner. Not with `pullIntervalMs`.
-   * Default 25 000.
+   * The maximum long polling time, in ms, from 100 to 25 000. It shrinks automatically behind a
+   * proxy with a shorter idle timeout. It cannot be combined with `pullIntervalMs`. Default 25 000.
    */
   readonly longPollMs?: number;
   /**
-   * If this site lags by more than that many revisions, it does not wait for the interval. When it
-   * is set, a short request always waits at the peer to learn of that. Default 10 000, and the lag
-   * is only known from other exchanges with the peer.
+   * If this site lags by more than this many revisions, it pulls without waiting for the interval.
+   * Setting it keeps a small long poll open at the peer to track the lag. Default 10 000, and the
+   * lag is then only known from other exchanges with the peer.
    */
   readonly maxLag?: number;
 }
@@ -58,7 +59,7 @@ export const STRATEGY_RULES: Rules = {
   maxRetries: wholeNumber(0, 1000),
 };
 
-/** Sends changes to a peer as they happen. */
+/** Pushes changes to a peer as they happen. */
 export class PushStrategy implements SyncStrategy {
   readonly direction = 'push';
   readonly batch: SyncStrategy['batch'];
@@ -81,7 +82,7 @@ export class PushStrategy implements SyncStrategy {
   }
 }
 
-/** Asks a peer for its changes. */
+/** Pulls changes from a peer, by long polling or at an interval. */
 export class PullStrategy implements SyncStrategy {
   readonly direction = 'pull';
   readonly batch: SyncStrategy['batch'];

@@ -1,4 +1,5 @@
-// Carries out what `step` decides for one stream: asks, waits, and reports what has happened.
+// Runs the state machine of one stream: performs its effects (requests and timers), and feeds the
+// outcomes back as events.
 import type { Cancel, Clock } from '../../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
 import {
@@ -13,21 +14,21 @@ import {
 } from '../../stream/index.ts';
 
 export interface StreamWork {
-  /** Asks once, and takes or sends what there is. Says whether more follows at once. */
+  /** Pushes or pulls one batch. `isMore` is true if another one is available at once. */
   readonly exchange: (
     maxKeys: number,
     signal: AbortSignal,
   ) => Promise<{ readonly isMore: boolean }>;
   readonly lag: () => Lag;
-  /** Is called after each question, and when the phase changes. */
+  /** Called after each request, and when the phase changes. */
   readonly onChange: () => void;
 }
 
-/** Errors after which the same question has no better answer soon. */
+/** Errors that an immediate retry cannot fix. */
 const FINAL: readonly unknown[] = ['ERR_PEER_REFUSED', 'ERR_VERSION_UNSUPPORTED'];
 
 /** A smaller batch may fit: into a command, the conflict store, or the dead letters. */
-const NO_ROOM: readonly ErrorCode[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_QUEUE_FULL'];
+const SHRINK_ERRORS: readonly ErrorCode[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_QUEUE_FULL'];
 
 export class StreamDriver {
   readonly strategy: SyncStrategy;
@@ -36,8 +37,8 @@ export class StreamDriver {
   readonly #random: () => number;
   #stream: Stream;
   #timer: Cancel | undefined;
-  #question: AbortController | undefined;
-  /** Is halved while a batch is too large for one command. */
+  #inFlight: AbortController | undefined;
+  /** Halved while a batch is too large for one command. */
   #maxKeys: number;
   /** The last failure, until an exchange succeeds. */
   error: CoxswainError | undefined;
@@ -61,7 +62,7 @@ export class StreamDriver {
 
   send(event: StreamEvent): void {
     const before = this.#stream.phase;
-    const isOver = event.type === 'answered' || event.type === 'failed';
+    const isOver = event.type === 'succeeded' || event.type === 'failed';
     const { effects, stream } = step(this.#stream, event);
     this.#stream = stream;
     for (const effect of effects) this.#run(effect);
@@ -72,35 +73,35 @@ export class StreamDriver {
     this.#timer?.();
     this.#timer = undefined;
     switch (effect.type) {
-      case 'ask':
-        void this.#ask();
+      case 'request':
+        void this.#sendRequest();
         return;
       case 'wait':
         this.#timer = this.#clock.after(effect.ms, () => this.send({ type: 'due' }));
         return;
       case 'cancel':
-        this.#question?.abort();
-        this.#question = undefined;
+        this.#inFlight?.abort();
+        this.#inFlight = undefined;
     }
   }
 
-  async #ask(): Promise<void> {
-    const question = new AbortController();
-    this.#question = question;
+  async #sendRequest(): Promise<void> {
+    const request = new AbortController();
+    this.#inFlight = request;
     let event: StreamEvent;
-    // The stream may be paused or stopped meanwhile, and may then begin to ask again.
-    const isOver = () => this.#question !== question;
+    // The stream may be paused or stopped in the meantime, and may then start another request.
+    const isOver = () => this.#inFlight !== request;
     try {
-      const { isMore } = await this.#work.exchange(this.#maxKeys, question.signal);
+      const { isMore } = await this.#work.exchange(this.#maxKeys, request.signal);
       if (isOver()) return;
       this.#maxKeys = Math.min(this.strategy.batch.maxKeys, this.#maxKeys * 2);
       this.error = undefined;
-      event = { type: 'answered', isMore, lag: this.#work.lag() };
+      event = { type: 'succeeded', isMore, lag: this.#work.lag() };
     } catch (error) {
       if (isOver()) return;
       event = this.#failed(error);
     }
-    this.#question = undefined;
+    this.#inFlight = undefined;
     this.send(event);
   }
 
@@ -110,10 +111,10 @@ export class StreamDriver {
         ? error
         : new CoxswainError('ERR_TRANSPORT', (error as Error).message, { cause: error });
     const lag = this.#work.lag();
-    if (NO_ROOM.includes(known.code) && this.#maxKeys > 1) {
+    if (SHRINK_ERRORS.includes(known.code) && this.#maxKeys > 1) {
       this.#maxKeys = Math.ceil(this.#maxKeys / 2);
-      // A receiver that is only full for now gets its pause as well.
-      if (!known.retryable) return { type: 'answered', isMore: true, lag };
+      // A receiver that is only temporarily full gets a backoff as well.
+      if (!known.retryable) return { type: 'succeeded', isMore: true, lag };
     }
     this.error = known;
     const isFinal = FINAL.includes(known.code) || known.code === 'ERR_COMMAND_TOO_LARGE';

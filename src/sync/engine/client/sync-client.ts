@@ -1,15 +1,21 @@
-// Asks a peer: for what it has, and whether it takes what this site has. Both ways carry the same
-// batches, and end in the same places.
+// The client side of the replication protocol: sends handshakes, pulls, pushes and consistency
+// check requests to one peer. Pulls and pushes carry the same batches and reach the same
+// checkpoints.
 import { CoxswainError } from '../../../errors.ts';
 import { pause } from '../../../host/index.ts';
 import { siteNameOf } from '../../../versions/index.ts';
-import { Lane, type Line, type LineRequest, MAX_LONG_POLL_MS } from '../../line/index.ts';
+import {
+  MAX_LONG_POLL_MS,
+  RequestTuning,
+  type SiteConnection,
+  type SiteRequest,
+} from '../../line/index.ts';
 import {
   type BatchLimits,
   type Checkpoint,
   type CompareRequest,
-  collect,
-  isNothing,
+  collectBatch,
+  isEmptyBatch,
   isSameCheckpoint,
   type RequestBody,
   type SyncResponse,
@@ -17,227 +23,248 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier } from '../site/batch-applier.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
-import type { OwnSite } from '../site/own-site.ts';
-import { Peer } from '../site/peer.ts';
-import type { Pace } from './pace.ts';
+import type { LocalSite } from '../site/own-site.ts';
+import { PeerSession } from '../site/peer.ts';
+import type { BandwidthLimiter } from './pace.ts';
 
-export interface Exchanged {
-  /** True if there is more to ask or to send at once. */
+export interface ExchangeResult {
+  /** True if another exchange should follow at once. */
   readonly isMore: boolean;
-  /** The number of versions in the batch, if the receiver has taken one. */
+  /** The number of versions in the batch, if the receiver applied one. */
   readonly versions?: number;
 }
 
-/** What questions and their answers have cost so far. */
-export interface Tally {
+/** The accumulated cost of requests and their responses. */
+export interface Traffic {
   bytes: number;
   roundTrips: number;
 }
 
 /** Batches do not shrink below this size. */
 const MIN_BATCH_BYTES = 1024;
-/** How often in a row a peer may answer without any progress. */
+/** The maximum number of consecutive responses without progress. */
 const MAX_IDLE = 8;
 
-/** How long a peer that keeps asking may take for its next question, before it is pushed to. */
+/** How long to wait for a polling peer's next pull before pushing to it. */
 const NEXT_POLL_MS = 1000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
-const MORE: Exchanged = { isMore: true };
-const DONE: Exchanged = { isMore: false };
+const MORE: ExchangeResult = { isMore: true };
+const DONE: ExchangeResult = { isMore: false };
 
 export class SyncClient {
-  readonly #site: OwnSite;
-  readonly #taker: BatchApplier;
+  readonly #site: LocalSite;
+  readonly #applier: BatchApplier;
   readonly #codec: MessageCodec;
-  readonly #peer: Peer;
-  readonly #line: Line;
-  readonly #pace: Pace | undefined;
-  readonly #pulls = new Lane(MIN_BATCH_BYTES);
-  readonly #pushes = new Lane(MIN_BATCH_BYTES);
-  readonly #watches = new Lane(MIN_BATCH_BYTES);
+  readonly #peer: PeerSession;
+  readonly #connection: SiteConnection;
+  readonly #limiter: BandwidthLimiter | undefined;
+  readonly #pulls = new RequestTuning(MIN_BATCH_BYTES);
+  readonly #pushes = new RequestTuning(MIN_BATCH_BYTES);
+  readonly #watches = new RequestTuning(MIN_BATCH_BYTES);
   #idle = 0;
 
   constructor(
-    parts: { site: OwnSite; taker: BatchApplier; codec: MessageCodec },
-    peer: Peer,
-    line: Line,
-    pace: Pace | undefined,
+    parts: { site: LocalSite; applier: BatchApplier; codec: MessageCodec },
+    peer: PeerSession,
+    connection: SiteConnection,
+    limiter: BandwidthLimiter | undefined,
   ) {
-    this.#pace = pace;
+    this.#limiter = limiter;
     this.#site = parts.site;
-    this.#taker = parts.taker;
+    this.#applier = parts.applier;
     this.#codec = parts.codec;
     this.#peer = peer;
-    this.#line = line;
+    this.#connection = connection;
   }
 
-  async pull(wanted: BatchLimits, waitMs: number, signal: AbortSignal): Promise<Exchanged> {
-    const before = this.#site.placeIn(this.#peer).place;
-    const { run } = this.#site;
+  async pull(wanted: BatchLimits, waitMs: number, signal: AbortSignal): Promise<ExchangeResult> {
+    const before = this.#site.checkpointIn(this.#peer).checkpoint;
+    const { runId } = this.#site;
     const limits = within(this.#pulls, wanted);
     const pull = (waitMs: number) => ({ type: 'pull', limits, waitMs }) as const;
-    const answer = await this.#askBatch(this.#pulls, pull, limits.maxBytes, waitMs, signal);
-    if (!(await this.#settles(answer)) || answer.batch === undefined) return this.#again();
-    const { batch } = answer;
-    const isTaken = await this.#taker.take(this.#peer, batch, run);
-    if (!isTaken || isStuck(before, batch)) return this.#again();
-    this.#moved();
+    const response = await this.#sendBatch(this.#pulls, pull, limits.maxBytes, waitMs, signal);
+    if (!(await this.#completeHandshake(response)) || response.batch === undefined)
+      return this.#repeat();
+    const { batch } = response;
+    const isApplied = await this.#applier.apply(this.#peer, batch, runId);
+    if (!isApplied || isStuck(before, batch)) return this.#repeat();
+    this.#recordProgress();
     return { isMore: batch.isMore, versions: batch.versions.length };
   }
 
-  /** Learns where the peer's log ends: once that is above a revision, or after a long poll. */
+  /** Long-polls for the peer's revision. Resolves once it exceeds `above`, or the poll expires. */
   async watch(above: number, signal: AbortSignal): Promise<void> {
-    const meet = (waitMs: number) => ({ type: 'meet', above, waitMs }) as const;
-    await this.#pace?.wait(signal);
-    await this.#askBatch(this.#watches, meet, MIN_BATCH_BYTES, MAX_LONG_POLL_MS, signal);
+    const handshake = (waitMs: number) => ({ type: 'handshake', above, waitMs }) as const;
+    await this.#limiter?.wait(signal);
+    await this.#sendBatch(this.#watches, handshake, MIN_BATCH_BYTES, MAX_LONG_POLL_MS, signal);
   }
 
   /**
-   * Asks for a batch without taking it. Undefined if the two sites have to settle first from where
-   * they go on.
+   * Pulls a batch without applying it. Undefined if the two sites have not found a common
+   * checkpoint.
    */
   async preview(limits: BatchLimits, signal: AbortSignal): Promise<VersionBatch | undefined> {
-    // What the question says must not move the streams.
-    const peer = Object.assign(new Peer(this.#peer.site), this.#peer);
-    for (let asked = 0; asked < MAX_IDLE; asked++) {
-      await this.#pace?.wait(signal);
+    // Works on a copy of the session, so that the preview does not advance the streams.
+    const peer = Object.assign(new PeerSession(this.#peer.site), this.#peer);
+    for (let body = 0; body < MAX_IDLE; body++) {
+      await this.#limiter?.wait(signal);
       const pull = { type: 'pull', limits, waitMs: 0 } as const;
-      const { batch, wantsMarks } = await this.#ask(pull, signal, undefined, peer);
-      peer.owesMarks = wantsMarks === true;
+      const { batch, wantsCursorHistory } = await this.#send(pull, signal, undefined, peer);
+      peer.owesCursorHistory = wantsCursorHistory === true;
       if (batch === undefined) continue;
-      // The first batch of a copy only says where it begins.
+      // The first batch of a scan only carries its starting checkpoint.
       if (batch.versions.length > 0 || batch.page !== undefined || !batch.isMore) return batch;
-      peer.unstored = { place: batch.next, revision: this.#site.placeIn(peer).revision };
+      peer.unstored = { checkpoint: batch.next, revision: this.#site.checkpointIn(peer).revision };
     }
     return undefined;
   }
 
-  /** Asks about the differences between the keys here and there. */
-  async compare(asked: CompareRequest, tally: Tally, signal: AbortSignal): Promise<SyncResponse> {
+  /** Sends one request of a consistency check, and repeats it until the handshake is complete. */
+  async compare(
+    body: CompareRequest,
+    traffic: Traffic,
+    signal: AbortSignal,
+  ): Promise<SyncResponse> {
     for (;;) {
-      await this.#pace?.wait(signal);
-      const answer = await this.#ask(asked, signal, tally);
-      if (await this.#settles(answer)) {
+      await this.#limiter?.wait(signal);
+      const response = await this.#send(body, signal, traffic);
+      if (await this.#completeHandshake(response)) {
         this.#idle = 0;
-        return answer;
+        return response;
       }
-      this.#again();
+      this.#repeat();
     }
   }
 
-  async push(wanted: BatchLimits, signal: AbortSignal): Promise<Exchanged> {
+  async push(wanted: BatchLimits, signal: AbortSignal): Promise<ExchangeResult> {
     const peer = this.#peer;
-    if (await this.#movesByItself(signal)) return MORE;
-    const known = peer.standing;
-    if (known === undefined || peer.owesMarks || peer.wantsMarks) return this.#meet(signal);
-    if (!(await this.#site.meets(peer, known))) return this.#again();
-    const standing = peer.standing ?? known;
+    if (await this.#waitForNextPull(signal)) return MORE;
+    const lastHeader = peer.header;
+    if (lastHeader === undefined || peer.owesCursorHistory || peer.wantsCursorHistory)
+      return this.#handshake(signal);
+    if (!(await this.#site.verifyHeader(peer, lastHeader))) return this.#repeat();
+    const header = peer.header ?? lastHeader;
     const limits = within(this.#pushes, wanted);
-    // A peer that waits here for changes is answered, which takes the same batch to it.
-    const batch = peer.waiting > 0 ? undefined : collect(this.#site.books, standing, limits);
-    if (batch === undefined || isNothing(batch)) {
+    // A peer with an open long poll gets the same batch as the response to that poll.
+    const batch = peer.waiting > 0 ? undefined : collectBatch(this.#site.metadata, header, limits);
+    if (batch === undefined || isEmptyBatch(batch)) {
       peer.checked = this.#site.log.revision;
       return DONE;
     }
-    const push = () => ({ type: 'push', batch, to: standing.run }) as const;
-    const answer = await this.#askBatch(this.#pushes, push, limits.maxBytes, 0, signal);
-    if (!(await this.#settles(answer))) return this.#again();
-    if (!isSameCheckpoint(answer.standing.held, batch.next)) return this.#again();
-    this.#moved();
+    const push = () => ({ type: 'push', batch, to: header.runId }) as const;
+    const response = await this.#sendBatch(this.#pushes, push, limits.maxBytes, 0, signal);
+    if (!(await this.#completeHandshake(response))) return this.#repeat();
+    if (!isSameCheckpoint(response.header.checkpoint, batch.next)) return this.#repeat();
+    this.#recordProgress();
     return { isMore: batch.isMore, versions: batch.versions.length };
   }
 
   /**
-   * Waits while the peer takes an answer, since its next question gets what a push would send.
-   * Returns true if the peer has moved on meanwhile, or the push was cancelled.
+   * Waits while the peer is between two pulls, because its next pull gets what a push would send.
+   * Returns true if the peer's checkpoint has advanced in the meantime, or the push was cancelled.
    */
-  async #movesByItself(signal: AbortSignal): Promise<boolean> {
+  async #waitForNextPull(signal: AbortSignal): Promise<boolean> {
     const [peer, { clock }] = [this.#peer, this.#site];
-    const before = peer.standing?.held;
+    const before = peer.header?.checkpoint;
     while (peer.waiting === 0 && clock.now() < peer.polledMs + NEXT_POLL_MS) {
-      await pause(clock, LOOK_MS, signal);
-      if (signal.aborted || !isSameCheckpoint(before, peer.standing?.held)) return true;
+      await pause(clock, POLL_MS, signal);
+      if (signal.aborted || !isSameCheckpoint(before, peer.header?.checkpoint)) return true;
     }
     return false;
   }
 
-  async #meet(signal: AbortSignal): Promise<Exchanged> {
-    const answer = await this.#ask({ type: 'meet' }, signal);
-    return (await this.#settles(answer)) ? MORE : this.#again();
+  async #handshake(signal: AbortSignal): Promise<ExchangeResult> {
+    const response = await this.#send({ type: 'handshake' }, signal);
+    return (await this.#completeHandshake(response)) ? MORE : this.#repeat();
   }
 
-  #ask(asked: RequestBody, signal: AbortSignal, tally?: Tally, peer?: Peer): Promise<SyncResponse> {
-    return this.#line.ask(this.#request(() => asked, signal, tally, peer));
+  #send(
+    body: RequestBody,
+    signal: AbortSignal,
+    traffic?: Traffic,
+    peer?: PeerSession,
+  ): Promise<SyncResponse> {
+    return this.#connection.request(this.#outgoing(() => body, signal, traffic, peer));
   }
 
-  #askBatch(
-    lane: Lane,
-    asked: (waitMs: number) => RequestBody,
+  #sendBatch(
+    tuning: RequestTuning,
+    body: (waitMs: number) => RequestBody,
     size: number,
     waitMs: number,
     signal: AbortSignal,
   ): Promise<SyncResponse> {
-    const handshake = this.#request(() => ({ type: 'meet' }), signal);
-    return this.#line.askBatch({ ...this.#request(asked, signal), lane, size, waitMs, handshake });
+    const handshake = this.#outgoing(() => ({ type: 'handshake' }), signal);
+    return this.#connection.requestBatch({
+      ...this.#outgoing(body, signal),
+      tuning,
+      size,
+      waitMs,
+      handshake,
+    });
   }
 
-  #request(
-    asked: (waitMs: number) => RequestBody,
+  #outgoing(
+    body: (waitMs: number) => RequestBody,
     signal: AbortSignal,
-    tally: Tally = { bytes: 0, roundTrips: 0 },
-    peer: Peer = this.#peer,
-  ): LineRequest<SyncResponse> {
+    traffic: Traffic = { bytes: 0, roundTrips: 0 },
+    peer: PeerSession = this.#peer,
+  ): SiteRequest<SyncResponse> {
     let sentBytes = 0;
     const encode = (waitMs: number) => {
-      const header = { standing: this.#site.standingFor(peer), wantsMarks: peer.wantsMarks };
-      const bytes = this.#codec.encode({ ...asked(waitMs), ...header });
+      const envelope = {
+        header: this.#site.headerFor(peer),
+        wantsCursorHistory: peer.wantsCursorHistory,
+      };
+      const bytes = this.#codec.encode({ ...body(waitMs), ...envelope });
       sentBytes = bytes.length;
-      this.#pace?.spend(sentBytes);
+      this.#limiter?.spend(sentBytes);
       return bytes;
     };
-    const decode = (reply: Uint8Array, address: string) => {
-      this.#pace?.spend(reply.length);
-      tally.bytes += sentBytes + reply.length;
-      tally.roundTrips++;
-      const answer = this.#codec.decodeAnswer(reply);
-      const name = siteNameOf(answer.standing.site);
+    const decode = (received: Uint8Array, address: string) => {
+      this.#limiter?.spend(received.length);
+      traffic.bytes += sentBytes + received.length;
+      traffic.roundTrips++;
+      const response = this.#codec.decodeResponse(received);
+      const name = siteNameOf(response.header.site);
       if (name !== peer.site) {
         const message = `${address} belongs to the site ${name}, not to ${peer.site}`;
         throw new CoxswainError('ERR_PEER_REFUSED', message);
       }
-      this.#site.hear(peer, answer.standing);
-      return answer;
+      this.#site.recordHeader(peer, response.header);
+      return response;
     };
     return { encode, decode, signal };
   }
 
   /**
-   * Returns false if the peer has to be asked again, because one side has to see earlier places.
+   * Returns false if the request must be repeated, because one side needs the other's cursor
+   * history.
    */
-  async #settles({ standing, wantsMarks }: SyncResponse): Promise<boolean> {
-    this.#peer.owesMarks = wantsMarks === true;
-    return (await this.#site.meets(this.#peer, standing)) && wantsMarks !== true;
+  async #completeHandshake({ header, wantsCursorHistory }: SyncResponse): Promise<boolean> {
+    this.#peer.owesCursorHistory = wantsCursorHistory === true;
+    return (await this.#site.verifyHeader(this.#peer, header)) && wantsCursorHistory !== true;
   }
 
-  #moved(): void {
+  #recordProgress(): void {
     this.#idle = 0;
-    this.#peer.movedMs = this.#site.clock.now();
+    this.#peer.lastBatchMs = this.#site.clock.now();
   }
 
-  #again(): Exchanged {
+  #repeat(): ExchangeResult {
     if (++this.#idle < MAX_IDLE) return MORE;
     this.#idle = 0;
-    const message = `${this.#peer.site} and this site cannot agree where to go on`;
+    const message = `${this.#peer.site} and this site found no common checkpoint`;
     throw new CoxswainError('ERR_CONDITION', message, { retryable: true });
   }
 }
 
-function within({ size }: Lane, { maxBytes, maxKeys }: BatchLimits): BatchLimits {
+function within({ size }: RequestTuning, { maxBytes, maxKeys }: BatchLimits): BatchLimits {
   return { maxKeys, maxBytes: size.limit(maxBytes) };
 }
 
-/** The peer says that there is more, but sends nothing and does not move on. */
+/** The peer claims to have more, but its batch does not advance the checkpoint. */
 function isStuck(before: Checkpoint | undefined, { isMore, next }: VersionBatch): boolean {
   return isMore && isSameCheckpoint(before, next);
 }

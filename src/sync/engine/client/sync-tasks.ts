@@ -1,5 +1,5 @@
-// The tasks of an engine: exchanges with a peer that somebody has asked for, beside those that the
-// engine does by itself.
+// The tasks of an engine: one-shot replications that the application starts, in addition to the
+// engine's continuous replication.
 import type { Clock, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import type { Waits } from '../../../host/index.ts';
@@ -15,11 +15,13 @@ import { noAddress, type PeerLink } from './peer-link.ts';
 import { batchOf, STRATEGY_RULES, type StrategyOptions } from './strategies.ts';
 import { type SyncTask, TaskRun } from './task-run.ts';
 
+/** The options of `SyncTasks.start`. */
 export interface SyncTaskOptions extends StrategyOptions {
-  /** `pull` asks for what is new at the peer, and `push` sends what is new here. Default `pull`. */
+  /** `pull` fetches the peer's changes, and `push` sends this site's. Default `pull`. */
   readonly direction?: 'push' | 'pull';
 }
 
+/** Selects tasks in `SyncTasks.list`. */
 export interface SyncTaskFilter {
   readonly site?: string;
   readonly state?: SyncTaskState;
@@ -34,7 +36,7 @@ export interface SyncTasksParts {
   readonly changed: (task: SyncTask) => void;
 }
 
-/** Tasks that have ended are remembered until there are so many. */
+/** Finished tasks are kept until there are this many tasks. */
 const MAX_TASKS = 1000;
 const STATES = [
   'pending',
@@ -47,9 +49,15 @@ const STATES = [
 ] as const;
 
 /**
- * Exchanges with peers that were asked for: `engine.tasks`. The engine needs none of them to stay
- * in step. They are for peers without strategies, for a copy whose progress somebody wants to see,
- * and for all who want to know when it is done.
+ * One-shot replications with peers, available as `engine.tasks`. Continuous replication needs no
+ * tasks. Use them for peers without strategies, to show the progress of a copy, or to learn when it
+ * is complete.
+ *
+ * @example
+ * ```ts
+ * const { id } = engine.tasks.start('us', { direction: 'pull' });
+ * const { versions } = await engine.tasks.done(id);
+ * ```
  */
 export class SyncTasks {
   readonly #parts: SyncTasksParts;
@@ -62,9 +70,9 @@ export class SyncTasks {
   }
 
   /**
-   * Begins to exchange changes with a peer, until the receiver has all that the sender has now. The
-   * peer needs an address. Throws ERR_INVALID_OPTION, or ERR_QUEUE_FULL if 1,000 tasks have not
-   * ended.
+   * Starts a task, which replicates until the receiver has everything that the sender has now. The
+   * peer needs an address. Throws ERR_INVALID_OPTION, or ERR_QUEUE_FULL if 1,000 tasks are
+   * unfinished.
    */
   start(site: string, options: SyncTaskOptions = {}): SyncTask {
     const rules = { ...STRATEGY_RULES, direction: oneOf('push', 'pull') };
@@ -85,7 +93,7 @@ export class SyncTasks {
     return run.view();
   }
 
-  /** The tasks of this process, the oldest first. */
+  /** Lists the tasks of this process, oldest first. */
   list(filter: SyncTaskFilter = {}): readonly SyncTask[] {
     checkOptions('tasks.list', filter, { site: TEXT, state: oneOf(...STATES) });
     const { site, state } = filter;
@@ -100,22 +108,22 @@ export class SyncTasks {
     return this.#runs.get(id)?.view();
   }
 
-  /** Stops asking until `resume`. Throws ERR_CONDITION if the task has failed or ended. */
+  /** Suspends the task until `resume`. Throws ERR_CONDITION if the task has failed or ended. */
   pause(id: string): SyncTask {
     return this.#call('pause', id);
   }
 
-  /** Throws ERR_CONDITION if the task is not paused. */
+  /** Continues a paused task. Throws ERR_CONDITION if the task is not paused. */
   resume(id: string): SyncTask {
     return this.#call('resume', id);
   }
 
-  /** What has arrived stays. Throws ERR_CONDITION if the task has ended. */
+  /** Ends the task, and keeps what it has delivered. Throws ERR_CONDITION if it has ended. */
   cancel(id: string): SyncTask {
     return this.#call('cancel', id);
   }
 
-  /** Begins again where a failed task stopped. Throws ERR_CONDITION if it has not failed. */
+  /** Restarts a failed task where it stopped. Throws ERR_CONDITION if it has not failed. */
   retry(id: string): SyncTask {
     return this.#call('retry', id);
   }
@@ -137,7 +145,7 @@ export class SyncTasks {
     return this.#parts.waits.until(find, why, options);
   }
 
-  /** The peer, or the whole engine, is gone. */
+  /** Cancels the tasks of a removed peer, or all tasks when the engine closes. */
   end(site: string | undefined, error: CoxswainError): void {
     for (const run of [...this.#runs.values()]) if ((site ?? run.site) === run.site) run.end(error);
   }
@@ -162,7 +170,7 @@ export class SyncTasks {
       ({ state }) => isEnded(state) || state === 'failed',
     );
     if (oldest === undefined) {
-      const message = `tasks.start: ${MAX_TASKS} tasks have not ended`;
+      const message = `tasks.start: ${MAX_TASKS} tasks are unfinished; wait for one or cancel it`;
       throw new CoxswainError('ERR_QUEUE_FULL', message, {
         outcome: 'not-applied',
         retryable: true,

@@ -1,5 +1,5 @@
-// Runs one task: it exchanges batches with a peer until everything has arrived that the sender had
-// when the task began. Streams to the same peer may run at the same time: that does no harm.
+// Runs one task: exchanges batches with a peer until the receiver has everything that the sender
+// had when the task started. Streams to the same peer can safely run at the same time.
 import type { Clock } from '../../../contracts/index.ts';
 import type { CoxswainError } from '../../../errors.ts';
 import {
@@ -8,28 +8,29 @@ import {
   type SyncTaskState,
   type TaskCall,
   taskAfterCall,
-  taskAfterNews,
+  taskAfterExchange,
 } from '../../stream/index.ts';
 import type { PeerLink } from './peer-link.ts';
 import { StreamDriver, type StreamWork } from './stream-driver.ts';
-import type { Exchanged } from './sync-client.ts';
+import type { ExchangeResult } from './sync-client.ts';
 
+/** The state and progress of a one-shot replication. */
 export interface SyncTask {
   readonly id: string;
   /** The other site. */
   readonly site: string;
-  /** `push` sends what is new here, `pull` asks for what is new there. */
+  /** `push` sends this site's changes, and `pull` fetches the peer's. */
   readonly direction: 'push' | 'pull';
   readonly state: SyncTaskState;
   /** The revision of the sender's log up to which the receiver has everything. */
   readonly cursor: number;
-  /** Where `cursor` was when the task began. */
+  /** The value of `cursor` when the task started. */
   readonly from: number;
-  /** Where the sender stood when the task began. Undefined until the peer has said so. */
+  /** The sender's revision when the task started. Undefined until the peer has reported it. */
   readonly target?: number | undefined;
   /**
-   * The number of versions that this task has delivered. It also grows during a first copy, while
-   * `cursor` is still 0.
+   * The number of versions that this task has delivered. It also grows during an initial copy,
+   * while `cursor` is still 0.
    */
   readonly versions: number;
   /** The number of attempts that have failed. */
@@ -38,7 +39,7 @@ export interface SyncTask {
   readonly reason?: string | undefined;
   /** In ms since 1970. */
   readonly createdAt: number;
-  /** When the state changed last, in ms since 1970. */
+  /** The time of the last state change, in ms since 1970. */
   readonly updatedAt: number;
 }
 
@@ -51,9 +52,9 @@ export interface TaskParts {
 }
 
 /**
- * A peer that waits here for changes is answered. This is how often a task looks whether it was.
+ * A peer with an open long poll gets its changes that way. A task checks this often whether it has.
  */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export class TaskRun {
   readonly id: string;
@@ -68,7 +69,7 @@ export class TaskRun {
   #versions = 0;
   #failures = 0;
   #error: CoxswainError | undefined;
-  /** The last failure before the task was begun again. It says nothing about the new attempts. */
+  /** The last failure before the task was restarted. It does not count against the new attempts. */
   #oldError: CoxswainError | undefined;
 
   constructor(id: string, strategy: Omit<SyncStrategy, 'due'>, parts: TaskParts) {
@@ -79,16 +80,16 @@ export class TaskRun {
     this.#createdAt = Math.floor(clock.wallMs());
     this.#updatedAt = this.#createdAt;
     this.#from = link.cursorOf(direction);
-    // A pull ends where the peer stands when it first answers.
+    // The target of a pull is the peer's revision in its first response.
     if (direction === 'push') this.#target = link.endOf(direction);
     const work: StreamWork = {
       exchange: async (maxKeys, signal) => {
         const limits = { maxKeys, maxBytes: batch.maxBytes };
         const exchanged = await link.exchange(direction, limits, 0, signal);
         this.#versions += exchanged.versions ?? 0;
-        // The task may have been paused before the peer was asked.
+        // The task may have been paused before the request was sent.
         if (signal.aborted) return exchanged;
-        // A peer that has nothing more may have been put back to before the target.
+        // A peer that has nothing more may have been restored to a revision before the target.
         if (direction === 'pull' && isEmpty(exchanged) && !link.hasAll(direction, this.#target)) {
           this.#target = undefined;
         }
@@ -97,9 +98,9 @@ export class TaskRun {
         return this.#isDone ? { isMore: false } : exchanged;
       },
       lag: () => link.lagOf(direction),
-      onChange: () => this.#look(),
+      onChange: () => this.#updateState(),
     };
-    const due = () => (this.#isDone ? undefined : LOOK_MS);
+    const due = () => (this.#isDone ? undefined : POLL_MS);
     this.#driver = new StreamDriver({ ...strategy, due }, work, clock, random);
   }
 
@@ -130,7 +131,7 @@ export class TaskRun {
     if (state === 'pending' && this.#state === 'pending') this.begin();
   }
 
-  /** The peer or the engine is gone. */
+  /** Cancels the task, because the peer was removed or the engine was closed. */
   end(error: CoxswainError): void {
     if (isEnded(this.#state)) return;
     this.#error = error;
@@ -156,15 +157,15 @@ export class TaskRun {
     };
   }
 
-  /** An exchange has ended, or another one begins. */
-  #look(): void {
+  /** Updates the task's state when an exchange ends or starts. */
+  #updateState(): void {
     const { error, phase } = this.#driver;
     if (phase === 'paused' || phase === 'stopped') return;
     if (error !== undefined && error !== this.#error) this.#failures++;
     this.#error = error;
     const hasFailed = error !== undefined && error !== this.#oldError;
-    const news = { hasFailed, hasGivenUp: phase === 'resting' };
-    const state = taskAfterNews(this.#state, { ...news, isDone: this.#isDone });
+    const outcome = { hasFailed, hasGivenUp: phase === 'resting' };
+    const state = taskAfterExchange(this.#state, { ...outcome, isDone: this.#isDone });
     if (state === 'completed') this.#driver.send({ type: 'stopped' });
     if (state === 'failed') this.#driver.send({ type: 'paused' });
     this.#enter(state);
@@ -178,6 +179,6 @@ export class TaskRun {
   }
 }
 
-function isEmpty({ isMore, versions }: Exchanged): boolean {
+function isEmpty({ isMore, versions }: ExchangeResult): boolean {
   return !isMore && versions === 0;
 }

@@ -1,94 +1,95 @@
-// Answers a peer that compares its keys with those of this site.
+// The server side of a consistency check: serves sketch cells, key ranges and key lookups.
 import { ByteReader } from '../../../lib/bytes.ts';
 import { RatelessSketch } from '../../../reconcile/index.ts';
 import { encodeVersions, type Version } from '../../../versions/index.ts';
 import {
-  type Compare,
+  type CellsRequest,
   type CompareResult,
   type Digests,
   decodePlan,
   encodePlan,
-  type Find,
-  type MoreCells,
+  type FindRequest,
   readPage,
   type Scan,
+  type SummaryRequest,
   type SyncRequest,
 } from '../../stream/index.ts';
-import type { OwnSite } from '../site/own-site.ts';
-import type { Peer } from '../site/peer.ts';
+import type { LocalSite } from '../site/own-site.ts';
+import type { PeerSession } from '../site/peer.ts';
 import type { Sketches } from '../site/sketches.ts';
 
-/** The first cells of a sketch have to be followed by cells of the same one. */
-interface Given {
+/** The sketch that a peer is reading. All further cells must come from the same one. */
+interface ServedSketch {
   readonly id: number;
   readonly sketch: RatelessSketch;
 }
 
 const ID_BYTES = 4;
-/** A proxy may not wait much longer. */
+/** A proxy may not wait much longer for a response. */
 const MAX_MS = 20_000;
 /** Contents are not sent, so their bytes do not count. */
 const RANGE_LIMITS = { maxKeys: 1024, maxBytes: Number.POSITIVE_INFINITY };
 const NO_CONTENT = new Uint8Array(0);
 
-export class CompareAnswers {
-  readonly #site: OwnSite;
+export class CompareHandler {
+  readonly #site: LocalSite;
   readonly #sketches: Sketches;
-  readonly #given = new WeakMap<Peer, Given>();
+  readonly #served = new WeakMap<PeerSession, ServedSketch>();
   #lastId = 0;
 
-  constructor(site: OwnSite, sketches: Sketches) {
+  constructor(site: LocalSite, sketches: Sketches) {
     this.#site = site;
     this.#sketches = sketches;
   }
 
   /**
-   * Returns a function that makes the answer at once. So the versions in it, and what this site
-   * says that it knows, are from the same moment.
+   * Returns a function that builds the result synchronously, so that its versions and the
+   * response's header reflect the same moment.
    */
-  async answer(
-    peer: Peer,
-    question: SyncRequest,
+  async handle(
+    peer: PeerSession,
+    request: SyncRequest,
     signal: AbortSignal,
   ): Promise<() => CompareResult> {
-    if (question.type === 'find') {
-      const { planId } = question;
-      if (planId === undefined) return () => ({ found: this.#find(question) });
-      // Another member may have answered before. This one finds hashes only once it has a sketch.
-      const shared = this.#site.books.sharedOf(question.standing.namespaces);
+    if (request.type === 'find') {
+      const { planId } = request;
+      if (planId === undefined) return () => ({ found: this.#find(request) });
+      // Another member may have served the earlier requests. This one needs a sketch to find
+      // hashes.
+      const shared = this.#site.metadata.sharedOf(request.header.namespaces);
       const isCurrent = await this.#sketches.catchUp(shared, MAX_MS, signal);
       return () => {
         const knowsHashes = isCurrent === true && this.#sketches.planId === planId;
-        return knowsHashes ? { found: this.#find(question) } : {};
+        return knowsHashes ? { found: this.#find(request) } : {};
       };
     }
-    if (question.type === 'range') return () => this.#range(question, question.digests);
-    if (question.type === 'cells') return () => this.#more(peer, question);
-    if (question.type !== 'compare') return () => ({});
-    const answer = await this.#compare(peer, question, signal);
-    return () => answer;
+    if (request.type === 'range') return () => this.#range(request, request.digests);
+    if (request.type === 'cells') return () => this.#more(peer, request);
+    if (request.type !== 'compare') return () => ({});
+    const result = await this.#compare(peer, request, signal);
+    return () => result;
   }
 
   async #compare(
-    peer: Peer,
-    { plan, standing, summary }: SyncRequest & Compare,
+    peer: PeerSession,
+    { plan, header, summary }: SyncRequest & SummaryRequest,
     signal: AbortSignal,
   ): Promise<CompareResult> {
     const sketches = this.#sketches;
     if (plan !== undefined) sketches.agreeOn(decodePlan(plan));
     const planId = new ByteReader(summary).u32();
     if (planId !== sketches.planId) return { plan: encodePlan(sketches.plan) };
-    const shared = this.#site.books.sharedOf(standing.namespaces);
-    const taken = await sketches.take(shared, MAX_MS, signal);
-    if (taken === undefined) return { isReading: true };
-    // Another site may have brought another plan meanwhile.
-    if (taken.planId !== planId) return { plan: encodePlan(sketches.plan) };
-    const { sketch } = taken;
+    const shared = this.#site.metadata.sharedOf(header.namespaces);
+    const snapshot = await sketches.snapshot(shared, MAX_MS, signal);
+    if (snapshot === undefined) return { isReading: true };
+    // Another site may have changed the plan in the meantime.
+    if (snapshot.planId !== planId) return { plan: encodePlan(sketches.plan) };
+    const { sketch } = snapshot;
     const differing = RatelessSketch.estimate(sketch, summary.subarray(ID_BYTES));
     if (differing === 0) return { isEqual: true };
-    const given = { id: ++this.#lastId, sketch };
-    this.#given.set(peer, given);
-    return { cells: sketch.cells(0, cellsFor(differing, sketch)), sketch: given.id };
+    const served = { id: ++this.#lastId, sketch };
+    this.#served.set(peer, served);
+    return { cells: sketch.cells(0, cellsFor(differing, sketch)), sketch: served.id };
   }
 
   #range(scan: Scan, digests: Digests): CompareResult {
@@ -98,14 +99,14 @@ export class CompareAnswers {
     return { found: encodeVersions(versions.map(withoutContent), checksum), same, upTo };
   }
 
-  /** Without cells, the peer has to begin again: another member may have answered it before. */
-  #more(peer: Peer, { from, sketch: id, to }: MoreCells): CompareResult {
-    const given = this.#given.get(peer);
-    if (given?.id !== id || from > to || to > given.sketch.size) return {};
-    return { cells: given.sketch.cells(from, to), sketch: id };
+  /** A result without cells makes the peer start over: another member may have served it before. */
+  #more(peer: PeerSession, { from, sketch: id, to }: CellsRequest): CompareResult {
+    const served = this.#served.get(peer);
+    if (served?.id !== id || from > to || to > served.sketch.size) return {};
+    return { cells: served.sketch.cells(from, to), sketch: id };
   }
 
-  #find({ hashes, isWhole, names = [] }: Find): Uint8Array {
+  #find({ hashes, isWhole, names = [] }: FindRequest): Uint8Array {
     const { checksum, log } = this.#site;
     const reader = new ByteReader(hashes);
     const found: Version[] = [];
@@ -118,7 +119,7 @@ export class CompareAnswers {
       if (name !== undefined) add(name.namespace, name.key);
     }
     for (const [namespace, keys] of names) for (const key of keys) add(namespace, key);
-    // A block leaves out what each key shares with the one before.
+    // A block is prefix-compressed, so sorted keys are smaller.
     found.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
     return encodeVersions(found, checksum);
   }
@@ -135,7 +136,7 @@ function cellsFor(differing: number, { size }: RatelessSketch): number {
   return Math.min(size, Math.ceil(cells));
 }
 
-/** What a report shows. The contents would be most of the answer. */
+/** Keeps only what a report shows. The contents would be most of the response. */
 function withoutContent(version: Version): Version {
   const { labels: _labels, reason: _reason, ...rest } = version;
   return rest.deleted ? rest : { ...rest, content: NO_CONTENT };

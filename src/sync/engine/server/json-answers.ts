@@ -1,4 +1,6 @@
-// Answers questions in JSON, for curl and for programs that are not sites.
+// The JSON API, for observers, curl and other clients that are not sites. Its field names are
+// public, and are the wire names: `meet` is the handshake, `mark` is the history hash, and `behind`
+// is the key after which a page starts.
 import { CoxswainError } from '../../../errors.ts';
 import { isPlainObject } from '../../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../../lib/encodings.ts';
@@ -13,7 +15,7 @@ import {
 } from '../../../versions/index.ts';
 import {
   type BatchLimits,
-  collect,
+  collectBatch,
   MAX_PREFIXES,
   MAX_READER_BYTES,
   matcherOf,
@@ -21,10 +23,10 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier } from '../site/batch-applier.ts';
 import type { ChangeNotifier } from '../site/change-notifier.ts';
-import type { OwnSite } from '../site/own-site.ts';
+import type { LocalSite } from '../site/own-site.ts';
 import { parseJson } from '../site/parse-json.ts';
-import type { Peer } from '../site/peer.ts';
-import type { WaitingRoom } from './waiting-room.ts';
+import type { PeerSession } from '../site/peer.ts';
+import type { LongPollLimiter } from './waiting-room.ts';
 
 const BRACE = 0x7b;
 const MAX_BYTES = 4 * 1024 * 1024;
@@ -37,47 +39,47 @@ export function isJson(bytes: Uint8Array): boolean {
 }
 
 export interface JsonParts {
-  readonly site: OwnSite;
-  readonly taker: BatchApplier;
-  readonly bell: ChangeNotifier;
-  readonly peerOf: (name: string) => Peer | undefined;
+  readonly site: LocalSite;
+  readonly applier: BatchApplier;
+  readonly notifier: ChangeNotifier;
+  readonly peerOf: (name: string) => PeerSession | undefined;
 }
 
 export interface JsonRequest {
   readonly from: string;
   readonly bytes: Uint8Array;
   readonly charge: ChargeMemory;
-  /** Counts the request while it waits for a change. */
-  readonly room: WaitingRoom;
+  /** Counts the request while it is long polling. */
+  readonly longPolls: LongPollLimiter;
   readonly signal: AbortSignal;
 }
 
-export async function answerJson(parts: JsonParts, request: JsonRequest): Promise<Uint8Array> {
-  const { peerOf, site, taker } = parts;
+export async function handleJson(parts: JsonParts, request: JsonRequest): Promise<Uint8Array> {
+  const { peerOf, site, applier } = parts;
   const { bytes, charge, from } = request;
   const isPeer = peerOf(from) !== undefined;
   if (!isPeer && bytes.length > MAX_READER_BYTES) {
-    const message = `'${from}' is no peer, so its requests have at most ${MAX_READER_BYTES} bytes`;
+    const message = `'${from}' is not a peer, so it may send at most ${MAX_READER_BYTES} bytes`;
     throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message);
   }
-  const question = parseJson(bytes, charge);
-  if (!isPlainObject(question)) {
-    throw new CoxswainError('ERR_INVALID_OPTION', 'the question is not an object in JSON');
+  const body = parseJson(bytes, charge);
+  if (!isPlainObject(body)) {
+    throw new CoxswainError('ERR_INVALID_OPTION', 'the request is not a JSON object');
   }
-  switch (question['type']) {
+  switch (body['type']) {
     case 'meet':
       return toBytes(aboutSite(site));
     case 'pull':
-      return toBytes(await nextChanges(parts, question, request));
+      return toBytes(await nextChanges(parts, body, request));
     case 'list':
-      return toBytes(presentKeys(site, question));
+      return toBytes(currentKeys(site, body));
     case 'push': {
-      // The secret of an observer lies on many machines, and must not let them write.
+      // An observer's secret is deployed on many machines, and must not grant write access.
       if (!isPeer) {
         const message = `${site.name} has no peer '${from}'; others may only read`;
         throw new CoxswainError('ERR_PEER_REFUSED', message);
       }
-      return toBytes({ receptions: await taker.takeLoose(from, pushedIn(site, question)) });
+      return toBytes({ receptions: await applier.applyDetached(from, pushedIn(site, body)) });
     }
     default:
       throw refused('type', 'meet, pull, list or push');
@@ -85,7 +87,7 @@ export async function answerJson(parts: JsonParts, request: JsonRequest): Promis
 }
 
 function pushedIn(
-  { planners }: OwnSite,
+  { planners }: LocalSite,
   { versions }: Readonly<Record<string, unknown>>,
 ): readonly Version[] {
   if (!Array.isArray(versions)) throw refused('versions', 'a list of versions in their JSON form');
@@ -100,114 +102,117 @@ function pushedIn(
   });
 }
 
-function aboutSite({ books, log }: OwnSite): object {
+function aboutSite({ metadata, log }: LocalSite): object {
   const { closed, floor, revision, site } = log;
-  return { site, revision, oldest: floor, namespaces: books.namespaces, earlier: closed };
+  return { site, revision, oldest: floor, namespaces: metadata.namespaces, earlier: closed };
 }
 
-/** With `wait`, a number of seconds, it waits for the first change. */
+/** Returns the changes after a revision. With `wait`, in seconds, it uses long polling. */
 async function nextChanges(
-  { bell, site }: Pick<JsonParts, 'bell' | 'site'>,
-  question: Readonly<Record<string, unknown>>,
-  { room, signal }: JsonRequest,
+  { notifier, site }: Pick<JsonParts, 'notifier' | 'site'>,
+  body: Readonly<Record<string, unknown>>,
+  { longPolls, signal }: JsonRequest,
 ): Promise<object> {
   const { clock } = site;
-  const waitMs = 1000 * countOf(question, 'wait', 0, MAX_WAIT);
+  const waitMs = 1000 * countOf(body, 'wait', 0, MAX_WAIT);
   const untilMs = clock.now() + waitMs;
-  const isWanted = wantedBy(question);
-  // An observer names its namespace, so that it hears when the site stops replicating it.
-  if (question['namespace'] !== undefined) namespaceIn(site.books, question);
-  await checkMark(site, question);
-  for (let next = question; ; ) {
+  const isWanted = wantedBy(body);
+  // An observer names its namespace, so it gets an error when the site stops replicating it.
+  if (body['namespace'] !== undefined) namespaceIn(site.metadata, body);
+  await checkHistoryHash(site, body);
+  for (let next = body; ; ) {
     const changes = changesAfter(site, next, isWanted);
-    next = { ...question, after: changes.revision };
-    const isNews = changes.versions.length > 0 || changes.isMore;
-    if (isNews || waitMs === 0 || signal.aborted) return changes;
+    next = { ...body, after: changes.revision };
+    const hasChanges = changes.versions.length > 0 || changes.isMore;
+    if (hasChanges || waitMs === 0 || signal.aborted) return changes;
     if (clock.now() >= untilMs) {
-      // This fails at a member that has lost its cluster, and the reader asks another one.
+      // This fails on a member that is cut off from its cluster, so the reader fails over.
       await site.refresh();
       return changesAfter(site, next, isWanted);
     }
-    await room.hold(() => bell.next(untilMs - clock.now(), signal));
+    await longPolls.hold(() => notifier.next(untilMs - clock.now(), signal));
   }
 }
 
 /**
- * A reader may give the mark that came with its revision. Rejects with ERR_COMPACTED if that is
- * from a history which this site has lost: the reader has to begin again then, too.
+ * A reader may send the history hash that came with its revision. Rejects with ERR_COMPACTED if the
+ * hash belongs to a history that this site has lost: the reader must then start over.
  */
-async function checkMark(
-  site: OwnSite,
-  question: Readonly<Record<string, unknown>>,
+async function checkHistoryHash(
+  site: LocalSite,
+  body: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  if (question['mark'] === undefined || question['mark'] === null) return;
+  if (body['mark'] === undefined || body['mark'] === null) return;
   const { log } = site;
-  const after = countOf(question, 'after', 0, Number.MAX_SAFE_INTEGER);
-  const mark = countOf(question, 'mark', 0, Number.MAX_SAFE_INTEGER);
-  const isLost = () => after > log.revision || (log.markAt(after) ?? mark) !== mark;
-  // This member may only lag behind its own cluster.
+  const after = countOf(body, 'after', 0, Number.MAX_SAFE_INTEGER);
+  const historyHash = countOf(body, 'mark', 0, Number.MAX_SAFE_INTEGER);
+  const isLost = () => after > log.revision || (log.markAt(after) ?? historyHash) !== historyHash;
+  // This member may just be lagging behind its own cluster.
   if (isLost()) await site.refresh();
   if (!isLost()) return;
   const message = `${site.name} has lost the history up to revision ${after}: read all keys again`;
   throw new CoxswainError('ERR_COMPACTED', message);
 }
 
-interface Changes {
+interface JsonChanges {
   readonly site: string;
-  /** To go on behind these changes. */
+  /** The revision to resume from. */
   readonly revision: number;
-  /** The fingerprint of the history up to `revision`. */
+  /** The history hash at `revision`. */
   readonly mark: number | undefined;
   readonly isMore: boolean;
   readonly versions: readonly JsonValue[];
 }
 
 function changesAfter(
-  site: OwnSite,
-  question: Readonly<Record<string, unknown>>,
+  site: LocalSite,
+  body: Readonly<Record<string, unknown>>,
   isWanted: (version: Version) => boolean,
-): Changes {
-  const { books, log } = site;
-  const after = countOf(question, 'after', 0, Number.MAX_SAFE_INTEGER);
+): JsonChanges {
+  const { metadata, log } = site;
+  const after = countOf(body, 'after', 0, Number.MAX_SAFE_INTEGER);
   if (after < log.floor) {
     const message =
       `the changes after revision ${after} are no longer stored; the oldest ones follow ` +
       `revision ${log.floor}`;
     throw new CoxswainError('ERR_COMPACTED', message);
   }
-  const { namespaces } = books;
-  const cursor = { site: log.site, revision: Math.min(after, log.revision), mark: 0 };
+  const { namespaces } = metadata;
+  const cursor = { site: log.site, revision: Math.min(after, log.revision), historyHash: 0 };
   const everything = {
     site: log.site,
-    held: { cursor, namespaces },
-    known: {},
+    checkpoint: { cursor, namespaces },
+    versionVector: {},
     namespaces,
     revision: 0,
     wallMs: 0,
   };
-  const { isMore, next, versions } = collect(books, everything, limitsOf(question));
+  const { isMore, next, versions } = collectBatch(metadata, everything, limitsOf(body));
   return {
-    ...placeAt(log, next.cursor.revision),
+    ...positionAt(log, next.cursor.revision),
     isMore,
     versions: versions.filter(isWanted).map(versionToJson),
   };
 }
 
-interface Keys extends Changes {
-  /** The last key of the page, to go on behind it. */
+interface JsonKeys extends JsonChanges {
+  /** The last key of the page. The next page starts after it. */
   readonly behind: string | undefined;
 }
 
-/** A page of the present keys. Changes during the walk follow the revision of its first page. */
-function presentKeys({ books, log }: OwnSite, question: Readonly<Record<string, unknown>>): Keys {
-  const { behind = '' } = question;
-  const namespace = namespaceIn(books, question);
-  if (typeof behind !== 'string') throw refused('behind', 'a key');
-  const { upTo, versions } = readPage(log, { namespace, behind }, limitsOf(question));
-  const isWanted = wantedBy(question);
+/** Returns a page of current keys. Changes during a scan follow the revision of its first page. */
+function currentKeys(
+  { metadata, log }: LocalSite,
+  body: Readonly<Record<string, unknown>>,
+): JsonKeys {
+  const { behind: afterKey = '' } = body;
+  const namespace = namespaceIn(metadata, body);
+  if (typeof afterKey !== 'string') throw refused('behind', 'a key');
+  const { upTo, versions } = readPage(log, { namespace, afterKey }, limitsOf(body));
+  const isWanted = wantedBy(body);
   const present = versions.filter((version) => !version.deleted && isWanted(version));
   return {
-    ...placeAt(log, log.revision),
+    ...positionAt(log, log.revision),
     isMore: upTo !== undefined,
     behind: upTo,
     versions: present.map(versionToJson),
@@ -215,18 +220,21 @@ function presentKeys({ books, log }: OwnSite, question: Readonly<Record<string, 
 }
 
 function namespaceIn(
-  { namespaces }: OwnSite['books'],
+  { namespaces }: LocalSite['metadata'],
   { namespace }: Readonly<Record<string, unknown>>,
 ): string {
   if (typeof namespace === 'string' && namespaces.includes(namespace)) return namespace;
   throw refused('keys', `one of the namespaces ${namespaces.join(', ')}`);
 }
 
-function placeAt(log: SiteLog, revision: number): Pick<Changes, 'mark' | 'revision' | 'site'> {
+function positionAt(
+  log: SiteLog,
+  revision: number,
+): Pick<JsonChanges, 'mark' | 'revision' | 'site'> {
   return { site: log.site, revision, mark: log.markAt(revision) };
 }
 
-/** A reader may want only the keys that have one of some prefixes. */
+/** A reader may filter the keys by prefix. */
 function wantedBy({ prefixes }: Readonly<Record<string, unknown>>): (version: Version) => boolean {
   if (prefixes === undefined || prefixes === null) return () => true;
   const isList = Array.isArray(prefixes) && prefixes.length <= MAX_PREFIXES;
@@ -237,26 +245,26 @@ function wantedBy({ prefixes }: Readonly<Record<string, unknown>>): (version: Ve
   return ({ key }) => matches(key);
 }
 
-function limitsOf(question: Readonly<Record<string, unknown>>): BatchLimits {
-  const maxKeys = Math.max(1, countOf(question, 'limit', 1000, MAX_KEYS));
+function limitsOf(body: Readonly<Record<string, unknown>>): BatchLimits {
+  const maxKeys = Math.max(1, countOf(body, 'limit', 1000, MAX_KEYS));
   return { maxKeys, maxBytes: MAX_BYTES };
 }
 
 function countOf(
-  question: Readonly<Record<string, unknown>>,
+  body: Readonly<Record<string, unknown>>,
   name: string,
   otherwise: number,
-  most: number,
+  max: number,
 ): number {
-  const value = question[name] ?? otherwise;
-  if (Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= most) {
+  const value = body[name] ?? otherwise;
+  if (Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= max) {
     return value as number;
   }
-  throw refused(name, `a whole number from 0 to ${most}`);
+  throw refused(name, `a whole number from 0 to ${max}`);
 }
 
-function toBytes(answer: object): Uint8Array {
-  return encodeUtf8(JSON.stringify(answer));
+function toBytes(response: object): Uint8Array {
+  return encodeUtf8(JSON.stringify(response));
 }
 
 function refused(name: string, accepted: string): CoxswainError {

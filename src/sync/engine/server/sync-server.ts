@@ -1,142 +1,148 @@
-// Answers the questions of peers. Any member can: it reads its own machine, and proposes what is
-// pushed to it.
+// The server side of the replication protocol: handles the requests of peers and readers. Any
+// member can serve them, because it reads its own machine and proposes the batches pushed to it.
 import { CoxswainError } from '../../../errors.ts';
 import { siteNameOf } from '../../../versions/index.ts';
 import {
-  collect,
+  collectBatch,
   type Handshake,
   hasChanges,
-  isComparing,
-  isNothing,
+  isCompareRequest,
+  isEmptyBatch,
   type SyncRequest,
   type SyncResponse,
   type VersionBatch,
-  withLaterKnowledge,
+  withLatestVector,
 } from '../../stream/index.ts';
 import type { BatchApplier } from '../site/batch-applier.ts';
 import type { ChangeNotifier } from '../site/change-notifier.ts';
 import { MemoryBudget } from '../site/memory-budget.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
-import type { OwnSite } from '../site/own-site.ts';
-import type { Peer } from '../site/peer.ts';
-import type { CompareAnswers } from './compare-answers.ts';
-import { answerJson, isJson } from './json-answers.ts';
-import { WaitingRoom } from './waiting-room.ts';
+import type { LocalSite } from '../site/own-site.ts';
+import type { PeerSession } from '../site/peer.ts';
+import type { CompareHandler } from './compare-answers.ts';
+import { handleJson, isJson } from './json-answers.ts';
+import { LongPollLimiter } from './waiting-room.ts';
 
 export interface SyncServerParts {
-  readonly site: OwnSite;
-  readonly taker: BatchApplier;
+  readonly site: LocalSite;
+  readonly applier: BatchApplier;
   readonly codec: MessageCodec;
-  readonly bell: ChangeNotifier;
-  readonly comparing: CompareAnswers;
-  readonly peerOf: (name: string) => Peer | undefined;
-  /** Is called when a peer has called, so it can be reached. */
-  readonly onCall: (peer: Peer) => void;
+  readonly notifier: ChangeNotifier;
+  readonly compareHandler: CompareHandler;
+  readonly peerOf: (name: string) => PeerSession | undefined;
+  /** Called for each protocol request from a peer, which proves that the peer is reachable. */
+  readonly onRequest: (peer: PeerSession) => void;
 }
 
 const MAX_WAIT_MS = 25_000;
 /**
- * The least time between two answers with changes, so that a busy site does not send them one by
- * one. After a pause, a change is sent at once.
+ * The minimum time between two responses with changes, so that a busy site batches them. The first
+ * change after a quiet period is sent at once.
  */
 const GATHER_MS = 20;
-/** Half of what a carrier takes. A peer may ask for more, but the answer could not be sent. */
+/** Half of a carrier's message limit. A peer may request more, but that could not be sent. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 export class SyncServer {
   readonly #parts: SyncServerParts;
-  /** Readers have limits of their own, so that they cannot keep peers out. */
-  readonly #peers = { memory: new MemoryBudget(), room: new WaitingRoom('peers') };
-  readonly #readers = { memory: new MemoryBudget(), room: new WaitingRoom('readers') };
+  /** Readers have separate limits, so they cannot starve peers. */
+  readonly #peers = { memory: new MemoryBudget(), longPolls: new LongPollLimiter('peers') };
+  readonly #readers = { memory: new MemoryBudget(), longPolls: new LongPollLimiter('readers') };
 
   constructor(parts: SyncServerParts) {
     this.#parts = parts;
   }
 
-  async answer(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  async handle(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const { codec, peerOf, site } = this.#parts;
     const peer = peerOf(from);
-    const { memory, room } = peer === undefined ? this.#readers : this.#peers;
+    const { memory, longPolls } = peer === undefined ? this.#readers : this.#peers;
     if (isJson(bytes)) {
-      return memory.run((charge) => answerJson(this.#parts, { from, bytes, charge, room, signal }));
+      return memory.run((charge) =>
+        handleJson(this.#parts, { from, bytes, charge, longPolls, signal }),
+      );
     }
     if (peer === undefined) {
       throw new CoxswainError('ERR_PEER_REFUSED', `${site.name} has no peer '${from}'`);
     }
     return memory.run(async (charge) => {
-      const question = codec.decodeQuestion(bytes, charge);
-      const name = siteNameOf(question.standing.site);
-      if (name === from) return codec.encode(await this.#answerPeer(peer, question, signal));
+      const request = codec.decodeRequest(bytes, charge);
+      const name = siteNameOf(request.header.site);
+      if (name === from) return codec.encode(await this.#handlePeer(peer, request, signal));
       throw new CoxswainError('ERR_PEER_REFUSED', `the site '${from}' calls itself '${name}'`);
     });
   }
 
-  async #answerPeer(peer: Peer, question: SyncRequest, signal: AbortSignal): Promise<SyncResponse> {
-    const { comparing, onCall, site, taker } = this.#parts;
-    const { standing } = question;
-    site.hear(peer, standing);
-    peer.owesMarks = question.wantsMarks === true;
-    // `onCall` may begin a push, which must not send what this question is about to get.
-    if (question.type === 'pull' && question.waitMs > 0) {
+  async #handlePeer(
+    peer: PeerSession,
+    request: SyncRequest,
+    signal: AbortSignal,
+  ): Promise<SyncResponse> {
+    const { compareHandler, onRequest, site, applier } = this.#parts;
+    const { header } = request;
+    site.recordHeader(peer, header);
+    peer.owesCursorHistory = request.wantsCursorHistory === true;
+    // `onRequest` may start a push, which must not send what this pull is about to get.
+    if (request.type === 'pull' && request.waitMs > 0) {
       peer.polledMs = site.clock.now();
       peer.longPolledMs = peer.polledMs;
     }
-    onCall(peer);
+    onRequest(peer);
     let batch: VersionBatch | undefined;
-    if (await site.meets(peer, standing)) {
-      if (question.type === 'meet') await this.#waitForRevision(question, signal);
-      if (question.type === 'push') await taker.take(peer, question.batch, question.to);
-      if (question.type === 'pull') batch = await this.#collect(peer, question, signal);
-      if (isComparing(question)) {
-        const compared = await comparing.answer(peer, question, signal);
-        return { standing: site.standingAt(site.appliedPlaceIn(peer), peer), ...compared() };
+    if (await site.verifyHeader(peer, header)) {
+      if (request.type === 'handshake') await this.#waitForRevision(request, signal);
+      if (request.type === 'push') await applier.apply(peer, request.batch, request.to);
+      if (request.type === 'pull') batch = await this.#collectBatch(peer, request, signal);
+      if (isCompareRequest(request)) {
+        const compared = await compareHandler.handle(peer, request, signal);
+        return { header: site.headerAt(site.appliedCheckpointIn(peer), peer), ...compared() };
       }
     }
-    return { standing: site.standingFor(peer), batch, wantsMarks: peer.wantsMarks };
+    return { header: site.headerFor(peer), batch, wantsCursorHistory: peer.wantsCursorHistory };
   }
 
-  async #collect(
-    peer: Peer,
-    { limits, standing, waitMs }: SyncRequest & { readonly type: 'pull' },
+  async #collectBatch(
+    peer: PeerSession,
+    { limits, header, waitMs }: SyncRequest & { readonly type: 'pull' },
     signal: AbortSignal,
   ): Promise<VersionBatch> {
-    const { bell, site } = this.#parts;
+    const { notifier, site } = this.#parts;
     const { clock } = site;
     const untilMs = clock.now() + Math.min(waitMs, MAX_WAIT_MS);
-    while (!signal.aborted && !hasChanges(site.books, standing)) {
+    while (!signal.aborted && !hasChanges(site.metadata, header)) {
       if (clock.now() >= untilMs) {
-        // A member that has lost its cluster would say for ever that nothing is new. This fails
-        // there, and the peer asks another member.
+        // A member that is cut off from its cluster would report no changes forever. This read
+        // fails on such a member, so the peer fails over to another one.
         await site.refresh();
         break;
       }
       await this.#wait(peer, async () => {
-        await bell.next(untilMs - clock.now(), signal);
-        const leftMs = peer.answeredMs + GATHER_MS - clock.now();
-        if (leftMs > 0) await bell.pause(leftMs, signal);
+        await notifier.next(untilMs - clock.now(), signal);
+        const leftMs = peer.respondedMs + GATHER_MS - clock.now();
+        if (leftMs > 0) await notifier.pause(leftMs, signal);
       });
     }
-    // If the peer has the news already, the batch is empty, and only moves its place.
-    const batch = collect(site.books, withLaterKnowledge(site.log, standing, peer.standing), {
+    // If the peer already has the changes, the batch is empty and only advances its checkpoint.
+    const batch = collectBatch(site.metadata, withLatestVector(site.log, header, peer.header), {
       maxKeys: limits.maxKeys,
       maxBytes: Math.min(limits.maxBytes, MAX_BATCH_BYTES),
     });
     if (waitMs > 0 || batch.isMore) peer.polledMs = clock.now();
-    if (!isNothing(batch)) peer.answeredMs = clock.now();
+    if (!isEmptyBatch(batch)) peer.respondedMs = clock.now();
     return batch;
   }
 
   async #waitForRevision({ above, waitMs = 0 }: Handshake, signal: AbortSignal): Promise<void> {
-    const { bell, site } = this.#parts;
+    const { notifier, site } = this.#parts;
     const { clock, log } = site;
     const untilMs = clock.now() + Math.min(waitMs, MAX_WAIT_MS);
     while (!signal.aborted && log.revision <= (above ?? -1) && clock.now() < untilMs) {
-      await this.#peers.room.hold(() => bell.next(untilMs - clock.now(), signal));
+      await this.#peers.longPolls.hold(() => notifier.next(untilMs - clock.now(), signal));
     }
   }
 
-  #wait(peer: Peer, change: () => Promise<void>): Promise<void> {
-    return this.#peers.room.hold(async () => {
+  #wait(peer: PeerSession, change: () => Promise<void>): Promise<void> {
+    return this.#peers.longPolls.hold(async () => {
       peer.waiting++;
       try {
         await change();

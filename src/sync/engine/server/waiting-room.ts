@@ -1,21 +1,21 @@
-// Counts the long polling requests that wait at this member, and refuses those beyond the limit.
+// Limits the number of concurrent long polls on this member.
 import { CoxswainError } from '../../../errors.ts';
 
 const MAX_WAITING = 1000;
 
-export class WaitingRoom {
-  readonly #who: string;
+export class LongPollLimiter {
+  readonly #senders: string;
   #waiting = 0;
 
-  /** `who` names the senders in the error. */
-  constructor(who: string) {
-    this.#who = who;
+  /** `senders` names the kind of client in the error message. */
+  constructor(senders: string) {
+    this.#senders = senders;
   }
 
-  /** Rejects with a retryable ERR_QUEUE_FULL, and does not call `wait`, if the room is full. */
+  /** At the limit, rejects with a retryable ERR_QUEUE_FULL and does not call `wait`. */
   async hold(wait: () => Promise<void>): Promise<void> {
     if (this.#waiting >= MAX_WAITING) {
-      const message = `${MAX_WAITING} requests from ${this.#who} wait here already`;
+      const message = `${MAX_WAITING} long polls from ${this.#senders} are already open here`;
       throw new CoxswainError('ERR_QUEUE_FULL', message, { retryable: true, retryAfterMs: 1000 });
     }
     this.#waiting++;

@@ -1,38 +1,44 @@
-// Takes a batch from a peer: the versions, what was decided about them, and the place behind the
-// batch are one command. So a crash, an election or a repeated message cannot part them.
+// Applies a batch from a peer. One command stores the versions, their conflict records and the new
+// checkpoint, so a crash, an election or a duplicate message cannot separate them.
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
 import { type Condition, closeCommand, type KvCommand, type Write } from '../../../kv/index.ts';
 import type { Vector, Version } from '../../../versions/index.ts';
 import type { Reception, VersionPlan, VersionPlanner } from '../../receiver/version-planner.ts';
 import {
-  absentIn,
-  addMark,
+  addToCursorHistory,
   encodeRecord,
+  type HashedVector,
+  inferDeletions,
   isFromLostHistory,
   isSameCheckpoint,
-  joinKnowledge,
-  type Knowledge,
+  joinHashedVectors,
   keyOfPeer,
   METADATA_NAMESPACE,
-  type PeerRecord,
+  type SyncPeerRecord,
   type VersionBatch,
 } from '../../stream/index.ts';
-import { divide, isAboutVersions, mayDivide, refusalOf, tooLarge } from './divide-batch.ts';
+import {
+  isCausedByVersions,
+  maySplit,
+  refusalOf,
+  tooLarge,
+  writeBisecting,
+} from './divide-batch.ts';
 import { storeParts } from './letter-parts.ts';
-import type { OwnSite } from './own-site.ts';
-import type { Peer } from './peer.ts';
-import { checkRoom, type Sorted, sortOut } from './sort-out.ts';
+import type { LocalSite } from './own-site.ts';
+import type { PeerSession } from './peer.ts';
+import { checkDeadLetterLimit, type Validated, validateVersions } from './sort-out.ts';
 
 const MAX_ATTEMPTS = 10;
-/** The place is stored after so many revisions without news at the latest. */
+/** A checkpoint that advances without changes is stored only after at least this many revisions. */
 const MIN_REVISIONS = 64;
 
-/** The limits of a KvMachine: with a write to the books, and without one. */
+/** The limits of a KvMachine transaction: with a write to `.sync`, and without one. */
 const MAX_SYNC_WRITES = 8192;
 const MAX_WRITES = 1024;
 const MAX_BYTES = 4 * 1024 * 1024;
 
-type WriteCommand = KvCommand & { readonly type: 'write' };
+type BatchCommand = KvCommand & { readonly type: 'write' };
 
 export interface PlannedVersion {
   readonly version: Version;
@@ -40,7 +46,7 @@ export interface PlannedVersion {
   readonly outcome: Reception['type'] | 'refused';
 }
 
-interface Planned {
+interface PlannedWrites {
   readonly writes: readonly Write[];
   readonly conditions: readonly Condition[];
   readonly receptions: readonly Reception[];
@@ -48,22 +54,26 @@ interface Planned {
 }
 
 export class BatchApplier {
-  readonly #site: OwnSite;
+  readonly #site: LocalSite;
 
-  constructor(site: OwnSite) {
+  constructor(site: LocalSite) {
     this.#site = site;
   }
 
   /**
-   * Returns false if the batch follows another place or was made for another run, or if this site
-   * has to settle something with the peer first. Rejects with ERR_COMMAND_TOO_LARGE if the peer
-   * has to send fewer transactions at once. Nothing of the batch is taken then.
+   * Applies a batch. Returns false if it follows another checkpoint or was built for another run
+   * id, or if a restore must be handled first. Rejects with ERR_COMMAND_TOO_LARGE if the peer must
+   * send fewer transactions at once; nothing is applied in that case.
    *
-   * Earlier releases do not say for which run they have made a batch.
+   * Earlier releases do not send the run id that a batch was built for.
    */
-  take(peer: Peer, batch: VersionBatch, run: number = this.#site.run): Promise<boolean> {
+  apply(
+    peer: PeerSession,
+    batch: VersionBatch,
+    runId: number = this.#site.runId,
+  ): Promise<boolean> {
     return peer.inTurn(() =>
-      this.#take(peer, batch, run).catch((error: unknown) => {
+      this.#apply(peer, batch, runId).catch((error: unknown) => {
         peer.hasMore = true;
         throw error;
       }),
@@ -71,126 +81,137 @@ export class BatchApplier {
   }
 
   /**
-   * Takes versions that belong to no stream: from a program that is not a site, or dead letters
-   * whose time has come. `ids` names their letters. A letter is deleted once its version is taken.
+   * Applies versions without advancing a checkpoint: those from a client that is not a site, or
+   * dead letters that are due. `ids` names their dead letters, which are deleted once they are
+   * applied.
    */
-  async takeLoose(
+  async applyDetached(
     from: string,
     versions: readonly Version[],
     ids: readonly string[] = [],
   ): Promise<readonly Reception[]> {
     const site = this.#site;
-    const { letters, versions: right } = sortOut(site, from, versions, true);
-    checkRoom(site, from, letters);
-    // A version may still be too early: the clock was set back, or `maxClockAheadMs` was lowered.
-    const taken = new Set<Version | undefined>(right);
+    const { deadLetters, versions: valid } = validateVersions(site, from, versions, true);
+    checkDeadLetterLimit(site, from, deadLetters);
+    // A version may still not be due: the clock was set back, or `maxClockAheadMs` was lowered.
+    const applied = new Set<Version | undefined>(valid);
     const gone = ids
-      .filter((_, at) => taken.has(versions[at]))
+      .filter((_, at) => applied.has(versions[at]))
       .map((key) => ({ namespace: METADATA_NAMESPACE, key, delete: true }));
-    const sorted = { versions: right, letters: [...gone, ...letters] };
-    return (await this.#writeApart(from, sorted, () => [])) ?? [];
+    const validated = { versions: valid, deadLetters: [...gone, ...deadLetters] };
+    return (await this.#writeDetached(from, validated, () => [])) ?? [];
   }
 
-  /** What `take` would do with the batch now, version by version. It writes nothing. */
-  async preview(peer: Peer, batch: VersionBatch): Promise<readonly PlannedVersion[]> {
+  /** Returns the outcome that `apply` would have for each version now. Writes nothing. */
+  async preview(peer: PeerSession, batch: VersionBatch): Promise<readonly PlannedVersion[]> {
     const site = this.#site;
-    const sorted = sortOut(site, peer.site, batch.versions, true);
-    const versions = [...sorted.versions, ...absentIn(batch, site.log)];
-    const { receptions } = await this.#plan(versions, site.books.known());
-    // The planners decide about one namespace after another.
+    const validated = validateVersions(site, peer.site, batch.versions, true);
+    const versions = [...validated.versions, ...inferDeletions(batch, site.log)];
+    const { receptions } = await this.#plan(versions, site.metadata.versionVector());
+    // The receptions are grouped by namespace, in the order of the planners.
     const inOrder = [...site.planners.keys()].flatMap((namespace) => {
       return versions.filter((version) => version.namespace === namespace);
     });
-    const right = new Set(sorted.versions);
-    const refused = batch.versions.filter((version) => !right.has(version));
+    const valid = new Set(validated.versions);
+    const refused = batch.versions.filter((version) => !valid.has(version));
     return [
       ...inOrder.map((version, at) => ({ version, outcome: receptions[at]?.type ?? 'known' })),
       ...refused.map((version) => ({ version, outcome: 'refused' as const })),
     ];
   }
 
-  async #take(peer: Peer, batch: VersionBatch, run: number): Promise<boolean> {
+  async #apply(peer: PeerSession, batch: VersionBatch, runId: number): Promise<boolean> {
     let isThorough = false;
     for (let attempt = 1; ; attempt++) {
-      if (!isSameCheckpoint(batch.after, this.#site.placeIn(peer).place)) return false;
+      if (!isSameCheckpoint(batch.after, this.#site.checkpointIn(peer).checkpoint)) return false;
       if (batch.versions.some((version) => isFromLostHistory(this.#site.log, version))) {
         if (attempt === 1) await this.#site.refresh();
-        else await this.#site.meetsLost(peer);
+        else await this.#site.handleLostHistory(peer);
         if (attempt > 1) return false;
         continue;
       }
-      const sorted = sortOut(this.#site, peer.site, batch.versions, isThorough);
-      checkRoom(this.#site, peer.site, sorted.letters);
+      const validated = validateVersions(this.#site, peer.site, batch.versions, isThorough);
+      checkDeadLetterLimit(this.#site, peer.site, validated.deadLetters);
       try {
-        const versions = [...sorted.versions, ...absentIn(batch, this.#site.log)];
-        return await this.#write(peer, batch, run, { ...sorted, versions });
+        const versions = [...validated.versions, ...inferDeletions(batch, this.#site.log)];
+        return await this.#write(peer, batch, runId, { ...validated, versions });
       } catch (error) {
         const { code } = error as { code?: ErrorCode };
         if (attempt === MAX_ATTEMPTS) throw error;
-        // One of the versions is damaged. The others are taken.
+        // One of the versions is damaged. Verify the checksums, so that the others can be applied.
         if (code === 'ERR_VERSION_RECORD' && !isThorough) isThorough = true;
-        else if (isAboutVersions(error)) return this.#takeDivided(peer, batch, run, error);
-        else if (!(await this.#mends(error, batch.versions))) throw error;
+        else if (isCausedByVersions(error)) return this.#applySplit(peer, batch, runId, error);
+        else if (!(await this.#tryRecover(error, batch.versions))) throw error;
       }
     }
   }
 
   /**
-   * The place moves after the last part. Until then the batch may be sent again, and what was taken
-   * of it is known then.
+   * Applies a batch in several commands, and advances the checkpoint after the last one. Until then
+   * the batch may be resent, and the parts that were applied are skipped as known.
    */
-  async #takeDivided(peer: Peer, batch: VersionBatch, run: number, error: Error): Promise<boolean> {
-    if (!mayDivide(peer, batch)) throw tooLarge(error.message, error);
+  async #applySplit(
+    peer: PeerSession,
+    batch: VersionBatch,
+    runId: number,
+    error: Error,
+  ): Promise<boolean> {
+    if (!maySplit(peer, batch)) throw tooLarge(error.message, error);
     const site = this.#site;
     const guard = () => {
-      const { place, revision } = site.placeIn(peer);
-      const isDue = run === site.run && isSameCheckpoint(batch.after, place);
+      const { checkpoint, revision } = site.checkpointIn(peer);
+      const isDue = runId === site.runId && isSameCheckpoint(batch.after, checkpoint);
       return isDue
         ? [{ namespace: METADATA_NAMESPACE, key: keyOfPeer(peer.site), revision }]
         : undefined;
     };
-    const write = async (sorted: Sorted) => {
-      checkRoom(site, peer.site, sorted.letters);
-      return (await this.#writeApart(peer.site, sorted, guard)) !== undefined;
+    const write = async (validated: Validated) => {
+      checkDeadLetterLimit(site, peer.site, validated.deadLetters);
+      return (await this.#writeDetached(peer.site, validated, guard)) !== undefined;
     };
-    const isWritten = await divide([...batch.versions, ...absentIn(batch, site.log)], {
-      write: (versions) => write(sortOut(site, peer.site, versions, true)),
-      park: async (version, cause) => {
-        const refusal = refusalOf(version, cause, site.clock.wallMs());
-        const { letters } = sortOut(site, peer.site, [version], true, refusal);
-        site.logger.warn(
-          { peer: peer.site },
-          `a version becomes a dead letter: ${refusal.message}`,
-        );
-        return write({ versions: [], letters }).catch(async (error: unknown) => {
-          if (!isAboutVersions(error)) throw error;
-          const heads = await Promise.all(letters.map((letter) => storeParts(site, letter)));
-          return write({ versions: [], letters: heads });
-        });
+    const isWritten = await writeBisecting(
+      [...batch.versions, ...inferDeletions(batch, site.log)],
+      {
+        write: (versions) => write(validateVersions(site, peer.site, versions, true)),
+        setAside: async (version, cause) => {
+          const refusal = refusalOf(version, cause, site.clock.wallMs());
+          const { deadLetters } = validateVersions(site, peer.site, [version], true, refusal);
+          site.logger.warn(
+            { peer: peer.site },
+            `a version becomes a dead letter: ${refusal.message}`,
+          );
+          return write({ versions: [], deadLetters }).catch(async (error: unknown) => {
+            if (!isCausedByVersions(error)) throw error;
+            const heads = await Promise.all(
+              deadLetters.map((deadLetter) => storeParts(site, deadLetter)),
+            );
+            return write({ versions: [], deadLetters: heads });
+          });
+        },
       },
-    });
+    );
     const rest = { ...batch, block: undefined };
-    return isWritten && this.#write(peer, rest, run, { versions: [], letters: [] }, true);
+    return isWritten && this.#write(peer, rest, runId, { versions: [], deadLetters: [] }, true);
   }
 
   /**
-   * Writes versions and letters without a place. `guard` returns further conditions, or undefined
-   * if nothing may be written any more. The result is undefined then.
+   * Writes versions and dead letters without a checkpoint. `guard` returns additional conditions,
+   * or undefined if the write is no longer allowed. In that case the result is undefined.
    */
-  async #writeApart(
+  async #writeDetached(
     from: string,
-    { letters, versions }: Sorted,
+    { deadLetters, versions }: Validated,
     guard: () => readonly Condition[] | undefined,
   ): Promise<readonly Reception[] | undefined> {
     const site = this.#site;
     for (let attempt = 1; ; attempt++) {
-      const planned = await this.#plan(versions, site.books.known());
+      const planned = await this.#plan(versions, site.metadata.versionVector());
       const guards = guard();
       if (guards === undefined) return undefined;
-      // Another member may have removed a letter meanwhile.
+      // Another member may have removed a dead letter in the meantime.
       const isLeft = (write: Write) =>
         !write.delete || site.log.latest(METADATA_NAMESPACE, write.key)?.content;
-      const writes = distinct([...letters.filter(isLeft), ...planned.writes]);
+      const writes = distinct([...deadLetters.filter(isLeft), ...planned.writes]);
       if (writes.length === 0) return planned.receptions;
       const conditions = [...planned.conditions, ...guards];
       const command = { type: 'write', by: `sync ${from}`, writes, conditions } as const;
@@ -199,26 +220,26 @@ export class BatchApplier {
         for (const [planner, open] of planned.renewals) await planner.renew(open);
         return planned.receptions;
       } catch (error) {
-        if (attempt === MAX_ATTEMPTS || !(await this.#mends(error, versions))) throw error;
+        if (attempt === MAX_ATTEMPTS || !(await this.#tryRecover(error, versions))) throw error;
       }
     }
   }
 
   async #write(
-    peer: Peer,
+    peer: PeerSession,
     batch: VersionBatch,
-    run: number,
-    sorted: Sorted,
+    runId: number,
+    validated: Validated,
     mustStore = false,
   ): Promise<boolean> {
     const site = this.#site;
-    const planned = await this.#plan(sorted.versions, site.books.known());
-    // A resolver may have taken its time.
-    const { place, revision } = site.placeIn(peer);
-    if (run !== site.run || !isSameCheckpoint(batch.after, place)) return false;
-    const writes = [...planned.writes, ...sorted.letters];
+    const planned = await this.#plan(validated.versions, site.metadata.versionVector());
+    // The checkpoint may have moved while a slow resolver ran.
+    const { checkpoint, revision } = site.checkpointIn(peer);
+    if (runId !== site.runId || !isSameCheckpoint(batch.after, checkpoint)) return false;
+    const writes = [...planned.writes, ...validated.deadLetters];
     if (writes.length === 0 && !mustStore && !this.#isWorthStoring(peer, batch)) {
-      peer.unstored = { place: batch.next, revision };
+      peer.unstored = { checkpoint: batch.next, revision };
       peer.hasMore = batch.isMore;
       return true;
     }
@@ -234,40 +255,46 @@ export class BatchApplier {
       conditions: [...planned.conditions, { namespace: METADATA_NAMESPACE, key, revision }],
     });
     const { block, versions } = batch;
-    const isShort = block !== undefined && site.takesBlocks;
+    const isShort = block !== undefined && site.supportsBlocks;
     const result = await site.propose(isShort ? closeCommand(command, block, versions) : command);
-    peer.unstored = { place: batch.next, revision: result.revision };
+    peer.unstored = { checkpoint: batch.next, revision: result.revision };
     peer.hasMore = batch.isMore;
     for (const [planner, open] of planned.renewals) await planner.renew(open);
     return true;
   }
 
-  /** The place moves in memory while there is no news: stored, it would be news to every peer. */
-  #isWorthStoring(peer: Peer, { after, floor, next }: VersionBatch): boolean {
-    const stored = this.#site.books.recordOf(peer.site).record?.place;
+  /**
+   * Without changes, the checkpoint advances in memory: storing it would itself be a new revision
+   * for every peer to fetch.
+   */
+  #isWorthStoring(peer: PeerSession, { after, floor, next }: VersionBatch): boolean {
+    const stored = this.#site.metadata.recordOf(peer.site).record?.checkpoint;
     if (stored === undefined || after?.scan !== undefined) return next.scan === undefined;
     const window = Math.max(MIN_REVISIONS, (next.cursor.revision - floor) / 4);
     return next.cursor.revision - stored.cursor.revision > window;
   }
 
-  #recordAfter(peer: Peer, { known = {}, next, tips }: VersionBatch): PeerRecord {
-    const { books } = this.#site;
-    const before = books.recordOf(peer.site).record;
-    const isSameSet = before !== undefined && books.isSameSet(before.namespaces);
-    const earlier: Knowledge = isSameSet ? before : { known: {} };
+  #recordAfter(
+    peer: PeerSession,
+    { versionVector = {}, next, historyHashes }: VersionBatch,
+  ): SyncPeerRecord {
+    const { metadata } = this.#site;
+    const before = metadata.recordOf(peer.site).record;
+    const isSameSet = before !== undefined && metadata.isSameSet(before.namespaces);
+    const earlier: HashedVector = isSameSet ? before : { versionVector: {} };
     return {
-      place: next,
-      ...joinKnowledge(earlier, { known, tips }),
-      namespaces: books.namespaces,
-      marks: addMark(before?.marks ?? [], next.cursor),
+      checkpoint: next,
+      ...joinHashedVectors(earlier, { versionVector, historyHashes }),
+      namespaces: metadata.namespaces,
+      cursorHistory: addToCursorHistory(before?.cursorHistory ?? [], next.cursor),
     };
   }
 
-  async #plan(versions: readonly Version[], known: Vector): Promise<Planned> {
+  async #plan(versions: readonly Version[], versionVector: Vector): Promise<PlannedWrites> {
     const plans = await Promise.all(
       [...this.#site.planners.values()].map(async (planner) => {
         const own = versions.filter(({ namespace }) => namespace === planner.namespace);
-        return { planner, plan: await planOf(planner, own, known) };
+        return { planner, plan: await planOf(planner, own, versionVector) };
       }),
     );
     return {
@@ -278,8 +305,8 @@ export class BatchApplier {
     };
   }
 
-  /** Removes the cause of a refusal. Returns false if another attempt would fail as well. */
-  async #mends(error: unknown, versions: readonly Version[]): Promise<boolean> {
+  /** Tries to remove the cause of an error. Returns false if a retry would fail as well. */
+  async #tryRecover(error: unknown, versions: readonly Version[]): Promise<boolean> {
     const { code, retryable } = error as Partial<CoxswainError>;
     if (code === 'ERR_QUEUE_FULL') return retryable === true && this.#makeRoom(versions);
     if (code !== 'ERR_CONDITION') return false;
@@ -297,14 +324,14 @@ export class BatchApplier {
   }
 }
 
-/** The host's code, such as a detector, may throw for one version. That one has to be found. */
+/** Application code, such as a detector, may throw for one version, which must then be isolated. */
 async function planOf(
   planner: VersionPlanner,
   versions: readonly Version[],
-  known: Vector,
+  versionVector: Vector,
 ): Promise<VersionPlan> {
   try {
-    return await planner.plan(versions, known);
+    return await planner.plan(versions, versionVector);
   } catch (cause) {
     if (cause instanceof CoxswainError) throw cause;
     const message = `the receiver of ${planner.namespace} threw ${String(cause)}`;
@@ -312,8 +339,8 @@ async function planOf(
   }
 }
 
-/** Throws ERR_COMMAND_TOO_LARGE for what the machine would refuse after it has been logged. */
-function counted(command: WriteCommand): WriteCommand {
+/** Throws ERR_COMMAND_TOO_LARGE for a command that the machine would refuse after logging it. */
+function counted(command: BatchCommand): BatchCommand {
   const { conditions = [], writes } = command;
   if (
     writes.some(
@@ -324,19 +351,19 @@ function counted(command: WriteCommand): WriteCommand {
   }
   const count = Math.max(conditions.length, writes.length);
   if (count <= MAX_WRITES) return command;
-  const most = writes.some(({ namespace }) => namespace === METADATA_NAMESPACE)
+  const max = writes.some(({ namespace }) => namespace === METADATA_NAMESPACE)
     ? MAX_SYNC_WRITES
     : MAX_WRITES;
-  if (count > most) throw tooLarge(`the batch needs ${count} writes; a transaction has ${most}`);
+  if (count > max) throw tooLarge(`the batch needs ${count} writes; a transaction has ${max}`);
   return command;
 }
 
-/** `flat` takes many times as long. */
+/** `flat` is many times slower. */
 function joined<T>(lists: readonly (readonly T[])[]): readonly T[] {
   return ([] as T[]).concat(...lists);
 }
 
-/** A letter may be replaced and removed by the same command: the first write of each key counts. */
+/** One command may both replace and remove a dead letter. The first write of each key wins. */
 function distinct(writes: readonly Write[]): readonly Write[] {
   const names = new Set<string>();
   return writes.filter(({ key, namespace }) => {

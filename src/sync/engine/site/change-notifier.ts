@@ -1,4 +1,4 @@
-// Tells everybody who waits that this site has written to a key in one of some namespaces.
+// Notifies listeners, such as long polls, when a key changes in one of the given namespaces.
 import type { Cancel, Clock } from '../../../contracts/index.ts';
 import { pause, whenAborted } from '../../../host/index.ts';
 import type { KvMachine } from '../../../kv/index.ts';
@@ -9,7 +9,7 @@ export class ChangeNotifier {
   readonly #namespaces: readonly string[];
   readonly #listeners = new Set<() => void>();
   #watches: readonly Cancel[] = [];
-  #isRinging = false;
+  #isScheduled = false;
 
   constructor(machine: KvMachine, namespaces: readonly string[], clock: Clock) {
     this.#machine = machine;
@@ -47,17 +47,19 @@ export class ChangeNotifier {
     this.#watches = this.#namespaces.map((namespace) => {
       const names = { name: `${namespace}/`, isPrefix: true };
       return this.#machine.onChange(names, (_seen, ended) => {
-        if (ended === undefined) this.#ring();
+        if (ended === undefined) this.#notify();
       });
     });
   }
 
-  /** The machine is still applying the change, so nobody may ask it anything before that ends. */
-  #ring(): void {
-    if (this.#isRinging) return;
-    this.#isRinging = true;
+  /**
+   * Defers the listeners: the machine is still applying the change, and must not be queried yet.
+   */
+  #notify(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#clock.soon(() => {
-      this.#isRinging = false;
+      this.#isScheduled = false;
       if (this.#listeners.size === 0) return;
       this.#watch();
       for (const listener of [...this.#listeners]) listener();

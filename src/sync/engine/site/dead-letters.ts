@@ -1,5 +1,5 @@
-// What a person does with versions that could not be taken: look at them, try again, or decide that
-// they shall not count.
+// The operator's interface to the dead letter queue: list, retry or drop the versions that could
+// not be applied.
 import { CoxswainError } from '../../../errors.ts';
 import { contentChecksum, type Received, type Write } from '../../../kv/index.ts';
 import { checkArgument, checkOptions, TEXT } from '../../../lib/check-arguments.ts';
@@ -7,69 +7,70 @@ import { checkVersion, type Version, versionFromJson } from '../../../versions/i
 import type { Reception } from '../../receiver/version-planner.ts';
 import { type DeadLetter, METADATA_NAMESPACE } from '../../stream/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
-import type { OwnSite } from './own-site.ts';
+import type { LocalSite } from './own-site.ts';
 import { faultOf } from './sort-out.ts';
 
 const MAX_ATTEMPTS = 10;
 
+/** The audit information for `DeadLetters.drop`. */
 export interface DropOptions {
-  /** Who has decided it. */
+  /** The author of the decision. */
   readonly by: string;
   readonly reason: string;
 }
 
-export interface DeadLettersParts {
-  readonly site: OwnSite;
-  readonly taker: BatchApplier;
+export interface DeadLettersContext {
+  readonly site: LocalSite;
+  readonly applier: BatchApplier;
 }
 
-/** The versions from other sites that this site could not take: `engine.deadLetters`. */
+/** The versions from other sites that this site could not apply: `engine.deadLetters`. */
 export class DeadLetters {
-  /** Throws ERR_CLOSED if the engine does not run. */
-  readonly #running: (call: string) => DeadLettersParts;
+  /** Throws ERR_CLOSED if the engine is not running. */
+  readonly #running: (call: string) => DeadLettersContext;
 
   /** @internal */
-  constructor(running: (call: string) => DeadLettersParts) {
+  constructor(running: (call: string) => DeadLettersContext) {
     this.#running = running;
   }
 
-  /** Those from one site, or all of them. */
+  /** Lists the dead letters from one site, or from all sites. */
   list(filter: { readonly site?: string } = {}): readonly DeadLetter[] {
     checkOptions('deadLetters.list', filter, { site: TEXT });
     const { site } = this.#running('deadLetters.list');
-    const { letters } = site.books;
-    const heads = letters.all().filter(({ from }) => (filter.site ?? from) === from);
-    return heads.flatMap(({ id }) => letters.read(id) ?? []);
+    const { deadLetters } = site.metadata;
+    const heads = deadLetters.all().filter(({ from }) => (filter.site ?? from) === from);
+    return heads.flatMap(({ id }) => deadLetters.read(id) ?? []);
   }
 
   /**
-   * Takes the version now, and says what became of it. Letters of the reason `clock` are taken by
-   * themselves when their time has come. Rejects with ERR_VERSION_RECORD if the version still
-   * cannot be taken, or with the error that has refused it; then the letter stays.
+   * Applies the version now, and returns the outcome. Dead letters with the reason `clock` are
+   * applied automatically when they are due. Rejects with ERR_VERSION_RECORD if the version still
+   * cannot be applied, or with the error that refused it; the dead letter then remains.
    */
   async retry(id: string): Promise<Reception> {
-    const { site, taker } = this.#running('deadLetters.retry');
-    const letter = letterIn(site, 'deadLetters.retry', id);
-    const version = readVersion(letter);
+    const { site, applier } = this.#running('deadLetters.retry');
+    const deadLetter = deadLetterIn(site, 'deadLetters.retry', id);
+    const version = readVersion(deadLetter);
     if (version !== undefined && !site.planners.has(version.namespace)) {
       const message = `deadLetters.retry: ${version.namespace} is not replicated now`;
       throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
     }
     const fault =
-      version === undefined ? letter : faultOf(site, version, site.clock.wallMs(), true);
+      version === undefined ? deadLetter : faultOf(site, version, site.clock.wallMs(), true);
     if (version === undefined || fault !== undefined) {
-      const message = `deadLetters.retry: '${id}' still cannot be taken: ${fault?.message}`;
+      const message = `deadLetters.retry: '${id}' still cannot be applied: ${fault?.message}`;
       throw new CoxswainError('ERR_VERSION_RECORD', message, { outcome: 'not-applied' });
     }
-    const [reception] = await taker.takeLoose(letter.from, [version], [id]);
+    const [reception] = await applier.applyDetached(deadLetter.from, [version], [id]);
     return reception ?? { type: 'known' };
   }
 
   /**
-   * Decides that the version shall not count. What this site has for the key is written again, and
-   * takes its place at all other sites as well. Rejects with ERR_CONDITION if this site has never
-   * had the key: write it first. Rejects with ERR_VERSION_RECORD if nobody can tell which write it
-   * was. A newer version of the key replaces such a letter.
+   * Discards the version. This site's value for the key is written again, and supersedes the
+   * dropped version at all sites. Rejects with ERR_CONDITION if this site has never had the key:
+   * write it first. Rejects with ERR_VERSION_RECORD if the version is too damaged to identify its
+   * write. A newer version of the key replaces such a dead letter.
    */
   async drop(id: string, options: DropOptions): Promise<void> {
     checkOptions('deadLetters.drop', options, { by: TEXT, reason: TEXT });
@@ -78,14 +79,14 @@ export class DeadLetters {
     checkArgument('deadLetters.drop: reason', reason, TEXT);
     const { site } = this.#running('deadLetters.drop');
     for (let attempt = 1; ; attempt++) {
-      const letter = letterIn(site, 'deadLetters.drop', id);
+      const deadLetter = deadLetterIn(site, 'deadLetters.drop', id);
       await site.refresh();
-      const writes = [instead(site, letter, { by, reason }), removal(id, { by, reason })];
+      const writes = [instead(site, deadLetter, { by, reason }), removal(id, { by, reason })];
       try {
         await site.propose({ type: 'write', by, writes });
         return;
       } catch (error) {
-        // Somebody has written the key meanwhile.
+        // The key was written concurrently.
         const isMoved = (error as Partial<CoxswainError>).code === 'ERR_CONDITION';
         if (!isMoved || attempt === MAX_ATTEMPTS) throw error;
       }
@@ -98,18 +99,19 @@ function removal(id: string, origin: DropOptions): Write {
 }
 
 /**
- * Writes again what this site has. The new version knows the dropped one, so it wins everywhere.
+ * Rewrites the local value. The new version's context covers the dropped one, so it wins
+ * everywhere.
  */
-function instead(site: OwnSite, letter: DeadLetter, origin: DropOptions): Write {
-  const { key = '', namespace = '', stamp } = (letter.version ?? {}) as Partial<Version>;
+function instead(site: LocalSite, deadLetter: DeadLetter, origin: DropOptions): Write {
+  const { key = '', namespace = '', stamp } = (deadLetter.version ?? {}) as Partial<Version>;
   const local = site.log.latest(namespace, key);
   if (local === undefined) {
-    const message = `deadLetters.drop: ${namespace}/${key} never existed here, so nothing can stay`;
+    const message = `deadLetters.drop: ${namespace}/${key} never existed here; write it first`;
     throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
   }
   const { content, contentType, revision } = local;
   const { labels: _labels, rolledBackTo: _to, settled: _settled, ...own } = local;
-  // Everything else in it may be damaged, so only its stamp is used.
+  // Only the stamp is used, because every other field may be damaged.
   const checksum = contentChecksum(undefined, own.checksumAlgorithm, site.checksum);
   const empty = { content: undefined, deleted: true, kind: 'delete', checksum };
   const dropped = checkVersion({ ...own, ...empty, stamp: { ...stamp, hlc: own.stamp.hlc } });
@@ -118,15 +120,15 @@ function instead(site: OwnSite, letter: DeadLetter, origin: DropOptions): Write 
   return { namespace, key, ...origin, received, ...(content && { content, ...type }) };
 }
 
-function letterIn({ books }: OwnSite, call: string, id: string): DeadLetter {
+function deadLetterIn({ metadata }: LocalSite, call: string, id: string): DeadLetter {
   checkArgument(`${call}: id`, id, TEXT);
-  const letter = books.letters.read(id);
-  if (letter !== undefined) return letter;
-  const message = `${call}: no dead letter has the id '${id}'; it may have been taken meanwhile`;
+  const deadLetter = metadata.deadLetters.read(id);
+  if (deadLetter !== undefined) return deadLetter;
+  const message = `${call}: no dead letter has the id '${id}'; it may already have been applied`;
   throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }
 
-/** Undefined if a field of it is malformed. */
+/** Undefined if one of its fields is malformed. */
 function readVersion({ version }: DeadLetter): Version | undefined {
   try {
     return versionFromJson(version);

@@ -1,85 +1,87 @@
-// Takes the dead letters whose time has come, and those that this site may be able to write now.
+// Retries dead letters: those that are due, and refused ones that this site may now be able to
+// write.
 import type { CoxswainError } from '../../../errors.ts';
 import { versionFromJson } from '../../../versions/index.ts';
-import type { LetterHead } from '../../stream/index.ts';
+import type { DeadLetterHead } from '../../stream/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
-import { isAboutVersions } from './divide-batch.ts';
-import type { OwnSite } from './own-site.ts';
+import { isCausedByVersions } from './divide-batch.ts';
+import type { LocalSite } from './own-site.ts';
 
 const MAX_AT_ONCE = 500;
-/** Each attempt costs an entry in the log, so a letter that was refused waits for a while. */
+/** Each attempt costs a log entry, so a refused dead letter waits this long for the next one. */
 const RETRY_MS = 60_000;
 
-/** Letters that can share a command, by the names of their keys. */
-type Group = Map<string, LetterHead>;
+/** Dead letters that can share a command, indexed by namespace and key. */
+type Group = Map<string, DeadLetterHead>;
 
-export class DueLetters {
-  readonly #site: OwnSite;
-  readonly #taker: BatchApplier;
+export class DeadLetterRetrier {
+  readonly #site: LocalSite;
+  readonly #applier: BatchApplier;
   readonly #onError: (error: unknown) => void;
-  /** When letters that were refused are tried again, by the time of day. */
+  /** The wall-clock time of the next retry for each refused dead letter. */
   #retries = new Map<string, number>();
-  /** No letter is due before this time, unless the letters or the machine's version change. */
+  /** Nothing is due before `untilMs`, unless the dead letters or the machine version change. */
   #idle = { untilMs: 0, additions: -1, version: 0 };
 
-  constructor(site: OwnSite, taker: BatchApplier, onError: (error: unknown) => void) {
+  constructor(site: LocalSite, applier: BatchApplier, onError: (error: unknown) => void) {
     this.#site = site;
-    this.#taker = taker;
+    this.#applier = applier;
     this.#onError = onError;
   }
 
-  async take(): Promise<void> {
-    const { books, clock, machine } = this.#site;
-    const [{ additions }, version] = [books.letters, machine.versionInForce];
+  async retryDue(): Promise<void> {
+    const { metadata, clock, machine } = this.#site;
+    const [{ additions }, version] = [metadata.deadLetters, machine.versionInForce];
     const idle = this.#idle;
     if (version !== idle.version) this.#retries.clear();
     else if (additions === idle.additions && clock.wallMs() < idle.untilMs) return;
     const { due, untilMs } = this.#find();
     this.#idle = { untilMs: due.length > 0 ? 0 : untilMs, additions, version };
     for (const [from, groups] of groupsOf(due)) {
-      for (const group of groups) await this.#take(from, [...group.values()]);
+      for (const group of groups) await this.#retry(from, [...group.values()]);
     }
   }
 
-  /** Returns the letters that are due, and when the next one is. */
-  #find(): { readonly due: readonly LetterHead[]; readonly untilMs: number } {
-    const { books, clock, planners } = this.#site;
+  /** Returns the dead letters that are due, and the time at which the next one will be. */
+  #find(): { readonly due: readonly DeadLetterHead[]; readonly untilMs: number } {
+    const { metadata, clock, planners } = this.#site;
     const nowMs = clock.wallMs();
-    const due: LetterHead[] = [];
+    const due: DeadLetterHead[] = [];
     const retries = new Map<string, number>();
     let untilMs = Number.POSITIVE_INFINITY;
-    for (const letter of books.letters.all()) {
-      const retryMs = this.#retries.get(letter.id);
-      if (retryMs !== undefined) retries.set(letter.id, retryMs);
-      const dueMs = retryMs ?? letter.dueMs ?? (letter.reason === 'refused' ? 0 : undefined);
-      // It waits until its namespace is replicated again.
-      if (dueMs === undefined || !planners.has(letter.namespace ?? '')) continue;
-      if (dueMs <= nowMs) due.push(letter);
+    for (const deadLetter of metadata.deadLetters.all()) {
+      const retryMs = this.#retries.get(deadLetter.id);
+      if (retryMs !== undefined) retries.set(deadLetter.id, retryMs);
+      const dueMs =
+        retryMs ?? deadLetter.dueMs ?? (deadLetter.reason === 'refused' ? 0 : undefined);
+      // A dead letter waits until its namespace is replicated again.
+      if (dueMs === undefined || !planners.has(deadLetter.namespace ?? '')) continue;
+      if (dueMs <= nowMs) due.push(deadLetter);
       else untilMs = Math.min(untilMs, dueMs);
     }
     this.#retries = retries;
     return { due, untilMs };
   }
 
-  async #take(from: string, heads: readonly LetterHead[]): Promise<void> {
-    const { books, clock } = this.#site;
-    // A later version may have replaced a letter while earlier ones were written.
-    const left = heads.flatMap(({ id }) => books.letters.read(id) ?? []);
+  async #retry(from: string, heads: readonly DeadLetterHead[]): Promise<void> {
+    const { metadata, clock } = this.#site;
+    // A later version may have replaced a dead letter while earlier groups were written.
+    const left = heads.flatMap(({ id }) => metadata.deadLetters.read(id) ?? []);
     if (left.length === 0) return;
     try {
       const versions = left.map(({ version }) => versionFromJson(version));
       const ids = left.map(({ id }) => id);
-      await this.#taker.takeLoose(from, versions, ids);
+      await this.#applier.applyDetached(from, versions, ids);
     } catch (error) {
       const { code } = error as Partial<CoxswainError>;
       const mayPass = code === 'ERR_CONDITION' || code === 'ERR_QUEUE_FULL';
       // After any other error, the rest would fail, too.
-      if (!mayPass && !isAboutVersions(error)) throw error;
+      if (!mayPass && !isCausedByVersions(error)) throw error;
       if (heads.length > 1) {
-        // They may be too long together, and one that cannot be taken must not keep others back.
+        // Bisect: the group may be too large, and one bad version must not block the others.
         const half = heads.length >>> 1;
-        await this.#take(from, heads.slice(0, half));
-        return this.#take(from, heads.slice(half));
+        await this.#retry(from, heads.slice(0, half));
+        return this.#retry(from, heads.slice(half));
       }
       for (const { dueMs, id } of left) {
         const isFinal = dueMs === undefined && !mayPass;
@@ -90,16 +92,16 @@ export class DueLetters {
   }
 }
 
-/** The groups for each peer. */
-function groupsOf(letters: readonly LetterHead[]): ReadonlyMap<string, readonly Group[]> {
+/** Groups the dead letters by peer. */
+function groupsOf(deadLetters: readonly DeadLetterHead[]): ReadonlyMap<string, readonly Group[]> {
   const byPeer = new Map<string, Group[]>();
-  for (const letter of letters) {
-    const name = `${letter.namespace}/${letter.key}`;
-    const groups = byPeer.get(letter.from) ?? [];
+  for (const deadLetter of deadLetters) {
+    const name = `${deadLetter.namespace}/${deadLetter.key}`;
+    const groups = byPeer.get(deadLetter.from) ?? [];
     const group = groups.find((each) => each.size < MAX_AT_ONCE && !each.has(name));
-    if (group === undefined) groups.push(new Map([[name, letter]]));
-    else group.set(name, letter);
-    byPeer.set(letter.from, groups);
+    if (group === undefined) groups.push(new Map([[name, deadLetter]]));
+    else group.set(name, deadLetter);
+    byPeer.set(deadLetter.from, groups);
   }
   return byPeer;
 }

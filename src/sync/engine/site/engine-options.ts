@@ -17,44 +17,44 @@ import {
 import type { VersionPlanner } from '../../receiver/version-planner.ts';
 import { METADATA_NAMESPACE, type SyncStrategy } from '../../stream/index.ts';
 
-/** Another site to exchange versions with. */
+/** Another site to replicate with. */
 export interface SyncPeer {
-  /** Its name, without the epoch. */
+  /** The site's name, without the epoch. */
   readonly site: string;
   /**
-   * Where its members can be reached: any of them answers. Without an address this site only
-   * answers that one, which is enough if the other side has an address of this site.
+   * The addresses of its members, any of which can serve requests. This site connects to peers that
+   * have `addresses`; the others must connect to it. One direction is enough to replicate both
+   * ways.
    */
   readonly addresses?: readonly string[];
   /** Default: a `PushStrategy` and a `PullStrategy` without options. */
   readonly strategies?: readonly SyncStrategy[];
   /**
-   * Deletions are remembered until the peer has taken them, or was silent for so long, in ms. After
-   * that, an edit by someone there who had not seen the deletion brings the key back. Default 30
-   * days.
+   * Tombstones are kept until the peer has applied them, or has been silent for this long, in ms.
+   * After that, an edit there that has not seen the deletion resurrects the key. Default 30 days.
    */
   readonly expiryMs?: number;
   /**
-   * A peer without `addresses` counts as lost once it has not called for so long, in ms. Default: a
-   * minute for each member of this site, and longer for a peer that is seen to call less often.
+   * A peer without `addresses` is considered lost once it has sent no request for this long, in ms.
+   * Default: a minute for each member of this site, and longer for a peer that connects less often.
    */
   readonly silenceMs?: number;
   /**
-   * The most bytes per second, before compression, in the calls that this site makes to the peer
-   * and in their answers. It needs `addresses`. If the peer calls too, set it there as well. At
-   * least 1000. Default: no limit.
+   * The bandwidth limit for this site's requests to the peer and their responses, in bytes per
+   * second before compression. It requires `addresses`. If the peer also connects to this site, set
+   * it there as well. At least 1000. Default: no limit.
    */
   readonly maxBytesPerSec?: number;
   /**
-   * The namespaces that only one of the two sites replicates, on purpose. The status, `waitFor` and
-   * checks report all others that one site lacks. Default: none.
+   * The namespaces that intentionally only one of the two sites replicates. The status, `waitFor`
+   * and consistency checks report any other namespace that one site lacks. Default: none.
    */
   readonly unsharedNamespaces?: readonly string[];
 }
 
 /** A `RaftNode` with a `KvMachine`, or a `LevelVersionStore`. */
 export interface SyncProposer extends KvProposer {
-  /** Owns the asking in a cluster: only the leader asks. Without it, this process always does. */
+  /** Restricts outgoing requests to the cluster's leader. Without it, this process sends them. */
   readonly whileLeader?: (
     work: (leadership: { readonly signal: AbortSignal }) => Promise<void>,
     options?: { readonly signal?: AbortSignal },
@@ -67,6 +67,7 @@ export interface SyncProposer extends KvProposer {
   };
 }
 
+/** The options of a `SyncEngine`. */
 export interface SyncEngineOptions {
   /** Writes to this site: a `RaftNode` or a `LevelVersionStore`. */
   readonly proposer: SyncProposer;
@@ -74,26 +75,26 @@ export interface SyncEngineOptions {
   readonly machine: KvMachine;
   /** One for each namespace that is replicated. A `VersionReceiver` is one. */
   readonly receivers: readonly VersionPlanner[];
-  /** Takes questions to other sites: an `HttpCarrier` or a `TransportCarrier`. */
+  /** Carries requests to other sites: an `HttpCarrier` or a `TransportCarrier`. */
   readonly carrier: SyncCarrier;
-  /** The sites to exchange versions with. `addPeer` adds others later. */
+  /** The sites to replicate with. `addPeer` adds others later. */
   readonly peers?: readonly SyncPeer[];
   /**
-   * The most dead letters from one peer: a count. At the limit, a batch that would add more is
-   * refused, and the exchange with that peer stops until there is room. Default 10 000.
+   * The maximum number of dead letters from one peer. At the limit, a batch that would add more is
+   * refused, and replication from that peer stalls until some are removed. Default 10 000.
    */
   readonly maxDeadLetters?: number;
   /**
-   * The most deletions to remember for peers that have not taken them: a count. Beyond it, the
-   * oldest are forgotten with a warning, as if the peer had expired. Default 1 000 000.
+   * The maximum number of tombstones to keep for peers that have not applied them. Beyond it, the
+   * oldest are purged with a warning, as if the peer had expired. Default 1 000 000.
    */
   readonly maxTombstones?: number;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Clock;
   /** Default: nothing is logged. */
   readonly logger?: Logger;
   /**
-   * Draws numbers from 0 to 1, so that a test can repeat a run. Default: those of `node:crypto`.
+   * Returns random numbers from 0 to 1. Set it to make a test repeatable. Default: `node:crypto`.
    */
   readonly random?: () => number;
 }
@@ -115,7 +116,7 @@ const STRATEGIES: Rule = {
     value.every((one) => withMethods('due').accepts(one) && 'batch' in one && 'direction' in one),
 };
 
-/** Each site has its own notes about peers and conflicts. */
+/** Replication metadata and conflict records are local to each site. */
 const NAMESPACE: Rule = {
   accepted: "a name other than '.sync' and those that end with '.conflicts'",
   accepts: (value) =>
@@ -176,16 +177,16 @@ export function checkPeer(call: string, peer: SyncPeer): void {
   checkOptions(call, peer, PEER);
   checkArgument(`${call}: site`, peer.site, SITE);
   checkArgument(`${call}: silenceMs`, peer.silenceMs, {
-    accepted: 'a time for a peer without addresses; others are lost when calls to them fail',
+    accepted: 'a time for a peer without addresses; others are lost when requests to them fail',
     accepts: (value) => value === undefined || (peer.addresses ?? []).length === 0,
   });
   checkArgument(`${call}: maxBytesPerSec`, peer.maxBytesPerSec, {
-    accepted: 'a limit for a peer with addresses; set it at the site that calls',
+    accepted: 'a limit for a peer with addresses; set it at the site that connects',
     accepts: (value) => value === undefined || (peer.addresses ?? []).length > 0,
   });
 }
 
-/** Throws ERR_INVALID_OPTION. The name of a site is certain only once its log was read. */
+/** Throws ERR_INVALID_OPTION. A site's name is only certain once its log has been read. */
 export function checkNotPeer(name: string, peers: ReadonlyMap<string, SyncPeer>): void {
   const accepted = 'other sites; to rename a cluster, call changeSettings before the engine starts';
   checkArgument('SyncEngine: peers: site', name, { accepted, accepts: () => !peers.has(name) });

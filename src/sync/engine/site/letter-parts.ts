@@ -1,5 +1,5 @@
-// Stores a dead letter that is too long for one command, or for one key. Its parts are written
-// first, and then a short letter that names them. Parts that no letter names are removed later.
+// Stores a dead letter that is too long for one command or one key. Its parts are written first,
+// followed by a short head that refers to them. Orphaned parts are garbage-collected later.
 import { randomUUID } from 'node:crypto';
 import type { Write } from '../../../kv/index.ts';
 import { sendInSlices } from '../../receiver/in-chunks.ts';
@@ -10,17 +10,17 @@ import {
   keyOfPart,
   METADATA_NAMESPACE,
 } from '../../stream/index.ts';
-import type { OwnSite } from './own-site.ts';
+import type { LocalSite } from './own-site.ts';
 
-/** Until a part is this old, the letter that will name it may be on its way. */
+/** Until a part is this old, the head that refers to it may still be in flight. */
 const GRACE_MS = 3_600_000;
-/** In one command. */
+/** The maximum number of deletions in one command. */
 const MAX_DELETIONS = 32;
 
-/** Writes the content of a letter as parts. Returns the write that makes them a letter. */
-export async function storeParts(site: OwnSite, letter: Write): Promise<Write> {
-  const { content: whole } = letter;
-  if (whole === undefined) return letter;
+/** Stores a dead letter's content in parts. Returns the write for its head. */
+export async function storeParts(site: LocalSite, deadLetter: Write): Promise<Write> {
+  const { content: whole } = deadLetter;
+  if (whole === undefined) return deadLetter;
   const id = randomUUID();
   let count = 0;
   await sendInSlices(whole, 0, async (content) => {
@@ -29,10 +29,10 @@ export async function storeParts(site: OwnSite, letter: Write): Promise<Write> {
     count++;
     return true;
   });
-  return { ...letter, content: encodeHead(whole, { id, count }) };
+  return { ...deadLetter, content: encodeHead(whole, { id, count }) };
 }
 
-export async function removeUnusedParts(site: OwnSite): Promise<void> {
+export async function removeUnusedParts(site: LocalSite): Promise<void> {
   const beforeMs = site.clock.wallMs() - GRACE_MS;
   const old: string[] = [];
   for (const { createdAt, deleted, key } of site.log.behind(METADATA_NAMESPACE, FIRST_PART_KEY)) {
@@ -40,7 +40,7 @@ export async function removeUnusedParts(site: OwnSite): Promise<void> {
     if (!deleted && createdAt < beforeMs) old.push(key);
   }
   if (old.length === 0) return;
-  const used = new Set(site.books.letters.all().map(({ parts }) => parts?.id));
+  const used = new Set(site.metadata.deadLetters.all().map(({ parts }) => parts?.id));
   const unused = old.filter((key) => !used.has(idOfPart(key)));
   for (let at = 0; at < unused.length; at += MAX_DELETIONS) {
     const keys = unused.slice(at, at + MAX_DELETIONS);

@@ -1,7 +1,7 @@
-// Limits the heap that messages from other sites take while they are decoded and handled. A message
+// Limits the heap that messages from other sites use while they are decoded and handled. A message
 // of a few dozen bytes can expand a million times, by compression, shared prefixes and nesting. A
-// fixed limit would either refuse the largest real transactions or not protect a small process, so
-// the limit follows the size of the heap.
+// fixed limit would either refuse the largest real transactions or fail to protect a small process,
+// so the limit is proportional to the heap size.
 import { getHeapStatistics } from 'node:v8';
 import { CoxswainError } from '../../../errors.ts';
 import type { ChargeMemory } from '../../../versions/index.ts';
@@ -39,7 +39,7 @@ export class MemoryBudget {
     }
   }
 
-  /** Limits one message, whatever others take: an answer that this site has asked for. */
+  /** Limits one message independently of all others. Used for responses to this site's requests. */
   alone(): ChargeMemory {
     let own = 0;
     return (bytes) => {
@@ -61,6 +61,6 @@ function tooLarge(maxBytes: number): CoxswainError {
 }
 
 function busy(): CoxswainError {
-  const message = 'the requests in progress here take all the memory that is allowed for them';
+  const message = 'the requests in progress here have used up their memory budget';
   return new CoxswainError('ERR_QUEUE_FULL', message, { retryable: true, retryAfterMs: 1000 });
 }

@@ -1,14 +1,14 @@
-// Finds the namespaces that only one of two sites replicates. Their keys do not travel, so neither
-// the status, nor `waitFor`, nor a check may say that the sites have the same keys.
+// Finds the namespaces that only one of two sites replicates. Their keys are not transferred, so
+// the status, `waitFor` and consistency checks must not report the sites as equal.
 import type { SyncMetadata } from '../../stream/index.ts';
-import type { Peer } from './peer.ts';
+import type { PeerSession } from './peer.ts';
 
-interface Site {
+interface NamedSite {
   readonly name: string;
-  readonly books: SyncMetadata;
+  readonly metadata: SyncMetadata;
 }
 
-/** Those in the peer's option `unsharedNamespaces` are left out. */
+/** The namespaces that only one of two sites replicates, except for `unsharedNamespaces`. */
 export interface NamespaceGap {
   /** The namespaces that this site replicates, and the peer does not. */
   readonly namespacesOnlyHere: readonly string[];
@@ -16,17 +16,20 @@ export interface NamespaceGap {
   readonly namespacesOnlyThere: readonly string[];
 }
 
-/** Both lists are empty until the peer was heard. */
-export function namespaceGap({ books }: Site, { standing, unshared }: Peer): NamespaceGap {
-  const here = books.namespaces;
-  const there = standing?.namespaces ?? here;
+/** Both lists are empty until the peer has sent a header. */
+export function namespaceGap(
+  { metadata }: NamedSite,
+  { header, unshared }: PeerSession,
+): NamespaceGap {
+  const here = metadata.namespaces;
+  const there = header?.namespaces ?? here;
   const only = (some: readonly string[], others: readonly string[]) =>
     some.filter((namespace) => !others.includes(namespace) && !unshared.includes(namespace));
   return { namespacesOnlyHere: only(here, there), namespacesOnlyThere: only(there, here) };
 }
 
-/** Says what differs and what to do. Undefined if nothing does. */
-export function describeGap(site: Site, peer: Peer): string | undefined {
+/** Describes the gap and how to close it. Undefined if there is none. */
+export function describeGap(site: NamedSite, peer: PeerSession): string | undefined {
   const { namespacesOnlyHere, namespacesOnlyThere } = namespaceGap(site, peer);
   const lacks = (name: string, namespaces: readonly string[]) => {
     const names = namespaces.map((namespace) => JSON.stringify(namespace)).join(', ');
@@ -37,16 +40,16 @@ export function describeGap(site: Site, peer: Peer): string | undefined {
   return `${gaps.join(', and ')}: add a receiver, or list it in the peer's unsharedNamespaces`;
 }
 
-/** True if keys that the receiver of this direction should get cannot reach it. */
-export function isCutOff(site: Site, peer: Peer, direction: 'push' | 'pull'): boolean {
+/** True if the gap withholds keys that the receiver in this direction should get. */
+export function isCutOff(site: NamedSite, peer: PeerSession, direction: 'push' | 'pull'): boolean {
   const { namespacesOnlyHere, namespacesOnlyThere } = namespaceGap(site, peer);
   if (direction === 'pull') {
     // A site expects no keys of namespaces that it lacks, unless the peer has no others.
     const count = namespacesOnlyThere.length;
-    return count > 0 && count === peer.standing?.namespaces.length;
+    return count > 0 && count === peer.header?.namespaces.length;
   }
   return namespacesOnlyHere.some((namespace) => {
-    for (const { deleted } of site.books.log.behind(namespace, '')) if (!deleted) return true;
+    for (const { deleted } of site.metadata.log.behind(namespace, '')) if (!deleted) return true;
     return false;
   });
 }

@@ -1,5 +1,5 @@
-// This site, as the engine works with it: its log, what is stored about peers, and where it can
-// write.
+// The local site as the engine sees it: its log, its checkpoints and its proposer. It builds the
+// header of each outgoing message, checks incoming headers, and begins a new epoch after a restore.
 import { randomInt } from 'node:crypto';
 import type { Clock, Logger } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
@@ -12,11 +12,11 @@ import type { VersionPlanner } from '../../receiver/version-planner.ts';
 import {
   type Checkpoint,
   type Digests,
-  digestsBehind,
-  isOvertaken,
+  detectRestore,
+  digestsAfter,
+  findDivergence,
+  isStaleHeader,
   METADATA_NAMESPACE,
-  recognise,
-  restoredAt,
   revisionAfter,
   type Scan,
   type SiteHeader,
@@ -24,10 +24,10 @@ import {
 } from '../../stream/index.ts';
 import type { SyncLimits } from './engine-options.ts';
 import { describeGap } from './namespace-gap.ts';
-import type { Peer } from './peer.ts';
-import { noteContact } from './silences.ts';
+import type { PeerSession } from './peer.ts';
+import { endSilence } from './silences.ts';
 
-export interface OwnSiteOptions {
+export interface LocalSiteOptions {
   readonly machine: KvMachine;
   readonly proposer: KvProposer;
   readonly planners: readonly VersionPlanner[];
@@ -36,14 +36,14 @@ export interface OwnSiteOptions {
   readonly logger: Logger;
   readonly checksum: Checksum;
   readonly random: () => number;
-  /** Is aborted when the engine is closed. Without a leader, a call could go on for long. */
+  /** Aborted when the engine is closed. Without a leader, a call could otherwise wait for long. */
   readonly signal: AbortSignal;
   /** The id of the cluster that holds this site. */
   readonly cluster: () => string;
   readonly onEpoch: (event: EpochEvent) => void;
 }
 
-/** Why a site began a new epoch. */
+/** Reports that a site began a new epoch, and why. */
 export interface EpochEvent {
   readonly site: string;
   /** Everything after this revision was written in the new epoch. */
@@ -51,25 +51,25 @@ export interface EpochEvent {
   readonly reason: 'first' | 'recovered' | 'restored' | 'renamed' | 'asked';
 }
 
-/** A peer that takes turns with another copy of this site would cause one epoch after another. */
+/** A peer that alternates between two copies of this site would cause new epochs without end. */
 const MAX_RESTORES = 5;
 const RESTORES_MS = 3_600_000;
 
-export class OwnSite {
-  readonly books: SyncMetadata;
+export class LocalSite {
+  readonly metadata: SyncMetadata;
   readonly limits: SyncLimits;
   readonly logger: Logger;
   readonly machine: KvMachine;
   readonly planners: ReadonlyMap<string, VersionPlanner>;
-  /** Says that the name which this member was started with is not in force. */
+  /** Set if the site name that this member was started with is not the one in effect. */
   nameWarning: string | undefined;
-  readonly #options: OwnSiteOptions;
+  readonly #options: LocalSiteOptions;
   readonly #proposer: KvProposer;
-  #run: { readonly site: string; readonly id: number } | undefined;
+  #runId: { readonly site: string; readonly id: number } | undefined;
   #restores: readonly number[] = [];
   #digests: { readonly at: string; readonly digests: Digests } | undefined;
 
-  constructor(options: OwnSiteOptions) {
+  constructor(options: LocalSiteOptions) {
     this.#options = options;
     this.limits = options.limits;
     this.logger = options.logger;
@@ -78,11 +78,11 @@ export class OwnSite {
       read: async (query) => this.machine.query(query),
     });
     this.planners = new Map(options.planners.map((planner) => [planner.namespace, planner]));
-    this.books = new SyncMetadata(options.machine.siteLog, [...this.planners.keys()]);
+    this.metadata = new SyncMetadata(options.machine.siteLog, [...this.planners.keys()]);
   }
 
   get log(): SiteLog {
-    return this.books.log;
+    return this.metadata.log;
   }
 
   get name(): string {
@@ -98,11 +98,11 @@ export class OwnSite {
     return this.#options.checksum;
   }
 
-  /** See `Standing`. */
-  get run(): number {
+  /** See `SiteHeader.runId`. */
+  get runId(): number {
     const { site } = this.log;
-    if (this.#run?.site !== site) this.#run = { site, id: randomInt(2 ** 47) };
-    return this.#run.id;
+    if (this.#runId?.site !== site) this.#runId = { site, id: randomInt(2 ** 47) };
+    return this.#runId.id;
   }
 
   /** How far ahead the clock of another site may be, in ms. */
@@ -114,107 +114,115 @@ export class OwnSite {
     return this.#options.clock;
   }
 
-  /** The place in the peer's log, and the revision of the record that holds it. */
-  placeIn(peer: Peer): { readonly place: Checkpoint | undefined; readonly revision: number } {
-    const { record, revision } = this.books.recordOf(peer.site);
+  /** Returns the checkpoint in the peer's log, and the revision of the record that holds it. */
+  checkpointIn(peer: PeerSession): {
+    readonly checkpoint: Checkpoint | undefined;
+    readonly revision: number;
+  } {
+    const { record, revision } = this.metadata.recordOf(peer.site);
     const { unstored } = peer;
     if (unstored === undefined || unstored.revision < revision) {
-      return { place: record?.place, revision };
+      return { checkpoint: record?.checkpoint, revision };
     }
     return unstored;
   }
 
   /**
-   * The place up to which the machine of this member has the peer's versions. A follower hears that
-   * a batch was taken before it applies that batch.
+   * Returns the checkpoint that this member's machine has reached. A follower learns that a batch
+   * was committed before it applies that batch.
    */
-  appliedPlaceIn(peer: Peer): Checkpoint | undefined {
-    const { place, revision } = this.placeIn(peer);
-    return revision <= this.log.revision ? place : this.books.recordOf(peer.site).record?.place;
+  appliedCheckpointIn(peer: PeerSession): Checkpoint | undefined {
+    const { checkpoint, revision } = this.checkpointIn(peer);
+    return revision <= this.log.revision
+      ? checkpoint
+      : this.metadata.recordOf(peer.site).record?.checkpoint;
   }
 
-  /** What this site says about itself to a peer. */
-  standingFor(peer: Peer): SiteHeader {
-    return this.standingAt(this.placeIn(peer).place, peer);
+  /** Builds the header for a message to a peer. */
+  headerFor(peer: PeerSession): SiteHeader {
+    return this.headerAt(this.checkpointIn(peer).checkpoint, peer);
   }
 
-  /** Like `standingFor`, with another place in the peer's log. */
-  standingAt(place: Checkpoint | undefined, peer: Peer): SiteHeader {
+  /** Like `headerFor`, with another checkpoint. */
+  headerAt(checkpoint: Checkpoint | undefined, peer: PeerSession): SiteHeader {
     const { log } = this;
-    const scan = place?.scan;
+    const scan = checkpoint?.scan;
     return {
       site: log.site,
-      run: this.run,
-      held: place,
-      ...this.books.knowledge(),
-      namespaces: this.books.namespaces,
+      runId: this.runId,
+      checkpoint,
+      ...this.metadata.hashedVector(),
+      namespaces: this.metadata.namespaces,
       revision: log.revision,
       wallMs: Math.floor(this.#options.clock.wallMs()),
-      ...(scan === undefined ? {} : { digests: this.#digestsBehind(scan) }),
-      ...(peer.owesMarks ? { marks: this.books.recordOf(peer.site).record?.marks ?? [] } : {}),
+      ...(scan === undefined ? {} : { digests: this.#digestsAfter(scan) }),
+      ...(peer.owesCursorHistory
+        ? { cursorHistory: this.metadata.recordOf(peer.site).record?.cursorHistory ?? [] }
+        : {}),
     };
   }
 
-  /** Several messages are sent from the same place, and each would read a thousand keys. */
-  #digestsBehind(scan: Scan): Digests {
-    const at = `${this.log.revision} ${scan.namespace}/${scan.behind}`;
+  /** Cached: several messages carry the same scan position, and each would read a thousand keys. */
+  #digestsAfter(scan: Scan): Digests {
+    const at = `${this.log.revision} ${scan.namespace}/${scan.afterKey}`;
     if (this.#digests?.at !== at) {
-      const waiting = this.books.waitingIn(scan.namespace);
-      this.#digests = { at, digests: digestsBehind(this.log, scan, waiting) };
+      const deadKeys = this.metadata.deadLetterKeysIn(scan.namespace);
+      this.#digests = { at, digests: digestsAfter(this.log, scan, deadKeys) };
     }
     return this.#digests.digests;
   }
 
-  /** Remembers what a peer says about itself. */
-  hear(peer: Peer, standing: SiteHeader): void {
-    const { held, wallMs } = standing;
+  /** Records a header from a peer in its session. */
+  recordHeader(peer: PeerSession, header: SiteHeader): void {
+    const { checkpoint, wallMs } = header;
     const { clock } = this.#options;
-    peer.heardMs = clock.now();
-    noteContact(this, peer);
-    if (isOvertaken(standing, peer.standing)) return;
-    peer.standing = standing;
+    peer.lastContactMs = clock.now();
+    endSilence(this, peer);
+    if (isStaleHeader(header, peer.header)) return;
+    peer.header = header;
     peer.clockOffsetMs = wallMs - Math.floor(clock.wallMs());
     peer.checked = 0;
-    if (held?.scan === undefined) peer.acknowledged = revisionAfter(this.log, held) ?? 0;
+    if (checkpoint?.scan === undefined)
+      peer.acknowledged = revisionAfter(this.log, checkpoint) ?? 0;
     const gap = describeGap(this, peer);
     if (gap !== undefined && gap !== peer.gapWarning) this.logger.warn({ peer: peer.site }, gap);
     peer.gapWarning = gap;
   }
 
   /**
-   * Makes sure that this site remembers what the peer remembers of it. Returns false if the peer
-   * has to be asked again: for earlier places, or because this site has begun a new epoch.
+   * Checks that a peer's header matches this site's history. Returns false if the exchange must be
+   * repeated: to get the peer's cursor history, or because this site has begun a new epoch.
    */
-  async meets(peer: Peer, standing: SiteHeader): Promise<boolean> {
-    peer.wantsMarks = false;
-    if (recognise(this.log, standing).type === 'recognised') return true;
-    // This member may only lag behind its own cluster.
+  async verifyHeader(peer: PeerSession, header: SiteHeader): Promise<boolean> {
+    peer.wantsCursorHistory = false;
+    if (detectRestore(this.log, header).type === 'recognised') return true;
+    // This member may just be lagging behind its own cluster.
     await this.refresh();
-    const found = recognise(this.log, standing);
+    const found = detectRestore(this.log, header);
     if (found.type === 'restored') await this.#restoreAt(found.since, peer);
-    peer.wantsMarks = found.type === 'unclear';
+    peer.wantsCursorHistory = found.type === 'unclear';
     return found.type === 'recognised';
   }
 
-  /** A peer has sent a version that knows a write of this site which this site never made. */
-  async meetsLost(peer: Peer): Promise<void> {
-    const found = peer.standing && restoredAt(this.log, peer.standing);
-    peer.wantsMarks = found?.type !== 'restored';
+  /** Handles a received version whose context includes a write that this site has lost. */
+  async handleLostHistory(peer: PeerSession): Promise<void> {
+    const found = peer.header && findDivergence(this.log, peer.header);
+    peer.wantsCursorHistory = found?.type !== 'restored';
     if (found?.type === 'restored') await this.#restoreAt(found.since, peer);
   }
 
-  /** Waits until this member has applied everything that was acknowledged anywhere. */
+  /** A linearizable read barrier: waits until this member has applied all acknowledged writes. */
   async refresh(): Promise<void> {
     const { proposer, signal } = this.#options;
     await proposer.read({ type: 'get', namespace: METADATA_NAMESPACE, key: 'any' }, { signal });
   }
 
-  /** True once all members know commands that have `taken`. */
-  get takesBlocks(): boolean {
+  /** True once all members support commands that carry an encoded block of versions. */
+  get supportsBlocks(): boolean {
     return this.#options.machine.versionInForce >= 5;
   }
 
-  /** Rejects with the error that fits the refusal. */
+  /** Rejects with the matching error if the machine refuses the command. */
   async propose(command: KvCommand): Promise<KvResult & { readonly ok: true }> {
     const { signal } = this.#options;
     const { result } = await this.#proposer.propose(command, { signal });
@@ -222,9 +230,7 @@ export class OwnSite {
     return result;
   }
 
-  /**
-   * Begins an epoch. Returns false if somebody else has done so meanwhile: then that one counts.
-   */
+  /** Begins an epoch. Returns false if another member began one first, which then takes effect. */
   async beginEpoch(since: number, reason: EpochEvent['reason']): Promise<boolean> {
     const { site: from } = this.log;
     const epoch = this.#drawEpoch();
@@ -232,7 +238,7 @@ export class OwnSite {
     return this.#announce(from, epoch, since, reason);
   }
 
-  /** Gives the writes from before this site had a name dots of its own. Needs machine version 7. */
+  /** Gives new dots to the writes from before this site had a name. Needs machine version 7. */
   async restamp(): Promise<boolean> {
     const { site: from, revision: since } = this.log;
     const epoch = this.#drawEpoch();
@@ -258,7 +264,7 @@ export class OwnSite {
     return true;
   }
 
-  async #restoreAt(since: number, peer: Peer): Promise<void> {
+  async #restoreAt(since: number, peer: PeerSession): Promise<void> {
     const now = this.#options.clock.now();
     const recent = this.#restores.filter((ms) => now - ms < RESTORES_MS);
     if (recent.length >= MAX_RESTORES) {

@@ -1,17 +1,17 @@
-// Parses JSON from outside. `JSON.parse` has no limits, and makes an object of 60 bytes from two
-// brackets, so the text is measured first.
+// Parses untrusted JSON. `JSON.parse` has no limits, and turns two brackets into an object of 60
+// bytes, so the depth and memory use are estimated first.
 import { frameError } from '../../../lib/bytes.ts';
 import { decodeText } from '../../../lib/text.ts';
 import type { ChargeMemory } from '../../../versions/index.ts';
 
 /** A value may have 1,000 levels, and a message adds a few. */
 const MAX_DEPTH = 1010;
-/** Roughly the memory for a list, an object or a field; and for each item in one. */
+/** The approximate memory for a list, an object or a field, and for each item in one. */
 const PART_BYTES = 96;
 const ITEM_BYTES = 64;
 
 const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
-/** With this bit set, a bracket is the brace of the same side. */
+/** Setting this bit turns a square bracket into the matching brace. */
 const BRACE_BIT = 0x20;
 const [OPEN, CLOSE] = [0x7b, 0x7d];
 

@@ -1,57 +1,57 @@
-// What this member knows about a peer besides what is stored: it is lost in a crash, and that does
-// no harm.
+// This member's in-memory replication state for one peer. It is safe to lose in a crash, because
+// the stored checkpoint is enough to resume.
 import type { Checkpoint, SiteHeader } from '../../stream/index.ts';
 
-/** Where this site stands in the peer's log, if that is further than what is stored. */
-interface Unstored {
-  readonly place: Checkpoint;
-  /** The revision of the stored record that it goes on from. A later record counts instead. */
+/** A checkpoint in the peer's log that is ahead of the stored one. */
+interface UnstoredCheckpoint {
+  readonly checkpoint: Checkpoint;
+  /** The revision of the stored record that it continues from. A later record overrides it. */
   readonly revision: number;
 }
 
-export class Peer {
-  /** Its name, without the epoch. */
+export class PeerSession {
+  /** The peer's name, without the epoch. */
   readonly site: string;
   /** See `SyncPeer.unsharedNamespaces`. */
   readonly unshared: readonly string[];
   /** The last warning about namespaces that only one of the sites replicates. */
   gapWarning: string | undefined;
-  unstored: Unstored | undefined;
-  /** What the peer last said about itself. */
-  standing: SiteHeader | undefined;
-  /** This site does not recognise its place in the peer's memory, and has to see earlier ones. */
-  wantsMarks = false;
-  /** The peer wants to see earlier places of this site in its log. */
-  owesMarks = false;
-  /** When the peer was last heard, by the clock of this process. Undefined: not since the start. */
-  heardMs: number | undefined;
-  /** This member is storing that the peer is not silent any more. */
+  unstored: UnstoredCheckpoint | undefined;
+  /** The latest header from the peer. */
+  header: SiteHeader | undefined;
+  /** This site does not recognise the peer's checkpoint, and needs its cursor history. */
+  wantsCursorHistory = false;
+  /** The peer has requested this site's cursor history. */
+  owesCursorHistory = false;
+  /** The time of the last contact, by the monotonic clock. Undefined if there was none yet. */
+  lastContactMs: number | undefined;
+  /** This member is storing the end of the peer's silence. */
   isEndingSilence = false;
-  /** By how much its clock is ahead of the one here, in ms. */
+  /** How far the peer's clock is ahead, in ms. */
   clockOffsetMs = 0;
-  /** The peer has taken everything up to this revision of the log here. */
+  /** The peer has applied this site's log up to this revision. */
   acknowledged = 0;
-  /** Up to this revision there is nothing that the peer lacks, although it has not taken it. */
+  /** The peer lacks nothing up to this revision, although its checkpoint is not there yet. */
   checked = 0;
-  /** The last batch from the peer was not all that it had, or could not be taken. */
+  /** The last batch from the peer was not all that it had, or could not be applied. */
   hasMore = false;
-  /** How often in a row a batch from this place in the peer's log was too large. */
+  /** The number of consecutive batches after this checkpoint that were too large. */
   refusals: { readonly after: Checkpoint | undefined; readonly count: number } = {
     after: undefined,
     count: 0,
   };
-  /** When the last batch went either way, by the clock of this process. */
-  movedMs = 0;
-  /** When a question of the peer was last answered with news. */
-  answeredMs: number = Number.NEGATIVE_INFINITY;
-  /** When the peer was last seen to ask one question right after another. */
+  /** The time of the last batch in either direction, by the monotonic clock. */
+  lastBatchMs = 0;
+  /** The time of the last response to the peer that carried changes. */
+  respondedMs: number = Number.NEGATIVE_INFINITY;
+  /** The last time at which the peer was seen to pull back to back. */
   polledMs: number = Number.NEGATIVE_INFINITY;
-  /** When a pull of the peer last asked to wait for changes. */
+  /** The time of the peer's last long poll. */
   longPolledMs: number = Number.NEGATIVE_INFINITY;
-  /** The number of its questions that wait here for a change. */
+  /** The number of the peer's long polls that are open here. */
   waiting = 0;
-  /** Batches from one peer are taken one after another. */
-  taking: Promise<unknown> = Promise.resolve();
+  /** Batches from one peer are applied one at a time. */
+  applying: Promise<unknown> = Promise.resolve();
 
   constructor(site: string, unshared: readonly string[] = []) {
     this.site = site;
@@ -60,8 +60,8 @@ export class Peer {
 
   /** Runs `work` when earlier work for this peer has ended. */
   inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.taking.then(work, work);
-    this.taking = result.catch(() => undefined);
+    const result = this.applying.then(work, work);
+    this.applying = result.catch(() => undefined);
     return result;
   }
 }

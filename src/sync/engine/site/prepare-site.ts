@@ -1,26 +1,26 @@
-// Gives a site the identity under which it replicates, before it talks to any peer: its name, and
-// an epoch that no other copy of its data has.
+// Establishes a site's identity before it contacts any peer: its name, and an epoch that no other
+// copy of its data has.
 import { CoxswainError } from '../../../errors.ts';
 import { pause } from '../../../host/index.ts';
 import { DEFAULT_SITE, type KvMachine } from '../../../kv/index.ts';
 import { type SiteId, siteNameOf } from '../../../versions/index.ts';
 import type { SyncProposer } from './engine-options.ts';
-import type { OwnSite } from './own-site.ts';
+import type { LocalSite } from './own-site.ts';
 import { nameEarlierWrites } from './unnamed-writes.ts';
 
 const RETRY_MS = 100;
-/** How long the start may take. */
+/** The timeout of the start. */
 const START_MS = 30_000;
 const NO_NAME =
   "a site needs a name: give its KvMachine a 'site', as in eu@1, or call " +
   "changeSettings(node, { site: 'eu@1' })";
 
 /**
- * Takes a while during an election, and until every member runs a release that has epochs. Returns
+ * Retries during an election, and until every member runs a release that supports epochs. Returns
  * early if `signal` is aborted.
  */
 export async function prepareSite(
-  site: OwnSite,
+  site: LocalSite,
   proposer: SyncProposer,
   signal: AbortSignal,
 ): Promise<void> {
@@ -45,7 +45,7 @@ export function expectedNameOf(machine: KvMachine): string {
   return siteNameOf(newNameOf(machine)?.site ?? machine.siteLog.site);
 }
 
-/** The setting `site` of this member, if it is new and has another name than the one in force. */
+/** This member's `site` setting, if it is new and its name differs from the one in effect. */
 function newNameOf(machine: KvMachine): { site: SiteId; adopts: number } | undefined {
   const command = machine.ownCommand({ machineVersion: machine.version, members: 1 });
   if (command?.type !== 'configure' || command.adopts === 0) return undefined;
@@ -56,11 +56,11 @@ function newNameOf(machine: KvMachine): { site: SiteId; adopts: number } | undef
 }
 
 /**
- * A lone member puts its settings in force by itself, but maybe after the engine has started. A
- * cluster keeps the name that it has, because its members may disagree about a new one, unless it
- * has just been made from a backup.
+ * A single member adopts its settings automatically, but possibly after the engine has started. A
+ * cluster keeps its name, because its members may disagree about a new one, unless it has just been
+ * recovered from a backup.
  */
-async function adoptName(site: OwnSite, proposer: SyncProposer): Promise<void> {
+async function adoptName(site: LocalSite, proposer: SyncProposer): Promise<void> {
   const wanted = newNameOf(site.machine);
   if (wanted === undefined) return;
   const { learners = [], voters = [] } = proposer.status?.() ?? {};
@@ -78,8 +78,8 @@ async function adoptName(site: OwnSite, proposer: SyncProposer): Promise<void> {
   site.logger.warn({ site: id, given: wanted.site }, message);
 }
 
-async function beginEpochs(site: OwnSite, signal: AbortSignal): Promise<void> {
-  const { books, log } = site;
+async function beginEpochs(site: LocalSite, signal: AbortSignal): Promise<void> {
+  const { metadata, log } = site;
   if (log.site === DEFAULT_SITE) {
     throw new CoxswainError('ERR_INVALID_OPTION', NO_NAME, { outcome: 'not-applied' });
   }
@@ -92,9 +92,9 @@ async function beginEpochs(site: OwnSite, signal: AbortSignal): Promise<void> {
   const before = log.closed.at(-1);
   const isRenamed = before !== undefined && siteNameOf(before.site) !== site.name;
   // Another copy may have had the new name before, and with it the epoch from the settings.
-  if (isRenamed && books.confirmed() === 0) await site.beginEpoch(before.end, 'renamed');
-  // The last writes in the store of a single member may never have been confirmed. Then peers
-  // know others under their revisions.
-  else if (log.cluster !== site.cluster) await site.beginEpoch(books.confirmed(), 'recovered');
+  if (isRenamed && metadata.confirmed() === 0) await site.beginEpoch(before.end, 'renamed');
+  // The last writes in a single member's store may never have been committed. Peers then know
+  // different writes under the same revisions.
+  else if (log.cluster !== site.cluster) await site.beginEpoch(metadata.confirmed(), 'recovered');
   await nameEarlierWrites(site, signal);
 }

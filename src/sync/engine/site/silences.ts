@@ -1,52 +1,57 @@
-// Remembers since when a peer is silent, so that `expiryMs` runs on across restarts and elections.
-// The asking member stores that a peer has fallen silent, and the member that hears it again stores
-// that. A site that hears its peers writes nothing.
+// Persists since when a peer has been silent, so that `expiryMs` keeps running across restarts and
+// elections. The leader records the start of a silence, and the next member that the peer contacts
+// records its end. A site that is in contact with its peers writes nothing.
 import type { Clock } from '../../../contracts/index.ts';
 import type { KvCommand } from '../../../kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
 import type { SiteLog } from '../../../versions/index.ts';
 import { METADATA_NAMESPACE } from '../../stream/index.ts';
-import type { Peer } from './peer.ts';
+import type { PeerSession } from './peer.ts';
 
-/** A silence is stored once it has lasted for this part of `expiryMs`, or for a day. */
-const NOTICED_PART = 1 / 10;
+/** A silence is stored once it has lasted for this fraction of `expiryMs`, or for a day. */
+const STORED_FRACTION = 1 / 10;
 const DAY_MS = 86_400_000;
 
 interface Silence {
-  /** False: the peer was heard after an earlier silence. */
+  /** False if the peer has made contact after an earlier silence. */
   readonly isSilent: boolean;
-  /** Since when, by the time of day. */
+  /** The start of this state, by the wall clock. */
   readonly sinceMs: number;
 }
 
-interface Site {
+interface SilenceStore {
   readonly clock: Clock;
   readonly log: SiteLog;
   propose(command: KvCommand): Promise<unknown>;
 }
 
-/** For how long the peer has been silent at least, by what is stored. */
-export function storedSilenceMs(site: Site, peer: Peer): number {
+/** A lower bound for how long the peer has been silent, according to the stored record. */
+export function storedSilenceMs(site: SilenceStore, peer: PeerSession): number {
   const { silence } = read(site, peer);
   return silence?.isSilent === true ? site.clock.wallMs() - silence.sinceMs : 0;
 }
 
-/** Stores that the peer is silent, if it is, and if that is not stored yet. */
-export async function noteSilence(site: Site, peer: Peer, expiryMs: number): Promise<void> {
+/** Records that the peer is silent, unless it is not or that is already stored. */
+export async function recordSilence(
+  site: SilenceStore,
+  peer: PeerSession,
+  expiryMs: number,
+): Promise<void> {
   const { clock } = site;
   const { revision, silence } = read(site, peer);
   const ageMs = silence === undefined ? Infinity : clock.wallMs() - silence.sinceMs;
   // If the clock was set back, the silence is counted from now.
   if (silence?.isSilent === true && ageMs >= 0) return;
-  const unheardMs = peer.heardMs === undefined ? Infinity : clock.now() - peer.heardMs;
-  // A peer may talk to other members only. They must not have to contradict all the time.
-  const silentMs = Math.min(Math.abs(ageMs), unheardMs);
-  if (silentMs < Math.min(expiryMs * NOTICED_PART, DAY_MS)) return;
+  const sinceContactMs =
+    peer.lastContactMs === undefined ? Infinity : clock.now() - peer.lastContactMs;
+  // A peer may contact only other members. They should not have to correct the record constantly.
+  const silentMs = Math.min(Math.abs(ageMs), sinceContactMs);
+  if (silentMs < Math.min(expiryMs * STORED_FRACTION, DAY_MS)) return;
   await write(site, peer, true, revision);
 }
 
-/** Ends a stored silence. If that fails, it is tried again when the peer is heard next. */
-export function noteContact(site: Site, peer: Peer): void {
+/** Ends a stored silence. If that fails, it is retried at the next contact. */
+export function endSilence(site: SilenceStore, peer: PeerSession): void {
   if (peer.isEndingSilence) return;
   const { revision, silence } = read(site, peer);
   if (silence?.isSilent !== true) return;
@@ -57,17 +62,25 @@ export function noteContact(site: Site, peer: Peer): void {
   write(site, peer, false, revision).then(done, done);
 }
 
-function keyOf({ site }: Peer): string {
+function keyOf({ site }: PeerSession): string {
   return `silence ${site}`;
 }
 
-function read({ log }: Site, peer: Peer): { silence: Silence | undefined; revision: number } {
+function read(
+  { log }: SilenceStore,
+  peer: PeerSession,
+): { silence: Silence | undefined; revision: number } {
   const { content, revision = 0 } = log.latest(METADATA_NAMESPACE, keyOf(peer)) ?? {};
   if (content === undefined) return { silence: undefined, revision: 0 };
   return { silence: JSON.parse(decodeUtf8(content)) as Silence, revision };
 }
 
-async function write(site: Site, peer: Peer, isSilent: boolean, revision: number): Promise<void> {
+async function write(
+  site: SilenceStore,
+  peer: PeerSession,
+  isSilent: boolean,
+  revision: number,
+): Promise<void> {
   const name = { namespace: METADATA_NAMESPACE, key: keyOf(peer) };
   const sinceMs = Math.floor(site.clock.wallMs());
   const content = encodeUtf8(JSON.stringify({ format: 1, isSilent, sinceMs }));

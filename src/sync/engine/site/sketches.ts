@@ -1,39 +1,39 @@
-// The sketches of the keys of this site. They exist from the first comparison on, whoever asks for
-// it, and then follow the writes.
+// The set reconciliation sketches of this site's keys, one for each namespace. They are built at
+// the first consistency check, whichever site starts it, and then updated incrementally.
 import type { Clock } from '../../../contracts/index.ts';
 import { RatelessSketch } from '../../../reconcile/index.ts';
 import type { SiteLog } from '../../../versions/index.ts';
 import { commonPlan, idOfPlan, SketchedKeys, type SketchPlan } from '../../stream/index.ts';
 
-/** How many versions are looked at in one go: this takes a few milliseconds. */
+/** The number of versions to process in one slice, which takes a few milliseconds. */
 const SLICE = 2000;
-/** The pause after that. So a first walk through all keys leaves time for everything else. */
+/** The pause between slices, so that the initial scan leaves time for other work. */
 const PAUSE_MS = 5;
-/** Writes are followed once there are so many. */
+/** A sketch catches up once it lags by this many revisions. */
 const LAG = 1000;
-/** Sketches that nobody has asked for in so long are given up. */
+/** Sketches that have been unused for this long are discarded. */
 const UNUSED_MS = 3_600_000;
 const SIZE = 4096;
 
-/** A sketch, and the id of the plan that it was made by. The plan may change at any time. */
-export interface TakenSketch {
+/** A copy of a sketch, and the id of its plan. The current plan may change at any time. */
+export interface SketchSnapshot {
   readonly sketch: RatelessSketch;
   readonly planId: number;
 }
 
-type Pause = (ms: number, signal: AbortSignal) => Promise<void>;
+type PauseFunction = (ms: number, signal: AbortSignal) => Promise<void>;
 
 export class Sketches {
   readonly #log: SiteLog;
   readonly #clock: Clock;
   readonly #random: () => number;
-  readonly #pause: Pause;
+  readonly #pause: PauseFunction;
   readonly #keys = new Map<string, SketchedKeys>();
   #plan: SketchPlan | undefined;
   #planId = 0;
   #usedMs = 0;
 
-  constructor(log: SiteLog, clock: Clock, random: () => number, pause: Pause) {
+  constructor(log: SiteLog, clock: Clock, random: () => number, pause: PauseFunction) {
     this.#log = log;
     this.#clock = clock;
     this.#random = random;
@@ -49,13 +49,13 @@ export class Sketches {
     return this.plan && this.#planId;
   }
 
-  /** Takes over another plan if both sites would choose that one. Then all sketches begin again. */
+  /** Adopts a peer's plan if it wins over the local one. All sketches are then rebuilt. */
   agreeOn(plan: SketchPlan): void {
     const common = commonPlan(this.plan, plan);
     if (common !== this.plan) this.#adopt(common);
   }
 
-  /** Makes the sketches large enough for so many cells. */
+  /** Grows the sketches to at least this many cells. */
   makeRoom(cells: number): void {
     const { seed, size } = this.plan;
     let next = size;
@@ -64,22 +64,22 @@ export class Sketches {
   }
 
   /**
-   * The sketch of all keys in these namespaces, as they are when the promise resolves. Undefined if
-   * that takes longer than `maxMs`, which only the first time does. Call it again then. Rejects
-   * when `signal` is aborted.
+   * Returns the sketch of all keys in these namespaces, as of the moment when the promise resolves.
+   * Undefined if that takes longer than `maxMs`, which only happens the first time; call it again
+   * to continue. Rejects when `signal` is aborted.
    */
-  take(
+  snapshot(
     namespaces: readonly string[],
     maxMs: number,
     signal: AbortSignal,
-  ): Promise<TakenSketch | undefined> {
+  ): Promise<SketchSnapshot | undefined> {
     return this.#whenCurrent(namespaces, maxMs, signal, (keys) => {
       const [first = new RatelessSketch(this.plan), ...others] = keys.map((each) => each.sketch);
       return { sketch: RatelessSketch.union(first, ...others), planId: this.planId };
     });
   }
 
-  /** Like `take`, but copies no sketch. After it has returned true, `nameOf` knows all keys. */
+  /** Like `snapshot`, but copies nothing. Once it has returned true, `nameOf` knows all keys. */
   catchUp(
     namespaces: readonly string[],
     maxMs: number,
@@ -115,7 +115,7 @@ export class Sketches {
     return undefined;
   }
 
-  /** Is called after writes. */
+  /** Called after writes. */
   follow(): void {
     if (this.#keys.size === 0) return;
     if (this.#clock.now() - this.#usedMs > UNUSED_MS) this.#keys.clear();

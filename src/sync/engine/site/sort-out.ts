@@ -1,5 +1,5 @@
-// Separates versions that cannot be taken from the others. They are stored as dead letters, so none
-// is lost, and none keeps the others back.
+// Validates received versions, and turns those that cannot be applied into dead letters. That way
+// none is lost, and none blocks the others.
 import { CoxswainError } from '../../../errors.ts';
 import { contentChecksum, DEFAULT_SITE, type Write } from '../../../kv/index.ts';
 import { encodeUtf8 } from '../../../lib/encodings.ts';
@@ -14,97 +14,107 @@ import {
 import {
   contextOf,
   type DeadLetter,
-  encodeLetter,
-  keyOfLetter,
-  type LetterHead,
+  type DeadLetterHead,
+  encodeDeadLetter,
+  keyOfDeadLetter,
   METADATA_NAMESPACE,
 } from '../../stream/index.ts';
-import type { OwnSite } from './own-site.ts';
+import type { LocalSite } from './own-site.ts';
 
-const NONE: readonly LetterHead[] = [];
-/** In the id of a letter whose version was written under the default site. */
+const NONE: readonly DeadLetterHead[] = [];
+/** Occurs in the id of a dead letter whose version was written under the default site. */
 const UNNAMED = ` ${DEFAULT_SITE}:`;
 const NO_NAME =
   'it was written before its site had a name: upgrade that site, and restart its engine';
 
-export interface Sorted {
+export interface Validated {
   readonly versions: readonly Version[];
-  /** The versions that cannot be taken, to be written with the batch. */
-  readonly letters: readonly Write[];
+  /** The writes that add or remove dead letters, to be proposed with the batch. */
+  readonly deadLetters: readonly Write[];
 }
 
-export type Fault = Pick<DeadLetter, 'dueMs' | 'message' | 'reason'>;
+export type VersionFault = Pick<DeadLetter, 'dueMs' | 'message' | 'reason'>;
 
 /**
- * `isThorough` also compares checksums, which the machine does as well. With `refusal`, every
- * version becomes a letter: for that reason, unless it has a fault of its own.
+ * `isThorough` also verifies checksums, which the machine does as well. With `refusal`, every
+ * version becomes a dead letter for that reason, unless it has a fault of its own.
  */
-export function sortOut(
-  site: OwnSite,
+export function validateVersions(
+  site: LocalSite,
   from: string,
   versions: readonly Version[],
   isThorough: boolean,
-  refusal?: Fault,
-): Sorted {
+  refusal?: VersionFault,
+): Validated {
   const nowMs = site.clock.wallMs();
-  const waiting = site.books.letters;
-  const hasLetters = waiting.size > 0;
-  const taken: Version[] = [];
-  const letters = new Map<string, Write>();
+  const index = site.metadata.deadLetters;
+  const hasDeadLetters = index.size > 0;
+  const valid: Version[] = [];
+  const deadLetters = new Map<string, Write>();
   for (const version of versions) {
     const fault = faultOf(site, version, nowMs, isThorough) ?? refusal;
-    if (fault === undefined) taken.push(version);
-    const others = hasLetters ? waiting.about(version) : NONE;
+    if (fault === undefined) valid.push(version);
+    const others = hasDeadLetters ? index.about(version) : NONE;
     if (fault === undefined && others.length === 0) continue;
-    const own = { id: idOfLetter(site, version), ctx: contextOf(version) };
-    if (fault !== undefined && others.some((letter) => standsFor(letter, own))) continue;
+    const own = { id: idOfDeadLetter(site, version), ctx: contextOf(version) };
+    if (fault !== undefined && others.some((deadLetter) => supersedes(deadLetter, own))) continue;
     const isNamed = own.ctx[DEFAULT_SITE] === undefined;
-    for (const letter of others) {
+    for (const deadLetter of others) {
       // A peer that has restamped its unnamed writes sends them again, under other dots.
-      const isRestamped = isNamed && letter.from === from && letter.id.includes(UNNAMED);
-      if (!isRestamped && !standsFor(own, letter)) continue;
-      letters.set(letter.id, { namespace: METADATA_NAMESPACE, key: letter.id, delete: true });
+      const isRestamped = isNamed && deadLetter.from === from && deadLetter.id.includes(UNNAMED);
+      if (!isRestamped && !supersedes(own, deadLetter)) continue;
+      deadLetters.set(deadLetter.id, {
+        namespace: METADATA_NAMESPACE,
+        key: deadLetter.id,
+        delete: true,
+      });
     }
-    if (fault !== undefined) letters.set(own.id, letterOf(own.id, version, { from, ...fault }));
+    if (fault !== undefined)
+      deadLetters.set(own.id, deadLetterWrite(own.id, version, { from, ...fault }));
   }
-  return { versions: taken, letters: [...letters.values()] };
+  return { versions: valid, deadLetters: [...deadLetters.values()] };
 }
 
 /**
- * Throws ERR_QUEUE_FULL if these writes add letters from a peer that has reached its limit. The
- * batch that passes the limit is still taken: otherwise a large one could stop the exchange with no
- * letter to show for it.
+ * Throws ERR_QUEUE_FULL if these writes add dead letters from a peer that has reached its limit.
+ * The batch that crosses the limit is still applied: otherwise a large batch could stall
+ * replication without leaving a dead letter to explain why.
  */
-export function checkRoom(site: OwnSite, from: string, letters: readonly Write[]): void {
+export function checkDeadLetterLimit(
+  site: LocalSite,
+  from: string,
+  deadLetters: readonly Write[],
+): void {
   const isNew = ({ key }: Write) => site.log.latest(METADATA_NAMESPACE, key)?.deleted !== false;
-  if (letters.filter(isNew).length <= letters.filter((write) => write.delete).length) return;
-  const length = site.books.letters.countFrom(from);
+  if (deadLetters.filter(isNew).length <= deadLetters.filter((write) => write.delete).length)
+    return;
+  const length = site.metadata.deadLetters.countFrom(from);
   const { maxDeadLetters } = site.limits;
   if (length < maxDeadLetters) return;
   const message =
-    `${length} dead letters from ${from} wait at ${site.name}, and maxDeadLetters is ` +
+    `${length} dead letters from ${from} are stored at ${site.name}, and maxDeadLetters is ` +
     `${maxDeadLetters}: retry or drop them, or raise the limit`;
   throw new CoxswainError('ERR_QUEUE_FULL', message, { outcome: 'not-applied', retryable: true });
 }
 
-type Waiting = Pick<DeadLetter, 'ctx' | 'id'>;
+type WriteIdentity = Pick<DeadLetter, 'ctx' | 'id'>;
 
 /**
- * Two sites may decide a conflict in different ways. Then both versions know the same writes, and
- * both have to be looked at when their time has come.
+ * Two sites may resolve a conflict differently. Both versions then have the same context, so
+ * neither supersedes the other, and both must be considered when they are due.
  */
-function standsFor(one: Waiting, other: Waiting): boolean {
+function supersedes(one: WriteIdentity, other: WriteIdentity): boolean {
   const isSame = one.id === other.id;
   return includes(one.ctx, other.ctx) && (isSame || !includes(other.ctx, one.ctx));
 }
 
-/** Undefined if the version can be taken now. */
+/** Undefined if the version can be applied now. */
 export function faultOf(
-  { checksum, maxAheadMs }: OwnSite,
+  { checksum, maxAheadMs }: LocalSite,
   version: Version,
   nowMs: number,
   isThorough: boolean,
-): Fault | undefined {
+): VersionFault | undefined {
   try {
     if (!isUsualVersion(version)) checkVersion(version);
   } catch (error) {
@@ -117,7 +127,7 @@ export function faultOf(
   const dueMs = writtenMs - maxAheadMs;
   const isEarly = dueMs > nowMs;
   if (!isEarly && !isThorough) return undefined;
-  // A version that waits is checked as well: it could not be taken when its time comes.
+  // An early version is verified too, or it could turn out to be damaged when it is due.
   const { checksumAlgorithm, content } = version;
   if (contentChecksum(content, checksumAlgorithm, checksum) !== version.checksum) {
     return { reason: 'checksum', message: 'its checksum is not that of its content' };
@@ -127,13 +137,17 @@ export function faultOf(
   return { reason: 'clock', message, dueMs };
 }
 
-function letterOf(key: string, version: Version, about: Fault & { readonly from: string }): Write {
-  const content = encodeLetter(version, about);
+function deadLetterWrite(
+  key: string,
+  version: Version,
+  about: VersionFault & { readonly from: string },
+): Write {
+  const content = encodeDeadLetter(version, about);
   return { namespace: METADATA_NAMESPACE, key, content, contentType: 'application/json' };
 }
 
-function idOfLetter({ checksum }: OwnSite, version: Version): string {
-  return keyOfLetter(version, (text) => {
+function idOfDeadLetter({ checksum }: LocalSite, version: Version): string {
+  return keyOfDeadLetter(version, (text) => {
     const bytes = encodeUtf8(text);
     return [0n, 1n].map((seed) => checksum(bytes, seed).toString(16)).join('-');
   });

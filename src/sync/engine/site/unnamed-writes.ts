@@ -1,22 +1,22 @@
-// Makes the keys and deletions replicable that were written before the site had a name. Their dots
-// are those of every unnamed site, so peers refuse them.
+// Restamps the keys and deletions that were written before the site had a name, so that they can be
+// replicated. All unnamed sites share the same dots, so peers refuse such versions.
 import type { CoxswainError } from '../../../errors.ts';
 import { pause } from '../../../host/index.ts';
 import { DEFAULT_SITE, type Write } from '../../../kv/index.ts';
 import type { Version } from '../../../versions/index.ts';
-import type { OwnSite } from './own-site.ts';
+import type { LocalSite } from './own-site.ts';
 
 /** After a restart, the leader raises the version of the machine within a few entries. */
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
-/** The most keys to look at before other work has its turn. */
+/** The maximum number of keys to read before yielding to other work. */
 const SLICE_KEYS = 20_000;
 const MAX_WRITES = 512;
 const REASON = 'written again under the name of the site';
 
 /** Rejects with ERR_INVALID_OPTION before machine version 3. */
-export async function nameEarlierWrites(site: OwnSite, signal: AbortSignal): Promise<void> {
-  // Nobody has a version of this site yet, so later versions can lose the default site, too.
+export async function nameEarlierWrites(site: LocalSite, signal: AbortSignal): Promise<void> {
+  // No peer has a version from this site yet, so later versions can drop the default site, too.
   const isUnsent = site.log.cluster === undefined;
   const isOld = (each: Version) => isUnnamed(each) || (isUnsent && DEFAULT_SITE in each.stamp.ctx);
   for (let attempt = 1; attempt <= MAX_ATTEMPTS && !signal.aborted; attempt++) {
@@ -37,31 +37,31 @@ function isUnnamed({ stamp }: Version): boolean {
   return stamp.dot.site === DEFAULT_SITE;
 }
 
-/** Yields the latest versions that are wanted, in groups. */
+/** Yields the latest versions that match `isWanted`, in groups. */
 async function* findKeys(
-  site: OwnSite,
+  site: LocalSite,
   isWanted: (version: Version) => boolean,
 ): AsyncGenerator<readonly Version[], void, undefined> {
-  for (const namespace of site.books.namespaces) {
-    for (let behind: string | undefined = ''; behind !== undefined; ) {
-      const versions: Iterable<Version> = site.log.behind(namespace, behind);
+  for (const namespace of site.metadata.namespaces) {
+    for (let afterKey: string | undefined = ''; afterKey !== undefined; ) {
+      const versions: Iterable<Version> = site.log.behind(namespace, afterKey);
       const found: Version[] = [];
       let count = 0;
-      behind = undefined;
+      afterKey = undefined;
       for (const version of versions) {
         if (isWanted(version)) found.push(version);
         if (++count < SLICE_KEYS && found.length < MAX_WRITES) continue;
-        behind = version.key;
+        afterKey = version.key;
         break;
       }
       if (found.length > 0) yield found;
-      else if (behind !== undefined) await site.refresh();
+      else if (afterKey !== undefined) await site.refresh();
     }
   }
 }
 
 /** Before machine version 7, each key gets a new version with the same value and lease. */
-async function writeAgain(site: OwnSite, versions: readonly Version[]): Promise<void> {
+async function writeAgain(site: LocalSite, versions: readonly Version[]): Promise<void> {
   const left = versions.filter(({ key, namespace, revision }) => {
     return site.log.latest(namespace, key)?.revision === revision;
   });
@@ -74,7 +74,7 @@ async function writeAgain(site: OwnSite, versions: readonly Version[]): Promise<
   } catch (error) {
     const { code } = error as Partial<CoxswainError>;
     if (code === 'ERR_CONDITION') {
-      // Somebody has written one of the keys meanwhile, maybe another member that does the same.
+      // One of the keys was written concurrently, possibly by another member doing the same.
       await site.refresh();
     } else if (code !== 'ERR_COMMAND_TOO_LARGE' || left.length === 1) throw error;
     if (left.length === 1) return;
@@ -83,7 +83,7 @@ async function writeAgain(site: OwnSite, versions: readonly Version[]): Promise<
   }
 }
 
-function writeOf({ machine }: OwnSite, version: Version): Write {
+function writeOf({ machine }: LocalSite, version: Version): Write {
   const { createdBy: by, deleted, key, labels, namespace, revision } = version;
   const write = { namespace, key, by, ...(labels && { labels }) };
   // A key that does not exist cannot be deleted, but a deletion can be merged with itself.

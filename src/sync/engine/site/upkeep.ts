@@ -1,44 +1,44 @@
-// What the asking member does from time to time: it takes dead letters whose time has come, and
-// lets the machine forget deletions that every peer has heard of.
+// The leader's periodic background work: it retries dead letters, records silent peers, and
+// garbage-collects orphaned dead letter parts and the tombstones that every peer has applied.
 import type { Cancel, Clock } from '../../../contracts/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
-import { DueLetters } from './due-letters.ts';
+import { DeadLetterRetrier } from './due-letters.ts';
 import { removeUnusedParts } from './letter-parts.ts';
-import type { OwnSite } from './own-site.ts';
-import type { Peer } from './peer.ts';
-import { noteSilence, storedSilenceMs } from './silences.ts';
+import type { LocalSite } from './own-site.ts';
+import type { PeerSession } from './peer.ts';
+import { recordSilence, storedSilenceMs } from './silences.ts';
 
 const EVERY_MS = 60_000;
-/** Letters are looked at this often while there are any. */
-const LETTERS_MS = 1000;
+/** The interval at which dead letters are checked. */
+const DEAD_LETTERS_MS = 1000;
 const TOO_MANY =
-  'more than maxTombstones deletions wait for these peers, so the oldest are forgotten; an edit ' +
-  'of such a key there brings it back. Reconnect or remove the peers, or raise maxTombstones';
+  'more than maxTombstones deletions wait for these peers, so the oldest are purged; an edit ' +
+  'of such a key there resurrects it. Reconnect or remove the peers, or raise maxTombstones';
 
 export interface ExpectedPeer {
-  readonly peer: Peer;
-  /** Deletions do not wait for a peer that was silent for so long. */
+  readonly peer: PeerSession;
+  /** Tombstones are not kept for a peer that has been silent for this long. */
   readonly expiryMs: number;
 }
 
-export class Upkeep {
-  readonly #site: OwnSite;
-  readonly #taker: BatchApplier;
+export class SyncMaintenance {
+  readonly #site: LocalSite;
+  readonly #applier: BatchApplier;
   readonly #peers: () => readonly ExpectedPeer[];
-  /** When this member began to ask. Before that, peers may have talked to other members only. */
+  /** The time at which this member became leader. Before that, peers may have contacted others. */
   #startedMs = 0;
   readonly #onError: (error: unknown) => void;
   #forgotten = -1;
   #timers: readonly Cancel[] = [];
 
   constructor(
-    site: OwnSite,
-    taker: BatchApplier,
+    site: LocalSite,
+    applier: BatchApplier,
     peers: () => readonly ExpectedPeer[],
     onError: (error: unknown) => void,
   ) {
     this.#site = site;
-    this.#taker = taker;
+    this.#applier = applier;
     this.#peers = peers;
     this.#onError = onError;
   }
@@ -46,12 +46,12 @@ export class Upkeep {
   start(): void {
     const { clock } = this.#site;
     this.#startedMs = clock.now();
-    const letters = new DueLetters(this.#site, this.#taker, this.#onError);
+    const retrier = new DeadLetterRetrier(this.#site, this.#applier, this.#onError);
     this.#timers = [
-      every(clock, EVERY_MS, () => this.#noteSilences().catch(this.#onError)),
+      every(clock, EVERY_MS, () => this.#recordSilences().catch(this.#onError)),
       every(clock, EVERY_MS, () => this.forget().catch(this.#onError)),
       every(clock, EVERY_MS, () => removeUnusedParts(this.#site).catch(this.#onError)),
-      every(clock, LETTERS_MS, () => letters.take().catch(this.#onError)),
+      every(clock, DEAD_LETTERS_MS, () => retrier.retryDue().catch(this.#onError)),
     ];
   }
 
@@ -60,31 +60,36 @@ export class Upkeep {
     this.#timers = [];
   }
 
-  /** A deletion may go once every live peer has taken it. Nothing is written if none has moved. */
+  /**
+   * Purges the tombstones that every live peer has applied. Writes nothing if none has advanced.
+   */
   async forget(): Promise<void> {
-    const { books, clock, limits, log, logger, machine } = this.#site;
+    const { metadata, clock, limits, log, logger, machine } = this.#site;
     const live = this.#peers().flatMap(({ expiryMs, peer }) => {
-      const silentMs = clock.now() - Math.max(peer.heardMs ?? 0, this.#startedMs);
-      const unheardMs = peer.heardMs === undefined ? Infinity : silentMs;
-      const storedMs = Math.min(unheardMs, storedSilenceMs(this.#site, peer));
+      const silentMs = clock.now() - Math.max(peer.lastContactMs ?? 0, this.#startedMs);
+      const sinceContactMs = peer.lastContactMs === undefined ? Infinity : silentMs;
+      const storedMs = Math.min(sinceContactMs, storedSilenceMs(this.#site, peer));
       return Math.max(silentMs, storedMs) < expiryMs ? peer : [];
     });
     const { maxTombstones } = limits;
-    const taken = Math.min(log.revision, ...live.map(({ acknowledged }) => acknowledged));
-    const revision = Math.max(taken, machine.lastDeletionBeyond(maxTombstones));
+    const acknowledgedByAll = Math.min(
+      log.revision,
+      ...live.map(({ acknowledged }) => acknowledged),
+    );
+    const revision = Math.max(acknowledgedByAll, machine.lastDeletionBeyond(maxTombstones));
     if (revision <= this.#forgotten || revision === 0) return;
-    if (revision > taken) {
+    if (revision > acknowledgedByAll) {
       const peers = live.filter((peer) => peer.acknowledged < revision).map(({ site }) => site);
       logger.warn({ peers, maxTombstones, revision }, TOO_MANY);
     }
-    // One command forgets some thousands of deletions, so that it does not delay others.
-    const command = { type: 'forget', revision, known: books.known() } as const;
+    // One command purges a few thousand tombstones, so that it does not delay other commands.
+    const command = { type: 'forget', revision, known: metadata.versionVector() } as const;
     while (((await this.#site.propose(command)).removed ?? 0) > 0);
     this.#forgotten = revision;
   }
 
-  async #noteSilences(): Promise<void> {
-    for (const { expiryMs, peer } of this.#peers()) await noteSilence(this.#site, peer, expiryMs);
+  async #recordSilences(): Promise<void> {
+    for (const { expiryMs, peer } of this.#peers()) await recordSilence(this.#site, peer, expiryMs);
   }
 }
 

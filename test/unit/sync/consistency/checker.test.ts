@@ -100,7 +100,7 @@ describe('a check', () => {
     expect((await check(eu)).equal).toBe(true);
   });
 
-  it('works between sites of which only one takes from the other', async () => {
+  it('works between sites that replicate in one direction only', async () => {
     world = new SyncWorld();
     const eu = await world.site('eu', { peers: [{ site: 'us' }] });
     const strategies = [new PullStrategy()];
@@ -127,29 +127,32 @@ describe('a check', () => {
   it.each([
     ['the same plan', 0.5, { missing: [{ key: 'lost' }] }],
     ['another plan', 0.25, { code: 'ERR_CONDITION', retryable: true }],
-  ])('never calls sites equal because a member with %s goes on', async (_title, random, result) => {
-    const { check, eu, lost, us } = await start();
-    await world.agree();
-    lost.add('lost');
-    await eu.keys().set('lost', 1);
-    await settle();
-    await check(us);
-    us.engine.pause();
-    await settle();
-    world.lines.onAnswer = async ({ bytes, from }) => {
-      if (from !== 'us') return bytes;
-      world.lines.heal();
-      // The next one has the same keys, and has never compared them.
-      await eu.engine.close();
-      const { machine } = eu;
-      const engine = { random: () => random };
-      await (await world.unstarted('eu', { machine, peers: ['us'], engine })).engine.start();
-      return bytes;
-    };
-    const report = await check(us).catch((error) => error);
-    expect(report).toMatchObject(result);
-    expect(shortOf(await check(us)).missing).toEqual(['lost']);
-  });
+  ])(
+    'never calls sites equal because a member with %s takes over',
+    async (_title, random, result) => {
+      const { check, eu, lost, us } = await start();
+      await world.agree();
+      lost.add('lost');
+      await eu.keys().set('lost', 1);
+      await settle();
+      await check(us);
+      us.engine.pause();
+      await settle();
+      world.lines.onResponse = async ({ bytes, from }) => {
+        if (from !== 'us') return bytes;
+        world.lines.heal();
+        // The next one has the same keys, and has never compared them.
+        await eu.engine.close();
+        const { machine } = eu;
+        const engine = { random: () => random };
+        await (await world.unstarted('eu', { machine, peers: ['us'], engine })).engine.start();
+        return bytes;
+      };
+      const report = await check(us).catch((error) => error);
+      expect(report).toMatchObject(result);
+      expect(shortOf(await check(us)).missing).toEqual(['lost']);
+    },
+  );
 
   it('stops when too many keys differ, and repairs nothing then', async () => {
     const checker = { maxInconsistencies: 5, repair: 'resolve' };
@@ -169,7 +172,7 @@ describe('a check', () => {
 });
 
 describe('regular checks', () => {
-  it('go on after a failure, and after a listener that throws', async () => {
+  it('continue after a failure, and after a listener that throws', async () => {
     const { checker, eu } = await start({ checker: { checkIntervalMs: 10_000 } });
     const told = [];
     checker.on('report', ({ equal, site }) => {
@@ -217,7 +220,7 @@ describe('a repair', () => {
     return site;
   }
 
-  it('takes newer versions and deletions, but no key that may have been deleted here', async () => {
+  it('applies newer versions and deletions, but no key that may be deleted here', async () => {
     const { check, us } = await startWithFaults({ repair: 'resolve' });
     expect((await check(us)).repaired).toBe(2);
     expect([us.get('changed'), us.latest('deleted').deleted]).toEqual([2, true]);
@@ -225,7 +228,7 @@ describe('a repair', () => {
     expect(shortOf(await check(us))).toEqual({ ...NOTHING, missing: ['lost'] });
   });
 
-  it('takes a key that this site never had', async () => {
+  it('applies a key that this site never had', async () => {
     const { check, eu, lost, us } = await start({ checker: { repair: 'resolve' } });
     await world.agree();
     lost.add('lost');
@@ -248,7 +251,7 @@ describe('a repair', () => {
     expect(us.machine.revision).toBe(revision);
   });
 
-  it('never puts an older version in the place of a newer one', async () => {
+  it('never replaces a newer version with an older one', async () => {
     const { check, eu } = await startWithFaults({ repair: 'resolve' });
     expect((await check(eu)).repaired).toBe(0);
     expect([eu.get('changed'), eu.get('lost')]).toEqual([2, 1]);
@@ -257,8 +260,8 @@ describe('a repair', () => {
   it('leaves a key alone that was written while the check went on', async () => {
     const { check, us } = await startWithFaults({ repair: 'resolve' });
     const { lines } = world;
-    // The last question asks for the whole version. Somebody writes the key just before it.
-    lines.onQuestion = async ({ bytes, from }) => {
+    // The last request fetches the whole version. The key is written just before it.
+    lines.onRequest = async ({ bytes, from }) => {
       if (from === 'us' && bytes[0] === 2 && us.get('changed') === 1) {
         await us.keys().set('changed', 'by somebody');
       }
@@ -286,7 +289,7 @@ describe('bad input of a ConsistencyChecker', () => {
     await expect(check(eu, { dryrun: true })).rejects.toThrow('dryrun');
   });
 
-  it('a peer without an address cannot be asked', async () => {
+  it('a peer without an address cannot be checked', async () => {
     const { check, eu, us } = await start({ peers: [{ site: 'us' }] });
     await world.agree();
     await expect(check(eu)).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
@@ -296,8 +299,8 @@ describe('bad input of a ConsistencyChecker', () => {
   it('a peer of an earlier release is named, with what to do', async () => {
     const { check, eu } = await start();
     await world.agree();
-    world.lines.onQuestion = ({ bytes }) => {
-      // What releases say that do not know these questions.
+    world.lines.onRequest = ({ bytes }) => {
+      // The error from releases that do not support these requests.
       if (bytes[0] !== 2) return bytes;
       const message = 'the other site sends format 2; this release reads 1';
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);

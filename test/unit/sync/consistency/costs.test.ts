@@ -1,4 +1,4 @@
-// What a comparison sends. Both sites are in this process, so the numbers are the same in each run.
+// The traffic of a check. Both sites are in this process, so the numbers are the same in each run.
 import { ConsistencyChecker } from 'coxswain/sync';
 import { afterEach, expect, it } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
@@ -13,7 +13,7 @@ afterEach(async () => {
   expect(await world.close()).toBe(0);
 });
 
-/** What a comparison costs beyond the header that every question and every answer has. */
+/** The cost of a check beyond the header that every request and response has. */
 async function costOf(differences, prefix = 'user') {
   world = new SyncWorld();
   const lossy = new Forgetful();
@@ -31,15 +31,20 @@ async function costOf(differences, prefix = 'user') {
   const checker = new ConsistencyChecker({ engine: us.engine, clock: world.clock });
   await world.value(checker.check('eu'));
   let headers = 0;
-  world.lines.onQuestion = ({ bytes }) => {
+  world.lines.onRequest = ({ bytes }) => {
     if (bytes[0] !== 2) return bytes;
-    const { standing } = codec.decodeQuestion(bytes);
-    headers += codec.encode({ standing }).length;
+    const { header } = codec.decodeRequest(bytes);
+    headers += codec.encode({ header }).length;
     return bytes;
   };
-  world.lines.onAnswer = ({ bytes }) => {
-    const { batch: _batch, standing, wantsMarks: _marks, ...compared } = codec.decodeAnswer(bytes);
-    if (Object.keys(compared).length > 0) headers += codec.encode({ standing }).length;
+  world.lines.onResponse = ({ bytes }) => {
+    const {
+      batch: _batch,
+      header,
+      wantsCursorHistory: _wants,
+      ...compared
+    } = codec.decodeResponse(bytes);
+    if (Object.keys(compared).length > 0) headers += codec.encode({ header }).length;
     return bytes;
   };
   for (const { engine } of [eu, us]) engine.pause();

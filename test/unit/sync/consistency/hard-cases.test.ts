@@ -1,4 +1,4 @@
-// Checks with more differences than a sketch can tell, and checks during which something changes.
+// Checks with more differences than a sketch can decode, and checks under concurrent changes.
 import { ConsistencyChecker, PullStrategy } from 'coxswain/sync';
 import { expect, it } from 'vitest';
 import { Sketches } from '../../../../src/sync/engine/site/sketches.ts';
@@ -7,14 +7,14 @@ import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const keysOf = (differences) => differences.map(({ key }) => key).sort();
 
-it('a check names maxInconsistencies keys if more differ than a sketch can tell', async () => {
+it('a check names maxInconsistencies keys if more differ than a sketch can decode', async () => {
   const { check, lose } = await lossyPair({ checker: { repair: 'resolve' } });
   await lose(keysNamed('lost', 3500));
   const { isTruncated, missing, repaired } = await check();
   expect([isTruncated, missing.length, repaired]).toEqual([true, 1000, 0]);
 });
 
-it('a check finds differences among thousands of keys that the peer never takes', async () => {
+it('a check finds differences among thousands of keys that the peer never applies', async () => {
   const { check, lose, us, write } = await lossyPair({
     eu: { peers: [{ site: 'us' }] },
     us: { peers: [{ site: 'eu', addresses: ['eu'], strategies: [new PullStrategy()] }] },
@@ -40,7 +40,7 @@ it('a check does not read all keys because thousands of changes are on their way
   await expect(check()).rejects.toMatchObject({ code: 'ERR_CONDITION', retryable: true });
 });
 
-it('a check asks for missing and extra keys in the same round trip', async () => {
+it('a check fetches missing and extra keys in the same round trip', async () => {
   const { check, lose, write } = await lossyPair();
   await write(['extra']);
   await lose(['extra'], { deletes: true });
@@ -49,7 +49,7 @@ it('a check asks for missing and extra keys in the same round trip', async () =>
   expect(await check()).toMatchObject({ ...found, roundTrips: 2 });
 });
 
-it('a first walk through the keys goes on when a peer repeats the same plan', async () => {
+it('the initial scan of a sketch continues when a peer repeats the same plan', async () => {
   const { eu, world, write } = await lossyPair();
   await write(keysNamed('key', 2500));
   const sketches = new Sketches(
@@ -58,10 +58,10 @@ it('a first walk through the keys goes on when a peer repeats the same plan', as
     () => 0.5,
     async () => undefined,
   );
-  const take = () => sketches.take(['shop'], 0, new AbortController().signal);
-  expect(await take()).toBeUndefined();
+  const snapshot = () => sketches.snapshot(['shop'], 0, new AbortController().signal);
+  expect(await snapshot()).toBeUndefined();
   sketches.agreeOn({ ...sketches.plan });
-  expect(await take()).toBeDefined();
+  expect(await snapshot()).toBeDefined();
 });
 
 it('a check finds an extra key although the own sketch begins again meanwhile', async () => {
@@ -69,7 +69,7 @@ it('a check finds an extra key although the own sketch begins again meanwhile', 
   const { check, lose, us, world, write } = pair;
   await write([...keysNamed('key', 9000), 'z']);
   await lose(['z'], { deletes: true });
-  world.lines.onAnswer = async ({ bytes }) => {
+  world.lines.onResponse = async ({ bytes }) => {
     if (bytes[0] !== 2) return bytes;
     world.lines.heal();
     // The log drops the first of these transactions before the sketch has seen them.
@@ -82,7 +82,7 @@ it('a check finds an extra key although the own sketch begins again meanwhile', 
   expect(keysOf((await check()).extra)).toEqual(['z']);
 });
 
-it('sites with different namespaces tell a forgotten deletion from a lost key', async () => {
+it('sites with different namespaces distinguish a purged tombstone from a lost key', async () => {
   const { check, eu, lose, world, write } = await lossyPair({
     checker: { repair: 'resolve' },
     eu: { namespaces: ['shop', 'more'], settings: { keepRevisions: 5 } },
@@ -99,11 +99,11 @@ it('sites with different namespaces tell a forgotten deletion from a lost key', 
   });
 });
 
-it('a slow answer does not allow the rest of a check to exceed maxBytesPerSec', async () => {
+it('a slow response does not allow the rest of a check to exceed maxBytesPerSec', async () => {
   const { check, lose, world } = await lossyPair({ checker: { maxBytesPerSec: 1000 } });
   await lose(['lost']);
   const { clock, lines } = world;
-  lines.onAnswer = async ({ bytes }) => {
+  lines.onResponse = async ({ bytes }) => {
     if (bytes[0] !== 2) return bytes;
     lines.heal();
     await new Promise((resolve) => clock.after(20_000, resolve));

@@ -1,5 +1,5 @@
-// Random histories of two sites that write, delete and exchange at any time. Nothing is lost in
-// them, so whatever a check reports would be lag that it takes for damage.
+// Random histories of two sites that write, delete and replicate at any time. Nothing is lost in
+// them, so any difference that a check reports is lag mistaken for damage.
 import { ConsistencyChecker } from 'coxswain/sync';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -19,7 +19,7 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ checks: site }) },
 );
 
-it('a check never takes changes that are on their way for differences', async () => {
+it('a check never reports changes in flight as differences', async () => {
   let checks = 0;
   await checkAsync(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
     const world = new SyncWorld();

@@ -1,4 +1,4 @@
-// Messages and versions that a site cannot take. Each is refused or set aside, and everything else
+// Messages and versions that a site cannot apply. Each is refused or set aside, and everything else
 // is still replicated.
 import type { Version } from 'coxswain/versions';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -14,7 +14,7 @@ let eu: EngineSite;
 let us: EngineSite;
 beforeEach(async () => {
   world = new SyncWorld();
-  // Only `us` asks, so each test sees one error, and always on the same side.
+  // Only `us` sends requests, so each test sees one error, and always on the same side.
   eu = await world.site('eu', { peers: [{ site: 'us' }] });
   us = await world.site('us', { peers: ['eu'] });
   await eu.keys().set('first', 1);
@@ -37,7 +37,7 @@ async function expectToGoOn(): Promise<void> {
 
 const flipped = (bytes: Uint8Array, at: number) => bytes.with(at, (bytes[at] ?? 0) ^ 1);
 
-describe('an answer', () => {
+describe('a response', () => {
   test.each<[string, (bytes: Uint8Array) => Uint8Array, string]>([
     ['is empty', () => new Uint8Array(0), 'damaged'],
     ['is short', (bytes) => bytes.subarray(0, -3), 'damaged'],
@@ -45,9 +45,9 @@ describe('an answer', () => {
     ['has a wrong bit', (bytes) => flipped(bytes, bytes.length - 20), 'damaged'],
     ['is a page of a proxy', () => Buffer.from('<html>502 Bad Gateway</html>'), 'damaged'],
     ['has a newer format', (bytes) => bytes.with(0, 3), 'format 3'],
-  ])('that %s is not taken, and asked for again', async (_what, change, reason) => {
+  ])('that %s is not applied, and is requested again', async (_what, change, reason) => {
     const before = us.machine.revision;
-    world.lines.onAnswer = ({ bytes }) => change(bytes);
+    world.lines.onResponse = ({ bytes }) => change(bytes);
     await eu.keys().set('a', 1);
     await world.clock.advance(120_000);
     expect(us.machine.revision).toBe(before);
@@ -57,23 +57,23 @@ describe('an answer', () => {
   });
 
   test('is refused whichever of its bytes is damaged', async () => {
-    let answer = new Uint8Array(0);
-    world.lines.onAnswer = ({ bytes }) => {
-      answer = Uint8Array.from(bytes);
+    let response = new Uint8Array(0);
+    world.lines.onResponse = ({ bytes }) => {
+      response = Uint8Array.from(bytes);
       return bytes;
     };
     await eu.keys().set('a', 1);
     await world.clock.until(() => us.get('a') === 1);
-    codec.decodeAnswer(answer);
-    for (const at of answer.keys()) {
-      expect(() => codec.decodeAnswer(flipped(answer, at)), `byte ${at}`).toThrow();
+    codec.decodeResponse(response);
+    for (const at of response.keys()) {
+      expect(() => codec.decodeResponse(flipped(response, at)), `byte ${at}`).toThrow();
     }
   });
 
-  test('from another site than the one that was asked is refused', async () => {
-    world.lines.onAnswer = ({ bytes }) => {
-      const answer = codec.decodeAnswer(bytes);
-      return codec.encode({ ...answer, standing: { ...answer.standing, site: 'ap@1' } });
+  test('from another site than the one that was addressed is refused', async () => {
+    world.lines.onResponse = ({ bytes }) => {
+      const response = codec.decodeResponse(bytes);
+      return codec.encode({ ...response, header: { ...response.header, site: 'ap@1' } });
     };
     await eu.keys().set('a', 1);
     await world.clock.until(() => us.status().state === 'refused');
@@ -87,17 +87,17 @@ describe('an answer', () => {
   });
 });
 
-describe('a question', () => {
-  /** Changes each question of `us`. */
-  function change(how: (question: SyncRequest) => object): void {
-    world.lines.onQuestion = ({ bytes }) => {
-      const question = codec.decodeQuestion(bytes);
-      return codec.encode({ ...question, ...how(question) } as SyncRequest);
+describe('a request', () => {
+  /** Changes each request from `us`. */
+  function change(how: (request: SyncRequest) => object): void {
+    world.lines.onRequest = ({ bytes }) => {
+      const request = codec.decodeRequest(bytes);
+      return codec.encode({ ...request, ...how(request) } as SyncRequest);
     };
   }
 
-  test('in the name of another site is refused, and the asking stream rests', async () => {
-    change(({ standing }) => ({ standing: { ...standing, site: 'ap@1' } }));
+  test('in the name of another site is refused, and the sending stream rests', async () => {
+    change(({ header }) => ({ header: { ...header, site: 'ap@1' } }));
     const before = eu.machine.revision;
     await us.keys().set('a', 1);
     await world.clock.until(() => us.status().state === 'refused');
@@ -107,7 +107,7 @@ describe('a question', () => {
     expect(eu.get('a')).toBe(1);
   });
 
-  test('by a site that is no peer is refused, and answered once it is one', async () => {
+  test('by a site that is not a peer is refused, and served once it is one', async () => {
     const ap = await world.site('ap', { peers: ['eu'] });
     await ap.keys().set('a', 1);
     await world.clock.until(() => ap.status().state === 'refused');
@@ -125,7 +125,7 @@ describe('a question', () => {
     await world.clock.until(() => us.isCurrent);
     change(({ type }) => (type === 'pull' ? fields : {}));
     await world.clock.until(() => us.status().reason !== undefined);
-    expect(us.status().reason).toContain('a question between sites');
+    expect(us.status().reason).toContain('a request from another site');
     await expectToGoOn();
   });
 });
@@ -133,13 +133,13 @@ describe('a question', () => {
 describe('a version', () => {
   /** Changes the version of `key` on its way to `us`. */
   function change(key: string, how: (version: Version) => object): void {
-    world.lines.onAnswer = ({ bytes }) => {
-      const answer: SyncResponse = codec.decodeAnswer(bytes);
-      if (answer.batch === undefined) return bytes;
-      const versions = answer.batch.versions.map((version) => {
+    world.lines.onResponse = ({ bytes }) => {
+      const response: SyncResponse = codec.decodeResponse(bytes);
+      if (response.batch === undefined) return bytes;
+      const versions = response.batch.versions.map((version) => {
         return version.key === key ? ({ ...version, ...how(version) } as Version) : version;
       });
-      return codec.encode({ ...answer, batch: { ...answer.batch, versions } });
+      return codec.encode({ ...response, batch: { ...response.batch, versions } });
     };
   }
 
@@ -148,7 +148,7 @@ describe('a version', () => {
     ['of a wrong type', () => ({ kind: 'delete' })],
     ['from a site without an epoch', () => ({ stamp: stampOf({ site: 'eu', revision: 9 }) })],
     ['with the revision 0', () => ({ stamp: stampOf({ site: 'eu@1', revision: 0 }) })],
-  ])('%s is set aside, and the others of its batch are taken', async (_what, how) => {
+  ])('%s is set aside, and the others of its batch are applied', async (_what, how) => {
     change('bad', how);
     us.engine.pause();
     for (const key of ['good', 'bad', 'better']) await eu.keys().set(key, 1);
@@ -169,7 +169,7 @@ describe('a version', () => {
     return { dot, ctx: { [dot.site]: dot.revision }, hlc: '0000000000000001' };
   }
 
-  test('from a clock that is far ahead waits, and is taken when its time comes', async () => {
+  test('from a clock that is far ahead waits, and is applied when it is due', async () => {
     eu.skewMs = 100_000;
     await eu.keys().set('early', 1);
     eu.skewMs = 0;
@@ -195,7 +195,7 @@ describe('a version', () => {
     expect(us.machine.revision, 'nothing is written about it again').toBe(revision);
   });
 
-  test('that waits is replaced by a newer one that can be taken', async () => {
+  test('that waits is replaced by a newer one that can be applied', async () => {
     eu.skewMs = 100_000;
     await eu.keys().set('a', 'early');
     await world.clock.until(() => us.status().deadLetters === 1);

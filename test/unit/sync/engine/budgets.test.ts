@@ -1,4 +1,4 @@
-// What one peer may cost a site: dead letters, remembered deletions, and bytes on the line.
+// The limits on what one peer may cost a site: dead letters, tombstones and bandwidth.
 import { CoxswainError } from 'coxswain';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
@@ -23,7 +23,7 @@ describe.each(['pulls', 'is pushed to'])('a site that %s', (way) => {
     return { eu, us, asking: way === 'pulls' ? us : eu };
   }
 
-  test('stops at maxDeadLetters, says why, and takes everything once there is room', async () => {
+  test('stops at maxDeadLetters, says why, and applies everything once there is room', async () => {
     const { asking, eu, us } = await start({ engine: { maxDeadLetters: 2 } });
     eu.skewMs = 900_000;
     for (const key of ['a', 'b']) await eu.keys().set(key, 1);
@@ -36,7 +36,7 @@ describe.each(['pulls', 'is pushed to'])('a site that %s', (way) => {
     expect([us.get('c'), us.status().deadLetters]).toEqual([1, 0]);
   });
 
-  test('still takes good versions and replaces letters at maxDeadLetters', async () => {
+  test('still applies good versions and replaces dead letters at maxDeadLetters', async () => {
     const { eu, us } = await start({ engine: { maxDeadLetters: 1 } });
     eu.skewMs = 900_000;
     await eu.keys().set('a', 1);
@@ -48,7 +48,7 @@ describe.each(['pulls', 'is pushed to'])('a site that %s', (way) => {
     expect(us.engine.deadLetters.list()).toMatchObject([{ version: { value: 2 } }]);
   });
 
-  test('takes many letters whose time has come in a few commands', async () => {
+  test('applies many due dead letters in a few commands', async () => {
     let writes = 0;
     const proposer = (own) => ({
       ...own,
@@ -124,7 +124,7 @@ test('a site at maxDeadLetters never calls itself current, also if both sites ca
   expect(removals, 'attempts to remove resolved conflicts').toBe(0);
 });
 
-test('a site without a leader does not try its due letters one by one', async () => {
+test('a site without a leader does not retry its due dead letters one by one', async () => {
   const eu = await world.site('eu', { peers: ['us'] });
   const us = await world.site('us', { peers: ['eu'] });
   eu.skewMs = 70_000;

@@ -14,7 +14,7 @@ afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
 
-/** While `election.isOn`, nobody leads: calls are refused after 100 ms. */
+/** While `election.isOn`, there is no leader: calls are refused after 100 ms. */
 function inElection(election: { isOn: boolean }) {
   const wait = async () => {
     if (!election.isOn) return;
@@ -29,7 +29,7 @@ function inElection(election: { isOn: boolean }) {
 }
 
 describe('close', () => {
-  test('ends a question that waits at the peer, and all timers', async () => {
+  test('ends a long poll at the peer, and all timers', async () => {
     const eu = await world.site('eu', { peers: [{ site: 'us' }] });
     const us = await world.site('us', { peers: ['eu'] });
     await world.agree();
@@ -121,7 +121,7 @@ describe('start', () => {
 });
 
 describe('a peer that is removed', () => {
-  test('while it is asked gets no more questions, and can be added again', async () => {
+  test('during a request gets no more requests, and can be added again', async () => {
     const eu = await world.site('eu', { peers: [{ site: 'us' }] });
     const us = await world.site('us', { peers: ['eu'] });
     await world.agree();

@@ -1,4 +1,4 @@
-// What a person can do with versions that a site could not take.
+// Listing, retrying and dropping the versions that a site could not apply.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -27,7 +27,7 @@ function letter() {
   return first;
 }
 
-test('a dead letter shows the version, why it was not taken, and when it will be', () => {
+test('a dead letter shows the version, why it was not applied, and when it will be', () => {
   expect(letter()).toMatchObject({
     from: 'eu',
     reason: 'clock',
@@ -38,21 +38,21 @@ test('a dead letter shows the version, why it was not taken, and when it will be
   expect(us.engine.deadLetters.list({ site: 'ap' })).toEqual([]);
 });
 
-test('a letter that still cannot be taken stays', async () => {
+test('a dead letter that still cannot be applied stays', async () => {
   const { id } = letter();
   const refusal = { code: 'ERR_VERSION_RECORD', message: expect.stringContaining('ms ahead') };
   await expect(us.engine.deadLetters.retry(id)).rejects.toMatchObject(refusal);
   expect([us.status().deadLetters, us.get('a')]).toEqual([1, 'old']);
 });
 
-test('a letter can be taken as soon as the clock of this site allows it', async () => {
+test('a dead letter can be applied as soon as the clock of this site allows it', async () => {
   const { id } = letter();
   us.skewMs = 700_000;
   expect(await us.engine.deadLetters.retry(id)).toEqual({ type: 'taken' });
   expect([us.status().deadLetters, us.get('a')]).toEqual([0, 'early']);
 });
 
-test('a version that is dropped counts nowhere: what was here before takes its place', async () => {
+test('a version that is dropped counts nowhere: the local value supersedes it', async () => {
   const { id } = letter();
   await us.engine.deadLetters.drop(id, { by: 'ada', reason: 'written by a broken clock' });
   await world.agree();
@@ -65,7 +65,7 @@ test('a version that is dropped counts nowhere: what was here before takes its p
   expect({ createdBy, reason }).toEqual({ createdBy: 'ada', reason: 'written by a broken clock' });
 });
 
-test('a key that never existed here has nothing that could take its place', async () => {
+test('a dead letter cannot be dropped if its key never existed here', async () => {
   eu.skewMs = 600_000;
   await eu.keys().set('new', 1);
   eu.skewMs = 0;
@@ -85,7 +85,7 @@ test('a key that never existed here has nothing that could take its place', asyn
   expect([eu.get('new'), us.get('new')]).toEqual([2, 2]);
 });
 
-test('a letter of a namespace that is not replicated now waits until it is again', async () => {
+test('a dead letter in a namespace that is not replicated waits until it is again', async () => {
   const both = { namespaces: ['shop', 'more'] };
   await world.close();
   world = new SyncWorld();
@@ -109,14 +109,14 @@ test('a letter of a namespace that is not replicated now waits until it is again
   await world.clock.until(() => us.get('a', 'more') === 'early');
 });
 
-test('an unknown letter, or a decision without an author, is refused', async () => {
+test('an unknown dead letter, or a decision without an author, is refused', async () => {
   const { deadLetters } = us.engine;
   const refusal = { code: 'ERR_INVALID_OPTION' };
   await expect(deadLetters.retry('letter x')).rejects.toMatchObject(refusal);
   await expect(deadLetters.drop(letter().id, { reason: 'x' })).rejects.toMatchObject(refusal);
 });
 
-test('a letter that is still too early when it is due stays, and is taken later', async () => {
+test('a dead letter that is still too early when due stays, and is applied later', async () => {
   await us.proposer.propose({ type: 'configure', settings: { maxClockAheadMs: 5000 } });
   await world.clock.advance(560_000);
   expect([us.status().deadLetters, us.get('a')]).toEqual([1, 'old']);

@@ -1,4 +1,4 @@
-// What a site would take next from another one.
+// Previews of the next batch from a peer.
 import { afterEach, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -49,7 +49,7 @@ test('a dry run does not make the peer believe that its changes have arrived', a
   expect(eu.status().sent).toBe(sent);
 });
 
-test('a dry run of a site that cannot be asked is refused', async () => {
+test('a dry run of a peer without an address is refused', async () => {
   const { eu } = await start();
   await expect(eu.engine.dryRun('us')).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
 });

@@ -1,4 +1,4 @@
-// Whatever one site accepts, another one takes. `extremes.long.test.ts` has the real sizes.
+// Any write that one site accepts, another applies. `extremes.long.test.ts` has the real sizes.
 import { ConflictDetector, resolvers } from 'coxswain/conflicts';
 import { proposeWrites } from 'coxswain/kv';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';

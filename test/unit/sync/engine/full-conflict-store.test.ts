@@ -10,7 +10,7 @@ afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
 
-/** `us` has room for three conflicts. Versions only move when a task asks for them. */
+/** `us` has room for three conflicts. Versions only move when a task pulls them. */
 async function start(resolver = resolvers.acceptSource()) {
   world = new SyncWorld();
   const peer = (site: string) => ({ site, addresses: [site], strategies: [] });
@@ -40,7 +40,7 @@ async function fillAndPark() {
   return letter.id;
 }
 
-test('a dead letter whose time has come is taken', async () => {
+test('a dead letter is applied when it is due', async () => {
   await start();
   await fillAndPark();
   await world.clock.advance(180_000);
@@ -48,7 +48,7 @@ test('a dead letter whose time has come is taken', async () => {
   expect(await us.receivers[0].conflicts.about('z')).toHaveLength(1);
 });
 
-test('a dead letter that a person tries again is taken', async () => {
+test('a dead letter that is retried manually is applied', async () => {
   await start();
   const id = await fillAndPark();
   us.skewMs = 120_000;
@@ -64,7 +64,7 @@ test('a dead letter stays while all conflicts are open', async () => {
   for (const key of 'abc') expect(await us.receivers[0].conflicts.about(key)).toHaveLength(1);
 });
 
-test('a due letter without room is tried once a minute, until there is room', async () => {
+test('a due dead letter without room is tried once a minute, until there is room', async () => {
   await start(resolvers.manual());
   await fillAndPark();
   await world.clock.advance(180_000);

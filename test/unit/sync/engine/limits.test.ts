@@ -50,7 +50,7 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
     expect(us.text()).toBe(eu.text());
   });
 
-  test('takes a transaction that is longer than a command as one transaction', async () => {
+  test('applies a transaction that is longer than a command as one transaction', async () => {
     const { eu, us } = await start();
     const before = us.machine.revision;
     await write(eu, namesOf(20), 2000);
@@ -90,7 +90,7 @@ describe.each(['pulls', 'is pushed to'])('a site with small commands that %s', (
   });
 });
 
-test('a member that has refused a batch is current once another member has taken it', async () => {
+test('a member that refused a batch is current once another member has applied it', async () => {
   world = new SyncWorld();
   const peers = [{ site: 'eu', addresses: ['eu'], strategies: [] }];
   const eu = await world.site('eu', { peers: ['us'] });
@@ -107,7 +107,7 @@ test('a member that has refused a batch is current once another member has taken
   expect(us.status().state).toBe('current');
 });
 
-test('a transaction of 1024 keys that are all in conflict is taken whole', async () => {
+test('a transaction of 1024 keys that are all in conflict is applied whole', async () => {
   world = new SyncWorld();
   const eu = await world.site('eu', { peers: ['us'] });
   const us = await world.site('us', { peers: ['eu'] });

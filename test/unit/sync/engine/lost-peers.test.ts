@@ -39,7 +39,7 @@ async function pair(atUs = {}) {
   return { eu, us };
 }
 
-test('both sides report a cut line once, and report when it is back', async () => {
+test('both sides report a lost connection once, and report when it is back', async () => {
   const { eu, us } = await pair();
   await world.clock.advance(5 * MINUTE);
   expect([eu.told, us.told]).toEqual([[], []]);
@@ -51,7 +51,11 @@ test('both sides report a cut line once, and report when it is back', async () =
   await world.agree();
   const back = ['info: a peer is back', 'back'];
   expect(us.told).toEqual(['warn: a peer is lost', 'lost: eu is out of reach', ...back]);
-  expect(eu.told).toEqual(['warn: a peer is lost', 'lost: us has not called for 60 s', ...back]);
+  expect(eu.told).toEqual([
+    'warn: a peer is lost',
+    'lost: us has sent no request for 60 s',
+    ...back,
+  ]);
 });
 
 test('a peer is not lost for a short failure, or while one of its addresses works', async () => {
@@ -67,7 +71,7 @@ test('a peer is not lost for a short failure, or while one of its addresses work
 test('a peer that never calls is lost after its silenceMs', async () => {
   const eu = await open('eu', { site: 'us', silenceMs: 5000 });
   await world.clock.advance(5000);
-  expect(eu.told).toContain('lost: us has not called for 5 s');
+  expect(eu.told).toContain('lost: us has sent no request for 5 s');
   const peer = { site: 'ap', addresses: ['ap'], silenceMs: 5000 };
   expect(() => eu.engine.addPeer(peer)).toThrow('silenceMs');
 });
@@ -86,7 +90,7 @@ test('a refusal is logged at once', async () => {
   await world.site('eu');
   const us = await open('us', { site: 'eu', addresses: ['eu'] });
   await world.clock.advance(100);
-  expect(us.told).toEqual(['warn: replication with a peer rests for a minute']);
+  expect(us.told).toEqual(['warn: replication with a peer failed; retrying in a minute']);
 });
 
 test('an observer reports a source that is lost, and reports when it is back', async () => {
@@ -117,7 +121,7 @@ test('waitFor says that a peer is paused, or has never called', async () => {
   await us.keys().set('a', 1);
   const wait = ({ engine }, site) => world.value(engine.waitFor(site, {}, { timeoutMs: 100 }));
   await expect(wait(us, 'eu')).rejects.toThrow(': replication with eu is paused');
-  await expect(wait(eu, 'ap')).rejects.toThrow(': ap has no address here, and has not called');
+  await expect(wait(eu, 'ap')).rejects.toThrow(': ap has no address here, and has not connected');
 });
 
 test('a listener of an engine that throws does not silence the next one', async () => {

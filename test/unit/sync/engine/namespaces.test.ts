@@ -97,7 +97,7 @@ test('the status, the log, waitFor and a check name a namespace the peer lacks',
   expect(eu.status()).toMatchObject({ namespacesOnlyHere: [], namespacesOnlyThere: [] });
 });
 
-test('nothing counts as taken from a peer that shares no namespace with this site', async () => {
+test('nothing counts as received from a peer that shares no namespace with this site', async () => {
   world = new SyncWorld();
   const [eu, us] = [await open('eu', ['shops']), await open('us', ['shop'])];
   const { revision } = await eu.keys('shops').set('a', 1);

@@ -51,7 +51,7 @@ describe('a SyncEngine refuses', () => {
     ['the namespace of its own notes', { receivers: [planner('.sync')] }, 'receivers'],
     ['a namespace of conflicts', { receivers: [planner('shop.conflicts')] }, 'receivers'],
     ['no carrier', { carrier: undefined }, 'carrier'],
-    ['a carrier that cannot ask', { carrier: { open: () => 1, close: () => 1 } }, 'carrier'],
+    ['a carrier without `ask`', { carrier: { open: () => 1, close: () => 1 } }, 'carrier'],
     ['a clock that stands still', { clock: { now: () => 0 } }, 'clock'],
     ['a logger that is none', { logger: console.log }, 'logger'],
     ['a seed instead of random numbers', { random: 1 }, 'random'],

@@ -13,13 +13,13 @@ afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
 
-async function ask(question: object) {
-  const bytes = Buffer.from(JSON.stringify(question));
+async function ask(request: object) {
+  const bytes = Buffer.from(JSON.stringify(request));
   const { signal } = new AbortController();
   const carrier = world.lines.carrier('reader');
   await carrier.open('reader', async () => Buffer.of());
-  const answer = carrier.ask('eu', 'eu', bytes, { signal, timeoutMs: 1000 });
-  return JSON.parse(Buffer.from(await world.value(answer)).toString());
+  const response = carrier.ask('eu', 'eu', bytes, { signal, timeoutMs: 1000 });
+  return JSON.parse(Buffer.from(await world.value(response)).toString());
 }
 
 test('a reader gets every key although early changes are gone, and then what follows', async () => {
@@ -39,7 +39,7 @@ test('a reader gets every key although early changes are gone, and then what fol
     first ??= page.revision;
     take(page.versions);
     if (behind === '') {
-      // While the reader walks on, a key behind it and one before it change.
+      // During the scan, one key changes on each side of the reader's position.
       await eu.keys().set('a', 'second a');
       await eu.keys().delete('e');
     }
@@ -58,8 +58,8 @@ test.each([
   [{ type: 'list' }, 'one of the namespaces shop'],
   [{ type: 'list', namespace: 'shop', behind: 1 }, "'behind' is refused; accepted: a key"],
   [{ type: 'list', namespace: 'shop', limit: -1 }, 'a whole number from 0 to 10000'],
-])('a question for keys that is wrong is refused: %j', async (question, message) => {
-  await expect(ask(question)).rejects.toThrow(message);
+])('an invalid request for keys is refused: %j', async (request, message) => {
+  await expect(ask(request)).rejects.toThrow(message);
 });
 
 test('a reader cannot write, unless it is a peer', async () => {

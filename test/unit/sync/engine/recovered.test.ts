@@ -71,7 +71,7 @@ test('a site that was recovered with unconfirmed writes agrees with its peer', a
   expect([eu.get('x'), us.get('b')]).toEqual(['only here', 'lost here']);
 });
 
-test('a site whose disk was put back agrees with its peer after beginEpoch', async () => {
+test('a site whose disk was restored agrees with its peer after beginEpoch', async () => {
   const { eu, us } = await recover(['x'], 'first');
   expect(us.text()).toBe(eu.text());
   expect([eu.get('x'), us.get('b')]).toEqual(['only here', 'lost here']);

@@ -1,4 +1,4 @@
-// Replication over lines that are slow, have a proxy, or lead to a member that hangs.
+// Replication over networks that are slow, have a proxy, or lead to a member that hangs.
 import { HttpCarrier, TransportCarrier } from 'coxswain/carriers';
 import { PullStrategy, SyncObserver, type SyncPeer } from 'coxswain/sync';
 import { TcpTransport } from 'coxswain/tcp';
@@ -54,7 +54,7 @@ const READERS = {
 };
 
 describe.each(Object.entries(READERS))('%s', (_who, open) => {
-  test('copies everything over a line on which a whole batch takes too long', async () => {
+  test('copies everything over a network on which a whole batch takes too long', async () => {
     await fill(eu, 60, 10_000);
     line.bytesPerSec = 3000;
     const reader = await open({});
@@ -100,7 +100,7 @@ describe.each(Object.entries(READERS))('%s', (_who, open) => {
     expect([line.count('cut'), line.count('answered') > 10]).toEqual([0, true]);
   });
 
-  test('asks the next address after one timeout at a silent one, and stays there', async () => {
+  test('tries the next address after one timeout at a silent one, and stays there', async () => {
     await eu.keys().set('notice', 1);
     line.silent.add('hangs');
     const reader = await open({ addresses: ['hangs', 'eu'] });
@@ -113,7 +113,7 @@ describe.each(Object.entries(READERS))('%s', (_who, open) => {
   });
 });
 
-test('pushes shrink after resets, and grow again once the line takes long ones', async () => {
+test('pushes shrink after resets, and grow again once the network carries long ones', async () => {
   const us = await openUs();
   line.maxBytes = 30_000;
   us.engine.pause();

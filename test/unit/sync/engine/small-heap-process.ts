@@ -33,7 +33,7 @@ async function carrierOf(site: string): Promise<{ carrier: SyncCarrier; address:
   return { carrier: new TransportCarrier(network.transport(`${site}/a`), { address }), address };
 }
 
-/** What `ap` answers to every request. */
+/** The response of `ap` to every request. */
 let reply: Uint8Array = new Uint8Array(0);
 const [eu, us, ap, edge, watcher] = await Promise.all(
   ['eu', 'us', 'ap', 'edge', 'watcher'].map(carrierOf),
@@ -71,13 +71,13 @@ function listOf(count: number): Buffer {
 }
 
 function batchOf(site: string, count: number, version: (at: number) => object): Uint8Array {
-  const standing = { site, known: {}, namespaces: ['shop'], revision: 1, wallMs: 0 };
-  const next = { cursor: { site, revision: 1, mark: 0 }, namespaces: ['shop'] };
+  const header = { site, versionVector: {}, namespaces: ['shop'], revision: 1, wallMs: 0 };
+  const next = { cursor: { site, revision: 1, historyHash: 0 }, namespaces: ['shop'] };
   // One version at a time, or this process would run out of memory by its own fault.
   const slice = (from: number, to: number) =>
     Array.from({ length: Math.min(to, count) - from }, (_, at) => version(from + at));
   const batch = { next, isMore: false, floor: 0, versions: { length: count, slice } };
-  return codec.encode({ type: 'push', standing, batch });
+  return codec.encode({ type: 'push', header, batch });
 }
 
 const long = 'k'.repeat(100_000);

@@ -12,7 +12,7 @@ test.concurrent.for(['http', 'transport'])(
   async (way, { expect }) => {
     const args = ['--max-old-space-size=256', '--import', 'tsx', program, way];
     const { stdout } = await promisify(execFile)(process.execPath, args);
-    // From a peer, from a reader, and as an answer.
+    // From a peer, from a reader, and as a response.
     expect(JSON.parse(stdout)).toEqual({
       'nested lists': [DAMAGED, NO_PEER, DAMAGED],
       'empty maps': [DAMAGED, NO_PEER, DAMAGED],

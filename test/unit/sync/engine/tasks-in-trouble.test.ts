@@ -18,7 +18,7 @@ async function start() {
   return { eu, us, tasks: us.engine.tasks };
 }
 
-test('a task brings what a site has that took the place of another one', async () => {
+test('a task pulls the keys of a site that has replaced another one', async () => {
   const { eu, tasks, us } = await start();
   for (let at = 0; at < 20; at++) await eu.keys().set(`key ${at}`, at);
   await world.value(tasks.done(tasks.start('eu').id));
@@ -29,7 +29,7 @@ test('a task brings what a site has that took the place of another one', async (
   expect(us.get('new')).toBe(1);
 });
 
-test('a task sends what a site has written since its disk was put back', async () => {
+test('a task sends what a site has written since its disk was restored', async () => {
   const { eu, tasks, us } = await start();
   await us.keys().set('first', 1);
   const machine = await us.image();
@@ -43,13 +43,13 @@ test('a task sends what a site has written since its disk was put back', async (
   expect(eu.get('new')).toBe(1);
 });
 
-test('nobody has a write that was never made', async () => {
+test('no site is reported to have a write that was never made', async () => {
   const { us } = await start();
   const early = us.engine.waitFor('eu', { sent: 10_000 }, { timeoutMs: 1000 });
   await expect(world.value(early)).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
 });
 
-test('a site without an address for its peer hears at once that a write has arrived', async () => {
+test('a site without an address for its peer learns at once that a write has arrived', async () => {
   const eu = await world.site('eu', { peers: [{ site: 'us' }] });
   const us = await world.site('us', { peers: ['eu'] });
   await world.clock.advance(5000);
@@ -104,7 +104,7 @@ test('the first dry run shows the keys of the first copy', async () => {
   expect([us.text(), eu.status().sent]).toEqual(['', 0]);
 });
 
-test('a task that is paused before its first question is not completed by that', async () => {
+test('a task that is paused before its first request is not completed by that', async () => {
   const eu = await world.site('eu', { peers: [{ site: 'us' }] });
   const us = await world.site('us', { peers: [{ ...manual, maxBytesPerSec: 1000 }] });
   const { tasks } = us.engine;
@@ -119,7 +119,7 @@ test('a task that is paused before its first question is not completed by that',
   expect(us.get('a')).toBe(1);
 });
 
-test('a question that a pause has ended is not a failure of the task or of the peer', async () => {
+test('a request that a pause has aborted is not a failure of the task or of the peer', async () => {
   const eu = await world.site('eu', { peers: [{ site: 'us' }] });
   const { engine } = await world.site('us', { peers: ['eu'] });
   await eu.keys().set('a', 1);
@@ -133,7 +133,7 @@ test('a question that a pause has ended is not a failure of the task or of the p
   expect(await world.value(engine.tasks.done(id))).toMatchObject({ failures: 0 });
 });
 
-test('a task is completed although its peer was put back to before the target', async () => {
+test('a task is completed although its peer was restored to before the target', async () => {
   const { eu, tasks, us } = await start();
   await eu.keys().set('kept', 1);
   await world.value(tasks.done(tasks.start('eu').id));

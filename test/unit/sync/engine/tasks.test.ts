@@ -1,4 +1,4 @@
-// Exchanges with another site that somebody has asked for.
+// Tasks: one-shot replications with another site.
 import { afterEach, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -7,7 +7,7 @@ afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
 
-/** `us` can reach `eu`, but asks it for nothing by itself. */
+/** `us` can reach `eu`, but has no strategies, so only tasks replicate. */
 async function start() {
   world = new SyncWorld();
   const eu = await world.site('eu', { peers: [{ site: 'us' }] });
@@ -18,7 +18,7 @@ async function start() {
   return { eu, us, states, tasks: us.engine.tasks };
 }
 
-test('a peer without strategies is asked only while a task runs', async () => {
+test('a peer without strategies gets requests only while a task runs', async () => {
   const { eu, states, tasks, us } = await start();
   for (let at = 0; at < 50; at++) await eu.keys().set(`key ${at}`, at);
   await world.clock.advance(60_000);
@@ -40,7 +40,7 @@ test.each(['pull', 'push'])('a %s shows progress during the first copy', async (
   const sender = direction === 'pull' ? eu : us;
   for (let at = 0; at < 25; at++) await sender.keys().set(`key ${at}`, at);
   const seen = new Set<number>();
-  world.lines.onQuestion = async ({ bytes }) => {
+  world.lines.onRequest = async ({ bytes }) => {
     for (const { versions } of tasks.list()) seen.add(versions);
     return bytes;
   };
@@ -48,12 +48,12 @@ test.each(['pull', 'push'])('a %s shows progress during the first copy', async (
   expect([...seen.add(done.versions)]).toEqual([0, 10, 20, 25]);
 });
 
-test('a task ends although the sender goes on writing', async () => {
+test('a task ends although the sender keeps writing', async () => {
   const { eu, tasks, us } = await start();
   await eu.keys().set('first', 1);
   let at = 0;
-  world.lines.onQuestion = async ({ bytes }) => {
-    // More than one batch holds, whenever somebody asks.
+  world.lines.onRequest = async ({ bytes }) => {
+    // Every pull finds more changes than one batch holds.
     for (let more = 0; more < 3; more++) await eu.keys().set(`more ${at++}`, at);
     return bytes;
   };
@@ -73,7 +73,7 @@ test('a push arrives, also while the peer waits here for changes', async () => {
   expect(eu.get('a')).toBe(1);
 });
 
-test('a task that cannot reach its peer fails, and `retry` goes on', async () => {
+test('a task that cannot reach its peer fails, and `retry` restarts it', async () => {
   const { eu, states, tasks, us } = await start();
   await eu.keys().set('a', 1);
   world.lines.cut('eu');
@@ -91,7 +91,7 @@ test('a task that cannot reach its peer fails, and `retry` goes on', async () =>
   expect(states.filter((state, place) => state !== states[place - 1])).toEqual(ways);
 });
 
-test('a paused task asks for nothing until it is resumed', async () => {
+test('a paused task sends no requests until it is resumed', async () => {
   const { eu, tasks, us } = await start();
   await eu.keys().set('a', 1);
   const { id } = tasks.start('eu');
@@ -106,9 +106,7 @@ test('a paused task asks for nothing until it is resumed', async () => {
 test('a call that does not fit the state of a task is refused', async () => {
   const { tasks } = await start();
   const { id } = tasks.start('eu');
-  expect(() => tasks.resume(id)).toThrow(
-    /resume: task-1 is running; that needs one that is paused/,
-  );
+  expect(() => tasks.resume(id)).toThrow(/resume: task-1 is running, but must be paused/);
   expect(() => tasks.retry(id)).toThrow(expect.objectContaining({ code: 'ERR_CONDITION' }));
   expect(tasks.cancel(id)).toMatchObject({ state: 'cancelled' });
   expect(() => tasks.cancel(id)).toThrow(expect.objectContaining({ code: 'ERR_CONDITION' }));
@@ -119,7 +117,7 @@ test('a call that does not fit the state of a task is refused', async () => {
   expect(() => tasks.start('eu', { batchSize: 0 })).toThrow(unknown);
 });
 
-test('a peer that has no address cannot be asked', async () => {
+test('a task cannot be started for a peer without an address', async () => {
   const { eu } = await start();
   expect(() => eu.engine.tasks.start('us')).toThrow(/'us' has no address/);
 });

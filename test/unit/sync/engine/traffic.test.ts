@@ -1,4 +1,4 @@
-// Pushes and questions share one line, and a write should cross it once.
+// Pushes and pulls run side by side, and a write should cross the network only once.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -13,7 +13,7 @@ beforeEach(() => {
     sent += Buffer.from(bytes).toString('latin1').split(VALUE).length - 1;
     return bytes;
   };
-  Object.assign(world.lines, { onQuestion: count, onAnswer: count });
+  Object.assign(world.lines, { onRequest: count, onResponse: count });
 });
 afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
@@ -40,7 +40,7 @@ test.each([
   expect(sent).toBe(100);
 });
 
-test('a first copy is not pushed to a site that is asking for it', async () => {
+test('a first copy is not pushed to a site that is pulling it', async () => {
   const eu = await world.site('eu', { peers: ['us'] });
   for (let at = 0; at < 5000; at++) await eu.keys().set(`key ${at}`, VALUE);
   eu.engine.pause();
@@ -50,7 +50,7 @@ test('a first copy is not pushed to a site that is asking for it', async () => {
   expect(sent).toBe(5000);
 });
 
-test('a site that has stopped asking is pushed to', async () => {
+test('a site that has stopped pulling is pushed to', async () => {
   const { eu, us } = await start();
   us.engine.pause();
   await world.clock.advance(5);

@@ -11,11 +11,11 @@ import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts'
 
 const checksum = await loadChecksum();
 const codec = new MessageCodec(checksum);
-const standing = { site: 'us@1', known: {}, namespaces: ['shop'], revision: 1, wallMs: 0 };
-const cursor = { site: 'us@1', revision: 1, mark: 0 };
+const header = { site: 'us@1', versionVector: {}, namespaces: ['shop'], revision: 1, wallMs: 0 };
+const cursor = { site: 'us@1', revision: 1, historyHash: 0 };
 const next = { cursor, namespaces: ['shop'] };
 const batch = { next, isMore: false, floor: 0, versions: [] };
-const page = { namespace: 'shop', behind: '', same: [], known: {}, revision: 1 };
+const page = { namespace: 'shop', afterKey: '', same: [], versionVector: {}, revision: 1 };
 
 let world: SyncWorld;
 let eu: EngineSite;
@@ -28,7 +28,7 @@ afterEach(async () => {
 });
 
 const send = (message: object) =>
-  world.lines.receiveAt('eu', 'us', codec.encode({ standing, ...message }));
+  world.lines.receiveAt('eu', 'us', codec.encode({ header, ...message }));
 const sendJson = (from: string, message: object | string) => {
   const text = typeof message === 'string' ? message : JSON.stringify(message);
   return world.lines.receiveAt('eu', from, Buffer.from(text));
@@ -41,19 +41,19 @@ async function versionOfUs(fields: object): Promise<Version> {
 }
 
 test.each([
-  ['standing.site', { standing: { ...standing, site: 'us' } }],
-  ['standing.revision', { standing: { ...standing, revision: -1 } }],
-  ['standing.wallMs', { standing: { ...standing, wallMs: 'now' } }],
-  ['standing.known', { standing: { ...standing, known: { 'eu@1': '9' } } }],
-  ['standing.namespaces[0]', { standing: { ...standing, namespaces: [null] } }],
-  ['standing.marks[0]', { standing: { ...standing, marks: [null] } }],
-  ['standing.digests.runs', { standing: { ...standing, digests: { isAll: true } } }],
-  ['standing.held.scan', { standing: { ...standing, held: { ...next, scan: 5 } } }],
+  ['standing.site', { header: { ...header, site: 'us' } }],
+  ['standing.revision', { header: { ...header, revision: -1 } }],
+  ['standing.wallMs', { header: { ...header, wallMs: 'now' } }],
+  ['standing.known', { header: { ...header, versionVector: { 'eu@1': '9' } } }],
+  ['standing.namespaces[0]', { header: { ...header, namespaces: [null] } }],
+  ['standing.marks[0]', { header: { ...header, cursorHistory: [null] } }],
+  ['standing.digests.runs', { header: { ...header, digests: { isAll: true } } }],
+  ['standing.held.scan', { header: { ...header, checkpoint: { ...next, scan: 5 } } }],
   ['batch.after.cursor', { type: 'push', batch: { ...batch, after: {} } }],
   ['batch.floor', { type: 'push', batch: { ...batch, floor: Number.NaN } }],
   ['batch.page.same[0]', { type: 'push', batch: { ...batch, page: { ...page, same: [1] } } }],
 ])('a message with a wrong %s is refused, and nothing of it is kept', async (field, message) => {
-  await expect(send({ type: 'meet', ...message })).rejects.toMatchObject({
+  await expect(send({ type: 'handshake', ...message })).rejects.toMatchObject({
     code: 'ERR_FRAME',
     message: expect.stringContaining(` ${field} is damaged; accepted: `),
   });
@@ -64,14 +64,17 @@ test('null means that a field is absent, and unknown fields are not stored', asy
   const later = { ...next, scan: null, ofLaterRelease: new Date(0) };
   await send({
     type: 'push',
-    batch: { ...batch, after: null, tips: null, page: null, next: later },
+    batch: { ...batch, after: null, historyHashes: null, page: null, next: later },
   });
-  const answer = await send({ type: 'meet', standing: { ...standing, held: null, marks: null } });
-  expect(codec.decodeAnswer(answer).standing.held).toEqual(next);
+  const response = await send({
+    type: 'handshake',
+    header: { ...header, checkpoint: null, cursorHistory: null },
+  });
+  expect(codec.decodeResponse(response).header.checkpoint).toEqual(next);
   expect(eu.status().taken).toBe(1);
 });
 
-test('a caller that is no peer is refused before its message is decoded', async () => {
+test('a client that is not a peer is refused before its message is decoded', async () => {
   const asked = world.lines.receiveAt('eu', 'edge', Uint8Array.of(1, 2, 3));
   await expect(asked).rejects.toMatchObject({ code: 'ERR_PEER_REFUSED' });
 });
@@ -100,10 +103,10 @@ test('shared prefixes and repeated strings count with their whole length', async
   const long = 'k'.repeat(10_000);
   for (const fields of [{ key: long }, { createdBy: long }, { key: `ē${long.slice(5000)}` }]) {
     const versions = Array.from({ length: 200 }, () => ({ ...version, ...fields }));
-    const bytes = codec.encode({ type: 'push', standing, batch: { ...batch, versions } });
+    const bytes = codec.encode({ type: 'push', header, batch: { ...batch, versions } });
     expect(bytes.length).toBeLessThan(20_000);
-    expect(() => codec.decodeQuestion(bytes, new MemoryBudget(2e6).alone())).toThrow('expands to');
-    expect(() => codec.decodeQuestion(bytes, new MemoryBudget(3e6).alone())).not.toThrow();
+    expect(() => codec.decodeRequest(bytes, new MemoryBudget(2e6).alone())).toThrow('expands to');
+    expect(() => codec.decodeRequest(bytes, new MemoryBudget(3e6).alone())).not.toThrow();
   }
 });
 
@@ -166,7 +169,7 @@ function observerWith(options: object): SyncObserver {
   return new SyncObserver({ ...source, carrier, clock, ...options });
 }
 
-test('a reader may send 10,000 prefixes; an observer with more filters by itself', async () => {
+test('a reader may send 10,000 prefixes; an observer with more filters locally', async () => {
   const prefixes = Array.from({ length: 10_001 }, (_, at) => `user/${at}/`);
   const listed = sendJson('edge', { type: 'list', namespace: 'shop', prefixes });
   await expect(listed).rejects.toThrow('a list of at most 10000 strings');

@@ -1,7 +1,7 @@
 // When deletions may be forgotten.
 import { describe, expect, test } from 'vitest';
-import { Peer } from '../../../../src/sync/engine/site/peer.ts';
-import { Upkeep } from '../../../../src/sync/engine/site/upkeep.ts';
+import { PeerSession } from '../../../../src/sync/engine/site/peer.ts';
+import { SyncMaintenance } from '../../../../src/sync/engine/site/upkeep.ts';
 import { ManualClock } from '../../../../src/testkit/index.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -15,21 +15,21 @@ test('a new leader waits for peers that have only talked to other members so far
     limits: {},
     machine: { lastDeletionBeyond: () => 0 },
     log: { revision: 10, latest: () => undefined },
-    books: { known: () => ({}) },
+    metadata: { versionVector: () => ({}) },
     propose: async (command) => {
       proposed.push(command);
       return { removed: 0 };
     },
   };
-  const peers = [{ peer: new Peer('us'), expiryMs: 30 * DAY_MS }];
-  const upkeep = new Upkeep(site, {}, () => peers, expect.unreachable);
+  const peers = [{ peer: new PeerSession('us'), expiryMs: 30 * DAY_MS }];
+  const maintenance = new SyncMaintenance(site, {}, () => peers, expect.unreachable);
   await clock.advance(40 * DAY_MS);
-  upkeep.start();
-  await upkeep.forget();
+  maintenance.start();
+  await maintenance.forget();
   expect(proposed).toEqual([]);
-  upkeep.stop();
+  maintenance.stop();
   await clock.advance(31 * DAY_MS);
-  await upkeep.forget();
+  await maintenance.forget();
   expect(proposed).toMatchObject([{ type: 'forget', revision: 10 }]);
 });
 
@@ -56,7 +56,7 @@ describe('a site that is restarted more often than expiryMs', () => {
     expect([await restart(), await restart(), await restart()]).toEqual([true, true, false]);
   });
 
-  test('counts the silence again from when the peer was last heard', async () => {
+  test('counts the silence again from the last contact with the peer', async () => {
     const { restart, world } = await start();
     await restart();
     await restart();

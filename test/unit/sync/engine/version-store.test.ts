@@ -44,7 +44,7 @@ async function open(name: string, peer: string) {
   return { epochs, keys, close, has, store };
 }
 
-test('a LevelVersionStore replicates, and goes on where it was after a restart', async () => {
+test('a LevelVersionStore replicates, and resumes at its checkpoint after a restart', async () => {
   const eu = await open('eu', 'us');
   let us = await open('us', 'eu');
   expect(us.epochs).toEqual(['first']);

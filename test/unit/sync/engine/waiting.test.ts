@@ -39,7 +39,7 @@ test('a call that waits in vain says for what; its signal or the engine ends it'
   const { revision } = us.machine;
   const late = us.engine.waitFor('eu', {}, { timeoutMs: 5000 });
   const message = expect.stringContaining(
-    `within 5000 ms, eu did not take revision ${revision}: eu is out of reach`,
+    `within 5000 ms, eu did not apply revision ${revision}: eu is out of reach`,
   );
   await expect(world.value(late)).rejects.toMatchObject({ code: 'ERR_TIMEOUT', message });
   const stop = new AbortController();
@@ -59,7 +59,7 @@ test('an unknown site or a misspelt point is refused', async () => {
   await expect(us.engine.waitFor('eu', { send: 3 })).rejects.toMatchObject(refusal);
 });
 
-test('a member sees each write arrive that another member of its site has taken', async () => {
+test('a member sees each write arrive that another member of its site has applied', async () => {
   const { eu, us } = await start();
   const { engine } = await world.site('us-b', {
     machine: us.machine,

@@ -1,11 +1,11 @@
-// What a site sends next to a peer, from where the peer says that it is.
+// The next batch for a peer, given the checkpoint and version vector in its header.
 import { proposeWrites } from 'coxswain/kv';
 import fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import {
-  absentIn,
   type Checkpoint,
-  collect,
+  collectBatch,
+  inferDeletions,
   type SiteHeader,
   SyncMetadata,
 } from '../../../../src/sync/stream/index.ts';
@@ -13,14 +13,14 @@ import { howMany } from '../../../support/how-many.ts';
 import { Site } from '../../../support/sync/site.ts';
 
 let eu: Site;
-let books: SyncMetadata;
+let metadata: SyncMetadata;
 beforeEach(async () => {
   await begin();
 });
 
 async function begin(): Promise<void> {
   eu = await Site.create('eu');
-  books = new SyncMetadata(eu.machine.siteLog, ['n']);
+  metadata = new SyncMetadata(eu.machine.siteLog, ['n']);
 }
 
 /** Writes one transaction with these keys. */
@@ -34,13 +34,13 @@ const namesOf = (count: number, from = 0) =>
   Array.from({ length: count }, (_, at) => `key ${from + at}`);
 
 function at(revision: number, more: Partial<Checkpoint> = {}): Checkpoint {
-  const mark = eu.machine.siteLog.markAt(revision) ?? 0;
-  return { cursor: { site: 'eu@1', revision, mark }, namespaces: ['n'], ...more };
+  const historyHash = eu.machine.siteLog.markAt(revision) ?? 0;
+  return { cursor: { site: 'eu@1', revision, historyHash }, namespaces: ['n'], ...more };
 }
 
-function standing(held: Checkpoint | undefined, more: Partial<SiteHeader> = {}): SiteHeader {
-  const us = { site: 'us@1', known: {}, namespaces: ['n'], revision: 0, wallMs: 0 };
-  return { ...us, held, ...more };
+function header(checkpoint: Checkpoint | undefined, more: Partial<SiteHeader> = {}): SiteHeader {
+  const us = { site: 'us@1', versionVector: {}, namespaces: ['n'], revision: 0, wallMs: 0 };
+  return { ...us, checkpoint, ...more };
 }
 
 const limit = (maxKeys: number, maxBytes = 1e9) => ({ maxKeys, maxBytes });
@@ -61,13 +61,17 @@ describe('the next batch', () => {
           await write(keys);
           ends.push(eu.machine.revision);
         }
-        let held = at(0);
+        let checkpoint = at(0);
         for (let batches = 0; ; batches++) {
           expect(batches).toBeLessThanOrEqual(all.length);
-          const { isMore, next, versions } = collect(books, standing(held), limit(maxKeys));
+          const { isMore, next, versions } = collectBatch(
+            metadata,
+            header(checkpoint),
+            limit(maxKeys),
+          );
           const { revision } = next.cursor;
           expect(ends, 'ends of transactions').toContain(revision);
-          const taken = all.slice(ends.indexOf(held.cursor.revision), ends.indexOf(revision));
+          const taken = all.slice(ends.indexOf(checkpoint.cursor.revision), ends.indexOf(revision));
           const keys = [...new Set(taken.flat())].sort();
           expect(versions.map(({ key }) => key).sort()).toEqual(keys);
           for (const version of versions) {
@@ -75,10 +79,10 @@ describe('the next batch', () => {
             expect(version.revision).toBe(then?.revision);
           }
           if (taken.length > 1) expect(taken.flat().length).toBeLessThanOrEqual(maxKeys);
-          held = next;
+          checkpoint = next;
           if (!isMore) break;
         }
-        expect(held.cursor.revision).toBe(eu.machine.revision);
+        expect(checkpoint.cursor.revision).toBe(eu.machine.revision);
       },
     );
     await fc.assert(property, { numRuns: howMany(60, 3000) });
@@ -94,10 +98,10 @@ describe('the next batch', () => {
     async (count, batches) => {
       for (const key of namesOf(count)) await write([key]);
       const seen: boolean[] = [];
-      for (let held = at(0); seen.at(-1) !== false; ) {
-        const { isMore, next } = collect(books, standing(held), limit(10));
+      for (let checkpoint = at(0); seen.at(-1) !== false; ) {
+        const { isMore, next } = collectBatch(metadata, header(checkpoint), limit(10));
         seen.push(isMore);
-        held = next;
+        checkpoint = next;
       }
       expect(seen).toHaveLength(batches);
     },
@@ -105,7 +109,7 @@ describe('the next batch', () => {
 
   test('has a key that was written three times only once', async () => {
     for (const key of ['a', 'b', 'a', 'a']) await write([key]);
-    const { versions } = collect(books, standing(at(0)), limit(10));
+    const { versions } = collectBatch(metadata, header(at(0)), limit(10));
     expect(versions.map(({ key, revision }) => `${key}${revision}`)).toEqual(['b2', 'a4']);
   });
 
@@ -113,25 +117,25 @@ describe('the next batch', () => {
     await write(['before']);
     await write(namesOf(50), 100);
     await write(['after']);
-    const { next, versions } = collect(books, standing(at(1)), limit(10, 10));
+    const { next, versions } = collectBatch(metadata, header(at(1)), limit(10, 10));
     expect([versions.length, next.cursor.revision]).toEqual([50, 51]);
   });
 
   test('leaves out what the peer knows', async () => {
     await write(['a']);
     await write(['b']);
-    const known = { 'eu@1': 1 };
-    const { versions } = collect(books, standing(at(0), { known }), limit(10));
+    const versionVector = { 'eu@1': 1 };
+    const { versions } = collectBatch(metadata, header(at(0), { versionVector }), limit(10));
     expect(versions.map(({ key }) => key)).toEqual(['b']);
   });
 
-  test('has nothing of another namespace, even if the peer asks for one', async () => {
+  test('has nothing of another namespace, even if the peer requests one', async () => {
     const secret = { namespace: 'secret', key: 'a', content: new Uint8Array(1), contentType: 'x' };
     await proposeWrites(eu.options.proposer, { writes: [secret] });
     const asked = { namespaces: ['n', 'secret'] };
-    const scan = { namespace: 'secret', behind: '' };
-    for (const place of [undefined, at(0, asked), at(1, { ...asked, scan })]) {
-      const batch = collect(books, standing(place, asked), limit(10));
+    const scan = { namespace: 'secret', afterKey: '' };
+    for (const checkpoint of [undefined, at(0, asked), at(1, { ...asked, scan })]) {
+      const batch = collectBatch(metadata, header(checkpoint, asked), limit(10));
       expect(batch.versions).toEqual([]);
       expect(batch.next.scan?.namespace).not.toBe('secret');
     }
@@ -139,12 +143,12 @@ describe('the next batch', () => {
 });
 
 describe('during a scan', () => {
-  const scan = { namespace: 'n', behind: '' };
+  const scan = { namespace: 'n', afterKey: '' };
 
   test('a batch has a page of keys and the changes since, each key once', async () => {
     await write(['a', 'b', 'c']);
     await write(['a']);
-    const { next, page, versions } = collect(books, standing(at(3, { scan })), limit(10));
+    const { next, page, versions } = collectBatch(metadata, header(at(3, { scan })), limit(10));
     expect(versions.map(({ key, revision }) => `${key}${revision}`)).toEqual(['a4', 'b2', 'c3']);
     expect([next.scan, page?.upTo]).toEqual([undefined, undefined]);
   });
@@ -153,25 +157,32 @@ describe('during a scan', () => {
     await write(['a'], 600_000);
     await write(['b'], 600_000);
     await write(['c'], 600_000);
-    let held = at(2, { scan });
+    let checkpoint = at(2, { scan });
     const sizes: number[] = [];
     for (let isMore = true; isMore; ) {
-      const batch = collect(books, standing(held), limit(1, 512 * 1024));
+      const batch = collectBatch(metadata, header(checkpoint), limit(1, 512 * 1024));
       sizes.push(batch.versions.length);
-      [held, isMore] = [batch.next, batch.isMore];
+      [checkpoint, isMore] = [batch.next, batch.isMore];
     }
     expect(Math.max(...sizes)).toBe(1);
-    expect(held).toEqual(at(3));
+    expect(checkpoint).toEqual(at(3));
   });
 });
 
 describe('a key that is absent at the sender', () => {
   /** Deletions that `eu` makes when `us` sends a scan without keys, and knows `known`. */
-  function deletions(known: Readonly<Record<string, number>>) {
-    const page = { namespace: 'n', behind: '', upTo: undefined, same: [], known, revision: 50 };
-    const next = { cursor: { site: 'us@1', revision: 50, mark: 1 }, namespaces: ['n'] };
+  function deletions(versionVector: Readonly<Record<string, number>>) {
+    const page = {
+      namespace: 'n',
+      afterKey: '',
+      upTo: undefined,
+      same: [],
+      versionVector,
+      revision: 50,
+    };
+    const next = { cursor: { site: 'us@1', revision: 50, historyHash: 1 }, namespaces: ['n'] };
     const batch = { after: undefined, next, versions: [], isMore: false, floor: 0, page };
-    return absentIn(batch, eu.machine.siteLog);
+    return inferDeletions(batch, eu.machine.siteLog);
   }
 
   test('is deleted if the sender knows all writes that it stands for', async () => {
@@ -180,7 +191,7 @@ describe('a key that is absent at the sender', () => {
     expect(deletions({ 'eu@1': 1 })).toMatchObject([{ key: 'a', deleted: true }]);
   });
 
-  test('stays if the sender never heard of it', async () => {
+  test('stays if the sender never received it', async () => {
     await write(['a']);
     expect(deletions({})).toEqual([]);
     expect(deletions({ 'us@1': 50 })).toEqual([]);
@@ -199,10 +210,10 @@ test('a transaction that no message holds is sent in parts, and known at its end
   await write(['before']);
   await write(namesOf(5), 2_000_000);
   const parts = [];
-  for (let held = at(1), isMore = true; isMore; ) {
-    const batch = collect(books, standing(held), limit(2));
-    parts.push([batch.versions.length, batch.next.cursor.revision, batch.known?.['eu@1']]);
-    ({ isMore, next: held } = batch);
+  for (let checkpoint = at(1), isMore = true; isMore; ) {
+    const batch = collectBatch(metadata, header(checkpoint), limit(2));
+    parts.push([batch.versions.length, batch.next.cursor.revision, batch.versionVector?.['eu@1']]);
+    ({ isMore, next: checkpoint } = batch);
   }
   expect(parts).toEqual([
     [2, 3, 1],

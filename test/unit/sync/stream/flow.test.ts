@@ -1,4 +1,4 @@
-// When a stream asks, waits, rests and goes on: a table of events, each with what the stream does.
+// The state machine of a stream, as a table of events and their expected effects.
 import { expect, test } from 'vitest';
 import {
   createStream,
@@ -15,7 +15,7 @@ const push: SyncStrategy = {
   maxRetries: 2,
   due: ({ revisions }) => (revisions > 0 ? 20 : undefined),
 };
-/** Asks every 1000 ms. */
+/** Pulls every 1000 ms. */
 const pull: SyncStrategy = {
   ...push,
   direction: 'pull',
@@ -24,17 +24,17 @@ const pull: SyncStrategy = {
 const impatient: SyncStrategy = { ...push, maxRetries: 0 };
 const longPoll: SyncStrategy = { ...pull, due: () => 0 };
 
-const behind: Lag = { idleMs: 0, revisions: 1 };
+const lagging: Lag = { idleMs: 0, revisions: 1 };
 const none: Lag = { idleMs: 0, revisions: 0 };
-const changed: StreamEvent = { type: 'changed', lag: behind };
-const answered: StreamEvent = { type: 'answered', isMore: false, lag: none };
-const more: StreamEvent = { type: 'answered', isMore: true, lag: behind };
+const changed: StreamEvent = { type: 'changed', lag: lagging };
+const succeeded: StreamEvent = { type: 'succeeded', isMore: false, lag: none };
+const more: StreamEvent = { type: 'succeeded', isMore: true, lag: lagging };
 const failed: StreamEvent = { type: 'failed', isFinal: false, random: 1 };
 const refused: StreamEvent = { type: 'failed', isFinal: true, random: 1 };
 const busy: StreamEvent = { ...failed, retryAfterMs: 5000 };
 const veryBusy: StreamEvent = { ...failed, retryAfterMs: 90_000 };
-const [due, called, paused, resumed, stopped] = (
-  ['due', 'called', 'paused', 'resumed', 'stopped'] as const
+const [due, contacted, paused, resumed, stopped] = (
+  ['due', 'contacted', 'paused', 'resumed', 'stopped'] as const
 ).map((type): StreamEvent => ({ type })) as [
   StreamEvent,
   StreamEvent,
@@ -48,127 +48,132 @@ type Row = readonly [event: StreamEvent, effects: string];
 const table: Readonly<Record<string, readonly [SyncStrategy, ...Row[]]>> = {
   'a change is sent after the interval, and a second one does not put it off': [
     push,
-    [resumed, 'ask'],
-    [answered, 'cancel'],
+    [resumed, 'request'],
+    [succeeded, 'cancel'],
     [changed, 'wait 20'],
     [changed, ''],
-    [due, 'ask'],
-    [answered, 'cancel'],
+    [due, 'request'],
+    [succeeded, 'cancel'],
   ],
-  'a stream does nothing before it is started': [push, [changed, ''], [called, ''], [due, '']],
-  'a change during a question is sent after it': [
+  'a stream does nothing before it is started': [push, [changed, ''], [contacted, ''], [due, '']],
+  'a change during a request is sent after it': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [changed, ''],
-    [{ ...answered, lag: behind }, 'wait 20'],
-    [due, 'ask'],
+    [{ ...succeeded, lag: lagging }, 'wait 20'],
+    [due, 'request'],
   ],
-  'more is asked for at once': [push, [resumed, 'ask'], [more, 'ask'], [more, 'ask']],
-  'a stream without an interval asks again at once': [
+  'the next batch is requested at once': [
+    push,
+    [resumed, 'request'],
+    [more, 'request'],
+    [more, 'request'],
+  ],
+  'a stream without an interval pulls again at once': [
     longPoll,
-    [resumed, 'ask'],
-    [answered, 'ask'],
+    [resumed, 'request'],
+    [succeeded, 'request'],
   ],
   'a stream with an interval waits for what is left of it': [
     pull,
-    [resumed, 'ask'],
-    [{ ...answered, lag: { idleMs: 300, revisions: 0 } }, 'wait 700'],
-    [due, 'ask'],
+    [resumed, 'request'],
+    [{ ...succeeded, lag: { idleMs: 300, revisions: 0 } }, 'wait 700'],
+    [due, 'request'],
   ],
   'failures are repeated with growing delays, and then the stream rests for a minute': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 200'],
-    [due, 'ask'],
+    [due, 'request'],
     [failed, 'wait 400'],
-    [due, 'ask'],
+    [due, 'request'],
     [failed, 'wait 60000'],
-    [due, 'ask'],
+    [due, 'request'],
     [failed, 'wait 200'],
   ],
   'a stream without retries tries once': [
     impatient,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 60000'],
-    [due, 'ask'],
-    [answered, 'cancel'],
+    [due, 'request'],
+    [succeeded, 'cancel'],
     [changed, 'wait 20'],
   ],
-  'failures count anew after a success': [
+  'the failure count is reset by a success': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 200'],
-    [due, 'ask'],
+    [due, 'request'],
     [failed, 'wait 400'],
-    [due, 'ask'],
-    [more, 'ask'],
+    [due, 'request'],
+    [more, 'request'],
     [failed, 'wait 200'],
   ],
   'an error that stays ends the attempts at once': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [refused, 'wait 60000'],
   ],
   'a busy peer is left alone for as long as it wants': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [busy, 'wait 5000'],
-    [due, 'ask'],
+    [due, 'request'],
     [busy, 'wait 5000'],
-    [due, 'ask'],
+    [due, 'request'],
     [veryBusy, 'wait 90000'],
   ],
   'a change does not shorten a retry delay': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 200'],
     [changed, ''],
-    [due, 'ask'],
+    [due, 'request'],
   ],
-  'a change does not end a rest, but a call by the peer does': [
+  'a change does not end a rest, but a request from the peer does': [
     impatient,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 60000'],
     [changed, ''],
-    [called, 'ask'],
-    [called, ''],
+    [contacted, 'request'],
+    [contacted, ''],
   ],
-  'a call by the peer does not shorten a retry delay, which the peer may have asked for': [
+  'a request from the peer does not shorten a backoff, which the peer may have demanded': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [busy, 'wait 5000'],
-    [called, ''],
+    [contacted, ''],
   ],
-  'a pause ends the question and its timer, and nothing but resuming starts it again': [
+  'a pause ends the request and its timer, and nothing but resuming starts it again': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [paused, 'cancel'],
-    [answered, ''],
+    [succeeded, ''],
     [changed, ''],
     [due, ''],
-    [called, ''],
-    [resumed, 'ask'],
+    [contacted, ''],
+    [resumed, 'request'],
   ],
-  'resuming during a question does not ask a second time': [
+  'resuming during a request does not send a second one': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [resumed, ''],
-    [answered, 'cancel'],
+    [succeeded, 'cancel'],
   ],
   'resuming ends a rest and a retry delay': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [refused, 'wait 60000'],
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 200'],
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [failed, 'wait 200'],
   ],
   'a stream that was stopped never does anything again': [
     push,
-    [resumed, 'ask'],
+    [resumed, 'request'],
     [stopped, 'cancel'],
-    ...[answered, changed, due, called, resumed, paused].map((event): Row => [event, '']),
+    ...[succeeded, changed, due, contacted, resumed, paused].map((event): Row => [event, '']),
   ],
 };
 

@@ -1,7 +1,7 @@
 // The index of dead letters says the same as reading all of them would.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { LetterIndex } from '../../../../src/sync/stream/letter-index.ts';
+import { DeadLetterIndex } from '../../../../src/sync/stream/letter-index.ts';
 import { howMany } from '../../../support/how-many.ts';
 import { Site } from '../../../support/sync/site.ts';
 
@@ -12,12 +12,12 @@ const step = fc.record({
   isRead: fc.boolean(),
 });
 
-test('the index follows letters that come and go, and knows what waited earlier', async () => {
+test('the index follows dead letters that come and go, also as of earlier revisions', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 30, size: 'max' }),
     async (steps) => {
       const { machine, options } = await Site.create('eu');
-      const index = new LetterIndex(machine.siteLog);
+      const index = new DeadLetterIndex(machine.siteLog);
       const letters = new Map<number, number>();
       const lowest: (number | undefined)[] = [undefined];
       for (const { id, isRead, revision } of steps) {

@@ -1,7 +1,7 @@
 // A scan compares runs of keys first, and sends only runs that differ.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { digestsBehind } from '../../../../src/sync/stream/index.ts';
+import { digestsAfter } from '../../../../src/sync/stream/index.ts';
 import { readPage } from '../../../../src/sync/stream/read-page.ts';
 import { howMany } from '../../../support/how-many.ts';
 import { type ListedKey, listedLog } from '../../../support/sync/listed-log.ts';
@@ -26,12 +26,12 @@ function scan(
 ): Scanned {
   const [sender, receiver] = [listedLog(theirs), listedLog(ours)];
   const [sent, sizes]: [string[], number[]] = [[], []];
-  for (let behind = ''; ; ) {
-    const place = { namespace: 'n', behind };
-    const digests = digestsBehind(receiver, place, [], runKeys);
-    const { same, upTo, versions } = readPage(sender, place, most, digests);
+  for (let afterKey = ''; ; ) {
+    const position = { namespace: 'n', afterKey };
+    const digests = digestsAfter(receiver, position, [], runKeys);
+    const { same, upTo, versions } = readPage(sender, position, most, digests);
     for (const { key } of versions) {
-      expect(key > behind && (upTo === undefined || key <= upTo), `${key} is on its page`).toBe(
+      expect(key > afterKey && (upTo === undefined || key <= upTo), `${key} is on its page`).toBe(
         true,
       );
       expect(same.some(([from, end]) => key > from && key <= end)).toBe(false);
@@ -42,24 +42,29 @@ function scan(
       expect(live(theirs)).toEqual(live(ours));
     }
     const isSeen = ({ key }: ListedKey) =>
-      key > behind &&
+      key > afterKey &&
       (upTo === undefined || key <= upTo) &&
       !same.some(([from, end]) => key > from && key <= end);
     expect(versions.map(({ key }) => key)).toEqual(theirs.filter(isSeen).map(({ key }) => key));
     sent.push(...versions.map(({ key }) => key));
     sizes.push(versions.length);
     if (upTo === undefined) return { sent, largest: Math.max(...sizes), pages: sizes.length };
-    expect(upTo > behind, 'the scan moves on').toBe(true);
-    behind = upTo;
+    expect(upTo > afterKey, 'the scan moves on').toBe(true);
+    afterKey = upTo;
   }
 }
 
 describe('a scan', () => {
   test('sends a run although both sides have the same, if a version of a key in it waits', () => {
     const log = listedLog(keys(200));
-    const place = { namespace: 'n', behind: '' };
+    const position = { namespace: 'n', afterKey: '' };
     const waiting = [`${name(70)} and more`];
-    const { same, versions } = readPage(log, place, limits, digestsBehind(log, place, waiting));
+    const { same, versions } = readPage(
+      log,
+      position,
+      limits,
+      digestsAfter(log, position, waiting),
+    );
     expect(versions.map(({ key }) => key)).toEqual(
       keys(128)
         .slice(64)
@@ -94,7 +99,7 @@ describe('a scan', () => {
       for (let at = 0; at < 1_000_000; at++) yield { key: name(at), edit: 1 };
     }
     const digests = { runs: [{ upTo: 'z', digest: 1 }], isAll: true };
-    const page = readPage(listedLog(endless()), { namespace: 'n', behind: '' }, limits, digests);
+    const page = readPage(listedLog(endless()), { namespace: 'n', afterKey: '' }, limits, digests);
     expect(page.versions.length).toBeLessThanOrEqual(2 * 100);
     expect(page.upTo).toBe(page.versions.at(-1)?.key);
   });

@@ -11,7 +11,7 @@ function hexOf(keys) {
   return Buffer.from(keys.sketch.cells(0, PLAN.size)).toString('hex');
 }
 
-/** The sketch of somebody who reads all keys at once. */
+/** A reference sketch, built from all keys at once. */
 function naiveSketch(machine) {
   const keys = new SketchedKeys(machine.siteLog, 'shop', PLAN);
   expect(keys.advance(Number.MAX_SAFE_INTEGER)).toBe(true);
@@ -36,7 +36,7 @@ function nameOf(write) {
 
 it('the sketch that follows the log is that of all keys, whatever happens in between', async () => {
   await checkAsync(fc.array(step, { maxLength: 40 }), async (steps) => {
-    // Most of the log is gone soon, so a sketch that falls behind has to begin again.
+    // Most of the log is compacted soon, so a sketch that lags has to be rebuilt.
     const machine = await KvMachine.create({ site: 'eu@1', keepRevisions: 12 });
     const keys = new SketchedKeys(machine.siteLog, 'shop', PLAN);
     let index = 0;
