@@ -2,8 +2,8 @@
 // local versions and the local version vector must reflect the same moment.
 import { frameError } from '../../lib/bytes.ts';
 import { readVersions } from '../../versions/index.ts';
-import type { LocalSite } from '../engine/site/own-site.ts';
-import type { PeerSession } from '../engine/site/peer.ts';
+import type { LocalSite } from '../engine/site/local-site.ts';
+import type { PeerSession } from '../engine/site/peer-session.ts';
 import {
   type KeyView,
   type ReplicationProgress,

@@ -5,8 +5,8 @@ import type { SyncPeerStatus } from './client/peer-link.ts';
 import type { Traffic } from './client/sync-client.ts';
 import type { SyncTask } from './client/task-run.ts';
 import type { BatchApplier } from './site/batch-applier.ts';
-import type { EpochEvent, LocalSite } from './site/own-site.ts';
-import type { PeerSession } from './site/peer.ts';
+import type { EpochEvent, LocalSite } from './site/local-site.ts';
+import type { PeerSession } from './site/peer-session.ts';
 import type { Sketches } from './site/sketches.ts';
 
 /** The events of a `SyncEngine`. */

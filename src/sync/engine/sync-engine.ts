@@ -14,7 +14,7 @@ import {
 } from '../../host/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
-import { checkAddresses } from '../line/index.ts';
+import { checkAddresses } from '../connection/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
 import { METADATA_NAMESPACE } from '../stream/index.ts';
@@ -29,7 +29,7 @@ import { PeerReports } from './client/peer-reports.ts';
 import { PullStrategy, PushStrategy } from './client/strategies.ts';
 import { SyncTasks } from './client/sync-tasks.ts';
 import type { CheckedLink, SyncEvents, SyncPoint, SyncPreviewOptions } from './engine-types.ts';
-import { CompareHandler } from './server/compare-answers.ts';
+import { CompareHandler } from './server/compare-handler.ts';
 import { SyncServer } from './server/sync-server.ts';
 import { BatchApplier } from './site/batch-applier.ts';
 import { ChangeNotifier } from './site/change-notifier.ts';
@@ -42,11 +42,11 @@ import {
   type SyncEngineOptions,
   type SyncPeer,
 } from './site/engine-options.ts';
+import { LocalSite } from './site/local-site.ts';
+import { SyncMaintenance } from './site/maintenance.ts';
 import { MessageCodec } from './site/message-codec.ts';
-import { LocalSite } from './site/own-site.ts';
 import { expectedNameOf, prepareSite } from './site/prepare-site.ts';
 import { Sketches } from './site/sketches.ts';
-import { SyncMaintenance } from './site/upkeep.ts';
 
 /** The components that exist once the engine has started. */
 interface Running {

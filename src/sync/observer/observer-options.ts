@@ -11,7 +11,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
-import { checkAddresses, MAX_LONG_POLL_MS } from '../line/index.ts';
+import { checkAddresses, MAX_LONG_POLL_MS } from '../connection/index.ts';
 
 /** The options of a `SyncObserver`. */
 export interface SyncObserverOptions<V> {

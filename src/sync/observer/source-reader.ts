@@ -5,8 +5,8 @@ import { CoxswainError } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { isSiteId, siteNameOf, type Version, versionFromJson } from '../../versions/index.ts';
+import { type FailureDetector, RequestTuning, SiteConnection } from '../connection/index.ts';
 import { MemoryBudget, parseJson } from '../engine/index.ts';
-import { type FailureDetector, RequestTuning, SiteConnection } from '../line/index.ts';
 import { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from '../stream/index.ts';
 
 /** A position in the source's log. */

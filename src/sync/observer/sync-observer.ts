@@ -14,7 +14,7 @@ import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Version } from '../../versions/index.ts';
-import { FailureDetector, MAX_LONG_POLL_MS } from '../line/index.ts';
+import { FailureDetector, MAX_LONG_POLL_MS } from '../connection/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { MAX_RETRY_AFTER_MS } from '../stream/index.ts';
 import { ObservedKeys } from './observed-keys.ts';

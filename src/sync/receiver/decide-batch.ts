@@ -4,7 +4,7 @@
 import type { Write } from '../../kv/index.ts';
 import { checkVersion, type Vector, type Version } from '../../versions/index.ts';
 import type { RecordedConflict } from './conflict-store.ts';
-import type { LocalKeys } from './own-keys.ts';
+import type { LocalKeys } from './local-keys.ts';
 import { type VersionDecider, type VersionVerdict, writeOfReceived } from './version-decider.ts';
 import type { Reception } from './version-planner.ts';
 

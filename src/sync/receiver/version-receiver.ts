@@ -16,7 +16,7 @@ import { byReference } from './by-reference.ts';
 import { checkClass, checkPlan } from './check-calls.ts';
 import { ConflictStore, type ConflictStoreOptions, countNew } from './conflict-store.ts';
 import { decideBatch, mapConcurrently } from './decide-batch.ts';
-import { LocalKeys } from './own-keys.ts';
+import { LocalKeys } from './local-keys.ts';
 import { VersionDecider, type VersionVerdict } from './version-decider.ts';
 import type { Reception, VersionPlan, VersionPlanner } from './version-planner.ts';
 

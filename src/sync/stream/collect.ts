@@ -1,10 +1,10 @@
 // Builds the next batch for a peer: the changes in the local log after the peer's checkpoint, minus
 // those that its version vector covers. Without a usable checkpoint, it starts a scan of all keys.
 import { covers, type SiteLog, type Vector, type Version } from '../../versions/index.ts';
+import { BatchBudget, fitOneMessage } from './batch-budget.ts';
 import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
 import type { BatchLimits, ScanPage, SiteHeader, VersionBatch } from './messages.ts';
 import { readPage } from './read-page.ts';
-import { BatchBudget, fitOneMessage } from './room.ts';
 import type { SyncMetadata } from './sync-metadata.ts';
 
 /** The maximum number of revisions to read for one batch, even if the peer needs few of them. */

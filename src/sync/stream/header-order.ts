@@ -1,8 +1,8 @@
 // Orders two headers from the same peer. Requests and responses travel on several connections, so
 // they can arrive out of order. Within one run id, a site's state only moves forward.
 import type { SiteLog } from '../../versions/index.ts';
+import { detectRestore } from './detect-restore.ts';
 import type { SiteHeader } from './messages.ts';
-import { detectRestore } from './recognise.ts';
 
 /** True if `received` can be ignored, because the peer sent `latest` after it. */
 export function isStaleHeader(received: SiteHeader, latest: SiteHeader | undefined): boolean {

@@ -28,10 +28,18 @@
 // No version vector covers eu@7c1e, so us receives the new write, and eu gets the lost ones back
 // from us. See `messages.ts` for the messages, `collect.ts` for batches, `detect-restore.ts` for
 // restores, and `wire-names.ts` for the field names on the wire.
-export { inferDeletions } from './absent.ts';
+
+export { MAX_BATCH_VERSIONS } from './batch-budget.ts';
 export { type Checkpoint, isSameCheckpoint, type Scan } from './checkpoint.ts';
+export {
+  classifyKey,
+  type Deletion,
+  type KeyView,
+  type ReplicationProgress,
+  wasDeleted,
+} from './classify-key.ts';
 export { collectBatch, hasChanges, isEmptyBatch, revisionAfter } from './collect.ts';
-export { isCompareRequest } from './comparing.ts';
+export { isCompareRequest } from './compare-requests.ts';
 export {
   contextOf,
   type DeadLetter,
@@ -44,18 +52,12 @@ export {
   keyOfDeadLetter,
   keyOfPart,
 } from './dead-letter.ts';
+export { detectRestore, findDivergence, isFromLostHistory } from './detect-restore.ts';
 export { digestsAfter } from './digests.ts';
 export type { StreamEffect, StreamEvent } from './events.ts';
-export { createStream, MAX_RETRY_AFTER_MS, type Phase, type Stream, step } from './flow.ts';
+export { type HashedVector, joinHashedVectors } from './hashed-vector.ts';
 export { isStaleHeader, withLatestVector } from './header-order.ts';
-export {
-  classifyKey,
-  type Deletion,
-  type KeyView,
-  type ReplicationProgress,
-  wasDeleted,
-} from './judge-key.ts';
-export { type HashedVector, joinHashedVectors } from './knowledge.ts';
+export { inferDeletions } from './infer-deletions.ts';
 export type {
   BatchLimits,
   CellsRequest,
@@ -82,8 +84,6 @@ export {
 export { MAX_PREFIXES, MAX_READER_BYTES, matcherOf } from './prefixes.ts';
 export { readRequest, readResponse } from './read-message.ts';
 export { readPage } from './read-page.ts';
-export { detectRestore, findDivergence, isFromLostHistory } from './recognise.ts';
-export { MAX_BATCH_VERSIONS } from './room.ts';
 export {
   commonPlan,
   decodePlan,
@@ -93,6 +93,7 @@ export {
 } from './sketch-plan.ts';
 export { SketchedKeys } from './sketched-keys.ts';
 export type { Lag, SyncStrategy } from './strategy.ts';
+export { createStream, MAX_RETRY_AFTER_MS, type Phase, type Stream, step } from './stream-state.ts';
 export { SyncMetadata } from './sync-metadata.ts';
 export {
   isEnded,

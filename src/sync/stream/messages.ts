@@ -3,7 +3,7 @@
 // `wire-names.ts`.
 import type { SiteId, Vector, Version } from '../../versions/index.ts';
 import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
-import type { HashedVector } from './knowledge.ts';
+import type { HashedVector } from './hashed-vector.ts';
 
 /** The sender's replication state, sent with every message. */
 export interface SiteHeader extends HashedVector {

@@ -4,7 +4,7 @@
 import { decodeUtf8 } from '../../lib/encodings.ts';
 import { canonicalBytes, type JsonValue } from '../../versions/index.ts';
 import { type Checkpoint, isSameCursor, type LogCursor } from './checkpoint.ts';
-import type { HashedVector } from './knowledge.ts';
+import type { HashedVector } from './hashed-vector.ts';
 import { fromStoredRecord, toStoredRecord } from './wire-names.ts';
 
 /** The namespace for replication metadata. It is never replicated. */

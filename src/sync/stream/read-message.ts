@@ -4,7 +4,7 @@
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { isSiteId, type Vector, type Version } from '../../versions/index.ts';
 import type { Checkpoint, LogCursor, Scan } from './checkpoint.ts';
-import { isValidCompareRequest } from './comparing.ts';
+import { isValidCompareRequest } from './compare-requests.ts';
 import {
   checked,
   type FieldReader,

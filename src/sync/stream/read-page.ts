@@ -1,10 +1,10 @@
 // Reads the next page of a scan, in which a site copies all keys of a peer. Runs of keys whose
 // digests match on both sides are skipped.
 import type { SiteLog, Version } from '../../versions/index.ts';
+import { BatchBudget } from './batch-budget.ts';
 import type { Scan } from './checkpoint.ts';
 import { digestOf, RUN_KEYS } from './digests.ts';
 import type { BatchLimits, Digests, RangeDigest, ScanPage } from './messages.ts';
-import { BatchBudget } from './room.ts';
 
 const NOTHING: Digests = { runs: [], isAll: true };
 

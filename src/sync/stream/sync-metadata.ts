@@ -2,8 +2,8 @@
 // these it derives the site's version vector, either now or as of an earlier revision.
 import type { SiteId, SiteLog, Vector, Version } from '../../versions/index.ts';
 import { isSameName, isSameSet } from './checkpoint.ts';
-import { type HashedVector, VectorJoin } from './knowledge.ts';
-import { DeadLetterIndex } from './letter-index.ts';
+import { DeadLetterIndex } from './dead-letter-index.ts';
+import { type HashedVector, VectorJoin } from './hashed-vector.ts';
 import {
   decodeRecord,
   FIRST_PEER_KEY,

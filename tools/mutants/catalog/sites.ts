@@ -21,7 +21,7 @@ export const SITES: readonly Mutant[] = [
     source: 'consul-replicate#82',
     edits: [
       {
-        file: 'src/sync/stream/absent.ts',
+        file: 'src/sync/stream/infer-deletions.ts',
         find: ' || !knows(page.versionVector, local)',
         replace: '',
       },
@@ -57,7 +57,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/stream/recognise.ts',
+        file: 'src/sync/stream/detect-restore.ts',
         find: 'if (checkpoint === undefined || isInLocalHistory(log, checkpoint.cursor))',
         replace: 'if (checkpoint === undefined || log.revision >= 0)',
       },
@@ -140,7 +140,7 @@ export const SITES: readonly Mutant[] = [
     source: 'consul-replicate#82',
     edits: [
       {
-        file: 'src/sync/engine/site/own-site.ts',
+        file: 'src/sync/engine/site/local-site.ts',
         find: 'lagging behind its own cluster.\n    await this.refresh();',
         replace: '',
       },
@@ -164,7 +164,7 @@ export const SITES: readonly Mutant[] = [
     source: 'cht-core#8093',
     edits: [
       {
-        file: 'src/sync/stream/recognise.ts',
+        file: 'src/sync/stream/detect-restore.ts',
         find: 'const before = lost < 0 ? [] : cursors',
         replace: 'const before = lost < 0 ? cursors : cursors',
       },

@@ -1,7 +1,7 @@
 // Replication with one peer: runs its push and pull streams, and derives its status and lag.
 import type { SyncCarrier } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
-import { FailureDetector, SiteConnection } from '../../line/index.ts';
+import { FailureDetector, SiteConnection } from '../../connection/index.ts';
 import {
   type BatchLimits,
   type Checkpoint,
@@ -16,12 +16,12 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier, PlannedVersion } from '../site/batch-applier.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
-import { SilenceTimeout } from '../site/expected-calls.ts';
+import type { LocalSite } from '../site/local-site.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
 import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from '../site/namespace-gap.ts';
-import type { LocalSite } from '../site/own-site.ts';
-import { PeerSession } from '../site/peer.ts';
-import { BandwidthLimiter } from './pace.ts';
+import { PeerSession } from '../site/peer-session.ts';
+import { SilenceTimeout } from '../site/silence-timeout.ts';
+import { BandwidthLimiter } from './bandwidth-limiter.ts';
 import { StreamDriver } from './stream-driver.ts';
 import { type ExchangeResult, SyncClient, type Traffic } from './sync-client.ts';
 

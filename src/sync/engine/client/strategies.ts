@@ -6,7 +6,7 @@ import {
   type Rules,
   wholeNumber,
 } from '../../../lib/check-arguments.ts';
-import { MAX_LONG_POLL_MS } from '../../line/index.ts';
+import { MAX_LONG_POLL_MS } from '../../connection/index.ts';
 import type { Lag, SyncStrategy } from '../../stream/index.ts';
 
 /** The options that both strategies accept. */

@@ -9,7 +9,7 @@ import {
   RequestTuning,
   type SiteConnection,
   type SiteRequest,
-} from '../../line/index.ts';
+} from '../../connection/index.ts';
 import {
   type BatchLimits,
   type Checkpoint,
@@ -22,10 +22,10 @@ import {
   type VersionBatch,
 } from '../../stream/index.ts';
 import type { BatchApplier } from '../site/batch-applier.ts';
+import type { LocalSite } from '../site/local-site.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
-import type { LocalSite } from '../site/own-site.ts';
-import { PeerSession } from '../site/peer.ts';
-import type { BandwidthLimiter } from './pace.ts';
+import { PeerSession } from '../site/peer-session.ts';
+import type { BandwidthLimiter } from './bandwidth-limiter.ts';
 
 export interface ExchangeResult {
   /** True if another exchange should follow at once. */

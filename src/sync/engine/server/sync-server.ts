@@ -15,13 +15,13 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier } from '../site/batch-applier.ts';
 import type { ChangeNotifier } from '../site/change-notifier.ts';
+import type { LocalSite } from '../site/local-site.ts';
 import { MemoryBudget } from '../site/memory-budget.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
-import type { LocalSite } from '../site/own-site.ts';
-import type { PeerSession } from '../site/peer.ts';
-import type { CompareHandler } from './compare-answers.ts';
-import { handleJson, isJson } from './json-answers.ts';
-import { LongPollLimiter } from './waiting-room.ts';
+import type { PeerSession } from '../site/peer-session.ts';
+import type { CompareHandler } from './compare-handler.ts';
+import { handleJson, isJson } from './json-handler.ts';
+import { LongPollLimiter } from './long-poll-limiter.ts';
 
 export interface SyncServerParts {
   readonly site: LocalSite;

@@ -17,17 +17,17 @@ import {
   type SyncPeerRecord,
   type VersionBatch,
 } from '../../stream/index.ts';
+import { storeParts } from './dead-letter-parts.ts';
+import type { LocalSite } from './local-site.ts';
+import type { PeerSession } from './peer-session.ts';
 import {
   isCausedByVersions,
   maySplit,
   refusalOf,
   tooLarge,
   writeBisecting,
-} from './divide-batch.ts';
-import { storeParts } from './letter-parts.ts';
-import type { LocalSite } from './own-site.ts';
-import type { PeerSession } from './peer.ts';
-import { checkDeadLetterLimit, type Validated, validateVersions } from './sort-out.ts';
+} from './split-batch.ts';
+import { checkDeadLetterLimit, type Validated, validateVersions } from './validate-versions.ts';
 
 const MAX_ATTEMPTS = 10;
 /** A checkpoint that advances without changes is stored only after at least this many revisions. */

@@ -7,8 +7,8 @@ import { checkVersion, type Version, versionFromJson } from '../../../versions/i
 import type { Reception } from '../../receiver/version-planner.ts';
 import { type DeadLetter, METADATA_NAMESPACE } from '../../stream/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
-import type { LocalSite } from './own-site.ts';
-import { faultOf } from './sort-out.ts';
+import type { LocalSite } from './local-site.ts';
+import { faultOf } from './validate-versions.ts';
 
 const MAX_ATTEMPTS = 10;
 

@@ -20,7 +20,7 @@ import {
   type SyncResponse,
   toWireMessage,
 } from '../../stream/index.ts';
-import { fromCompareList, toCompareList } from './comparing-form.ts';
+import { fromCompareList, toCompareList } from './compare-encoding.ts';
 import { MemoryBudget } from './memory-budget.ts';
 
 const FORMAT = 1;

@@ -1,7 +1,7 @@
 // Finds the namespaces that only one of two sites replicates. Their keys are not transferred, so
 // the status, `waitFor` and consistency checks must not report the sites as equal.
 import type { SyncMetadata } from '../../stream/index.ts';
-import type { PeerSession } from './peer.ts';
+import type { PeerSession } from './peer-session.ts';
 
 interface NamedSite {
   readonly name: string;

@@ -5,7 +5,7 @@ import { pause } from '../../../host/index.ts';
 import { DEFAULT_SITE, type KvMachine } from '../../../kv/index.ts';
 import { type SiteId, siteNameOf } from '../../../versions/index.ts';
 import type { SyncProposer } from './engine-options.ts';
-import type { LocalSite } from './own-site.ts';
+import type { LocalSite } from './local-site.ts';
 import { nameEarlierWrites } from './unnamed-writes.ts';
 
 const RETRY_MS = 100;

@@ -6,7 +6,7 @@ import type { KvCommand } from '../../../kv/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
 import type { SiteLog } from '../../../versions/index.ts';
 import { METADATA_NAMESPACE } from '../../stream/index.ts';
-import type { PeerSession } from './peer.ts';
+import type { PeerSession } from './peer-session.ts';
 
 /** A silence is stored once it has lasted for this fraction of `expiryMs`, or for a day. */
 const STORED_FRACTION = 1 / 10;

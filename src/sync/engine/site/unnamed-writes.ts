@@ -4,7 +4,7 @@ import type { CoxswainError } from '../../../errors.ts';
 import { pause } from '../../../host/index.ts';
 import { DEFAULT_SITE, type Write } from '../../../kv/index.ts';
 import type { Version } from '../../../versions/index.ts';
-import type { LocalSite } from './own-site.ts';
+import type { LocalSite } from './local-site.ts';
 
 /** After a restart, the leader raises the version of the machine within a few entries. */
 const MAX_ATTEMPTS = 10;

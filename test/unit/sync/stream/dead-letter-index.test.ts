@@ -1,7 +1,7 @@
 // The index of dead letters says the same as reading all of them would.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DeadLetterIndex } from '../../../../src/sync/stream/letter-index.ts';
+import { DeadLetterIndex } from '../../../../src/sync/stream/dead-letter-index.ts';
 import { howMany } from '../../../support/how-many.ts';
 import { Site } from '../../../support/sync/site.ts';
 

@@ -1,9 +1,9 @@
 // The silence timeout for a peer without addresses. This site cannot probe such a peer, so it
 // considers the peer lost when its requests stop arriving.
-import type { FailureDetector } from '../../line/index.ts';
+import type { FailureDetector } from '../../connection/index.ts';
 import type { SyncPeer } from './engine-options.ts';
-import type { LocalSite } from './own-site.ts';
-import type { PeerSession } from './peer.ts';
+import type { LocalSite } from './local-site.ts';
+import type { PeerSession } from './peer-session.ts';
 
 /** More than a long poll and the longest backoff together. */
 const SILENCE_MS = 60_000;

@@ -23,10 +23,10 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier } from '../site/batch-applier.ts';
 import type { ChangeNotifier } from '../site/change-notifier.ts';
-import type { LocalSite } from '../site/own-site.ts';
+import type { LocalSite } from '../site/local-site.ts';
 import { parseJson } from '../site/parse-json.ts';
-import type { PeerSession } from '../site/peer.ts';
-import type { LongPollLimiter } from './waiting-room.ts';
+import type { PeerSession } from '../site/peer-session.ts';
+import type { LongPollLimiter } from './long-poll-limiter.ts';
 
 const BRACE = 0x7b;
 const MAX_BYTES = 4 * 1024 * 1024;

@@ -14,8 +14,8 @@ import {
   type SummaryRequest,
   type SyncRequest,
 } from '../../stream/index.ts';
-import type { LocalSite } from '../site/own-site.ts';
-import type { PeerSession } from '../site/peer.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import type { PeerSession } from '../site/peer-session.ts';
 import type { Sketches } from '../site/sketches.ts';
 
 /** The sketch that a peer is reading. All further cells must come from the same one. */

@@ -4,8 +4,8 @@ import type { CoxswainError } from '../../../errors.ts';
 import { versionFromJson } from '../../../versions/index.ts';
 import type { DeadLetterHead } from '../../stream/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
-import { isCausedByVersions } from './divide-batch.ts';
-import type { LocalSite } from './own-site.ts';
+import type { LocalSite } from './local-site.ts';
+import { isCausedByVersions } from './split-batch.ts';
 
 const MAX_AT_ONCE = 500;
 /** Each attempt costs a log entry, so a refused dead letter waits this long for the next one. */

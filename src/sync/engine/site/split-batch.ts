@@ -4,8 +4,8 @@
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
 import type { Version } from '../../../versions/index.ts';
 import { isSameCheckpoint, MAX_BATCH_VERSIONS, type VersionBatch } from '../../stream/index.ts';
-import type { PeerSession } from './peer.ts';
-import type { VersionFault } from './sort-out.ts';
+import type { PeerSession } from './peer-session.ts';
+import type { VersionFault } from './validate-versions.ts';
 
 /** After this many refusals, a sender that halves its batch of 1,000 is down to one transaction. */
 const MAX_REFUSALS = 11;

@@ -2,10 +2,10 @@
 // garbage-collects orphaned dead letter parts and the tombstones that every peer has applied.
 import type { Cancel, Clock } from '../../../contracts/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
-import { DeadLetterRetrier } from './due-letters.ts';
-import { removeUnusedParts } from './letter-parts.ts';
-import type { LocalSite } from './own-site.ts';
-import type { PeerSession } from './peer.ts';
+import { removeUnusedParts } from './dead-letter-parts.ts';
+import { DeadLetterRetrier } from './dead-letter-retrier.ts';
+import type { LocalSite } from './local-site.ts';
+import type { PeerSession } from './peer-session.ts';
 import { recordSilence, storedSilenceMs } from './silences.ts';
 
 const EVERY_MS = 60_000;

@@ -9,8 +9,8 @@
 //   long polls.
 import type { Clock, SyncCarrier } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { FailureDetector } from './contact.ts';
-import { RESPONSE_MS, type RequestTuning } from './lane.ts';
+import type { FailureDetector } from './failure-detector.ts';
+import { RESPONSE_MS, type RequestTuning } from './request-tuning.ts';
 
 export interface SiteConnectionParts {
   readonly carrier: SyncCarrier;

@@ -10,7 +10,7 @@ import {
   keyOfPart,
   METADATA_NAMESPACE,
 } from '../../stream/index.ts';
-import type { LocalSite } from './own-site.ts';
+import type { LocalSite } from './local-site.ts';
 
 /** Until a part is this old, the head that refers to it may still be in flight. */
 const GRACE_MS = 3_600_000;

@@ -19,7 +19,7 @@ import {
   keyOfDeadLetter,
   METADATA_NAMESPACE,
 } from '../../stream/index.ts';
-import type { LocalSite } from './own-site.ts';
+import type { LocalSite } from './local-site.ts';
 
 const NONE: readonly DeadLetterHead[] = [];
 /** Occurs in the id of a dead letter whose version was written under the default site. */

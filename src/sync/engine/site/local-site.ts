@@ -24,7 +24,7 @@ import {
 } from '../../stream/index.ts';
 import type { SyncLimits } from './engine-options.ts';
 import { describeGap } from './namespace-gap.ts';
-import type { PeerSession } from './peer.ts';
+import type { PeerSession } from './peer-session.ts';
 import { endSilence } from './silences.ts';
 
 export interface LocalSiteOptions {

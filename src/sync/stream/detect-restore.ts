@@ -3,7 +3,7 @@
 // would skip them as already known.
 import type { SiteLog, Vector, Version } from '../../versions/index.ts';
 import { isSameName, type LogCursor } from './checkpoint.ts';
-import type { HashedVector } from './knowledge.ts';
+import type { HashedVector } from './hashed-vector.ts';
 import type { SiteHeader } from './messages.ts';
 
 export type RestoreCheck =
