@@ -66,15 +66,24 @@ function fitExact(column: Column): Fit {
   const toDecimal = plainNumbers(from);
   // Two strings such as '7' and '007' would become one key.
   const isSpelled = from.isKey && /^(text|character|varchar)/.test(baseTypeOf(from));
-  const isPlain = type !== 'decimal' && type !== 'year' && toDecimal === undefined;
+  const usual = type === 'year' || toDecimal !== undefined ? undefined : usualNumbers(column);
   return (text) => {
-    if (isPlain && /^[1-9]\d{0,14}$/.test(text)) return text;
+    if (usual?.test(text)) return text;
     const [number] = spellMysqlKey(column, toDecimal?.(text) ?? text);
     if (isSpelled && number !== text) return undefined;
     if (isUnsigned && number?.startsWith('-')) return undefined;
     // The server would take '0' for the year 2000.
     return type === 'year' && number === '0' ? '0000' : number;
   };
+}
+
+/** Matches most numbers that the column takes as they are written, so that few are parsed. */
+function usualNumbers(column: Column): RegExp | undefined {
+  if (column.type !== 'decimal') return /^[1-9]\d{0,14}$/;
+  const [precision = 65, scale = 30] = sizesOf(column);
+  if (column.from.isKey || precision === scale) return undefined;
+  const fraction = scale === 0 ? '' : `(\\.\\d{1,${scale}})?`;
+  return new RegExp(`^\\d{1,${precision - scale}}${fraction}$`);
 }
 
 function fitFloat(column: Column): Fit {
@@ -100,7 +109,11 @@ const FLOAT_DIGITS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 function fitMoment(column: Column): Fit {
   const [digits = 0] = sizesOf(column);
+  const places = digits === 0 ? '' : `(\\.\\d{1,${digits}})?`;
+  const clock = column.type === 'date' ? '' : ` \\d\\d:\\d\\d:\\d\\d${places}`;
+  const usual = new RegExp(`^\\d{4}-\\d\\d-\\d\\d${clock}$`);
   return (text) => {
+    if (!column.from.isKey && usual.test(text)) return text;
     const moment = momentIn(text.replace(/^([\d-]{10}[ T]\d\d:\d\d)(?!:)/, '$1:00'));
     if (moment === undefined || moment.fraction.length > digits) return undefined;
     const { date, fraction, time } = moment;

@@ -112,6 +112,7 @@ function spellTyped(column: MysqlColumn, text: string): string | undefined {
 
 function spellExact(column: MysqlColumn, text: string): string | undefined {
   const { isUnsigned, type } = column;
+  if (type.endsWith('int') && /^[1-9]\d{0,14}$/.test(text)) return text;
   const number = numberIn(text);
   if (number === undefined) return undefined;
   const [whole = '', fraction = ''] = number.replace(/^-?0?/, '').split('.');

@@ -27,6 +27,11 @@ interface EncodedRow {
   readonly staged?: ReadonlyMap<number, Buffer>;
 }
 
+interface EncodedRows {
+  readonly columns: readonly Column[];
+  readonly rows: readonly (EncodedRow | RefusedRow)[];
+}
+
 /** The table `x`, and how a statement gets at its values. */
 interface Input {
   readonly from: string;
@@ -50,8 +55,8 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   readonly #connection: SqlConnection;
   readonly #blame: (error: unknown) => Fault | undefined;
   readonly #savepoints: Savepoints;
-  /** A row is checked, written and compared, but encoded only once. */
-  readonly #encoded = new WeakMap<readonly Column[], WeakMap<Row, EncodedRow | RefusedRow>>();
+  /** The rows of a step are checked, written and compared, but encoded only once. */
+  readonly #encoded = new WeakMap<readonly Row[], EncodedRows>();
 
   constructor(connection: SqlConnection, blame: (error: unknown) => Fault | undefined) {
     this.#connection = connection;
@@ -67,14 +72,11 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   }
 
   #encode(columns: readonly Column[], rows: readonly Row[]): readonly (EncodedRow | RefusedRow)[] {
-    const known = this.#encoded.get(columns) ?? new WeakMap<Row, EncodedRow | RefusedRow>();
-    this.#encoded.set(columns, known);
-    const encode = encoderFor(columns);
-    return rows.map((row) => {
-      const encoded = known.get(row) ?? encode(row);
-      known.set(row, encoded);
-      return encoded;
-    });
+    const known = this.#encoded.get(rows);
+    if (known?.columns === columns) return known.rows;
+    const encoded = rows.map(encoderFor(columns));
+    this.#encoded.set(rows, { columns, rows: encoded });
+    return encoded;
   }
 
   findUnfit(step: Step): readonly RefusedRow[] {

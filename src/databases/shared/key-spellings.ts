@@ -120,10 +120,22 @@ export function deleteOf(shape: TableShape, values: KeyValues): Change & { type:
 
 /** `values` are in the order of the columns of the shape. */
 export function putOf(shape: TableShape, values: readonly ColumnValue[]): Change & { type: 'put' } {
-  // Not a literal with computed names: a column may be called __proto__.
-  const row: Row = Object.fromEntries(
-    shape.columns.map(({ name }, at) => [name, values[at] ?? null]),
-  );
-  const key: Row = Object.fromEntries(shape.key.map((name) => [name, row[name] ?? null]));
+  const row: Record<string, ColumnValue> = {};
+  const key: Record<string, ColumnValue> = {};
+  let at = 0;
+  for (const { name } of shape.columns) setColumn(row, name, values[at++] ?? null);
+  for (const name of shape.key) setColumn(key, name, row[name] ?? null);
   return { type: 'put', table: shape.name, key, row };
+}
+
+/** An assignment is much faster than `Object.fromEntries`, but skips a column called __proto__. */
+function setColumn(row: Record<string, ColumnValue>, name: string, value: ColumnValue): void {
+  if (name !== '__proto__') row[name] = value;
+  else
+    Object.defineProperty(row, name, {
+      value,
+      enumerable: true,
+      writable: true,
+      configurable: true,
+    });
 }
