@@ -1,0 +1,37 @@
+// The tables of a target as 0.2 left them, with the register entry of the stream 'Büro'. That
+// stream replicated `orders` with `where: { v: 'a' }` and `writeAs: 'replica'`.
+import { readFileSync } from 'node:fs';
+import { fromSqlite, syncTables } from 'coxswain/databases';
+import { describe, expect, test } from 'vitest';
+import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+
+const stored = JSON.parse(readFileSync(new URL('register-0.2.json', import.meta.url), 'utf8'));
+
+describe.skipIf(!hasSqlite).each(sqliteDrivers)('a register from 0.2, with $name', ({ open }) => {
+  function restore() {
+    const [source, target] = [open(':memory:'), open(':memory:')];
+    source.exec(stored.statements[0]);
+    target.exec(stored.statements.join(';'));
+    const insert = target.prepare('insert into coxswain_cursor values (?, ?, ?, ?)');
+    for (const row of stored.cursors) insert.run(...Object.values(row));
+    const tables = [{ from: 'orders', where: { v: 'a' } }];
+    return { target, options: { from: fromSqlite(source), to: fromSqlite(target), tables } };
+  }
+
+  test('reveals its stream to a second source of the same table', async () => {
+    const { options } = restore();
+    await expect(syncTables(options)).rejects.toThrow('has another source, by the stream Büro');
+  });
+
+  test('keeps its mode, and is written again byte for byte', async () => {
+    const { options, target } = restore();
+    await (await syncTables({ ...options, name: 'Büro' })).close();
+    // Each database in memory has a random address.
+    const entriesOf = (rows) =>
+      rows
+        .filter(({ stream }) => stream !== 'Büro')
+        .map((row) => ({ ...row, progress: row.progress.replace(/memory \w+/, 'memory') }));
+    const rows = target.prepare('select * from coxswain_cursor').all();
+    expect(entriesOf(rows)).toEqual(entriesOf(stored.cursors));
+  });
+});
