@@ -40,8 +40,10 @@ const COLUMNS = `
     column_default is not null, extra like '%auto_increment%', cast(character_octet_length as char)
   from information_schema.columns where table_schema = database() and table_name = ?
   order by ordinal_position`;
+/** The third column has the engine if it cannot roll back. */
 const TABLE = `
-  select table_name, table_type from information_schema.tables
+  select table_name, table_type, (select e.engine from information_schema.engines e
+      where e.engine = t.engine and e.transactions = 'NO') from information_schema.tables t
   where table_schema = database() and table_name = ?`;
 const UNIQUES = `
   select index_name, column_name, sub_part is null from information_schema.statistics
@@ -90,7 +92,7 @@ export async function readMysqlTables(
   const tables: (StoredTable<MysqlStoredColumn> | undefined)[] = [];
   for (const name of names) {
     const read = async (text: string) => (await connection.query(text, [name])).rows;
-    const [id, kind] = (await read(TABLE))[0] ?? [];
+    const [id, kind, engine] = (await read(TABLE))[0] ?? [];
     if (kind === 'VIEW') {
       const message = `${database}: ${name} is a view; only tables can be replicated`;
       throw new CoxswainError('ERR_SCHEMA', message);
@@ -111,9 +113,15 @@ export async function readMysqlTables(
       triggers: (await read(TRIGGERS)).map(triggerOf),
       foreignKeys: foreignKeys.filter(({ child, parent }) => child === id || parent === id),
       unchecked: [],
+      objection: typeof engine === 'string' ? objectToEngine(name, engine) : undefined,
     });
   }
   return tables;
+}
+
+function objectToEngine(table: string, engine: string): string {
+  const problem = `uses ${engine}, which has no transactions, so a failed batch is not undone`;
+  return `${problem}: alter table ${quoteMysqlName(table)} engine = InnoDB`;
 }
 
 function groupBy(rows: Rows, idOf: (row: Rows[number]) => string): readonly Rows[] {

@@ -94,6 +94,29 @@ export async function readTable(
   database: string,
   name: string,
 ): Promise<CatalogTable | undefined> {
+  const found = await findTable(connection, database, name);
+  return found && withoutSearchPath(connection, () => readColumns(connection, found));
+}
+
+/** Names in the results of `work` have their schemas, unless they are built in. */
+export async function withoutSearchPath<T>(
+  connection: SqlConnection,
+  work: () => Promise<T>,
+): Promise<T> {
+  await connection.query("savepoint catalog; set local search_path = ''");
+  const result = await work();
+  await connection.query('rollback to savepoint catalog; release savepoint catalog');
+  return result;
+}
+
+export type FoundTable = Omit<CatalogTable, 'columns' | 'key' | 'uniques'>;
+
+/** Resolves a name by the search path. Returns undefined if there is no such table. */
+export async function findTable(
+  connection: SqlConnection,
+  database: string,
+  name: string,
+): Promise<FoundTable | undefined> {
   const names = readTableName(name);
   const parameters = [names.map(({ schema }) => schema), names.map((each) => each.name)];
   const [found] = (await connection.query(FIND, parameters)).rows;
@@ -114,20 +137,17 @@ export async function readTable(
     canTrigger: is(1),
     canDelete: is(2),
     isReferenced: is(3),
-    ...(await readColumns(connection, oid ?? '')),
   };
 }
 
-async function readColumns(
+/** Must run in `withoutSearchPath`, so that types outside pg_catalog have their schemas. */
+export async function readColumns(
   connection: SqlConnection,
-  oid: string,
-): Promise<Pick<CatalogTable, 'columns' | 'key' | 'uniques'>> {
-  // Types outside pg_catalog are only written with their schema if the search path lacks it.
-  const path = (await connection.query('show search_path')).rows[0]?.[0] ?? '';
-  await connection.query("set local search_path = ''");
+  table: FoundTable,
+): Promise<CatalogTable> {
+  const { oid } = table;
   const columns = (await connection.query(COLUMNS, [oid])).rows.map(columnOf);
   const indexes = (await connection.query(INDEXES, [oid])).rows;
-  await connection.query("select set_config('search_path', $1, true)", [path]);
   const uniques = new Map<string, string[]>();
   for (const [index, , column, isImmediate] of indexes) {
     if (!isTrue(isImmediate)) continue;
@@ -136,7 +156,7 @@ async function readColumns(
   }
   const primary = indexes.filter(([, isPrimary]) => isTrue(isPrimary));
   const key = primary.map(([, , column]) => String(column));
-  return { columns, key, uniques: [...uniques.values()] };
+  return { ...table, columns, key, uniques: [...uniques.values()] };
 }
 
 function columnOf(row: readonly ColumnValue[]): CatalogColumn {

@@ -8,8 +8,9 @@ import type {
   SourceInspector,
   TypeDefinition,
 } from '../sink/schema.ts';
+import { withoutSearchPath } from './catalog.ts';
 import { tryQuery } from './postgres-attempt.ts';
-import { READ_IDENTITY, readPostgresTables, withoutSearchPath } from './postgres-schema.ts';
+import { READ_IDENTITY, readPostgresTables } from './postgres-schema.ts';
 import { cursorRows, PostgresStreams } from './postgres-streams.ts';
 
 /**

@@ -11,7 +11,14 @@ import type {
   UncheckedConstraint,
   WriteMode,
 } from '../sink/schema.ts';
-import { type CatalogColumn, type CatalogTable, readTable } from './catalog.ts';
+import {
+  type CatalogColumn,
+  type CatalogTable,
+  type FoundTable,
+  findTable,
+  readColumns,
+  withoutSearchPath,
+} from './catalog.ts';
 
 export interface PostgresColumn extends CatalogColumn {
   readonly native: NativeColumn;
@@ -93,28 +100,16 @@ const COLUMNS = `
 
 type Rows = readonly (readonly ColumnValue[])[];
 
-/** Names in the results of `work` have their schemas, unless they are built in. */
-export async function withoutSearchPath<T>(
-  connection: SqlConnection,
-  work: () => Promise<T>,
-): Promise<T> {
-  const path = (await connection.query('show search_path')).rows[0]?.[0] ?? '';
-  await connection.query("set local search_path = ''");
-  const result = await work();
-  await connection.query("select set_config('search_path', $1, true)", [path]);
-  return result;
-}
-
 /** Returns undefined for each table that does not exist. Must run in a transaction. */
 export async function readPostgresTables(
   connection: SqlConnection,
   database: string,
   names: readonly string[],
 ): Promise<readonly (PostgresTable | undefined)[]> {
-  const catalogs: (CatalogTable | undefined)[] = [];
-  for (const name of names) catalogs.push(await readTable(connection, database, name));
-  const oids = catalogs.flatMap((catalog) => catalog?.oid ?? []);
-  if (oids.length === 0) return catalogs.map(() => undefined);
+  const found: (FoundTable | undefined)[] = [];
+  for (const name of names) found.push(await findTable(connection, database, name));
+  const oids = found.flatMap((table) => table?.oid ?? []);
+  if (oids.length === 0) return found.map(() => undefined);
   const read = async (text: string) => {
     const byTable = new Map<ColumnValue | undefined, (readonly ColumnValue[])[]>();
     for (const oid of oids) byTable.set(oid, []);
@@ -124,15 +119,15 @@ export async function readPostgresTables(
     return (oid: string): Rows => byTable.get(oid) ?? [];
   };
   return withoutSearchPath(connection, async () => {
+    const catalogs: (CatalogTable | undefined)[] = [];
+    for (const table of found) catalogs.push(table && (await readColumns(connection, table)));
     const columns = await read(COLUMNS);
     const triggers = await read(TRIGGERS);
     const unchecked = await read(UNCHECKED);
     const indexes = await read(INDEXES);
-    // The catalog has no index for the parents of foreign keys.
-    await connection.query('savepoint catalog; set local enable_hashjoin = on');
+    // The catalog has no index for the parents of foreign keys. The setting ends with this work.
+    await connection.query('set local enable_hashjoin = on');
     const foreignKeys = await read(FOREIGN_KEYS);
-
-    await connection.query('rollback to savepoint catalog; release savepoint catalog');
     return catalogs.map((catalog): PostgresTable | undefined => {
       if (catalog === undefined) return undefined;
       const { oid, sql } = catalog;

@@ -9,6 +9,7 @@ import type {
   TargetTable,
   TypeDefinition,
 } from '../sink/schema.ts';
+import { withoutSearchPath } from './catalog.ts';
 import { tryQuery } from './postgres-attempt.ts';
 import { defineColumn, definitionsFor, proposeTable, truncateName } from './postgres-proposals.ts';
 import {
@@ -16,7 +17,6 @@ import {
   type PostgresTable,
   READ_IDENTITY,
   readPostgresTables,
-  withoutSearchPath,
 } from './postgres-schema.ts';
 import { LOCK_SCHEMA } from './postgres-streams.ts';
 

@@ -158,6 +158,8 @@ export interface SinkDialect<Column extends StoredColumn> {
   readonly ddl: readonly string[];
   /** The code for a row whose key contains null. */
   readonly nullKeyCode: string;
+  /** Whether a transaction runs within one call, so that its work cannot wait for a promise. */
+  readonly isSynchronous?: boolean;
 
   /** Settings of the session must end with the transaction. An error undoes it. */
   transact<T>(

@@ -24,6 +24,16 @@ export function objectToRivals(
   );
 }
 
+/** Returns the objections that the dialect has found in the catalog of the target. */
+export function objectToTables(
+  { label }: Target,
+  { tables }: Pick<Survey<StoredColumn>, 'tables'>,
+): readonly string[] {
+  return tables.flatMap(({ stored: { id, objection } }) =>
+    objection === undefined ? [] : [`${label}: table ${id} ${objection}`],
+  );
+}
+
 /** A constraint that is `not valid` spares the old rows of the source, but not their copies. */
 export async function objectToBrokenConstraints(
   { label }: Target,

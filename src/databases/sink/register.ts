@@ -33,6 +33,8 @@ export interface Register {
   readonly unregistered: readonly string[];
 }
 
+export const NO_STREAMS: Register = { entries: [], unregistered: [] };
+
 const PREFIX = 'coxswain register ';
 
 /** The name of the row that holds the entry of a stream. */

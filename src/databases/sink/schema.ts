@@ -131,6 +131,8 @@ export interface StoredTable<Column extends StoredColumn> extends TableRules {
   readonly keys: readonly (readonly string[])[];
   /** The columns that each unique index or exclusion constraint depends on. */
   readonly uniques: readonly (readonly string[])[];
+  /** Why a new stream must not write to it, with the remedy. It follows the table's name. */
+  readonly objection?: string | undefined;
 }
 
 export type TargetColumn<Column extends StoredColumn = StoredColumn> = Column & {

@@ -23,12 +23,33 @@ import { planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect, SinkSession } from './dialect.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
-import { objectToBrokenConstraints, objectToRivals, objectToRounding } from './objections.ts';
-import { entryName, type Feed, findRivals, type Register, writeEntry } from './register.ts';
+import {
+  objectToBrokenConstraints,
+  objectToRivals,
+  objectToRounding,
+  objectToTables,
+} from './objections.ts';
+import {
+  entryName,
+  type Feed,
+  findRivals,
+  NO_STREAMS,
+  type Register,
+  writeEntry,
+} from './register.ts';
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
 import { StreamWriter } from './stream-writer.ts';
-import { createTables, loadRegister, refuseLoops, type Survey, surveyTarget } from './survey.ts';
+import {
+  createTables,
+  loadInstalledRegister,
+  loadRegister,
+  refuseLoops,
+  type Survey,
+  type SurveyedSource,
+  surveyTarget,
+  targetName,
+} from './survey.ts';
 import { type Work, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
@@ -61,7 +82,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   readonly #dialect: SinkDialect<Column>;
   readonly #options: SqlSinkOptions;
   #survey: Survey<Column> | undefined;
-  #register: Register = { entries: [], unregistered: [] };
+  #register: Register = NO_STREAMS;
   #stream: KnownStream | undefined;
   #brokenConstraints: readonly string[] = [];
   #writer: StreamWriter<Column> | undefined;
@@ -98,6 +119,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ...triggers,
       ...this.#brokenConstraints,
       ...rivals,
+      ...objectToTables(dialect, this.#survey),
       ...objectToRounding(dialect, this.#survey),
     ];
   }
@@ -118,19 +140,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   async prepare(description: SourceDescription, signal: AbortSignal): Promise<readonly string[]> {
     const dialect = this.#dialect;
-    const names = description.tables.map(({ name }) => name);
-    const catalog = await this.#options.source?.readCatalog(names, signal);
-    const rounds = this.#stream?.rounds ?? false;
-    const tables = sourceTables(description, this.#options.tables, catalog, rounds);
-    for (const table of tables) refuseSameNames(dialect, table);
-    if (this.#options.createTables === true) {
-      await dialect.transact('origin', signal, (each) => createTables(dialect, each, tables));
-    }
-    const [survey, register] = await dialect.transact('inspect', signal, function* (session) {
-      const found = yield* surveyTarget(dialect, session, { description, catalog, tables });
-      return [found, yield* loadRegister(session.streams)] as const;
-    });
-    refuseLoops(dialect.label, survey, catalog);
+    const [survey, register] = await this.#inspect(description, signal);
+    refuseLoops(dialect.label, survey, survey.source.catalog);
     if (this.#options.writeAs === 'replica' && survey.replicaRemedy !== undefined) {
       const problem = `${dialect.label}: this role may not write as a replica`;
       throw new CoxswainError('ERR_SCHEMA', `${problem}; ${survey.replicaRemedy}`);
@@ -141,13 +152,55 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return survey.tables.map(({ name }) => name);
   }
 
+  /** Reads the catalogs of both databases, at the same time where that is possible. */
+  async #inspect(
+    description: SourceDescription,
+    signal: AbortSignal,
+  ): Promise<readonly [Survey<Column>, Register]> {
+    const dialect = this.#dialect;
+    const reading = this.#inspectSource(description, signal);
+    const ended = Promise.allSettled([reading]);
+    try {
+      const isCreating = this.#options.createTables === true;
+      const early = isCreating || dialect.isSynchronous ? await reading : undefined;
+      if (isCreating && early !== undefined) {
+        await dialect.transact('origin', signal, (each) =>
+          createTables(dialect, each, early.tables),
+        );
+      }
+      const names = sourceTables(description, this.#options.tables, undefined, false).map(
+        targetName,
+      );
+      return await dialect.transact('inspect', signal, function* (session) {
+        const found = yield* wait(session.catalog.readTables(names));
+        const register = yield* loadRegister(session.streams);
+        const source = early ?? (yield* wait(reading));
+        return [yield* surveyTarget(dialect, session, source, found), register] as const;
+      });
+    } finally {
+      await ended;
+    }
+  }
+
+  async #inspectSource(
+    description: SourceDescription,
+    signal: AbortSignal,
+  ): Promise<SurveyedSource> {
+    const names = description.tables.map(({ name }) => name);
+    const catalog = await this.#options.source?.readCatalog(names, signal);
+    const rounds = this.#stream?.rounds ?? false;
+    const tables = sourceTables(description, this.#options.tables, catalog, rounds);
+    for (const table of tables) refuseSameNames(this.#dialect, table);
+    return { description, catalog, tables };
+  }
+
   /** Reads what is stored about the stream. Returns true if it has a cursor. */
   async #lookUp(stream: string, signal: AbortSignal): Promise<boolean> {
     const [stored, register] = await this.#dialect.transact('read', signal, function* (session) {
       const { streams } = session;
-      const isInstalled = yield* wait(streams.isInstalled());
-      const row = isInstalled ? yield* wait(streams.readCursor(stream, false)) : undefined;
-      return [row, yield* loadRegister(streams)] as const;
+      if (!(yield* wait(streams.isInstalled()))) return [undefined, NO_STREAMS] as const;
+      const row = yield* wait(streams.readCursor(stream, false));
+      return [row, yield* loadInstalledRegister(streams)] as const;
     });
     const hasCursor = stored?.cursor !== undefined;
     const wasRounding = this.#stream?.rounds ?? false;
@@ -230,7 +283,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const claim = decideClaim({ database, stream }, stored?.fence ?? 0, { token, takeOver });
     yield* wait(streams.setFence(stream, claim.fencingToken));
     const cursor = stored?.cursor;
-    this.#learn(stream, cursor !== undefined, yield* loadRegister(streams));
+    this.#learn(stream, cursor !== undefined, yield* loadInstalledRegister(streams));
     const mode = chooseMode(this.#modeFacts);
     const feeds = this.#feedsOf(survey, stream);
     const entry = writeEntry({

@@ -12,7 +12,14 @@ import {
   refuseOverlap,
   schemaError,
 } from './match-table.ts';
-import { addressOf, type Feed, type Register, readRegister, upstreamOf } from './register.ts';
+import {
+  addressOf,
+  type Feed,
+  NO_STREAMS,
+  type Register,
+  readRegister,
+  upstreamOf,
+} from './register.ts';
 import type {
   SourceCatalog,
   SourceTable,
@@ -43,14 +50,18 @@ export interface Survey<Column extends StoredColumn> {
   readonly replicaRemedy: string | undefined;
 }
 
-/** Throws ERR_SCHEMA if a table cannot take the rows of its source. */
+/**
+ * Throws ERR_SCHEMA if a table cannot take the rows of its source. `known` is the result of
+ * `readTables`, if this transaction has called it already.
+ */
 export function* surveyTarget<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
   session: SinkSession<Column>,
   source: SurveyedSource,
+  known?: readonly (StoredTable<Column> | undefined)[],
 ): Work<Survey<Column>> {
   const { catalog } = session;
-  const found = yield* wait(catalog.readTables(source.tables.map(targetName)));
+  const found = known ?? (yield* wait(catalog.readTables(source.tables.map(targetName))));
   const missing = source.tables.filter((_, at) => found[at] === undefined);
   if (missing.length > 0) {
     throw missingTables(dialect.label, missing, yield* wait(catalog.proposeTables(missing)));
@@ -79,7 +90,7 @@ export function* surveyTarget<Column extends StoredColumn>(
   };
 }
 
-function targetName({ mapping }: SourceTable): string {
+export function targetName({ mapping }: SourceTable): string {
   return mapping.target;
 }
 
@@ -176,6 +187,10 @@ export function refuseLoops(
 }
 
 export function* loadRegister(streams: StreamStore): Work<Register> {
-  const isInstalled = yield* wait(streams.isInstalled());
-  return readRegister(isInstalled ? yield* wait(streams.readCursors()) : new Map());
+  return (yield* wait(streams.isInstalled())) ? yield* loadInstalledRegister(streams) : NO_STREAMS;
+}
+
+/** The same, for a caller that knows that the table of cursors exists. */
+export function* loadInstalledRegister(streams: StreamStore): Work<Register> {
+  return readRegister(yield* wait(streams.readCursors()));
 }

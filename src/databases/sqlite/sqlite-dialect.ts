@@ -20,6 +20,7 @@ export function sqliteDialect(
     cursorTable: 'coxswain_cursor',
     ddl: STREAM_TABLES,
     nullKeyCode: 'SQLITE_CONSTRAINT_NOTNULL',
+    isSynchronous: true,
     transact: async (access, signal, work) => {
       const mode = access === 'read' ? 'read' : 'load';
       const fatal = new Map<string, unknown>();
