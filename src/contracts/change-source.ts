@@ -72,6 +72,8 @@ export interface OpenedSource {
   readonly cursor: string;
   /** Tables that must be copied, because changes before this cursor may be missing. */
   readonly incomplete: readonly string[];
+  /** With `isPartial`: tables that were described, but whose changes cannot be captured. */
+  readonly uncaptured?: readonly SuspendedTable[] | undefined;
 }
 
 export interface ChangedRows {
@@ -116,6 +118,18 @@ export interface ChangeSource {
   describe(signal: AbortSignal, options?: DescribeOptions): Promise<SourceDescription>;
 
   /**
+   * The `fullName` that a suspended table most likely had. The default name of a stream is made
+   * from these, so without this method only a stream with a `name` starts while one is suspended.
+   */
+  guessFullName?(table: string, signal: AbortSignal): Promise<string>;
+
+  /**
+   * Whether a call has failed only because a table is locked, and has changed nothing. The stream
+   * then stays open, continues with the other tables, and repeats the call later.
+   */
+  isLockTimeout?(error: unknown): boolean;
+
+  /**
    * Rejects if the tables are no longer as `describe` said, or if changes may have been missed, so
    * that the stream is opened again. It is called before `caughtUp` resolves, and must be cheap.
    */
@@ -125,7 +139,12 @@ export interface ChangeSource {
    * Continues after `cursor`, or starts now. It must reject with ERR_COMPACTED if changes after
    * `cursor` have been lost. `stream` is the name under which people find this reader.
    */
-  open(cursor: string | undefined, stream: string, signal: AbortSignal): Promise<OpenedSource>;
+  open(
+    cursor: string | undefined,
+    stream: string,
+    signal: AbortSignal,
+    options?: DescribeOptions,
+  ): Promise<OpenedSource>;
 
   /**
    * The next changed rows, as many as fit into a few megabytes; none if nothing has changed. It

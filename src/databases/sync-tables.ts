@@ -1,17 +1,15 @@
 // The entry to this folder: connects two databases.
-import type { SourceDescription } from '../contracts/index.ts';
 import { guardLogger, silentLogger, systemClock } from '../host/index.ts';
 import { checkOptions } from '../lib/check-arguments.ts';
 import { createProbe } from './create-probe.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
+import { checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
-import { Objections } from './pipeline/objections.ts';
 import { TableSync } from './pipeline/table-sync.ts';
 import { TableReader } from './postgres/table-reader.ts';
-import { checkConverters } from './shared/converters.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
-import { readTableOptions, type TableMapping } from './shared/table-options.ts';
+import { readTableOptions } from './shared/table-options.ts';
 import { SYNC_TABLES_RULES, type SyncTablesOptions } from './sync-tables-options.ts';
 
 const HOUR_MS = 3_600_000;
@@ -30,18 +28,14 @@ export async function syncTables(options: SyncTablesOptions): Promise<TableSync>
   const source = createSource(options, tables, { clock, install, logger });
   const sink = createSink(options, tables, { clock, install, logger });
   const { signal } = new AbortController();
-  const description = await source.describe(signal);
   const hasZeroDates = isMysql && 'connect' in options.to && !isMysqlDatabase(options.to);
   const converters = { convert: options.convert, tables, hasZeroDates };
-  checkConverters(converters, description.tables);
-  await sink.prepare(description, signal);
-  const stream = options.name ?? nameStream(description, tables);
-  const objections = new Objections(logger, stream);
-  const hasCursor = await sink.hasCursor?.(stream, signal);
-  if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);
+  const isSwept = options.deletes !== 'keep';
+  const setup = { source, sink, tables, name: options.name, converters, isSwept, logger };
+  const checked = await checkSetup(setup, signal);
+  const { objections, stream } = checked;
   const isTimed = options.capture === 'timestamps';
   const { sweepMs = HOUR_MS, pollMs = isTimed ? 1000 : 100 } = options;
-  const isSwept = options.deletes !== 'keep';
   const sync = new TableSync({
     source,
     sink,
@@ -63,18 +57,6 @@ export async function syncTables(options: SyncTablesOptions): Promise<TableSync>
       target: (await sink.ddl?.(each)) ?? '',
     }),
   });
-  if (options.start !== false) await sync.start();
+  if (options.start !== false) await sync.start(checked);
   return sync;
-}
-
-/** The same on every member, and another one for other tables. */
-function nameStream(
-  { database, tables }: SourceDescription,
-  mappings: readonly TableMapping[],
-): string {
-  const names = tables.map(({ fullName, name }) => {
-    const target = mappings.find((mapping) => mapping.name === name)?.target ?? name;
-    return target === name ? fullName : `${fullName} to ${target}`;
-  });
-  return `${database}: ${names.sort().join(', ')}`;
 }

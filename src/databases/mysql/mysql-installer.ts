@@ -94,6 +94,12 @@ async function dropTrigger(connection: SqlConnection, trigger: InstalledTrigger)
   }
 }
 
+/** A trigger that the role may not create. The error has the remedy. */
+export interface RefusedTrigger {
+  readonly trigger: MysqlTrigger;
+  readonly error: CoxswainError;
+}
+
 export interface MysqlInstallerOptions {
   readonly database: SqlDatabase;
   readonly clock: Clock;
@@ -110,13 +116,14 @@ export class MysqlInstaller {
   /**
    * Creates new triggers before it drops the old ones, so that no change is missed in between. The
    * tables in `intact` are captured already, and keep their triggers if those cannot be replaced.
+   * It stops at the first trigger that another table needs and the role may not create.
    */
   async install(
     planned: readonly MysqlTrigger[],
     installed: readonly InstalledTrigger[],
     intact: readonly MysqlTable[],
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<RefusedTrigger | undefined> {
     const { database, logger } = this.#options;
     const present = new Map(installed.map((trigger) => [trigger.name, trigger]));
     const missing = planned.filter(({ name, table }) => {
@@ -125,7 +132,12 @@ export class MysqlInstaller {
     });
     const isUpgrade = ({ captured }: MysqlTrigger) => captured.every((one) => intact.includes(one));
     for (const trigger of missing.filter((each) => !isUpgrade(each))) {
-      await this.#create(trigger, present.get(trigger.name), MAX_TRIES, signal);
+      try {
+        await this.#create(trigger, present.get(trigger.name), MAX_TRIES, signal);
+      } catch (error) {
+        if (!(error instanceof CoxswainError) || error.code !== 'ERR_SCHEMA') throw error;
+        return { trigger, error };
+      }
     }
     const names = new Set(planned.map(({ name }) => name));
     try {
@@ -141,6 +153,7 @@ export class MysqlInstaller {
       const risk = 'with them, renaming a key column may make writes fail';
       logger.warn({}, `${database.label}: ${fact}; ${risk}: ${messageOf(error)}`);
     }
+    return undefined;
   }
 
   /** A table that was renamed has taken its trigger along: `stray` has the name that is needed. */

@@ -17,6 +17,7 @@ import type {
   RejectedRow,
   RowKey,
   SourceDescription,
+  SuspendedTable,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
@@ -81,6 +82,8 @@ export class MysqlSource implements ChangeSource {
   readonly #size = new PageSize();
   #tables: readonly MysqlTable[] = [];
   #triggers: readonly MysqlTrigger[] = [];
+  /** The tables whose triggers were refused. They are tried again after the next `describe`. */
+  #uncaptured: readonly SuspendedTable[] = [];
   /** What `readDefinitions` returned before the tables were last found unchanged. */
   #definitions: string | undefined;
   #isReplica = false;
@@ -103,6 +106,7 @@ export class MysqlSource implements ChangeSource {
     const { database } = this.#options;
     return withConnection(database, signal, async (connection) => {
       const objections = await this.#checkServer(connection);
+      this.#uncaptured = [];
       const { suspended, tables } = await this.#readTables(connection, options);
       this.#isReplica = objections.length > 0;
       this.#tables = tables;
@@ -127,16 +131,30 @@ export class MysqlSource implements ChangeSource {
     connection: SqlConnection,
     options: DescribeOptions,
   ): Promise<DescribedTables<MysqlTable>> {
-    const { database, tables } = this.#options;
-    return describeEach(tables, options, (each) =>
-      readMysqlTable(connection, database.label, each),
+    const { label } = this.#options.database;
+    return describeEach(this.#mappings(), options, (each) =>
+      readMysqlTable(connection, label, each),
     );
+  }
+
+  #mappings(): readonly TableMapping[] {
+    const uncaptured = new Set(this.#uncaptured.map(({ table }) => table));
+    return this.#options.tables.filter(({ name }) => !uncaptured.has(name));
+  }
+
+  guessFullName(table: string): Promise<string> {
+    return Promise.resolve(`${this.#options.database.label}.${table}`);
+  }
+
+  isLockTimeout(error: unknown): boolean {
+    return errorNumberOf(error) === LOCK_WAIT_TIMEOUT;
   }
 
   async open(
     cursor: string | undefined,
     stream: string,
     signal: AbortSignal,
+    options: DescribeOptions = {},
   ): Promise<OpenedSource> {
     const { database } = this.#options;
     const known = cursor === undefined ? undefined : readCursor(cursor);
@@ -157,13 +175,13 @@ export class MysqlSource implements ChangeSource {
       throw this.#lost(done);
     }
     try {
-      const { incomplete, layouts, traits } = await this.#install(reader, known, signal);
+      const { incomplete, layouts, traits } = await this.#install(reader, known, options, signal);
       this.#cursor = { mysqlReader: reader, done, layouts, traits };
       this.#taken = undefined;
       this.#size.reset();
       const complete = Object.keys(layouts).filter((name) => !incomplete.includes(name));
       this.#unreadable.restore(known?.unreadable, complete);
-      return { cursor: this.#write(this.#cursor), incomplete };
+      return { cursor: this.#write(this.#cursor), incomplete, uncaptured: this.#uncaptured };
     } catch (error) {
       if (known === undefined) await abandon();
       throw error;
@@ -175,19 +193,38 @@ export class MysqlSource implements ChangeSource {
     return JSON.stringify({ ...cursor, traits, unreadable: this.#unreadable.stored });
   }
 
+  /** With `isPartial`, it leaves out the tables whose triggers the role may not create. */
   async #install(
     reader: string,
     known: MysqlCursor | undefined,
+    { isPartial = false }: DescribeOptions,
     signal: AbortSignal,
   ): Promise<MysqlLayouts & Pick<OpenedSource, 'incomplete'>> {
     const { database, logger } = this.#options;
-    const tables = this.#tables;
-    const read = () => withConnection(database, signal, (each) => readState(each, tables, reader));
-    const before = await read();
-    const intact = tables.filter(({ shape }) => known && isIntact(shape.name, known, before));
+    const read = () =>
+      withConnection(database, signal, (each) => readState(each, this.#tables, reader));
+    let before = await read();
+    const intact = this.#tables.filter(({ shape }) => known && isIntact(shape.name, known, before));
     const { account, schema } = before.server;
-    this.#triggers = planTriggers(tables, { reader, schema, definer: account });
-    await this.#installer.install(this.#triggers, before.installed, intact, signal);
+    for (;;) {
+      this.#triggers = planTriggers(this.#tables, { reader, schema, definer: account });
+      const refused = await this.#installer.install(
+        this.#triggers,
+        before.installed,
+        intact,
+        signal,
+      );
+      if (refused === undefined) break;
+      const lacking = refused.trigger.captured.filter((table) => !intact.includes(table));
+      if (!isPartial || lacking.length === this.#tables.length) throw refused.error;
+      const reason = refused.error.message;
+      this.#uncaptured = this.#uncaptured.concat(
+        lacking.map(({ shape }) => ({ table: shape.name, reason })),
+      );
+      this.#tables = this.#tables.filter((table) => !lacking.includes(table));
+      before = await read();
+    }
+    const tables = this.#tables;
     const { layouts, traits } = await read();
     for (const { engine, name, sql } of tables.filter((table) => table.engine !== 'InnoDB')) {
       const fact = `table ${name} uses ${engine}, so writes before a rollback are missed`;
@@ -320,7 +357,7 @@ export class MysqlSource implements ChangeSource {
     const known = this.#opened();
     const definitions = await readDefinitions(connection, this.#tables);
     // Any statement may have corrected a table that is suspended.
-    const isWhole = this.#tables.length === this.#options.tables.length;
+    const isWhole = this.#tables.length === this.#mappings().length;
     const { tables } =
       isWhole && definitions === this.#definitions
         ? { tables: this.#tables }

@@ -1,6 +1,6 @@
 // Opens a stream: checks the tables, claims the stream at the sink, and continues the source from
 // the cursor that the sink has stored.
-import type { Logger, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
+import type { DescribeOptions, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type ConversionRules, RowConverter } from '../shared/converters.ts';
 import {
@@ -10,7 +10,7 @@ import {
   writeProgress,
 } from '../shared/copy-progress.ts';
 import type { Objections } from './objections.ts';
-import { prepareTables } from './prepare-tables.ts';
+import { type PreparedTables, prepareTables } from './prepare-tables.ts';
 import { type SessionParts, StreamSession } from './stream-session.ts';
 
 export interface OpenParts extends SessionParts {
@@ -18,7 +18,6 @@ export interface OpenParts extends SessionParts {
   readonly isResynced: boolean;
   readonly converters: ConversionRules;
   readonly objections: Objections;
-  readonly logger: Logger;
 }
 
 export interface OpenRequest {
@@ -27,23 +26,28 @@ export interface OpenRequest {
   readonly deferred: readonly SuspendedTable[];
   /** False while the host waits for the start, and can be told of a fault by an error. */
   readonly maySuspend: boolean;
+  /** The result of `checkSetup`, if it has just run. The catalogs are then not read again. */
+  readonly prepared?: PreparedTables | undefined;
 }
 
 export async function openStream(
   parts: OpenParts,
-  { deferred, fencingToken, maySuspend }: OpenRequest,
+  { deferred, fencingToken, maySuspend, prepared }: OpenRequest,
   signal: AbortSignal,
 ): Promise<StreamSession> {
   const { firstPhase, objections, sink, source, status, stream } = parts;
   status.enter('starting');
   // Without a sweep, nothing would make up for the deletes that a suspended table has skipped.
   const isPartial = maySuspend && firstPhase === 'sweep';
-  const { description, order, suspended } = await prepareTables(source, sink, isPartial, signal);
-  const hasCursor = await sink.hasCursor?.(stream, signal);
+  const tables = prepared ?? (await prepareTables(source, sink, isPartial, signal));
+  const { description, order } = tables;
+  const hasCursor = prepared === undefined ? await sink.hasCursor?.(stream, signal) : undefined;
   if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);
   const position = await sink.open(stream, fencingToken, signal);
   objections.raise(description, sink, position.cursor !== undefined);
-  const { cursor, incomplete } = await openSource(parts, position.cursor, signal);
+  const opened = await openSource(parts, position.cursor, { isPartial }, signal);
+  const { cursor, incomplete } = opened;
+  const suspended = [...tables.suspended, ...(opened.uncaptured ?? [])];
   const skipped = suspended.map(({ table }) => table);
   const stored = readProgress(position.progress);
   const progress = suspendCopies(beginCopies(stored, incomplete, firstPhase), skipped);
@@ -57,7 +61,10 @@ export async function openStream(
     cursor,
     progress,
     rejected: position.rejected,
-    description,
+    description: {
+      ...description,
+      tables: description.tables.filter(({ name }) => !skipped.includes(name)),
+    },
     order: order.filter((name) => ![...suspended, ...waiting].some(({ table }) => table === name)),
     suspended,
     deferred: waiting,
@@ -68,14 +75,15 @@ export async function openStream(
 async function openSource(
   { isResynced, logger, source, stream }: OpenParts,
   cursor: string | undefined,
+  options: DescribeOptions,
   signal: AbortSignal,
 ): Promise<OpenedSource> {
   try {
-    return await source.open(cursor, stream, signal);
+    return await source.open(cursor, stream, signal, options);
   } catch (error) {
     const isLost = error instanceof CoxswainError && error.code === 'ERR_COMPACTED';
     if (!isLost || !isResynced) throw error;
     logger.warn({ stream }, `all tables are copied again: ${error.message}`);
-    return source.open(undefined, stream, signal);
+    return source.open(undefined, stream, signal, options);
   }
 }

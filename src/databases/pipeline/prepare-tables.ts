@@ -57,7 +57,7 @@ async function findUnwritable(
   return found;
 }
 
-function isAboutSchema(error: unknown): error is CoxswainError {
+export function isAboutSchema(error: unknown): error is CoxswainError {
   return error instanceof CoxswainError && error.code === 'ERR_SCHEMA';
 }
 

@@ -7,6 +7,7 @@ import type {
   ChangeSink,
   ChangeSource,
   Clock,
+  Logger,
   PageQuery,
   Row,
   RowKey,
@@ -34,6 +35,7 @@ import {
 import { PageSize } from '../shared/page-size.ts';
 import { findVictims } from './cascade-victims.ts';
 import type { CopyPace } from './copy-pace.ts';
+import { LockedTables } from './locked-tables.ts';
 import { readRowBatches } from './read-rows.ts';
 import { RetrySchedule } from './retry-schedule.ts';
 import type { StatusKeeper } from './sync-status.ts';
@@ -42,6 +44,7 @@ export interface SessionParts {
   readonly source: ChangeSource;
   readonly sink: ChangeSink;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly status: StatusKeeper;
   readonly stream: string;
   /** With which phase the copy of a table begins. */
@@ -117,17 +120,23 @@ export class StreamSession {
   #progress: CopyProgress;
   #rejected: number;
   readonly #size = new PageSize();
-  /** Nobody looks at such rows, so there may be more of them. */
-  readonly #copiedSize = new PageSize({ maxRows: 50_000, maxBytes: 4 * 1024 * 1024 });
+  /** Such rows are not parsed, and the reader drops those that exceed its limit in bytes. */
+  readonly #copiedSize = new PageSize({
+    maxRows: 50_000,
+    maxBytes: 4 * 1024 * 1024,
+    firstGrowth: 25,
+  });
   /** The table that both are about. */
   #copied = '';
   #releaseAt: number;
   readonly #retries = new RetrySchedule();
+  readonly #locked: LockedTables;
   #sweepAt: number;
   #isWaiting = false;
 
   constructor(parts: SessionParts, start: SessionStart) {
     this.#parts = parts;
+    this.#locked = new LockedTables(parts);
     this.fencingToken = start.fencingToken;
     this.#cursor = start.cursor;
     this.#progress = start.progress;
@@ -148,7 +157,7 @@ export class StreamSession {
     return nextStep(this.#progress, this.#order) !== undefined;
   }
 
-  /** Whether nothing is left to do but a copy whose time has not come, or a suspended table. */
+  /** Whether nothing is left to do but to wait for a copy, a lock or a suspended table. */
   get isWaiting(): boolean {
     return this.#isWaiting;
   }
@@ -161,8 +170,8 @@ export class StreamSession {
     const { clock, pace, source, status, sweepMs } = this.#parts;
     const hasAllChanges = await this.#follow(signal);
     if (clock.now() >= this.#releaseAt) {
-      const released = await source.release(this.#cursor, signal);
-      await this.#apply(NOTHING, released, this.#progress, signal);
+      const released = await this.#locked.attempt(source.release(this.#cursor, signal));
+      if (released !== undefined) await this.#apply(NOTHING, released, this.#progress, signal);
       this.#releaseAt = clock.now() + RELEASE_MS;
     }
     if (clock.now() >= this.#sweepAt && !this.#isCopying()) {
@@ -173,19 +182,27 @@ export class StreamSession {
       if (!this.#isCopying()) await this.beginCopies(undefined, signal);
       pace.planNextCopy();
     }
-    const mayCopy = pace.mayCopy();
-    const isCopying = mayCopy ? await this.#copy(signal) : this.#isCopying();
-    this.#isWaiting = hasAllChanges && isCopying && !mayCopy;
+    const hasCopied = pace.mayCopy() && (await this.#copy(signal));
+    const isCopying = hasCopied || this.#isCopying();
+    this.#isWaiting = hasAllChanges && isCopying && !hasCopied;
     const isDone = hasAllChanges && !isCopying;
     const isRetryDue = this.#rejected > 0 && this.#retries.isDue(clock.now(), isAwaited);
-    if (isDone && isRetryDue) await this.retry(signal);
+    if (isDone && isRetryDue && (await this.#meetsLock(this.retry(signal)))) return false;
     // A row that was deleted only now may have made a copy necessary.
     const isIdle = isDone && !this.#isCopying();
     const isComplete = isIdle && this.suspended.length === 0;
     this.#isWaiting ||= isIdle && !isComplete;
-    if (isComplete && isAwaited) await source.checkLayout?.(signal);
+    if (isComplete && isAwaited && (await this.#meetsLock(source.checkLayout?.(signal))))
+      return false;
     if (isComplete) status.catchUp();
     return isComplete;
+  }
+
+  /** Returns true if `work` has failed because of a lock. A later step then repeats it. */
+  async #meetsLock(work: Promise<void> | undefined): Promise<boolean> {
+    const isDone = await this.#locked.attempt(Promise.resolve(work).then(() => true));
+    this.#isWaiting ||= isDone === undefined;
+    return isDone === undefined;
   }
 
   /**
@@ -286,21 +303,23 @@ export class StreamSession {
   }
 
   /**
-   * Copies some pages; the next one is read while one is written. Returns false if there is nothing
-   * to copy.
+   * Copies some pages; the next one is read while one is written. Returns false if no table can be
+   * copied now.
    */
   async #copy(signal: AbortSignal): Promise<boolean> {
-    const first = nextStep(this.#progress, this.#order);
+    const order = this.#locked.filter(this.#order);
+    const first = nextStep(this.#progress, order);
     if (first === undefined) return false;
     const { clock, pace, source, status } = this.#parts;
     const until = clock.now() + (source.readsAhead === true ? COPY_MS : 0);
     let step: CopyStep = first;
-    let page = await this.#blame(step, this.#readPage(step, signal));
-    for (;;) {
+    const read = () => this.#blame(step, this.#locked.attempt(this.#readPage(step, signal)));
+    let page = await read();
+    while (page !== undefined) {
       const progress = advance(this.#progress, step, page.last);
       const writing = this.#blame(step, this.#apply(page.rows, this.#cursor, progress, signal));
       pace.count(page.count);
-      const next = nextStep(progress, this.#order);
+      const next = nextStep(progress, order);
       // A sweep reads the target, which must have the last page then, and may begin other copies.
       const isRows = step.phase === 'rows' && next?.phase === 'rows';
       const isNext = isRows && clock.now() < until && pace.mayCopy();
@@ -309,8 +328,9 @@ export class StreamSession {
         break;
       }
       step = next;
-      [page] = await both(this.#blame(step, this.#readPage(step, signal)), writing);
+      [page] = await both(read(), writing);
     }
+    if (page === undefined) this.#locked.postpone(step.table);
     if (!this.#isCopying()) {
       // A row may have been refused only because its parent had not been copied.
       this.#retries.hasten();

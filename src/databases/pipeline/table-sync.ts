@@ -20,8 +20,9 @@ import {
   type VerifyOptions,
   type VerifyReport,
 } from '../verify/verify.ts';
+import type { CheckedSetup } from './check-setup.ts';
 import { type OpenParts, openStream } from './open-stream.ts';
-import { suspensionError } from './prepare-tables.ts';
+import { isAboutSchema, type PreparedTables, suspensionError } from './prepare-tables.ts';
 import type { ChangeObserver, StreamSession } from './stream-session.ts';
 import { type SessionWork, SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
 import { explainWait, StatusKeeper, type SyncStatus } from './sync-status.ts';
@@ -108,9 +109,13 @@ export class TableSync implements AsyncDisposable {
   }
 
   /** Resolves once both databases are open; then it goes on by itself. @internal */
-  async start(): Promise<void> {
+  async start({ hasCursor, prepared }: CheckedSetup): Promise<void> {
     const { signal } = this.#closing;
-    const session = await this.#open(signal, undefined, false);
+    const session = await this.#open(signal, undefined, hasCursor, prepared).catch((error) => {
+      // Some faults of a table only show when its triggers are installed.
+      if (!hasCursor || !isAboutSchema(error)) throw error;
+      return this.#open(signal, undefined);
+    });
     // The error is in `status`, and `caughtUp` rejects with it.
     void this.#begin(() => this.#goOn(signal, undefined, session), signal);
   }
@@ -236,12 +241,13 @@ export class TableSync implements AsyncDisposable {
     signal: AbortSignal,
     fencingToken: number | undefined,
     maySuspend = true,
+    prepared: PreparedTables | undefined = undefined,
   ): Promise<StreamSession> {
     const { clock, logger, stream } = this.#parts;
     const parts = { ...this.#parts, status: this.#status, observers: this.#observers };
     const session = await openStream(
       parts,
-      { fencingToken, deferred: this.#deferred, maySuspend },
+      { fencingToken, deferred: this.#deferred, maySuspend, prepared },
       signal,
     );
     const before = this.#status.read().suspended;

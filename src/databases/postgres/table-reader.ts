@@ -13,15 +13,18 @@ import { CoxswainError } from '../../errors.ts';
 import { findInAnySpelling, type KeyValues } from '../shared/key-spellings.ts';
 import type { CopiedPage } from '../shared/packed-rows.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
-import { BEGIN_READING } from '../shared/sql-text.ts';
+import { BEGIN_READING, quoteName } from '../shared/sql-text.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
-import { inTransaction } from '../shared/transaction.ts';
+import { inTransaction, withConnection } from '../shared/transaction.ts';
 import { isAboutValues, UnreadableRows } from '../shared/unreadable-rows.ts';
+import { isLockTimeout, LOCK_TIMEOUT } from './capture-installer.ts';
+import { findTable } from './catalog.ts';
 import { readCopiedPage } from './packed-reader.ts';
 import { readAround, readPage, readPageAround, spellPostgresKey } from './row-reader.ts';
 import { readSourceTable, type SourceTable } from './source-table.ts';
+import { readTableName } from './table-name.ts';
 import { IS_REWRITTEN, newPartitions, readStates } from './table-state.ts';
 
 /** Amazon Aurora refuses the functions of the write-ahead log, unless `wal_level` is `logical`. */
@@ -98,6 +101,21 @@ export abstract class TableReader {
         objections: this.trigger === null ? [] : tables.flatMap(({ objections }) => objections),
       };
     });
+  }
+
+  guessFullName(table: string, signal: AbortSignal): Promise<string> {
+    return withConnection(this.database, signal, async (connection) => {
+      const found = await findTable(connection, this.database.label, table);
+      if (found !== undefined) return found.sql;
+      const current = (await connection.query('select current_schema()')).rows[0]?.[0];
+      const names = readTableName(table);
+      const { name, schema } = (table.includes('"') ? names.at(-1) : names[0]) ?? { name: table };
+      return `${quoteName(schema ?? current ?? 'public')}.${quoteName(name)}`;
+    });
+  }
+
+  isLockTimeout(error: unknown): boolean {
+    return isLockTimeout(error);
   }
 
   protected readTables(
@@ -179,7 +197,8 @@ export abstract class TableReader {
     signal: AbortSignal,
     work: (connection: SqlConnection, read: Set<SourceTable>) => Promise<T>,
   ): Promise<T> {
-    const done = await inTransaction(this.database, BEGIN_READING, signal, async (connection) => {
+    const begin = `${BEGIN_READING}; ${LOCK_TIMEOUT}`;
+    const done = await inTransaction(this.database, begin, signal, async (connection) => {
       const read = new Set<SourceTable>();
       const result = await work(connection, read);
       const catalogs = [...read].map(({ catalog }) => catalog);

@@ -224,17 +224,26 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     const changes: Change[] = [];
     let isComplete = true;
     await this.inSnapshot(signal, async (connection, tables) => {
+      await connection.query('savepoint tables');
       for (const table of this.#followed) {
         const last = this.#cursor.places[table.shape.name]?.at ?? '-infinity';
-        const read = await this.#readTable(connection, table, this.#boundOf(table, bounds, last));
-        tables.add(table);
-        isComplete &&= read.isComplete;
-        for (const change of read.changes) changes.push(change);
+        try {
+          const read = await this.#readTable(connection, table, this.#boundOf(table, bounds, last));
+          tables.add(table);
+          isComplete &&= read.isComplete;
+          for (const change of read.changes) changes.push(change);
+        } catch (error) {
+          // A locked table keeps its position, and the others are read without it.
+          if (!this.isLockTimeout(error)) throw error;
+          await connection.query('rollback to savepoint tables');
+          isComplete = false;
+        }
       }
     });
     return { changes, to: this.#write(this.#cursor), isComplete, ageMs: 0 };
   }
 
+  /** Advances the position of the table only after its last query has succeeded. */
   async #readTable(
     connection: SqlConnection,
     table: SourceTable,
@@ -266,11 +275,15 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     const { rows } = await connection.query(text, [bound, ...(last ?? [place.at])]);
     const known = this.#known.get(name);
     const changed: (readonly (string | null)[])[] = [];
+    const recent: (readonly [id: string, version: string])[] = [];
     for (const [, isRecent, , written, ...values] of rows) {
       const id = JSON.stringify(values);
       if (known?.get(id) !== written) changed.push(values);
-      if (isRecent === 't') seen.set(id, String(written));
+      if (isRecent === 't') recent.push([id, String(written)]);
     }
+    const { unreadable } = this;
+    const changes = unreadable.settle(await readAround({ connection, table, unreadable }, changed));
+    for (const [id, written] of recent) seen.set(id, written);
     const end = rows.at(-1);
     const isComplete = rows.length < limit;
     const reached = isComplete ? bound : String(end?.[2]);
@@ -282,8 +295,6 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     }
     const places = { ...this.#cursor.places, [name]: { ...place, at: reached } };
     this.#cursor = { ...this.#cursor, places };
-    const { unreadable } = this;
-    const changes = unreadable.settle(await readAround({ connection, table, unreadable }, changed));
     // Keys that are known already cost little.
     if (changes.length > 0) size.learn(changes);
     else size.reset(MAX_KEYS);

@@ -26,7 +26,6 @@ import {
   type CaptureInstallerOptions,
   hasWakeTrigger,
   isLockTimeout,
-  LOCK_TIMEOUT,
   readCaptures,
 } from './capture-installer.ts';
 import { ChangeListener } from './change-listener.ts';
@@ -354,7 +353,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
 
   /** All queries see the same snapshot, so a transaction arrives whole if it fits into a batch. */
   async #read(query: RecordsQuery, { page, ...rest }: TriggerCursor): Promise<ReadBatch> {
-    const now = await query.connection.query(`${LOCK_TIMEOUT}; select pg_current_snapshot()`);
+    const now = await query.connection.query('select pg_current_snapshot()');
     const until = page?.until ?? String(now.rows[0]?.[0]);
     const read = await this.#records.read(query, page ?? { until, xid: '0', id: '0' });
     const { ageMs, isLast, next, packed } = read;

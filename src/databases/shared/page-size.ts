@@ -3,24 +3,33 @@
 import type { Change } from '../../contracts/index.ts';
 
 const FIRST = 50;
+const GROWTH = 5;
 
 export interface PageLimits {
   /** Default 5000. */
   readonly maxRows?: number;
   /** Default 2 MiB. */
   readonly maxBytes?: number;
+  /** How many times as many rows the second page may have as the first. Default 5. */
+  readonly firstGrowth?: number;
 }
 
 export class PageSize {
   readonly #maxRows: number;
   readonly #maxBytes: number;
+  readonly #firstGrowth: number;
   #rows = FIRST;
   /** For how many rows it does not grow. */
   #carefulFor = 0;
 
-  constructor({ maxBytes = 2 * 1024 * 1024, maxRows = 5000 }: PageLimits = {}) {
+  constructor({
+    firstGrowth = GROWTH,
+    maxBytes = 2 * 1024 * 1024,
+    maxRows = 5000,
+  }: PageLimits = {}) {
     this.#maxRows = maxRows;
     this.#maxBytes = maxBytes;
+    this.#firstGrowth = firstGrowth;
   }
 
   get rows(): number {
@@ -48,7 +57,7 @@ export class PageSize {
     const fitting = Math.floor((this.#maxBytes * rows) / Math.max(1, bytes));
     this.#carefulFor -= rows;
     // It grows slowly, because the next rows may be longer.
-    const growth = this.#carefulFor > 0 ? 1 : 5;
+    const growth = this.#carefulFor > 0 ? 1 : this.#rows === FIRST ? this.#firstGrowth : GROWTH;
     this.#rows = Math.max(1, Math.min(this.#maxRows, fitting, this.#rows * growth));
   }
 }

@@ -147,6 +147,10 @@ export class SqliteSource implements ChangeSource {
     return { tables, suspended };
   }
 
+  guessFullName(table: string): Promise<string> {
+    return Promise.resolve(`${this.#options.database.label}.${table}`);
+  }
+
   async open(
     cursor: string | undefined,
     stream: string,

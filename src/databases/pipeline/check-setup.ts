@@ -1,0 +1,98 @@
+// Checks both databases before `syncTables` resolves, and finds the name of the stream. A new
+// stream is refused if one table is broken. A stream that has a cursor continues without that
+// table.
+import type { ChangeSink, ChangeSource, Logger, TableShape } from '../../contracts/index.ts';
+import { type ConversionRules, checkConverters } from '../shared/converters.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import { Objections } from './objections.ts';
+import { isAboutSchema, type PreparedTables, prepareTables } from './prepare-tables.ts';
+
+export interface Setup {
+  readonly source: ChangeSource;
+  readonly sink: ChangeSink;
+  readonly tables: readonly TableMapping[];
+  /** The option `name`. */
+  readonly name: string | undefined;
+  readonly converters: ConversionRules;
+  /** Whether copies delete rows. If not, nothing makes up for the deletes of a suspended table. */
+  readonly isSwept: boolean;
+  readonly logger: Logger;
+}
+
+export interface CheckedSetup {
+  readonly stream: string;
+  readonly prepared: PreparedTables;
+  /** False if the sink cannot tell. */
+  readonly hasCursor: boolean;
+  readonly objections: Objections;
+}
+
+export async function checkSetup(setup: Setup, signal: AbortSignal): Promise<CheckedSetup> {
+  const { logger, sink } = setup;
+  const { prepared, stream } = await prepareAll(setup, signal).catch((error: unknown) =>
+    prepareExisting(setup, error, signal),
+  );
+  const objections = new Objections(logger, stream);
+  const hasCursor = await sink.hasCursor?.(stream, signal);
+  if (hasCursor !== undefined) objections.raise(prepared.description, sink, hasCursor);
+  return { stream, prepared, hasCursor: hasCursor ?? false, objections };
+}
+
+type PreparedStream = Pick<CheckedSetup, 'stream' | 'prepared'>;
+
+async function prepareAll(setup: Setup, signal: AbortSignal): Promise<PreparedStream> {
+  const { converters, name, sink, source, tables } = setup;
+  const description = await source.describe(signal);
+  checkConverters(converters, description.tables);
+  const order = await sink.prepare(description, signal);
+  const stream = name ?? defaultName(description.database, description.tables, tables);
+  return { stream, prepared: { description, order, suspended: [] } };
+}
+
+/** Throws `refusal` again, unless the stream has a cursor and its broken tables can wait. */
+async function prepareExisting(
+  setup: Setup,
+  refusal: unknown,
+  signal: AbortSignal,
+): Promise<PreparedStream> {
+  const { isSwept, name, sink, source } = setup;
+  if (!isAboutSchema(refusal) || !isSwept || sink.hasCursor === undefined) throw refusal;
+  try {
+    const stream = name ?? (await guessName(setup, signal));
+    if (stream === undefined || !(await sink.hasCursor(stream, signal))) throw refusal;
+    return { stream, prepared: await prepareTables(source, sink, true, signal) };
+  } catch {
+    // The first error has the remedy, whatever else has failed since.
+    throw refusal;
+  }
+}
+
+/** Returns undefined if the source cannot name a table that it has suspended. */
+async function guessName(
+  { source, tables }: Setup,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const description = await source.describe(signal, { isPartial: true });
+  const named: NamedTable[] = [...description.tables];
+  for (const { table } of description.suspended ?? []) {
+    const fullName = await source.guessFullName?.(table, signal);
+    if (fullName === undefined) return undefined;
+    named.push({ name: table, fullName });
+  }
+  return defaultName(description.database, named, tables);
+}
+
+type NamedTable = Pick<TableShape, 'name' | 'fullName'>;
+
+/** The name is the same on every member, and differs for another list of tables. */
+function defaultName(
+  database: string,
+  tables: readonly NamedTable[],
+  mappings: readonly TableMapping[],
+): string {
+  const names = tables.map(({ fullName, name }) => {
+    const target = mappings.find((mapping) => mapping.name === name)?.target ?? name;
+    return target === name ? fullName : `${fullName} to ${target}`;
+  });
+  return `${database}: ${names.sort().join(', ')}`;
+}
