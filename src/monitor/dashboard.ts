@@ -1,5 +1,4 @@
-// Makes a dashboard for Grafana. Each panel is about one metric, and explains it in the words of
-// the table of metrics.
+// Builds a Grafana dashboard. Each panel shows one metric, with its help text as the description.
 import { ALERTS, SYNC, SYSTEM } from './monitors/monitor-table.ts';
 import { nodeMetricHelp } from './node-metrics.ts';
 
@@ -8,11 +7,11 @@ interface Panel {
   /** The name of the metric without `coxswain_`. */
   readonly metric: string;
   /**
-   * How to look at it. Members count the same entries, so nothing is summed over them: `now`,
-   * `rate` and `increase` are the largest of what they say. `times` are two percentiles.
+   * The aggregation. All members count the same entries, so nothing is summed over members: `now`,
+   * `rate` and `increase` take the maximum. `times` shows two percentiles.
    */
   readonly as: 'now' | 'rate' | 'increase' | 'times';
-  /** What has a line of its own. */
+  /** The label that has one line per value. */
   readonly by: 'cluster_name' | 'member' | 'peer' | 'rule';
   readonly unit: string;
 }
@@ -26,9 +25,9 @@ const PANELS: readonly Panel[] = [
   panel('Time to commit', 'commit_seconds', 'times', 'cluster_name', 's'),
   panel('Entries behind', 'peer_lag_entries', 'now', 'peer', 'none'),
   panel('Silent for', 'peer_silent_seconds', 'now', 'peer', 's'),
-  panel('Time of a write to disk', 'store_write_seconds', 'times', 'member', 's'),
-  panel('Time of the state machine', 'apply_seconds', 'times', 'member', 's'),
-  panel('Lateness of the event loop', 'turn_lateness_seconds', 'times', 'member', 's'),
+  panel('Disk write latency', 'store_write_seconds', 'times', 'member', 's'),
+  panel('Apply latency', 'apply_seconds', 'times', 'member', 's'),
+  panel('Event loop delay', 'turn_lateness_seconds', 'times', 'member', 's'),
   panel('Free space', 'free_bytes', 'now', 'member', 'bytes'),
   panel('CPU', 'system_cpu_ratio', 'now', 'member', 'percentunit'),
   panel('Memory', 'system_memory_ratio', 'now', 'member', 'percentunit'),
@@ -44,7 +43,7 @@ const SOURCE = { type: 'prometheus', uid: '$' + '{datasource}' } as const;
 const [WIDTH, HEIGHT, COLUMNS] = [6, 7, 4];
 
 /**
- * A dashboard as JSON, to be imported in Grafana. The package has the same text in
+ * Returns a dashboard as JSON, to import into Grafana. The package ships the same JSON as
  * `dist/monitor/grafana.json`.
  */
 export function grafanaDashboard(): string {
@@ -93,7 +92,7 @@ function leaderPanel(): object {
     title: 'Leader',
     datasource: SOURCE,
     gridPos: placeOf(0),
-    description: 'The member that leads. During an election there is none.',
+    description: 'The current leader. During an election there is none.',
     options: { textMode: 'name', colorMode: 'none', reduceOptions: { calcs: ['lastNotNull'] } },
     fieldConfig: { defaults: { noValue: 'none' }, overrides: [] },
     targets: [{ ...targetOf(expr, '{{member}}', 'A'), instant: true }],
@@ -113,7 +112,7 @@ function graph(panel: Panel, at: number): object {
     datasource: SOURCE,
     gridPos: placeOf(at),
     description: helpOf(`coxswain_${metric}`),
-    // A gap is a gap: 0 would mean something else.
+    // Gaps stay gaps: 0 would mean something else.
     fieldConfig: {
       defaults: { unit, min: 0, noValue: 'no data', custom: { spanNulls: false } },
       overrides: [],
@@ -122,7 +121,7 @@ function graph(panel: Panel, at: number): object {
   };
 }
 
-/** Each query with what tells it from the others of the panel. */
+/** Returns the queries of a panel, each with the name that distinguishes it in the legend. */
 function queriesOf({ as, by, metric }: Panel): readonly (readonly [name: string, query: string])[] {
   const series = (suffix = '') => `coxswain_${metric}${suffix}{cluster_name="$cluster"}`;
   const range = '[$__rate_interval]';

@@ -1,3 +1,25 @@
+/**
+ * Monitoring: exporters for Prometheus and OpenTelemetry, a Grafana dashboard, alerts with built-in
+ * rules, and monitors for replication, requests and system resources.
+ *
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import type { MonitoredNode } from 'coxswain/monitor';
+ * import { nodeMetrics, prometheusText, prometheusType } from 'coxswain/monitor';
+ *
+ * export function serveMetrics(node: MonitoredNode): void {
+ *   const sources = [nodeMetrics(node)];
+ *   createServer((_request, response) => {
+ *     response.setHeader('content-type', prometheusType);
+ *     response.end(prometheusText(sources));
+ *   }).listen(9464);
+ * }
+ * ```
+ *
+ * @module
+ */
+
+// Alerts
 export {
   type AlertEvents,
   AlertManager,
@@ -16,9 +38,13 @@ export type { Notify } from './alerts/notifier.ts';
 export { prometheusRules } from './alerts/prometheus-rules.ts';
 export { type AlertRulesOptions, alertRules } from './alerts/ready-rules.ts';
 export type { Alert, RuleReading, RuleReport } from './alerts/rule-watch.ts';
+
+// The dashboard, and the data model of metrics
 export { grafanaDashboard } from './dashboard.ts';
 export type { MonitoredNode } from './member-labels.ts';
 export type { Metric, MetricSource, Sample } from './metric.ts';
+
+// Monitors for replication, requests and system resources
 export {
   type BusinessMetrics,
   BusinessMonitor,
@@ -44,6 +70,8 @@ export {
   SystemMonitor,
   type SystemMonitorOptions,
 } from './monitors/system-monitor.ts';
+
+// Exporters
 export { nodeMetrics } from './node-metrics.ts';
 export {
   type CollectedMetrics,

@@ -1,7 +1,7 @@
-// Remembers what a total was a while ago, and so tells how much was added lately. Asking more
-// often changes nothing. After a pause longer than the window, the answer covers the whole pause.
+// Keeps earlier values of a running total, to compute its recent increase regardless of how often
+// it is read. After a pause longer than the window, the increase covers the whole pause.
 
-interface Entry<T> {
+interface LookbackEntry<T> {
   readonly atMs: number;
   readonly value: T;
 }
@@ -11,17 +11,17 @@ const ENTRIES = 10;
 
 export class Lookback<T> {
   readonly #windowMs: number;
-  #entries: readonly Entry<T>[] = [];
+  #entries: readonly LookbackEntry<T>[] = [];
 
   constructor(windowMs: number) {
     this.#windowMs = windowMs;
   }
 
   /**
-   * Returns what was added about `windowMs` ago, or the first that was added since then. Undefined
-   * for the first one. Then it adds `value`.
+   * Records `value`. Returns the entry from about `windowMs` ago, or else the oldest one since
+   * then, or undefined on the first call.
    */
-  add(value: T, nowMs: number): Entry<T> | undefined {
+  add(value: T, nowMs: number): LookbackEntry<T> | undefined {
     const start = this.#entries.findLastIndex(({ atMs }) => atMs <= nowMs - this.#windowMs);
     this.#entries = this.#entries.slice(Math.max(0, start));
     const [before] = this.#entries;

@@ -1,14 +1,14 @@
-// The labels that tell whose metrics these are.
+// The labels that identify the cluster and the member of a metric.
 import type { MetricsSnapshot } from '../node/index.ts';
 
-/** What monitors read of a `RaftNode`. */
+/** The part of a `RaftNode` that monitors read. */
 export interface MonitoredNode {
   metrics(): MetricsSnapshot;
 }
 
-export type Labels = Readonly<Record<string, string>>;
+export type MetricLabels = Readonly<Record<string, string>>;
 
-export function memberLabels(node: MonitoredNode | undefined): Labels {
+export function memberLabels(node: MonitoredNode | undefined): MetricLabels {
   if (node === undefined) return {};
   const { cluster, member } = node.metrics();
   return { cluster_name: cluster, member };

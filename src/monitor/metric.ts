@@ -1,8 +1,9 @@
-// Metrics on their way out of the process. They are collected when somebody asks for them: there is
-// no registry that would hold every number a second time.
+// The data model that the exporters share. Metrics are collected on demand, so there is no registry
+// that holds a second copy of every value.
 import { checkArgument, withMethods } from '../lib/check-arguments.ts';
 import type { HistogramSnapshot } from '../node/index.ts';
 
+/** A metric with its current samples. */
 export interface Metric {
   /** Begins with `coxswain_`, and ends in its base unit, or in `_total` for a counter. */
   readonly name: string;
@@ -13,11 +14,13 @@ export interface Metric {
   readonly samples: readonly Sample[];
 }
 
+/** One value of a metric, with its labels. */
 export interface Sample {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number | HistogramSnapshot;
 }
 
+/** A source of metrics for the exporters, such as `nodeMetrics(node)` or a monitor. */
 export interface MetricSource {
   collect(): readonly Metric[];
 }
@@ -31,7 +34,7 @@ export function checkSources(call: string, sources: readonly MetricSource[]): vo
   }
 }
 
-/** Joins the metrics of several sources: each name once, with all samples. */
+/** Merges the metrics of several sources: each name once, with all its samples. */
 export function collectAll(sources: readonly MetricSource[]): readonly Metric[] {
   const metrics = new Map<string, Metric>();
   for (const metric of sources.flatMap((source) => source.collect())) {
@@ -42,21 +45,21 @@ export function collectAll(sources: readonly MetricSource[]): readonly Metric[] 
   return [...metrics.values()];
 }
 
-/** The number of bounds of an exported histogram. Each is twice the one before. */
+/** The number of bucket bounds in an exported histogram. Each is twice the previous one. */
 const BOUNDS = 21;
-/** The first bound of a distribution of times: 64 microseconds. The last one is 67 seconds. */
+/** The first bound for durations: 64 microseconds. The last one is 67 seconds. */
 const FIRST_US = 64;
 
 export interface Distribution {
-  /** The same for every histogram of times, and for every other one. */
+  /** All histograms of durations share one set of bounds, and all others share another. */
   readonly bounds: readonly number[];
-  /** The number of samples up to each of the bounds. */
+  /** The cumulative number of samples up to each bound. */
   readonly counts: readonly number[];
 }
 
 /**
- * Sums up the buckets of a histogram. Those of a node end at the same bounds, so no sample is
- * guessed. `divisor` is that of the metric: 1000 for a distribution of times.
+ * Converts a histogram to cumulative buckets. A node's buckets end at the same bounds, so nothing
+ * is interpolated. `divisor` is the metric's: 1000 for durations.
  */
 export function distributionOf({ buckets }: HistogramSnapshot, divisor: number): Distribution {
   const isTime = divisor === 1000;
@@ -64,7 +67,7 @@ export function distributionOf({ buckets }: HistogramSnapshot, divisor: number):
   let [at, total] = [0, 0];
   const all = Array.from({ length: BOUNDS }, (_, power) => {
     const bound = first * 2 ** power;
-    // A bucket of times ends at a whole number of microseconds, given in milliseconds.
+    // A bucket of durations ends at a whole number of microseconds, given in milliseconds.
     const endOf = (upTo: number) => (isTime ? Math.round(upTo * 1000) : upTo);
     for (let next = buckets[at]; next !== undefined && endOf(next.upTo) <= bound; ) {
       total += next.count;

@@ -2,12 +2,25 @@
 import { checkArgument, withMethods } from '../lib/check-arguments.ts';
 import type { HistogramSnapshot, MetricsSnapshot } from '../node/index.ts';
 import type { Metric, MetricSource, Sample } from './metric.ts';
-import { CLUSTER, COUNTERS, GAUGES, HISTOGRAMS, PEERS, PROCESS, type Row } from './node-table.ts';
+import {
+  CLUSTER,
+  COUNTERS,
+  GAUGES,
+  HISTOGRAMS,
+  type MetricRow,
+  PEERS,
+  PROCESS,
+} from './node-table.ts';
 
-type Labels = Readonly<Record<string, string>>;
-type Value = number | boolean | HistogramSnapshot | Readonly<Record<string, number>> | undefined;
+type NodeLabels = Readonly<Record<string, string>>;
+type MetricValue =
+  | number
+  | boolean
+  | HistogramSnapshot
+  | Readonly<Record<string, number>>
+  | undefined;
 
-/** Counters that are kept apart by something, and the label for that. */
+/** The counters that have a label, and the name of that label. */
 const LABELS: Readonly<Record<string, string>> = {
   proposalsFailed: 'code',
   readsBegun: 'consistency',
@@ -19,8 +32,8 @@ const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as const;
 const STATES = ['ok', 'degraded', 'stopped'] as const;
 
 /**
- * The label `cluster_name` is the name of its cluster, and `member` its id. Throws
- * ERR_INVALID_OPTION.
+ * Returns the metrics of a node, as a source for the exporters. The label `cluster_name` is the
+ * name of its cluster, and `member` is its id. Throws ERR_INVALID_OPTION.
  */
 export function nodeMetrics(node: { metrics(): MetricsSnapshot }): MetricSource {
   checkArgument('nodeMetrics: node', node, withMethods('metrics'));
@@ -58,16 +71,16 @@ function metricsOf(snapshot: MetricsSnapshot): readonly Metric[] {
       return metric(type, 'peer', row, parts);
     }),
     ...PROCESS.map((row) => {
-      // Processor time only rises.
+      // CPU time only rises.
       const type = row[0].startsWith('cpu') ? 'counter' : 'gauge';
       return metric(type, 'process', row, [[labels, resources]]);
     }),
   ].filter(({ samples }) => samples.length > 0);
 }
 
-/** What each metric of a node means, by its name in the exporters. */
+/** Returns the help text of each node metric, by its exported name. */
 export function nodeMetricHelp(): ReadonlyMap<string, string> {
-  const names = <Part>(type: Metric['type'], group: string, rows: readonly Row<Part>[]) => {
+  const names = <Part>(type: Metric['type'], group: string, rows: readonly MetricRow<Part>[]) => {
     return rows.map(([key, help]) => [nameOf(type, group, key), help] as const);
   };
   return new Map([
@@ -82,16 +95,18 @@ export function nodeMetricHelp(): ReadonlyMap<string, string> {
 function metric<Part extends object>(
   type: Metric['type'],
   group: string,
-  [key, help]: Row<Part>,
-  parts: readonly (readonly [Labels, Part])[],
+  [key, help]: MetricRow<Part>,
+  parts: readonly (readonly [NodeLabels, Part])[],
 ): Metric {
-  const samples = parts.flatMap(([labels, part]) => samplesOf(key, labels, part[key] as Value));
+  const samples = parts.flatMap(([labels, part]) =>
+    samplesOf(key, labels, part[key] as MetricValue),
+  );
   const name = nameOf(type, group, key);
   return { name, type, help, ...(key.endsWith('Ms') ? { divisor: 1000 } : {}), samples };
 }
 
-/** What is not known is left out: 0 would mean something else. */
-function samplesOf(key: string, labels: Labels, value: Value): readonly Sample[] {
+/** Unknown values are omitted: 0 would mean something else. */
+function samplesOf(key: string, labels: NodeLabels, value: MetricValue): readonly Sample[] {
   if (value === undefined) return [];
   if (typeof value === 'number' || typeof value === 'boolean') {
     return [{ labels, value: Number(value) }];

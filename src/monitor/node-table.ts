@@ -1,5 +1,5 @@
-// Every number of a node's metrics that is exported, with its meaning. The names follow from those
-// in the snapshot. They are in people's dashboards, so they never change.
+// Every exported metric of a node, with its help text. The names are derived from those in the
+// snapshot. Users' dashboards depend on them, so they never change.
 import type {
   ClusterHealth,
   MetricsCounters,
@@ -9,16 +9,16 @@ import type {
   ProcessResources,
 } from '../node/index.ts';
 
-export type Row<Part> = readonly [key: keyof Part & string, help: string];
+export type MetricRow<Part> = readonly [key: keyof Part & string, help: string];
 
-export const COUNTERS: readonly Row<MetricsCounters>[] = [
+export const COUNTERS: readonly MetricRow<MetricsCounters>[] = [
   ['preVotesBegun', 'Rounds of pre-votes that this member started'],
   ['electionsBegun', 'Terms in which this member was a candidate'],
   ['electionsWon', 'Elections that this member won'],
-  ['electionsLost', 'Elections that it lost to another member, or that timed out'],
+  ['electionsLost', 'Elections that this member lost to another member, or that timed out'],
   ['leadershipsLost', 'How often this member lost leadership'],
-  ['leaderChanges', 'How often it learned of another leader, or of a leader in another term'],
-  ['termChanges', 'How often its term rose'],
+  ['leaderChanges', 'How often this member learned of a new leader, or of a leader in a new term'],
+  ['termChanges', 'How often the term of this member rose'],
   ['appendedEntries', "Entries added to this member's log"],
   ['appendedBytes', "Size of the entries added to this member's log"],
   [
@@ -31,9 +31,9 @@ export const COUNTERS: readonly Row<MetricsCounters>[] = [
   ],
   ['committedEntries', 'Entries that this member knows to be committed'],
   ['committedBytes', 'Size of the entries known to be committed'],
-  ['appliedEntries', 'Entries settled by the state machine, or by the library itself'],
+  ['appliedEntries', 'Entries applied by the state machine, or by the library itself'],
   ['appliedBytes', 'Size of the applied entries'],
-  ['applyFailures', 'Exceptions of the state machine; the node stops at the first'],
+  ['applyFailures', 'Exceptions thrown by the state machine; the node stops at the first'],
   ['appendsSent', 'Append messages with entries that this leader sent'],
   [
     'appendsSentAgain',
@@ -43,14 +43,14 @@ export const COUNTERS: readonly Row<MetricsCounters>[] = [
     'appendRejectsSent',
     'Append messages that this member refused because they did not fit its log',
   ],
-  ['appendRejectsReceived', 'Append messages of this leader that a follower refused'],
+  ['appendRejectsReceived', 'Append messages from this leader that a follower refused'],
   ['proposalsBegun', 'Commands proposed at this member; each attempt of a session counts'],
   ['proposalsAnswered', 'Proposals that were committed, applied and answered'],
   ['proposalsFailed', 'Proposals that failed, by the code of the error'],
-  ['forwardsSent', 'Proposals that this member sent on to the leader'],
-  ['forwardsReceived', 'Proposals that other members sent to this leader'],
-  ['forwardsTaken', 'Received proposals that did not repeat an earlier one'],
-  ['readsBegun', 'Reads, by the consistency that the caller asked for'],
+  ['forwardsSent', 'Proposals that this member forwarded to the leader'],
+  ['forwardsReceived', 'Proposals that other members forwarded to this leader'],
+  ['forwardsTaken', 'Forwarded proposals that were not duplicates'],
+  ['readsBegun', 'Reads, by the requested consistency'],
   ['readsAnswered', 'Answered reads, by what the answer is based on'],
   ['readsFailed', 'Failed reads, by the code of the error; other for exceptions of the machine'],
   ['deadlineAborts', 'Proposals and reads that were aborted because their deadline had passed'],
@@ -74,7 +74,7 @@ export const COUNTERS: readonly Row<MetricsCounters>[] = [
   ['snapshotStoredBytes', 'Snapshot data received from leaders and stored here'],
 ];
 
-export const GAUGES: readonly Row<MetricsGauges>[] = [
+export const GAUGES: readonly MetricRow<MetricsGauges>[] = [
   ['uptimeMs', 'Time since the node was opened'],
   ['term', 'Current term of this member'],
   ['firstIndex', 'First entry in the log'],
@@ -89,39 +89,39 @@ export const GAUGES: readonly Row<MetricsGauges>[] = [
   ['waitingProposals', 'Proposals waiting to enter a log, here or at the leader'],
   ['waitingReads', 'Reads waiting for the leader or for the machine'],
   ['openSessions', 'Open sessions, as far as this member has applied the log'],
-  ['voters', 'Voters in force; during a joint change, the new ones'],
-  ['learners', 'Learners in force'],
-  ['membersIndex', 'Entry that holds the members in force'],
-  ['machineVersion', 'Version of the machine in force on this member'],
+  ['voters', 'Voters in the effective membership; during a joint change, the new ones'],
+  ['learners', 'Learners in the effective membership'],
+  ['membersIndex', 'Entry that holds the effective membership'],
+  ['machineVersion', 'Active machine version on this member'],
   ['writingMs', 'How long the current write has taken so far; 0 if there is none'],
   ['applyingMs', 'How long the machine has been busy with its current batch; 0 if it is idle'],
-  ['freeBytes', 'Free space of the log store; undefined if the store cannot tell'],
+  ['freeBytes', 'Free space of the log store; undefined if the store does not report it'],
   [
     'lastSyncMs',
-    'How long the last write took to become durable; undefined if the store cannot tell',
+    'How long the last write took to become durable; undefined if the store does not report it',
   ],
 ];
 
-export const PEERS: readonly Row<PeerMetrics>[] = [
-  ['matchIndex', 'Last entry that is known to be durable there'],
+export const PEERS: readonly MetricRow<PeerMetrics>[] = [
+  ['matchIndex', 'Last entry that is known to be durable on the follower'],
   ['lagEntries', "Entries of the leader's log that the follower does not have"],
   [
     'lagBytes',
     'Size of the entries that the follower does not have, as far as they are still in the log',
   ],
-  ['inFlightAppends', 'Append messages on their way'],
-  ['inFlightBytes', 'Size of the entries in append messages on their way'],
-  ['snapshotBytes', 'Size of the snapshot that is being sent to it; 0 if there is none'],
-  ['snapshotStoredBytes', 'How much of the snapshot being sent is stored there'],
-  ['silentMs', 'Time since it was last heard from'],
-  ['clockOffsetMs', "How far its wall clock is ahead of the leader's; 0 if that is not known"],
+  ['inFlightAppends', 'Append messages in flight'],
+  ['inFlightBytes', 'Size of the entries in append messages in flight'],
+  ['snapshotBytes', 'Size of the snapshot that is being sent to the follower; 0 if there is none'],
+  ['snapshotStoredBytes', 'Bytes of the snapshot being sent that the follower has stored'],
+  ['silentMs', 'Time since the follower was last heard from'],
+  ['clockOffsetMs', "How far the follower's wall clock is ahead of the leader's; 0 if unknown"],
   [
     'replicationMs',
     'Time from an append to its acknowledgement; repeated appends are not measured',
   ],
 ];
 
-export const HISTOGRAMS: readonly Row<MetricsHistograms>[] = [
+export const HISTOGRAMS: readonly MetricRow<MetricsHistograms>[] = [
   ['electionMs', 'From the start of a campaign until this member led, over all attempts in a row'],
   ['leaderlessMs', 'Time during which this member knew no leader'],
   ['commitMs', 'From when this leader appended a batch of entries until it was committed'],
@@ -132,14 +132,14 @@ export const HISTOGRAMS: readonly Row<MetricsHistograms>[] = [
   ['storeWriteMs', 'Time of a write until it was durable'],
   ['applyMs', 'Time of a batch, from when the machine was free for it until it was applied'],
   ['applyEntries', 'Entries in a batch that is applied'],
-  ['proposeMs', 'From a proposal to its answer, for the first proposal of each turn'],
-  ['readMs', 'From a read to its answer, for the first read of each turn'],
+  ['proposeMs', 'From a proposal to its result, for the first proposal of each turn'],
+  ['readMs', 'From a read to its result, for the first read of each turn'],
   ['turnLatenessMs', 'How late a turn of the event loop began'],
 ];
 
-export const CLUSTER: readonly Row<ClusterHealth>[] = [
+export const CLUSTER: readonly MetricRow<ClusterHealth>[] = [
   ['hasLeader', 'A leader is known, and was heard from within the shortest election timeout'],
-  ['voters', 'Voters in force; during a joint change, old and new ones, each counted once'],
+  ['voters', 'Current voters; during a joint change, old and new ones, each counted once'],
   [
     'votersHeard',
     'Voters that the leader has heard from lately, itself included; undefined on other members',
@@ -152,11 +152,11 @@ export const CLUSTER: readonly Row<ClusterHealth>[] = [
   ],
 ];
 
-export const PROCESS: readonly Row<ProcessResources>[] = [
+export const PROCESS: readonly MetricRow<ProcessResources>[] = [
   ['residentBytes', 'Resident memory'],
   ['heapUsedBytes', 'Used part of the JavaScript heap'],
   ['heapTotalBytes', 'Size of the JavaScript heap'],
   ['externalBytes', 'Memory outside the heap that belongs to objects in it, such as buffers'],
-  ['cpuUserMs', 'CPU time of the process since its start'],
-  ['cpuSystemMs', 'CPU time that the system spent for it'],
+  ['cpuUserMs', 'User CPU time of the process since its start'],
+  ['cpuSystemMs', 'System CPU time of the process since its start'],
 ];

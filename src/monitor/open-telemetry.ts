@@ -1,5 +1,5 @@
-// Hands metrics to the OpenTelemetry SDK as a `metricProducer`. The types are written out here, so
-// that nobody has to install the SDK for them.
+// Passes metrics to the OpenTelemetry SDK as a `metricProducer`. The SDK's types are repeated here,
+// so that it is not a dependency.
 import type { HistogramSnapshot } from '../node/index.ts';
 import {
   checkSources,
@@ -16,7 +16,7 @@ import {
  */
 type Time = [seconds: number, nanoseconds: number];
 
-/** A `Resource` without attributes. A reader uses that of its own provider instead. */
+/** A `Resource` without attributes. A reader uses its own provider's resource instead. */
 export interface EmptyResource {
   readonly attributes: Readonly<Record<string, string>>;
   merge<Other>(other: Other | null): Other | EmptyResource;
@@ -61,7 +61,7 @@ type MetricData =
   | Data<2, number>
   | (Data<3, number> & { readonly isMonotonic: true });
 
-/** What `collect` of a `MetricProducer` returns: a `CollectionResult` of the SDK. */
+/** The SDK's `CollectionResult`, which `collect` returns. */
 export interface CollectedMetrics {
   readonly resourceMetrics: {
     readonly resource: EmptyResource;
@@ -73,11 +73,12 @@ export interface CollectedMetrics {
   readonly errors: unknown[];
 }
 
+/** The SDK's `MetricProducer`. */
 export interface OpenTelemetryProducer {
   collect(): Promise<CollectedMetrics>;
 }
 
-/** The numbers of the SDK's enums. */
+/** The values of the SDK's enums. */
 const CUMULATIVE = 1;
 const DATA_POINT = { histogram: 0, gauge: 2, counter: 3 } as const;
 const DOUBLE = 1;
@@ -89,8 +90,8 @@ const RESOURCE: EmptyResource = {
 };
 
 /**
- * Pass it in `metricProducers` of a metric reader. Names and bounds are those for Prometheus.
- * Throws ERR_INVALID_OPTION.
+ * Creates a producer to pass in the `metricProducers` of an OpenTelemetry metric reader. Names and
+ * bucket bounds are the same as for Prometheus. Throws ERR_INVALID_OPTION.
  */
 export function openTelemetryProducer(sources: readonly MetricSource[]): OpenTelemetryProducer {
   checkSources('openTelemetryProducer', sources);
@@ -117,11 +118,11 @@ function dataOf(metric: Metric, startTime: Time, endTime: Time): MetricData {
       return { startTime, endTime, attributes, value: known };
     }),
   };
-  // The values of a metric fit its type, which `Metric` does not say.
+  // The values of a metric match its type, which `Metric` cannot express.
   return data as MetricData;
 }
 
-/** A count has no unit: on the way to Prometheus, a gauge with the unit 1 is renamed `…_ratio`. */
+/** A count has no unit: when exported to Prometheus, a gauge with unit 1 is renamed `…_ratio`. */
 function unitOf({ divisor, name }: Metric): string {
   if (divisor === 1000) return 's';
   if (name.endsWith('_ratio')) return '1';
@@ -131,7 +132,7 @@ function unitOf({ divisor, name }: Metric): string {
 function histogramOf(value: HistogramSnapshot, divisor: number): HistogramValue {
   const { count, max, min, sum } = value;
   const { bounds, counts } = distributionOf(value, divisor);
-  // Here, each bucket has only its own samples, and the last one all above the last bound.
+  // OpenTelemetry's buckets are not cumulative. The last one holds all above the last bound.
   const own = [...counts, count].map((each, at) => each - (counts[at - 1] ?? 0));
   return {
     count,

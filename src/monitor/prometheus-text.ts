@@ -1,4 +1,4 @@
-// Writes metrics in the text format that Prometheus and most other systems read.
+// Renders metrics in the Prometheus text exposition format, which most other systems read too.
 import {
   checkSources,
   collectAll,
@@ -11,8 +11,13 @@ import {
 export const prometheusType: string = 'text/plain; version=0.0.4; charset=utf-8';
 
 /**
- * The text for `GET /metrics`. It can be joined with that of another exporter. Throws
- * ERR_INVALID_OPTION.
+ * Returns the response body for `GET /metrics`. It can be concatenated with another exporter's.
+ * Throws ERR_INVALID_OPTION.
+ *
+ * ```ts
+ * response.setHeader('content-type', prometheusType);
+ * response.end(prometheusText([nodeMetrics(node)]));
+ * ```
  */
 export function prometheusText(sources: readonly MetricSource[]): string {
   checkSources('prometheusText', sources);

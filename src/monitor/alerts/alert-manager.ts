@@ -1,4 +1,4 @@
-// Checks readings against rules regularly, and tells the host what is wrong.
+// Evaluates alert rules against readings at an interval, and notifies the host.
 import type { Cancel, Clock, Logger } from '../../contracts/index.ts';
 import {
   backgroundClock,
@@ -33,22 +33,24 @@ import {
   RuleWatch,
 } from './rule-watch.ts';
 
+/** The events of `AlertManager`. */
 export interface AlertEvents {
   alert: (alert: Alert) => void;
   resolved: (alert: Alert) => void;
 }
 
+/** The options of `AlertManager`. */
 export interface AlertManagerOptions {
-  /** `alertRules()` has ready-made ones. */
+  /** The rules to evaluate. `alertRules()` returns the built-in ones. */
   readonly rules: readonly AlertRule[];
-  /** Where the readings come from, such as `nodeReadings(node)` or a `SyncMonitor`. */
+  /** The sources of readings, such as `nodeReadings(node)` or a `SyncMonitor`. */
   readonly sources: readonly Readings[];
   /** How often the rules are checked, in ms. Default 5000. */
   readonly everyMs?: number;
   /**
-   * Is called for an alert, and again with `resolvedAt` when it has ended. After an exception, or
-   * 10 seconds, it is called again: five times in all, and then once a minute while the alert
-   * fires, or for a day if it has ended. Pass on the signal, which is aborted when the time is up.
+   * Called when an alert fires, and again with `resolvedAt` when it resolves. If it throws or takes
+   * 10 seconds, it is retried: five attempts in all, and then once a minute while the alert fires,
+   * or for a day if it has resolved. Pass on the signal, which aborts at the timeout.
    */
   readonly notify?: Notify;
   /** Its cluster and id become labels of the metrics. */
@@ -73,8 +75,16 @@ const OPTIONS: Rules = {
 };
 
 /**
- * Emits `alert` when a rule fires, and `resolved` when that is over: once each, however long it
- * lasts. It does not keep the process alive.
+ * Evaluates alert rules in this process. It emits `alert` when a rule fires and `resolved` when it
+ * stops: once each, however long the alert lasts. It does not keep the process alive.
+ *
+ * ```ts
+ * const alerts = new AlertManager({
+ *   rules: alertRules(),
+ *   sources: [nodeReadings(node)],
+ *   notify: ({ of, rule }) => console.error(rule.name, of, rule.advice),
+ * });
+ * ```
  */
 export class AlertManager
   extends HostEmitter<AlertEvents>
@@ -91,7 +101,7 @@ export class AlertManager
   #cancel: Cancel | undefined;
   #isClosed = false;
 
-  /** Begins to check. Throws ERR_INVALID_OPTION. */
+  /** Starts checking the rules. Throws ERR_INVALID_OPTION. */
   constructor(options: AlertManagerOptions) {
     super();
     checkOptions('AlertManager', options, OPTIONS);
@@ -115,25 +125,25 @@ export class AlertManager
     this.#checkLater();
   }
 
-  /** The alerts that fire now. */
+  /** Returns the alerts that are firing. */
   active(): readonly Alert[] {
     return this.#watches.flatMap((watch) => watch.active());
   }
 
-  /** The last 100 alerts that have ended, the latest at the end. */
+  /** Returns the last 100 resolved alerts, oldest first. */
   recent(): readonly Alert[] {
     return this.#recent;
   }
 
   /**
-   * Every rule with its readings. A rule without any cannot fire: it is about something that is not
-   * there now, or the name of its metric is misspelt.
+   * Returns every rule with its readings. A rule without readings cannot fire: its subject does not
+   * exist at the moment, or its metric name is misspelt.
    */
   rules(): readonly RuleReport[] {
     return this.#watches.map((watch) => watch.report());
   }
 
-  /** Checks all rules now. This also happens by itself. */
+  /** Checks all rules now, in addition to the periodic checks. */
   check(): void {
     if (this.#isClosed) return;
     const readings = this.#read();
@@ -143,7 +153,7 @@ export class AlertManager
     });
     const ended = changes.flatMap(({ alert }) => (alert.resolvedAt === undefined ? [] : [alert]));
     this.#recent = [...this.#recent, ...ended].slice(-KEPT);
-    for (const change of changes) this.#tell(change);
+    for (const change of changes) this.#announce(change);
   }
 
   collect(): readonly Metric[] {
@@ -157,7 +167,7 @@ export class AlertManager
     return metricsOf(ALERTS, [...rules, { of: undefined, labels, values }]);
   }
 
-  /** Ends the checks. Notices that wait are tried once more before it resolves. */
+  /** Stops checking. Pending notifications get one more attempt before it resolves. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancel?.();
@@ -176,10 +186,10 @@ export class AlertManager
     });
   }
 
-  #tell({ alert, isTold }: AlertChange): void {
+  #announce({ alert, isTold }: AlertChange): void {
     if (!isTold) return;
     this.emit(alert.resolvedAt === undefined ? 'alert' : 'resolved', alert);
-    this.#notifier?.tell(alert);
+    this.#notifier?.enqueue(alert);
   }
 
   #read(): ReadonlyMap<string, ReadingsOf> {
@@ -188,14 +198,14 @@ export class AlertManager
       for (const [metric, value, of] of this.#readOne(source)) {
         const known = readings.get(metric) ?? new Map();
         readings.set(metric, known);
-        // Another member may have taken over what is gone here.
+        // A value wins over `gone`: another member may have taken over the subject.
         if (value !== 'gone' || !known.has(of)) known.set(of, value);
       }
     }
     return readings;
   }
 
-  /** If it throws, or returns anything but readings, all its readings are missing. */
+  /** If the source throws, or returns anything but readings, all its readings count as missing. */
   #readOne(source: Readings): ReturnType<Readings['read']> {
     try {
       return [...source.read()].map(([...reading]) => reading);

@@ -1,4 +1,4 @@
-// What an alert is about: a reading, a threshold, and how long it has to be crossed.
+// An alert rule: a metric, a threshold, and how long the threshold must be crossed.
 import { CoxswainError } from '../../errors.ts';
 import {
   checkArgument,
@@ -10,8 +10,10 @@ import {
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 
+/** The operator that compares a reading with a threshold. */
 export type Comparison = '>' | '>=' | '<' | '<=';
 
+/** A rule that fires an alert when a metric crosses a threshold. */
 export interface AlertRule {
   readonly name: string;
   /** The name of a reading, such as `sync_lag_ms`. */
@@ -19,22 +21,22 @@ export interface AlertRule {
   readonly when: Comparison;
   readonly threshold: number;
   /**
-   * The alert ends when `when` is no longer true for this value. Between the two nothing changes,
-   * so a reading that moves around the threshold does not raise alert after alert. Default: the
+   * Hysteresis: the alert resolves when `when` is no longer true for this value. Between it and the
+   * threshold nothing changes, so a reading near the threshold does not flap. Default: the
    * threshold.
    */
   readonly clear?: number;
-  /** Looks at the readings of a while instead of the last one. A `rate` is per second. */
+  /** Aggregates the readings of a time window instead of using the last. A `rate` is per second. */
   readonly over?: AlertWindow;
   /** For how long the condition must be true before the alert fires, in ms. Default 0. */
   readonly holdMs?: number;
   /** For how long it must be false before the alert is resolved, in ms. Default 0. */
   readonly keepMs?: number;
-  /** Nobody is told of the same alert again before this time has passed, in ms. Default 300,000. */
+  /** The minimum time between two notifications for the same alert, in ms. Default 300,000. */
   readonly cooldownMs?: number;
   /**
-   * What it means when there is no reading. `keep`: nothing is known, so nothing changes. `fire`:
-   * the silence is as bad as a reading beyond the threshold. Default `keep`.
+   * How to treat a missing reading. `keep`: the alert keeps its state. `fire`: it counts as a
+   * reading beyond the threshold. Default `keep`.
    */
   readonly missing?: 'keep' | 'fire';
   readonly severity: 'info' | 'warning' | 'critical';
@@ -42,20 +44,21 @@ export interface AlertRule {
   readonly advice: string;
 }
 
+/** A time window, and how its readings are aggregated. */
 export interface AlertWindow {
   readonly ms: number;
   readonly as: 'increase' | 'rate' | 'mean' | 'min' | 'max';
 }
 
-/** Where alerts get their numbers from. */
+/** A source of readings for an `AlertManager`. */
 export interface Readings {
   read(): Iterable<Reading>;
 }
 
 /**
- * A number, and what it is about, such as a member or a task. `'gone'` instead of a number says
- * that there is nothing to read any more: alerts about it end. A reading that is merely absent
- * changes nothing.
+ * The value of a metric, and its subject, such as a member or a task. The value `'gone'` means that
+ * the subject no longer exists, which resolves its alerts. A reading that is merely absent changes
+ * nothing.
  */
 export type Reading = readonly [metric: string, value: number | 'gone', of?: string];
 
@@ -64,7 +67,7 @@ const TEXT: Rule = {
   accepts: (value) => typeof value === 'string' && value !== '',
 };
 const NUMBER: Rule = { accepted: 'a number', accepts: Number.isFinite };
-/** A time without a timer, so it may be longer than one can wait. */
+/** A duration that needs no timer, so it may exceed the longest timer delay. */
 const TIME: Rule = wholeNumber(0);
 const REQUIRED: Rules = {
   name: TEXT,

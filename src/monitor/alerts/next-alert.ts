@@ -1,32 +1,37 @@
-// Decides when an alert fires, when it is resolved, and when somebody is told. It is a pure
-// function, so rules can be tried on recorded readings.
+// The state machine of one alert: when it fires, when it resolves, and when to notify. It is a pure
+// function, so rules can be tested on recorded readings.
 import type { AlertRule, Comparison } from './alert-rule.ts';
 
 /**
+ * The phase of an alert.
+ *
  * - `pending`: the condition is true, but not for long enough.
  * - `clearing`: the alert is active, and its condition is false, but not for long enough.
  */
 export type AlertPhase = 'calm' | 'pending' | 'firing' | 'clearing';
 
+/** The state of one alert, as `nextAlert` receives and returns it. */
 export interface AlertState {
   readonly rule: AlertRule;
   readonly phase: AlertPhase;
   /** When the phase began. */
   readonly sinceMs: number;
-  /** Whether somebody was told of the alert that is active. */
+  /** Whether a notification was issued for the active alert. */
   readonly isTold: boolean;
-  /** When somebody was last told that the alert fires. */
+  /** When the last notification that the alert fires was issued. */
   readonly toldMs: number | undefined;
 }
 
+/** The result of `nextAlert`. */
 export interface AlertStep {
   readonly state: AlertState;
-  /** What to tell now. */
+  /** The notification to issue now, if any. */
   readonly tell?: 'alert' | 'resolved';
 }
 
 const COOLDOWN_MS = 300_000;
 
+/** Returns the initial state of an alert. */
 export function calmAlert(rule: AlertRule): AlertState {
   return { rule, phase: 'calm', sinceMs: 0, isTold: false, toldMs: undefined };
 }
@@ -35,13 +40,14 @@ export function isActive({ phase }: AlertState): boolean {
   return phase === 'firing' || phase === 'clearing';
 }
 
-/** True while nobody may be told again. */
+/** True during the cooldown, in which no new notification is issued. */
 export function isCoolingDown({ rule, toldMs }: AlertState, nowMs: number): boolean {
   return toldMs !== undefined && nowMs - toldMs < (rule.cooldownMs ?? COOLDOWN_MS);
 }
 
 /**
- * `reading` is undefined when there is none, and `'gone'` when there is nothing to read any more.
+ * Advances an alert by one reading. `reading` is undefined if it is missing, and `'gone'` if its
+ * subject no longer exists.
  */
 export function nextAlert(
   before: AlertState,

@@ -1,4 +1,4 @@
-// What alerts read of a node. Each number has its meaning in the table of `ready-rules.ts`.
+// The readings of a node for alerts. The rules in `ready-rules.ts` use them.
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import { type HistogramSnapshot, histogramSince } from '../../lib/histogram.ts';
 import type { MetricsSnapshot, PeerMetrics } from '../../node/index.ts';
@@ -6,17 +6,17 @@ import { Lookback } from '../lookback.ts';
 import type { MonitoredNode } from '../member-labels.ts';
 import type { Reading, Readings } from './alert-rule.ts';
 
-/** Percentiles are those of this time. */
+/** The window for percentiles. */
 export const WINDOW_MS: number = 300_000;
-/** The lag of a follower that is silent for longer is not known. */
+/** A follower that is silent for longer has an unknown lag. */
 export const HEARD_MS: number = 10_000;
-/** With fewer voters, none can ever be lost. */
+/** A cluster with fewer voters can never tolerate a failure. */
 export const SPARE_FROM: number = 3;
 
 /**
- * The readings of a node, for `AlertManager`. They are about this member, or about a follower if it
- * leads. When another member leads, its manager goes on with the followers. Throws
- * ERR_INVALID_OPTION.
+ * Returns the readings of a node, for `AlertManager`. Their subject is this member and, on a
+ * leader, each follower. After a leader change, the new leader's manager covers the followers.
+ * Throws ERR_INVALID_OPTION.
  */
 export function nodeReadings(node: MonitoredNode): Readings {
   checkArgument('nodeReadings: node', node, withMethods('metrics'));
@@ -63,12 +63,12 @@ function readPeers({ peers }: MetricsSnapshot, known: Set<string>): readonly Rea
   ];
 }
 
-/** Until a new leader has an answer from a follower, it takes the whole log for missing there. */
+/** Until a follower has responded, a new leader assumes that it lacks the whole log. */
 function isHeard({ matchIndex, silentMs }: PeerMetrics): boolean {
   return matchIndex > 0 && silentMs < HEARD_MS;
 }
 
-/** Undefined if nothing was measured lately. */
+/** Returns undefined if there are no recent samples. */
 function recentP99(
   lookback: Lookback<HistogramSnapshot>,
   now: HistogramSnapshot,
@@ -80,8 +80,8 @@ function recentP99(
 }
 
 /**
- * A restart of all members changes the leader about once for each, so large clusters may change
- * more.
+ * Counts leader changes per voter. A rolling restart changes the leader about once for each member,
+ * so a large cluster may have more changes.
  */
 class LeaderChanges {
   #last = 0;

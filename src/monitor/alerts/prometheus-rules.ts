@@ -1,9 +1,10 @@
-// Writes the ready-made alerts as a file of rules for Prometheus.
+// Renders the built-in alerts as a Prometheus rule file.
 import { type AlertRulesOptions, type ReadyRule, readyRules } from './ready-rules.ts';
 
 /**
- * The rules of `alertRules`, as YAML for `rule_files` of Prometheus 2.42 or later. The package has
- * the text for the default options in `dist/monitor/alerts.yml`. Throws ERR_INVALID_OPTION.
+ * Returns the rules of `alertRules` as YAML, for `rule_files` in Prometheus 2.42 or later. The
+ * package ships the result for the default options as `dist/monitor/alerts.yml`. Throws
+ * ERR_INVALID_OPTION.
  */
 export function prometheusRules(options: AlertRulesOptions = {}): string {
   const rules = readyRules('prometheusRules', options).map(textOf);
@@ -30,7 +31,7 @@ function expressionOf({ also, only, query, rule }: ReadyRule): string {
   const begins = `${query} ${when} ${threshold / unit}`;
   const parts = [only === undefined ? begins : `(${begins}) and ${only}`];
   if (clear !== undefined) {
-    // An alert that fires goes on until the value is beyond the other threshold.
+    // Hysteresis: a firing alert continues until the value crosses the `clear` threshold.
     const firing = `ALERTS{alertname="${name}", alertstate="firing"}`;
     const goesOn = `${query} ${when} ${clear / unit}`;
     parts.push(`(${goesOn}) and ignoring (alertname, alertstate, severity) ${firing}`);

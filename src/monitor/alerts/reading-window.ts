@@ -1,11 +1,11 @@
-// Sums up the readings of a while: how much a counter has risen, or the mean of a gauge.
+// Aggregates the readings of a time window: the increase of a counter, or the mean of a gauge.
 import { TimeWindow } from '../../host/index.ts';
 import type { AlertWindow } from './alert-rule.ts';
 
-interface Part {
-  /** By how much the readings have risen in all. */
+interface ReadingBucket {
+  /** The total increase of the readings. */
   rise: number;
-  /** From the reading before to the last one of this part. */
+  /** The time from the previous reading to the last one in this bucket. */
   coveredMs: number;
   count: number;
   sum: number;
@@ -16,37 +16,37 @@ interface Part {
 export class ReadingWindow {
   readonly #as: AlertWindow['as'];
   readonly #ms: number;
-  readonly #parts: TimeWindow<Part>;
+  readonly #buckets: TimeWindow<ReadingBucket>;
   #last: { readonly value: number; readonly atMs: number } | undefined;
 
   constructor({ as, ms }: AlertWindow) {
     this.#as = as;
     this.#ms = ms;
-    this.#parts = new TimeWindow(ms, () => {
+    this.#buckets = new TimeWindow(ms, () => {
       return { rise: 0, coveredMs: 0, count: 0, sum: 0, min: Infinity, max: -Infinity };
     });
   }
 
   add(value: number, nowMs: number): void {
-    const part = this.#parts.current(nowMs);
+    const bucket = this.#buckets.current(nowMs);
     const { atMs, value: before } = this.#last ?? { atMs: -Infinity, value };
-    // After a longer gap, nobody knows what of the rise belongs to this window.
+    // After a longer gap, it is unknown how much of the increase belongs to this window.
     if (nowMs - atMs <= this.#ms) {
-      // A counter that is smaller than before has begun again at 0.
-      part.rise += value >= before ? value - before : value;
-      part.coveredMs += nowMs - atMs;
+      // A counter that has decreased was reset to 0.
+      bucket.rise += value >= before ? value - before : value;
+      bucket.coveredMs += nowMs - atMs;
     }
     this.#last = { value, atMs: nowMs };
-    part.count += 1;
-    part.sum += value;
-    part.min = Math.min(part.min, value);
-    part.max = Math.max(part.max, value);
+    bucket.count += 1;
+    bucket.sum += value;
+    bucket.min = Math.min(bucket.min, value);
+    bucket.max = Math.max(bucket.max, value);
   }
 
-  /** Undefined if there are too few readings to tell. */
+  /** Returns undefined if there are too few readings. */
   result(nowMs: number): number | undefined {
-    const parts = this.#parts.parts(nowMs);
-    const total = (key: keyof Part) => parts.reduce((sum, part) => sum + part[key], 0);
+    const parts = this.#buckets.parts(nowMs);
+    const total = (key: keyof ReadingBucket) => parts.reduce((sum, bucket) => sum + bucket[key], 0);
     if (parts.length === 0) return undefined;
     switch (this.#as) {
       case 'increase':

@@ -1,10 +1,10 @@
-// The ready-made alerts. Each has one row, from which both the rules of an `AlertManager` and those
-// of Prometheus are made, so that they cannot differ.
+// The built-in alerts. Each has one row, from which the rules for both `AlertManager` and
+// Prometheus are derived, so that they cannot differ.
 import { checkOptions, type Rule, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
 import type { AlertRule } from './alert-rule.ts';
 import { HEARD_MS, SPARE_FROM, WINDOW_MS } from './node-readings.ts';
 
-/** What is slow and what is little space, as the options of your nodes and peers decide it. */
+/** The settings of your nodes and peers from which the built-in rules derive their thresholds. */
 export interface AlertRulesOptions {
   /** Default: [1000, 2000]. */
   readonly electionTimeoutMs?: readonly [min: number, max: number];
@@ -19,17 +19,17 @@ export interface AlertRulesOptions {
 
 export interface ReadyRule {
   readonly rule: AlertRule;
-  /** The reading in the query language of Prometheus, with times in seconds. */
+  /** The reading in PromQL, with times in seconds. */
   readonly query: string;
-  /** It only begins to fire while this has a value, too. */
+  /** The alert only starts to fire while this query has a value too. */
   readonly only?: string;
-  /** It also fires while this has a value. A process that has ended tells nobody of itself. */
+  /** The alert also fires while this query has a value. A crashed process cannot raise an alert. */
   readonly also?: string;
 }
 
 const MINUTE_MS = 60_000;
 const CHANGES_MS = 15 * MINUTE_MS;
-/** For so long, something that no longer gives numbers counts as missing, not as removed. */
+/** For this long, a series that has stopped counts as missing, not as removed. */
 const REMEMBERED = '1d';
 
 const TIMEOUTS: Rule = {
@@ -42,7 +42,7 @@ const OPTIONS: Rules = {
   maxSilenceMs: wholeNumber(1),
 };
 
-/** The ready-made rules for `AlertManager`. Throws ERR_INVALID_OPTION. */
+/** Returns the built-in rules for `AlertManager`. Throws ERR_INVALID_OPTION. */
 export function alertRules(options: AlertRulesOptions = {}): readonly AlertRule[] {
   return readyRules('alertRules', options).map(({ rule }) => rule);
 }
@@ -74,7 +74,7 @@ function quorumRules(timeoutMs: number): readonly ReadyRule[] {
         threshold: 1,
         holdMs: 30_000,
         severity: 'critical',
-        advice: 'Writes wait: start the members that are down, and see if they reach each other.',
+        advice: 'Writes are blocked: start the members that are down, and check their network.',
       },
       query: canCommit,
       also: `max by (cluster_name) (${before}) unless ${canCommit}`,
@@ -87,10 +87,10 @@ function quorumRules(timeoutMs: number): readonly ReadyRule[] {
         threshold: timeoutMs,
         holdMs: MINUTE_MS,
         severity: 'warning',
-        advice: 'Start the member again, or replace it if its machine is lost.',
+        advice: 'Restart the member, or replace it if its machine is lost.',
       },
       query: 'max by (cluster_name, peer) (coxswain_peer_silent_seconds)',
-      // A member that the leader can name has its alert already.
+      // A member that the leader reports as silent already has its own alert.
       also:
         '(max by (cluster_name) (coxswain_voters + coxswain_learners)' +
         ` - count by (cluster_name) (${members}) > 0)` +
@@ -123,7 +123,7 @@ function replicationRules(): readonly ReadyRule[] {
         threshold: 1,
         over: { ms: CHANGES_MS, as: 'increase' },
         severity: 'warning',
-        advice: 'Something interrupts the leaders: look for a slow disk or a blocked event loop.',
+        advice: 'The leader changes often: look for a slow disk or a blocked event loop.',
       },
       // `increase` extrapolates, so it is not a whole number.
       query:
@@ -165,7 +165,7 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
         when: '>',
         threshold: 0,
         severity: 'critical',
-        advice: 'The member has stopped by itself: its log or the event fault names the error.',
+        advice: 'The member stopped after an error: its log or its fault event names it.',
       },
       query:
         'max by (cluster_name, member) (coxswain_health{health="stopped"}' +
@@ -178,7 +178,7 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
         when: '>',
         threshold: 0,
         severity: 'critical',
-        advice: 'It is repaired by itself; find out why the state machine gave another result.',
+        advice: 'It is repaired automatically; find out why the state machine diverged.',
       },
       query: 'max by (cluster_name, member) (coxswain_health_reason{reason="machine-differs"})',
     },
@@ -187,7 +187,7 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
         name: 'store-slow',
         metric: 'store_write_p99_ms',
         ...slow,
-        advice: 'Writes to the log take so long that elections may follow: give it a faster disk.',
+        advice: 'Log writes are slow enough to cause elections: use a faster disk.',
       },
       query: p99('coxswain_store_write_seconds'),
     },
@@ -209,7 +209,7 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
         clear: 3 * minFreeBytes,
         holdMs: MINUTE_MS,
         severity: 'critical',
-        advice: 'Free some space, or the leader soon refuses commands.',
+        advice: 'Free some disk space, or the leader will soon refuse commands.',
       },
       query: 'min by (cluster_name, member) (coxswain_free_bytes)',
     },
@@ -225,7 +225,7 @@ const SYNC_RULES: readonly ReadyRule[] = [
       threshold: 60_000,
       holdMs: 5 * MINUTE_MS,
       severity: 'warning',
-      advice: 'Changes arrive late: see whether the peer can be reached, and how fast it writes.',
+      advice: 'Replication lags: check that the peer is reachable, and how fast it writes.',
     },
     query: 'max by (cluster_name, peer) (coxswain_sync_lag_seconds)',
   },
@@ -237,7 +237,7 @@ const SYNC_RULES: readonly ReadyRule[] = [
       threshold: 0,
       holdMs: 5 * MINUTE_MS,
       severity: 'warning',
-      advice: 'Nothing is replicated although there is something to do: read the last errors.',
+      advice: 'Replication has stalled with changes pending: read the last errors.',
     },
     query: 'max by (cluster_name, peer) (coxswain_sync_stalled)',
   },
@@ -255,14 +255,14 @@ const SYNC_RULES: readonly ReadyRule[] = [
     query: 'min by (cluster_name, peer) (coxswain_sync_success_ratio)',
   },
   {
-    // A check ignores changes that are on their way, so waiting would make it no more certain.
+    // A check ignores changes in flight, so a hold time would not make it more certain.
     rule: {
       name: 'sync-differs',
       metric: 'sync_differs',
       when: '>',
       threshold: 0,
       severity: 'warning',
-      advice: 'Two sites differ: decide open conflicts, and let a checker repair the other keys.',
+      advice: 'Two sites differ: resolve open conflicts, and let a checker repair the other keys.',
     },
     query: 'max by (cluster_name, peer) (coxswain_sync_differs)',
   },
@@ -278,7 +278,7 @@ function presenceRules(maxSilenceMs: number): readonly ReadyRule[] {
         threshold: maxSilenceMs,
         severity: 'warning',
         advice:
-          'The peer is not heard, so its changes may be missing: see if it runs and connects.',
+          'The peer is silent, so its changes may be missing: check that it runs and connects.',
       },
       query: 'min by (cluster_name, peer) (coxswain_sync_silent_seconds)',
     },

@@ -1,6 +1,6 @@
-// Follows one rule for everything that it is about: each member, peer or task has its own alert.
+// Evaluates one rule for each of its subjects: every member, peer or task has its own alert.
 import { printable } from '../../errors.ts';
-import type { Moment } from '../moment.ts';
+import type { ClockPair } from '../moment.ts';
 import type { AlertRule } from './alert-rule.ts';
 import {
   type AlertPhase,
@@ -12,32 +12,35 @@ import {
 } from './next-alert.ts';
 import { ReadingWindow } from './reading-window.ts';
 
+/** An alert that is firing, or has resolved. */
 export interface Alert {
   readonly rule: AlertRule;
   /**
-   * What it is about, such as a member or a task; undefined if the reading does not say. Control
-   * characters are written as escapes, so that it can go into a notice as it is.
+   * The subject, such as a member or a task; undefined if the reading has none. Control characters
+   * are escaped, so it is safe to put into a notification.
    */
   readonly of: string | undefined;
-  /** The last reading, or what `over` makes of the last ones. Undefined if there is none now. */
+  /** The last reading, or the aggregate for `over`. Undefined if it is missing. */
   readonly value: number | undefined;
   /** When it fired, in ms since 1970. */
   readonly firedAt: number;
-  /** When it ended. Undefined while the alert is active. */
+  /** When it resolved. Undefined while the alert is active. */
   readonly resolvedAt: number | undefined;
 }
 
-/** An alert that has ended, or that is told now. */
+/** An alert that has resolved, or for which a notification is due. */
 export interface AlertChange {
   readonly alert: Alert;
   readonly isTold: boolean;
 }
 
+/** A rule with its current readings. */
 export interface RuleReport {
   readonly rule: AlertRule;
   readonly readings: readonly RuleReading[];
 }
 
+/** The current reading of a rule for one subject. */
 export interface RuleReading {
   readonly of: string | undefined;
   /** As in an `Alert`. */
@@ -45,10 +48,10 @@ export interface RuleReading {
   readonly phase: AlertPhase;
 }
 
-/** The readings of one metric, by what they are about. */
+/** The readings of one metric, by subject. */
 export type ReadingsOf = ReadonlyMap<string | undefined, number | 'gone'>;
 
-interface Watched {
+interface WatchedSubject {
   /** The subject's name, as alerts show it. */
   readonly of: string | undefined;
   state: AlertState;
@@ -59,7 +62,7 @@ interface Watched {
 
 export class RuleWatch {
   readonly rule: AlertRule;
-  readonly #watched = new Map<string | undefined, Watched>();
+  readonly #watched = new Map<string | undefined, WatchedSubject>();
 
   constructor(rule: AlertRule) {
     this.rule = rule;
@@ -76,9 +79,9 @@ export class RuleWatch {
     return { rule: this.rule, readings };
   }
 
-  check(readings: ReadingsOf, moment: Moment): readonly AlertChange[] {
+  check(readings: ReadingsOf, moment: ClockPair): readonly AlertChange[] {
     const known = new Set([...this.#watched.keys(), ...readings.keys()]);
-    // Without any reading, nobody knows what it would be about.
+    // Without any reading, the subject is unknown.
     if (known.size === 0 && this.rule.missing === 'fire') known.add(undefined);
     return [...known].flatMap((of) => {
       const isReplaced = of === undefined && !readings.has(of) && readings.size > 0;
@@ -91,14 +94,14 @@ export class RuleWatch {
   #checkOne(
     of: string | undefined,
     reading: number | 'gone' | undefined,
-    { nowMs, wallMs }: Moment,
+    { nowMs, wallMs }: ClockPair,
   ): AlertChange | undefined {
     const { rule } = this;
     const watched = this.#watched.get(of) ?? createWatched(rule, of);
     this.#watched.set(of, watched);
     const { alert: before, window } = watched;
     const value = window === undefined ? reading : summarise(window, reading, nowMs);
-    // A window needs several readings. The first one is no sign that they are missing.
+    // A window needs several readings, so the first one must not count as missing.
     if (value === undefined && reading !== undefined) return undefined;
     const { state, tell } = nextAlert(watched.state, value, nowMs);
     watched.state = state;
@@ -120,7 +123,7 @@ export class RuleWatch {
   }
 }
 
-function createWatched(rule: AlertRule, subject: string | undefined): Watched {
+function createWatched(rule: AlertRule, subject: string | undefined): WatchedSubject {
   const of = subject === undefined ? subject : printable(String(subject));
   const window = rule.over && new ReadingWindow(rule.over);
   return { of, state: calmAlert(rule), window, alert: undefined, value: undefined };
@@ -136,8 +139,12 @@ function summarise(
   return window.result(nowMs);
 }
 
-/** Tasks and peers come and go, so what is calm and no longer read is forgotten. */
-function isOver({ state, window }: Watched, reading: number | 'gone' | undefined, nowMs: number) {
+/** Tasks and peers come and go, so a calm subject without readings is forgotten. */
+function isOver(
+  { state, window }: WatchedSubject,
+  reading: number | 'gone' | undefined,
+  nowMs: number,
+) {
   if (state.phase !== 'calm' || typeof reading === 'number' || isCoolingDown(state, nowMs)) {
     return false;
   }

@@ -1,4 +1,4 @@
-// How the host's own requests go: how many there are, how long they take, and how many fail.
+// Request metrics for the host application: rate, errors and duration.
 import type { Clock } from '../../contracts/index.ts';
 import { isTimeout, systemClock, TimeWindow } from '../../host/index.ts';
 import {
@@ -23,6 +23,7 @@ import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
 import { BUSINESS, type MonitorPart, metricsOf, REQUESTS, readingsOf } from './monitor-table.ts';
 
+/** The options of `BusinessMonitor`. */
 export interface BusinessMonitorOptions {
   /**
    * Its commands and reads count as the requests, unless `measure` is used. Its cluster and id
@@ -31,32 +32,33 @@ export interface BusinessMonitorOptions {
   readonly node?: MonitoredNode;
   /** A `KvMachine`: its revisions are `config_changes`. */
   readonly machine?: { readonly revision: number };
-  /** The time that response times and `error_rate` are about, in ms. Default 300,000. */
+  /** The window for response times and `error_rate`, in ms. Default 300,000. */
   readonly windowMs?: number;
   /** Default: the system clock. */
   readonly clock?: Clock;
 }
 
+/** The metrics of a `BusinessMonitor`. */
 export interface BusinessMetrics {
-  /** Requests that have ended. */
+  /** The number of finished requests. */
   readonly request_count: number;
-  /** 99 of 100 requests took at most this time lately, in ms. Undefined if there were none. */
+  /** The 99th percentile of recent response times, in ms. Undefined without recent requests. */
   readonly response_time: number | undefined;
-  /** Half of them took at most this time. */
+  /** The median of recent response times, in ms. */
   readonly response_time_p50: number | undefined;
-  /** From 0 to 1: the requests that failed lately. Undefined if there were none. */
+  /** The fraction of recent requests that failed, from 0 to 1. Undefined if there were none. */
   readonly error_rate: number | undefined;
-  /** The number of changes of the configuration. */
+  /** The number of configuration changes. */
   readonly config_changes: number | undefined;
 }
 
-interface Totals {
+interface RequestTotals {
   readonly count: number;
   readonly errors: number;
   readonly durations: HistogramSnapshot;
 }
 
-interface Requests {
+interface RequestStats {
   readonly durations: Histogram;
   count: number;
   errors: number;
@@ -64,8 +66,8 @@ interface Requests {
 
 const MAX_NAMES = 100;
 const OTHERS = 'other';
-/** Somebody asked for something and got an answer, though not the one that was hoped for. */
-const ANSWERS: readonly unknown[] = ['ERR_CONDITION', 'ERR_ABORTED', 'ERR_LOCK_HELD'];
+/** Errors that are a valid outcome of a request, and not a failure of the service. */
+const EXPECTED_ERRORS: readonly unknown[] = ['ERR_CONDITION', 'ERR_ABORTED', 'ERR_LOCK_HELD'];
 const OPTIONS: Rules = {
   node: withMethods('metrics'),
   machine: {
@@ -76,14 +78,15 @@ const OPTIONS: Rules = {
   clock: withMethods('now'),
 };
 
+/** Measures the number, duration and error rate of your application's requests. */
 export class BusinessMonitor implements MetricSource, Readings {
   readonly #options: BusinessMonitorOptions;
   readonly #clock: Clock;
-  readonly #requests = new Map<string, Requests>();
-  /** The requests that were measured lately, whatever their names are. */
-  readonly #recent: TimeWindow<Requests>;
+  readonly #requests = new Map<string, RequestStats>();
+  /** The recently measured requests, of all names. */
+  readonly #recent: TimeWindow<RequestStats>;
   /** Earlier totals of the node. */
-  readonly #past: Lookback<Totals>;
+  readonly #past: Lookback<RequestTotals>;
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: BusinessMonitorOptions = {}) {
@@ -96,9 +99,9 @@ export class BusinessMonitor implements MetricSource, Readings {
   }
 
   /**
-   * Does the work, and counts it as a request with this name. Give requests of one kind the same
-   * name, such as the route: after 100 names, all others are `other`. Refused conditions and
-   * aborted calls do not count as errors, unless a deadline has aborted them.
+   * Runs the work, and counts it as a request with this name. Give requests of one kind the same
+   * name, such as the route: after 100 names, all further ones are `other`. Failed conditions and
+   * aborted calls do not count as errors, unless a deadline aborted them.
    */
   async measure<T>(name: string, work: () => T | Promise<T>): Promise<T> {
     checkArgument('BusinessMonitor.measure: name', name, TEXT);
@@ -109,7 +112,7 @@ export class BusinessMonitor implements MetricSource, Readings {
     try {
       return await work();
     } catch (error) {
-      isError = !isAnswer(error);
+      isError = !isExpectedError(error);
       throw error;
     } finally {
       const nowMs = this.#clock.now();
@@ -153,7 +156,7 @@ export class BusinessMonitor implements MetricSource, Readings {
     return readingsOf([part]);
   }
 
-  #requestsOf(name: string): Requests {
+  #requestsOf(name: string): RequestStats {
     const isNew = !this.#requests.has(name);
     const counted = isNew && this.#requests.size >= MAX_NAMES ? OTHERS : name;
     const requests = this.#requests.get(counted) ?? noRequests();
@@ -161,9 +164,9 @@ export class BusinessMonitor implements MetricSource, Readings {
     return requests;
   }
 
-  #measured(): readonly [total: number, recent: Totals] {
+  #measured(): readonly [total: number, recent: RequestTotals] {
     const total = [...this.#requests.values()].reduce((sum, { count }) => sum + count, 0);
-    const recent = this.#recent.parts(this.#clock.now()).reduce<Totals>((sum, part) => {
+    const recent = this.#recent.parts(this.#clock.now()).reduce<RequestTotals>((sum, part) => {
       return {
         count: sum.count + part.count,
         errors: sum.errors + part.errors,
@@ -173,7 +176,7 @@ export class BusinessMonitor implements MetricSource, Readings {
     return [total, recent];
   }
 
-  #ofNode(): readonly [total: number, recent: Totals] {
+  #ofNode(): readonly [total: number, recent: RequestTotals] {
     const now = totalsOf(this.#options.node);
     const before = this.#past.add(now, this.#clock.now())?.value ?? NOTHING;
     const durations = histogramSince(now.durations, before.durations);
@@ -182,19 +185,21 @@ export class BusinessMonitor implements MetricSource, Readings {
   }
 }
 
-function noRequests(): Requests {
+function noRequests(): RequestStats {
   return { durations: latencyHistogram(), count: 0, errors: 0 };
 }
 
-const NOTHING: Totals = { count: 0, errors: 0, durations: latencyHistogram().snapshot() };
+const NOTHING: RequestTotals = { count: 0, errors: 0, durations: latencyHistogram().snapshot() };
 
-/** Commands and reads of a member. */
-function totalsOf(node: MonitoredNode | undefined): Totals {
+/** Counts the commands and reads of a member. */
+function totalsOf(node: MonitoredNode | undefined): RequestTotals {
   if (node === undefined) return NOTHING;
   const { counters, histograms } = node.metrics();
   const failures = [counters.proposalsFailed, counters.readsFailed].flatMap(Object.entries<number>);
   const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0);
-  const errors = failures.filter(([code]) => !ANSWERS.includes(code)).map(([, count]) => count);
+  const errors = failures
+    .filter(([code]) => !EXPECTED_ERRORS.includes(code))
+    .map(([, count]) => count);
   const answered = [counters.proposalsAnswered, ...Object.values(counters.readsAnswered)];
   return {
     count: sum(answered) + sum(failures.map(([, count]) => count)),
@@ -203,9 +208,9 @@ function totalsOf(node: MonitoredNode | undefined): Totals {
   };
 }
 
-function isAnswer(error: unknown): boolean {
+function isExpectedError(error: unknown): boolean {
   if (typeof error !== 'object' || error === null) return false;
   const { code, name } = error as { readonly code?: unknown; readonly name?: unknown };
   const isAbort = code === 'ERR_ABORTED' || code === 'ABORT_ERR' || name === 'AbortError';
-  return isAbort ? !isTimeout(error) : ANSWERS.includes(code);
+  return isAbort ? !isTimeout(error) : EXPECTED_ERRORS.includes(code);
 }

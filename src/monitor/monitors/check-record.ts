@@ -9,7 +9,7 @@ import {
   TEXT,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import type { Moment } from '../moment.ts';
+import type { ClockPair } from '../moment.ts';
 import type { MonitorPart } from './monitor-table.ts';
 import type { SyncError } from './stream-record.ts';
 
@@ -83,7 +83,7 @@ export class CheckRecord {
   #failed = 0;
   #repaired = 0;
 
-  complete(report: FollowedCheck, { nowMs, wallMs }: Moment): void {
+  complete(report: FollowedCheck, { nowMs, wallMs }: ClockPair): void {
     const { equal, extra, isTruncated, mismatch, missing, repaired } = report;
     const some = [...missing, ...mismatch, ...extra].slice(0, MAX_KEYS);
     this.last = {
@@ -113,7 +113,7 @@ export class CheckRecord {
     this.failure = undefined;
   }
 
-  values({ nowMs }: Moment): MonitorPart['values'] {
+  values({ nowMs }: ClockPair): MonitorPart['values'] {
     const { last } = this;
     const isCounted = last !== undefined && !last.isTruncated;
     return {

@@ -1,7 +1,8 @@
-// The tasks of sync engines. A task moves the same cursor as the stream to its peer, and fails for
-// the same reasons. So tasks are only listed: as runs, they would count everything a second time.
+// Lists the tasks of sync engines. A task advances the same cursor as the stream to its peer, and
+// fails for the same reasons. So tasks are not recorded as runs, which would count everything
+// twice.
 import type { Cancel } from '../../contracts/index.ts';
-import type { Labels } from '../member-labels.ts';
+import type { MetricLabels } from '../member-labels.ts';
 import type { MonitorPart } from './monitor-table.ts';
 
 /** The part of a `SyncTask` that a monitor reads. */
@@ -36,12 +37,12 @@ export interface EngineTaskReport
   readonly done: number | undefined;
 }
 
-/** An engine forgets tasks that have ended, so their number would mean nothing. */
+/** An engine forgets finished tasks, so their count would be meaningless. */
 const COUNTED = ['pending', 'running', 'retrying', 'paused', 'failed'] as const;
 
 export class EngineTasks {
   readonly #lists = new Set<() => readonly FollowedTask[]>();
-  /** Peers stay here after their last task, so that alerts about them can end. */
+  /** Peers stay here after their last task, so that their alerts can resolve. */
   readonly #peers = new Set<string>();
 
   follow(list: () => readonly FollowedTask[]): Cancel {
@@ -53,8 +54,8 @@ export class EngineTasks {
     return [...this.#lists].flatMap((list) => list().map(reportOf));
   }
 
-  /** The number of tasks for each peer and state. `keyOf` gives the number its name. */
-  parts(labels: Labels, keyOf: (state: string) => string): readonly MonitorPart[] {
+  /** Counts the tasks for each peer and state. `keyOf` names the count. */
+  parts(labels: MetricLabels, keyOf: (state: string) => string): readonly MonitorPart[] {
     const all = this.reports();
     for (const { peer } of all) this.#peers.add(peer);
     return [...this.#peers].flatMap((peer) => {

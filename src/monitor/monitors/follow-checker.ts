@@ -16,7 +16,7 @@ export interface FollowedChecker {
 /**
  * Records the result of each check, and each periodic check that fails. In a cluster, pass the
  * engine's `node`: only the leader repeats its checks, so other members drop their results, which
- * would otherwise keep an alert active for ever. Returns a function that ends this. Throws
+ * would otherwise keep an alert active for ever. Returns a function that unsubscribes. Throws
  * ERR_INVALID_OPTION.
  */
 export function followChecker(

@@ -1,12 +1,12 @@
-// Connects a `SyncEngine` with a `SyncMonitor`. What a site has taken from a peer says all about
-// that direction, whoever asks whom; the monitor of the peer has the other one.
+// Connects a `SyncEngine` with a `SyncMonitor`. It records the inbound direction, whichever site
+// opens the connection; the peer's monitor records the other direction.
 import type { Cancel } from '../../contracts/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import type { MonitoredNode } from '../member-labels.ts';
 import type { FollowedTask } from './engine-tasks.ts';
 import type { SyncMonitor } from './sync-monitor.ts';
 
-/** What is read of a `SyncPeerStatus`. */
+/** The part of a `SyncPeerStatus` that a monitor reads. */
 export interface FollowedPeer {
   readonly site: string;
   readonly state: 'syncing' | 'current' | 'resting' | 'paused' | 'stopped' | 'refused';
@@ -18,7 +18,7 @@ export interface FollowedPeer {
   readonly heardAt: number;
 }
 
-/** A `SyncEngine`, or what is read of it. */
+/** The part of a `SyncEngine` that a monitor reads. */
 export interface FollowedEngine {
   readonly tasks?: { list(): readonly FollowedTask[] };
   peers(): readonly FollowedPeer[];
@@ -36,10 +36,10 @@ interface Seen {
 }
 
 /**
- * Records what the engine takes from each peer; revisions count as records. Only the leader of a
- * cluster asks its peers, so pass the engine's `node` as well, unless it has none. The engine's
- * tasks and open conflicts are reported on every member. Returns a function that ends this. Throws
- * ERR_INVALID_OPTION.
+ * Records the changes that the engine applies from each peer; revisions count as records. Only the
+ * leader of a cluster replicates, so also pass the engine's `node`, if it has one. The engine's
+ * tasks and open conflicts are reported on every member. Returns a function that unsubscribes.
+ * Throws ERR_INVALID_OPTION.
  */
 export function followEngine(
   monitor: SyncMonitor,
@@ -51,7 +51,7 @@ export function followEngine(
   if (node !== undefined) checkArgument('followEngine: node', node, withMethods('metrics'));
   const seen = new Map<string, Seen>();
   const named = new Set(engine.peers().map(({ site }) => site));
-  const contacts = new Contacts(monitor);
+  const contacts = new ContactReporter(monitor);
   const leads = () => node === undefined || node.metrics().role === 'leader';
   const leave = (site: string) => {
     seen.delete(site);
@@ -59,15 +59,15 @@ export function followEngine(
     monitor.recordEnd(taskOf(site), 'cancelled');
   };
   const update = () => {
-    const isAsking = leads();
+    const isLeader = leads();
     const all = engine.peers();
     const present = new Set(all.map(({ site }) => site));
     for (const site of present) named.add(site);
     // No later check would replace the result for a peer that was removed.
     for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
-    contacts.record(all, isAsking);
+    contacts.record(all, isLeader);
     const peers = all.filter(({ state }) => {
-      return isAsking && state !== 'paused' && state !== 'stopped';
+      return isLeader && state !== 'paused' && state !== 'stopped';
     });
     const sites = new Set(peers.map(({ site }) => site));
     for (const site of [...seen.keys()]) if (!sites.has(site)) leave(site);
@@ -77,7 +77,7 @@ export function followEngine(
   const cancelConflicts = followConflicts(monitor, engine);
   const cancelTasks = monitor.followTasks(() => engine.tasks?.list() ?? []);
   engine.on('peer', update);
-  // Silence counts from now, even if nobody reads the monitor for a long time.
+  // Silence counts from now, even if the monitor is not read for a long time.
   contacts.record(engine.peers(), leads());
   return () => {
     cancel();
@@ -89,8 +89,8 @@ export function followEngine(
   };
 }
 
-/** Tells the monitor when each peer was last heard. */
-class Contacts {
+/** Reports to the monitor when each peer was last heard from. */
+class ContactReporter {
   readonly #monitor: SyncMonitor;
   #before: ReadonlyMap<string, FollowedPeer> = new Map();
 
@@ -103,9 +103,9 @@ class Contacts {
     const now = new Map(running.map((peer) => [peer.site, peer]));
     for (const site of this.#before.keys()) if (!now.has(site)) this.#monitor.recordContact(site);
     for (const { heardAt, site, state, taken } of running) {
-      // A follower that has never heard the peer has nothing to add.
-      const isTold = isLeader || heardAt > 0;
-      // Changes that another member has taken from the peer are a sign of life, too.
+      // A follower that has never heard from the peer has nothing to add.
+      const isReported = isLeader || heardAt > 0;
+      // Changes from the peer that another member has applied are a sign of life too.
       const before = this.#before.get(site);
       const isMoved = before !== undefined && before.taken !== taken && before.heardAt === heardAt;
       const contact = {
@@ -113,13 +113,13 @@ class Contacts {
         isPaused: isLeader && state === 'paused',
         isFollower: !isLeader,
       };
-      this.#monitor.recordContact(site, isTold ? contact : undefined);
+      this.#monitor.recordContact(site, isReported ? contact : undefined);
     }
     this.#before = now;
   }
 }
 
-/** Conflicts are counted for each reading, and not for each event of the engine. */
+/** Counts conflicts when the monitor is read, and not on each event of the engine. */
 function followConflicts(monitor: SyncMonitor, engine: FollowedEngine): Cancel {
   let counted: ReadonlyMap<string, number> = new Map();
   const set = (counts: ReadonlyMap<string, number>) => {
@@ -143,9 +143,9 @@ function record(monitor: SyncMonitor, peer: FollowedPeer, before: Seen | undefin
   // The last revisions of a peer may hold nothing for this site.
   const missing = state === 'current' ? 0 : lag.revisions;
   const failingSince = isFailing ? (before?.failingSince ?? monitor.wallMs()) : undefined;
-  // Nobody knows what has changed there since the peer was last heard.
+  // Any change since the peer was last heard from may be missing.
   const oldestAtMs = isFailing ? heardAt || failingSince : undefined;
-  // A first copy goes through the keys before its place in the log moves.
+  // An initial copy goes through all keys before its checkpoint advances.
   const isBusy = !isComplete && !isFailing;
   monitor.recordProgress(task, {
     cursor: taken,
@@ -159,7 +159,7 @@ function record(monitor: SyncMonitor, peer: FollowedPeer, before: Seen | undefin
     monitor.recordSuccess(task, taken - before.taken);
   }
   for (let letter = before?.deadLetters ?? deadLetters; letter < deadLetters; letter++) {
-    const message = 'a version could not be taken; it is among the dead letters';
+    const message = 'a version could not be applied; it was stored as a dead letter';
     monitor.recordError(task, 'dead letter', { code: 'ERR_VERSION_RECORD', message });
   }
   if (isFailing && reason !== before?.reason) {

@@ -4,7 +4,7 @@ import { checkArgument, TEXT, withMethods } from '../../lib/check-arguments.ts';
 import type { SyncMonitor } from './sync-monitor.ts';
 import type { SyncTaskAbout } from './sync-task.ts';
 
-/** What is read of a `SyncStatus`. */
+/** The part of a `TableSync`'s status that a monitor reads. */
 export interface FollowedStatus {
   readonly state: 'idle' | 'starting' | 'copying' | 'running' | 'paused' | 'retrying' | 'stopped';
   readonly reason?: string | undefined;
@@ -16,8 +16,8 @@ export interface FollowedStatus {
 }
 
 /**
- * Records what `sync` copies, under a name of your choice. A process that does not run the
- * replication reports nothing. Returns a function that ends this. Throws ERR_INVALID_OPTION.
+ * Records the progress of `sync`, under a name of your choice. A process that does not run the
+ * replication reports nothing. Returns a function that unsubscribes. Throws ERR_INVALID_OPTION.
  */
 export function followTables(
   monitor: SyncMonitor,
@@ -28,7 +28,7 @@ export function followTables(
   checkArgument('followTables: name', name, TEXT);
   checkArgument('followTables: sync', sync, withMethods('status'));
   const task = `tables ${name}`;
-  // The totals of a replication go on after a time in which another process ran it.
+  // The totals of a replication continue after a period in which another process ran it.
   let before = NOTHING;
   let isHere = false;
   const leave = () => {

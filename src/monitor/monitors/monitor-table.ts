@@ -1,8 +1,8 @@
-// Every number of the monitors: its name for alerts, and its name and meaning for the exporters.
-// The names are in people's dashboards, so they never change.
+// Every metric of the monitors: its name for alerts, and its name and help text for the exporters.
+// Users' dashboards depend on the names, so they never change.
 import type { HistogramSnapshot } from '../../lib/histogram.ts';
 import type { Reading } from '../alerts/alert-rule.ts';
-import type { Labels } from '../member-labels.ts';
+import type { MetricLabels } from '../member-labels.ts';
 import type { Metric } from '../metric.ts';
 
 export interface MonitorRow {
@@ -14,35 +14,40 @@ export interface MonitorRow {
   readonly divisor?: number;
 }
 
-/** Numbers that belong together, such as those of one peer. What is not known is undefined. */
+/** The values for one subject, such as a peer. Unknown values are undefined. */
 export interface MonitorPart {
   readonly of: string | undefined;
-  readonly labels: Labels;
+  readonly labels: MetricLabels;
   readonly values: Readonly<Record<string, number | HistogramSnapshot | undefined>>;
-  /** True when what is not known may never be, so alerts about it end. */
+  /** True if the unknown values may never become known, so their alerts resolve. */
   readonly isOver?: boolean;
 }
 
 export const SYNC: readonly MonitorRow[] = [
-  row('sync_lag', 'sync_lag_revisions', 'gauge', 'Changes of the peer that are not applied here'),
+  row('sync_lag', 'sync_lag_revisions', 'gauge', 'Changes from the peer not yet applied here'),
   {
-    ...row('sync_lag_ms', 'sync_lag_seconds', 'gauge', 'Age of the oldest change not applied'),
+    ...row('sync_lag_ms', 'sync_lag_seconds', 'gauge', 'Age of the oldest unapplied change'),
     divisor: 1000,
   },
   row(
     'sync_success_rate',
     'sync_success_ratio',
     'gauge',
-    'Records that succeeded, of those tried in the last minutes',
+    'Fraction of the records in the last minutes that succeeded',
   ),
   row(
     'sync_stalled',
     'sync_stalled',
     'gauge',
-    '1 while there is something to do and nothing moves',
+    '1 while changes are pending and replication makes no progress',
   ),
   {
-    ...row('sync_silent_ms', 'sync_silent_seconds', 'gauge', 'Time since the peer was last heard'),
+    ...row(
+      'sync_silent_ms',
+      'sync_silent_seconds',
+      'gauge',
+      'Time since the peer was last heard from',
+    ),
     divisor: 1000,
   },
   {
@@ -54,16 +59,11 @@ export const SYNC: readonly MonitorRow[] = [
     ),
     divisor: 1000,
   },
-  row('conflict_count', 'sync_conflicts', 'gauge', 'Conflicts that are not decided'),
-  row('retry_count', 'sync_retries_total', 'counter', 'Attempts that were repeated'),
+  row('conflict_count', 'sync_conflicts', 'gauge', 'Unresolved conflicts'),
+  row('retry_count', 'sync_retries_total', 'counter', 'Attempts that were retried'),
   row('records_synced', 'sync_records_total', 'counter', 'Records that were written'),
   row('error_count', 'sync_errors_total', 'counter', 'Records and attempts that failed'),
-  row(
-    'sync_tasks',
-    'sync_tasks',
-    'gauge',
-    'Tasks of the engine that have not ended, by their state',
-  ),
+  row('sync_tasks', 'sync_tasks', 'gauge', 'Unfinished tasks of the engine, by state'),
   row('sync_differs', 'sync_differs', 'gauge', '1 if the last completed check found differences'),
   row(
     'sync_differing_keys',
@@ -101,23 +101,23 @@ export const SYSTEM: readonly MonitorRow[] = [
     'memory_usage',
     'system_memory_ratio',
     'gauge',
-    "Resident memory, of the container's limit or else of the machine's memory",
+    "Resident memory as a fraction of the container's limit, or else of the machine's memory",
   ),
-  row('disk_usage', 'system_disk_ratio', 'gauge', 'Used part of the disk that holds the folder'),
+  row('disk_usage', 'system_disk_ratio', 'gauge', "Used fraction of the folder's disk"),
   row(
     'network_traffic',
     'system_network_bytes_per_second',
     'gauge',
-    'What the member sends and receives',
+    'Bytes per second that the member sends and receives',
   ),
-  row('loop_utilization', 'system_loop_ratio', 'gauge', 'Part of the time the event loop is busy'),
+  row('loop_utilization', 'system_loop_ratio', 'gauge', 'Busy fraction of the event loop'),
 ];
 
 export const REQUESTS: readonly MonitorRow[] = [
-  row('request_count', 'requests_total', 'counter', 'Requests that have ended'),
+  row('request_count', 'requests_total', 'counter', 'Finished requests'),
   row('error_count', 'request_errors_total', 'counter', 'Requests that failed'),
   {
-    ...row('durations', 'request_seconds', 'histogram', 'Time from a request to its answer'),
+    ...row('durations', 'request_seconds', 'histogram', 'Time from a request to its response'),
     divisor: 1000,
   },
 ];
@@ -127,12 +127,12 @@ export const BUSINESS: readonly MonitorRow[] = [
 ];
 
 export const ALERTS: readonly MonitorRow[] = [
-  row('active', 'alerts_active', 'gauge', 'Alerts that fire now, by their rule'),
+  row('active', 'alerts_active', 'gauge', 'Firing alerts, by rule'),
   row(
     'failures',
     'alert_notices_failed_total',
     'counter',
-    'Notices about alerts that could not be delivered',
+    'Alert notifications that could not be delivered',
   ),
 ];
 

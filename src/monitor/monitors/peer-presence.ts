@@ -1,17 +1,17 @@
-// For how long each peer of a sync engine has been silent or paused. Neither shows as lag: a site
-// that hears nothing cannot know what it lacks.
+// Tracks how long each peer of a sync engine has been silent or paused. Neither shows as lag: a
+// site that receives nothing cannot know what it lacks.
 //
-// A peer without addresses may talk to any member. So followers export what they hear, too, and
-// Prometheus takes the shortest silence. An `AlertManager` sees one member only: there the leader
-// decides, because a follower cannot tell a silent peer from one that talks to another member.
-import type { Labels } from '../member-labels.ts';
-import type { Moment } from '../moment.ts';
+// A peer without addresses may connect to any member. So followers export the silence too, and
+// Prometheus takes the minimum. An `AlertManager` sees only one member, so there the leader
+// decides: a follower cannot distinguish a silent peer from one that talks to another member.
+import type { MetricLabels } from '../member-labels.ts';
+import type { ClockPair } from '../moment.ts';
 import type { MonitorPart } from './monitor-table.ts';
 
-/** What a `SyncMonitor` is told about a site besides the progress of its runs. */
+/** The last contact with a site, which a `SyncMonitor` records apart from its runs. */
 export interface PeerContact {
   readonly isPaused: boolean;
-  /** When the peer was last heard, in ms since 1970. 0 if it never was. */
+  /** When the peer was last heard from, in ms since 1970. 0 if never. */
   readonly heardAt: number;
   /** True on a member that does not replicate. It exports the silence, but has no readings. */
   readonly isFollower?: boolean;
@@ -25,24 +25,28 @@ interface Presence {
 }
 
 export class PeerPresence {
-  /** A peer that is no longer followed stays as undefined, so that alerts about it can end. */
+  /** A peer that is no longer followed stays as undefined, so that its alerts can resolve. */
   readonly #peers = new Map<string, Presence | undefined>();
 
-  record(peer: string, contact: PeerContact | undefined, { nowMs, wallMs }: Moment): void {
+  record(peer: string, contact: PeerContact | undefined, { nowMs, wallMs }: ClockPair): void {
     const before = this.#peers.get(peer);
     if (contact === undefined) {
       if (before !== undefined) this.#peers.set(peer, undefined);
       return;
     }
     const { heardAt, isFollower = false, isPaused } = contact;
-    // A new leader, like a resumed engine, has had no occasion to hear the peer before.
+    // A new leader, like a resumed engine, has had no chance to hear from the peer before.
     const isSame = before?.isPaused === isPaused && before.isFollower === isFollower;
     const beganMs = isSame ? before.sinceMs : nowMs;
     const heardMs = isPaused || heardAt === 0 ? beganMs : nowMs - Math.max(0, wallMs - heardAt);
     this.#peers.set(peer, { isFollower, isPaused, sinceMs: Math.max(beganMs, heardMs) });
   }
 
-  parts(labels: Labels, { nowMs }: Moment, use: 'metrics' | 'readings'): readonly MonitorPart[] {
+  parts(
+    labels: MetricLabels,
+    { nowMs }: ClockPair,
+    use: 'metrics' | 'readings',
+  ): readonly MonitorPart[] {
     return [...this.#peers].map(([peer, known]) => {
       const presence = use === 'readings' && known?.isFollower === true ? undefined : known;
       const ms = presence && nowMs - presence.sinceMs;

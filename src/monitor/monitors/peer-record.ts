@@ -1,55 +1,56 @@
-// What is known of one peer over all runs: totals only rise, and a new run forgets nothing.
+// The statistics of one peer across all runs: totals only rise, and a new run resets nothing.
 
 import { TimeWindow } from '../../host/index.ts';
-import type { Moment } from '../moment.ts';
-import type { SyncTask, SyncTaskAbout } from './sync-task.ts';
+import type { ClockPair } from '../moment.ts';
+import type { SyncRun, SyncTaskAbout } from './sync-task.ts';
 
+/** The replication metrics for one peer, or for all. */
 export interface SyncMetrics {
-  /** The number of changes that are not applied. Undefined if nobody can tell. */
+  /** The number of changes that are not yet applied. Undefined if it is unknown. */
   readonly sync_lag: number | undefined;
-  /** The age of the oldest of them, in ms. It goes on growing while the peer cannot be reached. */
+  /** The age of the oldest of them, in ms. It keeps growing while the peer is unreachable. */
   readonly sync_lag_ms: number | undefined;
-  /** From 0 to 1: records that succeeded, of those tried lately. Undefined if none was tried. */
+  /** The fraction of recent records that succeeded, from 0 to 1. Undefined if there were none. */
   readonly sync_success_rate: number | undefined;
-  /** Conflicts that are not decided. */
+  /** The number of unresolved conflicts. */
   readonly conflict_count: number;
   readonly retry_count: number;
   readonly records_synced: number;
 }
 
-export class PeerRecord {
+export class PeerStats {
   succeeded = 0;
   failed = 0;
   retries = 0;
-  /** Open conflicts as the host has counted them, and as the engine has. They are the same ones. */
+  /** Open conflicts as counted by the host, and by the engine. Both count the same conflicts. */
   conflicts = 0;
   storedConflicts = 0;
   readonly #recent: TimeWindow<{ succeeded: number; failed: number }>;
   /** The last run in each direction. One that was cancelled does not count. */
-  readonly #runs = new Map<string, SyncTask>();
-  readonly #running = new Set<SyncTask>();
+  readonly #runs = new Map<string, SyncRun>();
+  readonly #running = new Set<SyncRun>();
   #hasFailed = false;
 
   constructor(windowMs: number) {
     this.#recent = new TimeWindow(windowMs, () => ({ succeeded: 0, failed: 0 }));
   }
 
-  /** The run that a new one continues. A run that goes on beside it is about something else. */
-  endedRun(direction: SyncTaskAbout['direction']): SyncTask | undefined {
+  /** Returns the run that a new one continues. A run that is still active is unrelated. */
+  endedRun(direction: SyncTaskAbout['direction']): SyncRun | undefined {
     return this.running(direction) === undefined ? this.#runs.get(direction) : undefined;
   }
 
   /** The latest run in this direction that has not ended. */
-  running(direction: SyncTaskAbout['direction']): SyncTask | undefined {
+  running(direction: SyncTaskAbout['direction']): SyncRun | undefined {
     return [...this.#running].findLast(({ about }) => about.direction === direction);
   }
 
-  begin(run: SyncTask): void {
+  begin(run: SyncRun): void {
     this.#running.add(run);
     this.#runs.set(run.about.direction, run);
   }
 
-  end(run: SyncTask, outcome: 'completed' | 'failed' | 'cancelled'): void {
+  end(run: SyncRun, outcome: 'completed' | 'failed' | 'cancelled'): void {
     const { direction } = run.about;
     this.#running.delete(run);
     this.#hasFailed = outcome === 'failed';
@@ -68,7 +69,7 @@ export class PeerRecord {
     this.#recent.current(nowMs).failed += 1;
   }
 
-  /** False if nobody synchronises with it here any more. */
+  /** False if this process no longer replicates with the peer. */
   get isKnown(): boolean {
     return this.#runs.size > 0;
   }
@@ -79,17 +80,17 @@ export class PeerRecord {
     return this.#current.some(({ isBehind }) => isBehind) ? 'syncing' : 'current';
   }
 
-  isStalled(stallMs: number, moment: Moment): boolean {
+  isStalled(stallMs: number, moment: ClockPair): boolean {
     return this.#current.some((run) => run.stalledForMs(moment) >= stallMs);
   }
 
-  /** The runs that tell how far the peer is. */
-  get #current(): readonly SyncTask[] {
+  /** The runs that determine the peer's lag. */
+  get #current(): readonly SyncRun[] {
     return [...new Set([...this.#running, ...this.#runs.values()])];
   }
 
-  static metrics(records: readonly PeerRecord[], moment: Moment): SyncMetrics {
-    const sum = (value: (record: PeerRecord) => number) => {
+  static metrics(records: readonly PeerStats[], moment: ClockPair): SyncMetrics {
+    const sum = (value: (record: PeerStats) => number) => {
       return records.reduce((total, record) => total + value(record), 0);
     };
     const runs = records.flatMap((record) => record.#current);

@@ -1,9 +1,10 @@
-// What is known of one direction of a synchronisation over all its runs, also while it is paused.
+// The statistics of one direction of replication across all its runs, also while it is paused.
 
 import { TimeWindow } from '../../host/index.ts';
-import type { Moment } from '../moment.ts';
-import type { SyncTask, SyncTaskAbout } from './sync-task.ts';
+import type { ClockPair } from '../moment.ts';
+import type { SyncRun, SyncTaskAbout } from './sync-task.ts';
 
+/** A recent replication error. */
 export interface SyncError {
   readonly task: string;
   /** The record that failed; empty if the whole attempt did. */
@@ -15,34 +16,35 @@ export interface SyncError {
   readonly at: number;
 }
 
-/** What a monitor knows of the changes that go to a peer, or come from it. */
+/** The state of the changes that go to a peer, or come from it. */
 export interface StreamReport extends Required<SyncTaskAbout> {
   /**
-   * - `current`: nothing is missing. `syncing`: changes are on their way.
-   * - `copying`: everything is being copied, which takes longer.
-   * - `failing`: the last attempt has failed, and it is tried again. `reason` says why.
-   * - `stopped`: the last run has failed, and nobody tries again.
-   * - `paused`: nobody synchronises with the peer here.
+   * - `current`: nothing is missing.
+   * - `syncing`: changes are in flight.
+   * - `copying`: a full copy is running, which takes longer.
+   * - `failing`: the last attempt failed, and is being retried. `reason` says why.
+   * - `stopped`: the last run failed, and is not retried.
+   * - `paused`: this process does not replicate with the peer.
    */
   readonly state: 'current' | 'syncing' | 'copying' | 'failing' | 'stopped' | 'paused';
   readonly reason: string | undefined;
-  /** True if there has been something to do for a while, and nothing moves. */
+  /** True if work has been pending for a while without progress. */
   readonly isStalled: boolean;
-  /** The number of changes that are missing at the destination. Undefined if nobody can tell. */
+  /** The number of changes that are missing at the destination. Undefined if it is unknown. */
   readonly lag: number | undefined;
   /** The age of the oldest of them, in ms. Undefined while it is paused. */
   readonly lagMs: number | undefined;
-  /** The number of records that were written since the monitor was made. */
+  /** The number of records written since the monitor was created. */
   readonly records: number;
-  /** How many were written in a second, over the last half minute. */
+  /** The records written per second, over the last 30 seconds. */
   readonly perSecond: number;
-  /** From 0 to 1: how much is done of what was missing. Undefined if nothing is. */
+  /** The fraction of the backlog that is done, from 0 to 1. Undefined without a backlog. */
   readonly done: number | undefined;
-  /** The time left, in ms. Undefined if it would be a guess. */
+  /** The estimated time left, in ms. Undefined if there is no reliable estimate. */
   readonly etaMs: number | undefined;
   /** The number of records that the destination refuses now. */
   readonly refused: number;
-  /** The last ten, the latest at the end. */
+  /** The last ten errors, oldest first. */
   readonly recentErrors: readonly SyncError[];
 }
 
@@ -58,21 +60,21 @@ const UNKNOWN = {
   refused: 0,
 };
 
-export class StreamRecord {
+export class StreamStats {
   readonly #startedMs: number;
   readonly #pace = new TimeWindow(PACE_MS, () => ({ records: 0 }));
-  #run: SyncTask;
+  #run: SyncRun;
   #outcome: 'completed' | 'failed' | 'cancelled' | undefined;
   #records = 0;
   #errors: readonly SyncError[] = [];
 
-  constructor(run: SyncTask, nowMs: number) {
+  constructor(run: SyncRun, nowMs: number) {
     this.#run = run;
     this.#startedMs = nowMs;
   }
 
-  /** Of several runs at the same time, the latest one counts. */
-  begin(run: SyncTask): void {
+  /** Of several concurrent runs, the latest one counts. */
+  begin(run: SyncRun): void {
     this.#run = run;
     this.#outcome = undefined;
   }
@@ -86,12 +88,12 @@ export class StreamRecord {
     this.#errors = [...this.#errors, error].slice(-MAX_ERRORS);
   }
 
-  /** The last run that was still going on has ended. */
+  /** Records that the last active run has ended. */
   end(outcome: 'completed' | 'failed' | 'cancelled'): void {
     this.#outcome = outcome;
   }
 
-  report(stallMs: number, moment: Moment): StreamReport {
+  report(stallMs: number, moment: ClockPair): StreamReport {
     const run = this.#run;
     const { direction, kind = 'site', peer } = run.about;
     const state = this.#state();
@@ -106,7 +108,7 @@ export class StreamRecord {
       recentErrors: this.#errors,
       perSecond: (written / overMs) * 1000,
     };
-    // Nobody here knows how far the peer is meanwhile.
+    // While it is paused, this process does not know the peer's progress.
     if (state === 'paused') return { ...known, ...UNKNOWN };
     return {
       ...known,

@@ -1,4 +1,4 @@
-// Keeps count of what is replicated: how far each peer is, what has failed, and what stands still.
+// Replication metrics: the lag of each peer, errors, and stalled tasks.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
@@ -22,21 +22,22 @@ import { CheckRecord, type CheckReport, checkReport, type FollowedCheck } from '
 import { type EngineTaskReport, EngineTasks, type FollowedTask } from './engine-tasks.ts';
 import { type MonitorPart, metricsOf, readingsOf, SYNC } from './monitor-table.ts';
 import { type PeerContact, PeerPresence } from './peer-presence.ts';
-import { PeerRecord, type SyncMetrics } from './peer-record.ts';
-import { StreamRecord, type StreamReport, type SyncError } from './stream-record.ts';
+import { PeerStats, type SyncMetrics } from './peer-record.ts';
+import { type StreamReport, StreamStats, type SyncError } from './stream-record.ts';
 import {
   checkAbout,
   checkProgress,
   type SyncProgress,
-  SyncTask,
+  SyncRun,
   type SyncTaskAbout,
   type TaskReport,
 } from './sync-task.ts';
 
+/** The options of `SyncMonitor`. */
 export interface SyncMonitorOptions {
-  /** The time that `sync_success_rate` is about, in ms. Default 300,000. */
+  /** The window for `sync_success_rate`, in ms. Default 300,000. */
   readonly windowMs?: number;
-  /** A task is stalled when it has stood still for so long, with work to do. Default 30,000. */
+  /** A task is stalled after this many ms with pending work but no progress. Default 30,000. */
   readonly stallMs?: number;
   /** Its cluster and id become labels of the metrics. */
   readonly node?: MonitoredNode;
@@ -44,18 +45,20 @@ export interface SyncMonitorOptions {
   readonly clock?: Clock;
 }
 
+/** The metrics and the state of one peer. */
 export interface PeerReport extends SyncMetrics {
-  /** `paused`: nobody synchronises with it here. `stopped`: the last run has failed. */
+  /** `paused`: this process does not replicate with it. `stopped`: the last run failed. */
   readonly state: 'syncing' | 'current' | 'paused' | 'stopped';
   readonly isStalled: boolean;
 }
 
+/** A summary of all replication that a `SyncMonitor` follows. */
 export interface SyncMonitorStatus {
   /** When a run was last completed without a failure, in ms since 1970. */
   readonly lastSyncTime: number | undefined;
   readonly recordsSynced: number;
   readonly errorCount: number;
-  /** The last ten, the latest at the end. */
+  /** The last ten errors, oldest first. */
   readonly recentErrors: readonly SyncError[];
   readonly peers: Readonly<Record<string, PeerReport>>;
 }
@@ -73,19 +76,26 @@ const OPTIONS: Rules = {
 };
 
 /**
- * `followEngine`, `followChecker` and `followTables` feed it. For a synchronisation of your own,
- * call the `record…` methods, which throw ERR_INVALID_OPTION for a wrong argument. It only listens:
- * it has no timer, and repeats nothing.
+ * Collects replication metrics for the exporters, alerts and the inspector. `followEngine`,
+ * `followChecker` and `followTables` feed it. For your own replication, call the `record…` methods,
+ * which throw ERR_INVALID_OPTION for an invalid argument. It is passive: it has no timer, and
+ * retries nothing.
+ *
+ * ```ts
+ * const monitor = new SyncMonitor({ node });
+ * followEngine(monitor, engine, node);
+ * console.log(monitor.metrics('us').sync_lag_ms);
+ * ```
  */
 export class SyncMonitor implements MetricSource, Readings {
   readonly #clock: Clock;
   readonly #windowMs: number;
   readonly #stallMs: number;
   readonly #node: MonitoredNode | undefined;
-  readonly #tasks = new Map<string, SyncTask>();
-  readonly #peers = new Map<string, PeerRecord>();
+  readonly #tasks = new Map<string, SyncRun>();
+  readonly #peers = new Map<string, PeerStats>();
   /** By peer and direction. */
-  readonly #streams = new Map<string, StreamRecord>();
+  readonly #streams = new Map<string, StreamStats>();
   readonly #checks = new Map<string, CheckRecord>();
   readonly #engineTasks = new EngineTasks();
   readonly #presence = new PeerPresence();
@@ -103,7 +113,7 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#windowMs = windowMs;
   }
 
-  /** A run begins. If the task is running already, nothing changes. */
+  /** Records the start of a run. If the task is already running, nothing changes. */
   recordStart(task: string, about: SyncTaskAbout): void {
     checkArgument('SyncMonitor.recordStart: task', task, TEXT);
     checkAbout('SyncMonitor.recordStart: about', about);
@@ -111,11 +121,11 @@ export class SyncMonitor implements MetricSource, Readings {
     const record = this.#peer(about.peer);
     const before = record.endedRun(about.direction);
     const moment = momentOf(this.#clock);
-    const run = new SyncTask(task, about, moment, before);
+    const run = new SyncRun(task, about, moment, before);
     this.#tasks.set(task, run);
     record.begin(run);
     const stream = this.#streams.get(nameOf(about));
-    if (stream === undefined) this.#streams.set(nameOf(about), new StreamRecord(run, moment.nowMs));
+    if (stream === undefined) this.#streams.set(nameOf(about), new StreamStats(run, moment.nowMs));
     else stream.begin(run);
   }
 
@@ -124,7 +134,7 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#running('recordProgress', task).move(at, momentOf(this.#clock));
   }
 
-  /** Records were written at their destination. */
+  /** Counts records that were written at their destination. */
   recordSuccess(task: string, records = 1): void {
     checkArgument('SyncMonitor.recordSuccess: records', records, wholeNumber(0));
     const run = this.#running('recordSuccess', task);
@@ -134,7 +144,7 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#streams.get(nameOf(run.about))?.succeed(records, nowMs);
   }
 
-  /** A record has failed. With an empty `recordId`, the whole attempt has. */
+  /** Counts a failed record. An empty `recordId` means that the whole attempt failed. */
   recordError(task: string, recordId: string, error: unknown): void {
     checkArgument('SyncMonitor.recordError: recordId', recordId, TEXT);
     const run = this.#running('recordError', task);
@@ -146,12 +156,12 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#streams.get(nameOf(run.about))?.fail(known);
   }
 
-  /** A failed attempt is repeated. */
+  /** Counts the retry of a failed attempt. */
   recordRetry(task: string): void {
     this.#peer(this.#running('recordRetry', task).about.peer).retries += 1;
   }
 
-  /** A conflict was found (1) or decided (-1). */
+  /** Records that a conflict was found (1) or resolved (-1). */
   recordConflict(peer: string, change: 1 | -1): void {
     checkArgument('SyncMonitor.recordConflict: peer', peer, TEXT);
     checkArgument('SyncMonitor.recordConflict: change', change, CHANGE);
@@ -179,7 +189,7 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#presence.record(peer, contact, momentOf(this.#clock));
   }
 
-  /** The run is over. Its lag is reported until the next one, unless it was cancelled. */
+  /** Records the end of a run. Unless it was cancelled, its lag is reported until the next run. */
   recordEnd(task: string, outcome: 'completed' | 'failed' | 'cancelled'): void {
     checkArgument('SyncMonitor.recordEnd: outcome', outcome, OUTCOME);
     const run = this.#running('recordEnd', task);
@@ -193,13 +203,13 @@ export class SyncMonitor implements MetricSource, Readings {
     if (outcome === 'completed' && run.errors === 0) this.#lastSyncTime = this.#clock.wallMs();
   }
 
-  /** A consistency check was completed. Throws ERR_INVALID_OPTION. */
+  /** Records a completed consistency check. Throws ERR_INVALID_OPTION. */
   recordCheck(report: FollowedCheck): void {
     checkReport('SyncMonitor.recordCheck: report', report);
     this.#check(report.site).complete(report, momentOf(this.#clock));
   }
 
-  /** A consistency check has failed. The last result stays. Throws ERR_INVALID_OPTION. */
+  /** Records a failed consistency check. The last result stays. Throws ERR_INVALID_OPTION. */
   recordCheckFailure(peer: string, error: unknown): void {
     checkArgument('SyncMonitor.recordCheckFailure: peer', peer, TEXT);
     this.#check(peer).fail({ ...textOf(error), at: this.#clock.wallMs() });
@@ -228,16 +238,16 @@ export class SyncMonitor implements MetricSource, Readings {
     return () => void this.#updates.delete(update);
   }
 
-  /** About one peer, or about all: then the lags are those of the peer that is furthest behind. */
+  /** Returns the metrics for one peer, or for all. For all, the lags are the largest ones. */
   metrics(peer?: string): SyncMetrics {
     this.#update();
     const records = [...this.#peers].flatMap(([name, record]) => {
       return peer === undefined || peer === name ? [record] : [];
     });
-    return PeerRecord.metrics(records, momentOf(this.#clock));
+    return PeerStats.metrics(records, momentOf(this.#clock));
   }
 
-  /** The runs that go on now. */
+  /** Returns the active runs. */
   tasks(): readonly TaskReport[] {
     this.#update();
     const moment = momentOf(this.#clock);
@@ -263,7 +273,7 @@ export class SyncMonitor implements MetricSource, Readings {
     const records = [...this.#peers.values()];
     const reports = [...this.#peers].map(([name, record]) => {
       const isStalled = record.isStalled(this.#stallMs, moment);
-      const metrics = PeerRecord.metrics([record], moment);
+      const metrics = PeerStats.metrics([record], moment);
       return [name, { ...metrics, state: record.state, isStalled }] as const;
     });
     return {
@@ -275,7 +285,7 @@ export class SyncMonitor implements MetricSource, Readings {
     };
   }
 
-  /** What goes to each peer and comes from it, also what is paused or has caught up. */
+  /** Returns each direction for each peer, including those that are paused or have caught up. */
   streams(): readonly StreamReport[] {
     this.#update();
     const moment = momentOf(this.#clock);
@@ -302,11 +312,11 @@ export class SyncMonitor implements MetricSource, Readings {
         ? Number(record.isStalled(this.#stallMs, moment))
         : undefined;
       const values = {
-        ...PeerRecord.metrics([record], moment),
+        ...PeerStats.metrics([record], moment),
         error_count: record.failed,
         sync_stalled: isStalled,
       };
-      // A current peer may stay idle for good, without a success rate that could end an alert.
+      // A current peer may stay idle for ever, without a success rate that could resolve an alert.
       const isOver = !record.isKnown || record.state === 'current';
       return { of: peer, labels: { ...labels, peer }, values, isOver };
     });
@@ -328,17 +338,17 @@ export class SyncMonitor implements MetricSource, Readings {
     for (const update of this.#updates) update();
   }
 
-  #peer(name: string): PeerRecord {
-    const record = this.#peers.get(name) ?? new PeerRecord(this.#windowMs);
+  #peer(name: string): PeerStats {
+    const record = this.#peers.get(name) ?? new PeerStats(this.#windowMs);
     this.#peers.set(name, record);
     return record;
   }
 
-  #running(call: string, task: string): SyncTask {
+  #running(call: string, task: string): SyncRun {
     const run = this.#tasks.get(task);
     const started = { accepted: 'a task that was started', accepts: () => run !== undefined };
     checkArgument(`SyncMonitor.${call}: task`, task, started);
-    return run as SyncTask;
+    return run as SyncRun;
   }
 }
 

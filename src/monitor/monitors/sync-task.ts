@@ -1,30 +1,32 @@
-// One run of a synchronisation: how far it is, how fast it goes, and whether it stands still.
+// One replication run: its progress, its rate, and whether it has stalled.
 
 import { TimeWindow } from '../../host/index.ts';
 import { checkArgument, isObject, oneOf, type Rule, TEXT } from '../../lib/check-arguments.ts';
-import type { Moment } from '../moment.ts';
+import type { ClockPair } from '../moment.ts';
 
+/** The peer and the direction of a run. */
 export interface SyncTaskAbout {
   /** The site or the database at the other end. */
   readonly peer: string;
   readonly direction: 'push' | 'pull';
-  /** What the peer is. Default `site`. */
+  /** The kind of peer. Default `site`. */
   readonly kind?: 'site' | 'database';
 }
 
+/** The progress of a run, for `SyncMonitor.recordProgress`. */
 export interface SyncProgress {
-  /** What has been applied, as a revision or a number of records. */
+  /** The position that has been applied, as a revision or a number of records. */
   readonly cursor: number;
-  /** What there is to apply. Undefined if the source cannot tell. */
+  /** The position to reach. Undefined if the source does not know it. */
   readonly target?: number | undefined;
   /**
-   * When the oldest change was made that is not applied, in ms since 1970. Pass it for a peer that
-   * cannot be reached as well: nobody knows what has changed there since it was last heard.
+   * The time of the oldest unapplied change, in ms since 1970. Pass it for an unreachable peer too:
+   * any change since it was last heard from may be missing.
    */
   readonly oldestAtMs?: number | undefined;
   /** The number of bytes so far. */
   readonly bytes?: number | undefined;
-  /** True if work was done that does not move the cursor, as in a first copy. */
+  /** True if work was done that does not move the cursor, as in an initial copy. */
   readonly isBusy?: boolean;
   /** Why nothing can be applied now. Undefined while nothing is wrong. */
   readonly reason?: string | undefined;
@@ -32,22 +34,23 @@ export interface SyncProgress {
   readonly refused?: number;
 }
 
+/** The state of an active run. */
 export interface TaskReport extends SyncTaskAbout {
   readonly task: string;
   readonly cursor: number;
   readonly target: number | undefined;
   readonly records: number;
   readonly bytes: number;
-  /** How fast the cursor has moved in the last half minute. */
+  /** The rate at which the cursor has moved in the last 30 seconds. */
   readonly perSecond: number;
-  /** The time left at this pace, in ms. Undefined below one a second, as it would be a guess. */
+  /** The time left at this rate, in ms. Undefined below one per second, as too unreliable. */
   readonly etaMs: number | undefined;
-  /** For how long nothing has moved although there is something to do, in ms. */
+  /** How long work has been pending without progress, in ms. */
   readonly stalledForMs: number;
 }
 
 /** The target reached this revision at this time. */
-interface Mark {
+interface TargetSample {
   readonly revision: number;
   readonly atMs: number;
 }
@@ -76,23 +79,23 @@ export function checkProgress(name: string, progress: SyncProgress): void {
   }
 }
 
-export class SyncTask {
+export class SyncRun {
   readonly id: string;
   readonly about: SyncTaskAbout;
   records = 0;
   errors = 0;
   #progress: SyncProgress = { cursor: 0 };
   #hasProgress = false;
-  #marks: readonly Mark[] = [];
-  /** Where the cursor was when the run began. */
+  #marks: readonly TargetSample[] = [];
+  /** The cursor at the start of the run. */
   #from: number | undefined;
   readonly #startedMs: number;
   readonly #moves = new TimeWindow(PACE_MS, () => ({ distance: 0 }));
-  /** Since when it has had something to do without getting on; undefined if it has caught up. */
+  /** Since when work has been pending without progress; undefined if it has caught up. */
   #idleSinceMs: number | undefined;
 
-  /** `before` is the last run: changes that it has left are as old as they were. */
-  constructor(id: string, about: SyncTaskAbout, { nowMs }: Moment, before?: SyncTask) {
+  /** `before` is the previous run. The changes that it left unapplied keep their age. */
+  constructor(id: string, about: SyncTaskAbout, { nowMs }: ClockPair, before?: SyncRun) {
     this.id = id;
     this.about = about;
     this.#startedMs = nowMs;
@@ -104,14 +107,14 @@ export class SyncTask {
     this.#idleSinceMs = before.#idleSinceMs;
   }
 
-  move(progress: SyncProgress, { nowMs }: Moment): void {
+  move(progress: SyncProgress, { nowMs }: ClockPair): void {
     const { cursor, isBusy = false, target = cursor } = progress;
     const distance = this.#hasProgress ? cursor - this.#progress.cursor : 0;
     // A peer that was restored from a backup counts from an earlier revision.
     if (distance > 0) this.#moves.current(nowMs).distance += distance;
     this.#progress = progress;
     this.#hasProgress = true;
-    // A cursor that went back begins anew.
+    // If the cursor moved back, progress counts from there.
     this.#from = Math.min(this.#from ?? cursor, cursor);
     const left = this.#marks.filter(({ revision }) => revision > cursor);
     const isNew = target > Math.max(cursor, left.at(-1)?.revision ?? 0);
@@ -126,13 +129,13 @@ export class SyncTask {
     return target > cursor || oldestAtMs !== undefined;
   }
 
-  /** How many revisions are missing; undefined if nobody can tell. */
+  /** The number of missing revisions; undefined if it is unknown. */
   get lag(): number | undefined {
     const { cursor, target } = this.#progress;
     return target === undefined ? undefined : Math.max(0, target - cursor);
   }
 
-  /** From 0 to 1; undefined if there is nothing to do, or nobody can tell how much. */
+  /** From 0 to 1; undefined if there is nothing to do, or the amount is unknown. */
   get done(): number | undefined {
     const { cursor, target = cursor } = this.#progress;
     const from = this.#from ?? cursor;
@@ -151,17 +154,17 @@ export class SyncTask {
     return this.#progress.refused ?? 0;
   }
 
-  lagMs({ nowMs, wallMs }: Moment): number {
+  lagMs({ nowMs, wallMs }: ClockPair): number {
     const { oldestAtMs } = this.#progress;
     if (oldestAtMs !== undefined) return Math.max(0, wallMs - oldestAtMs);
     return nowMs - (this.#marks[0]?.atMs ?? nowMs);
   }
 
-  stalledForMs({ nowMs }: Moment): number {
+  stalledForMs({ nowMs }: ClockPair): number {
     return nowMs - (this.#idleSinceMs ?? nowMs);
   }
 
-  report(moment: Moment): TaskReport {
+  report(moment: ClockPair): TaskReport {
     const { bytes = 0, cursor, target } = this.#progress;
     const { nowMs } = moment;
     const distance = this.#moves.parts(nowMs).reduce((sum, part) => sum + part.distance, 0);
@@ -182,12 +185,12 @@ export class SyncTask {
   }
 }
 
-/** Joins neighbours. Then the age of a change may be too high for a while, but never too low. */
-function thin(marks: readonly Mark[]): readonly Mark[] {
+/** Merges neighbours. The age of a change may then be too high for a while, but never too low. */
+function thin(marks: readonly TargetSample[]): readonly TargetSample[] {
   if (marks.length <= MAX_MARKS) return marks;
   return marks.flatMap(({ revision }, at) => {
     const first = marks[at - 1];
-    if (at % 2 === 0) return at === marks.length - 1 ? [marks[at] as Mark] : [];
+    if (at % 2 === 0) return at === marks.length - 1 ? [marks[at] as TargetSample] : [];
     return [{ revision, atMs: first?.atMs ?? 0 }];
   });
 }

@@ -1,4 +1,4 @@
-// What the process uses: processor, memory, disk, network and event loop.
+// The resource usage of the process: CPU, memory, disk, network and event loop.
 import { statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { performance } from 'node:perf_hooks';
@@ -11,30 +11,31 @@ import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
 import { type MonitorPart, metricsOf, readingsOf, SYSTEM } from './monitor-table.ts';
 
+/** The options of `SystemMonitor`. */
 export interface SystemMonitorOptions {
   /** Its traffic is `network_traffic`. Its cluster and id become labels of the metrics. */
   readonly node?: MonitoredNode;
-  /** A folder on the disk that `disk_usage` is about, such as that of the storage. */
+  /** A folder on the disk that `disk_usage` measures, such as the storage folder. */
   readonly folder?: string;
   /** Default: the system clock. */
   readonly clock?: Clock;
 }
 
-/** What is not known is undefined. Rates are those of the last half minute or so. */
+/** The metrics of a `SystemMonitor`. Unknown values are undefined. Rates cover about 30 s. */
 export interface SystemMetrics {
   /** CPU time of the process; 1 is one core. */
   readonly cpu_usage: number | undefined;
-  /** Resident memory, of the container's limit or else of the machine's memory: 0 to 1. */
+  /** Resident memory as a fraction of the container's limit, or else of the machine's memory. */
   readonly memory_usage: number;
-  /** 0 to 1. */
+  /** The used fraction of the disk, from 0 to 1. */
   readonly disk_usage: number | undefined;
-  /** What the node sends and receives, in bytes per second. */
+  /** The bytes per second that the node sends and receives. */
   readonly network_traffic: number | undefined;
-  /** The part of the time in which the event loop was busy: 0 to 1. */
+  /** The fraction of time in which the event loop was busy, from 0 to 1. */
   readonly loop_utilization: number | undefined;
 }
 
-interface Totals {
+interface UsageTotals {
   readonly cpuMs: number;
   readonly networkBytes: number;
   readonly loop: ReturnType<typeof performance.eventLoopUtilization>;
@@ -48,11 +49,12 @@ const OPTIONS: Rules = {
   clock: withMethods('now'),
 };
 
+/** Measures the CPU, memory, disk, network and event loop usage of this process. */
 export class SystemMonitor implements MetricSource, Readings {
   readonly #node: MonitoredNode | undefined;
   readonly #folder: string | undefined;
   readonly #clock: Clock;
-  readonly #totals = new Lookback<Totals>(WINDOW_MS);
+  readonly #totals = new Lookback<UsageTotals>(WINDOW_MS);
   #diskUsage: number | undefined;
   #diskAtMs = Number.NEGATIVE_INFINITY;
 
@@ -106,7 +108,7 @@ export class SystemMonitor implements MetricSource, Readings {
     return [{ of: labels['member'], labels, values: { ...this.metrics() } }];
   }
 
-  #readTotals(): Totals {
+  #readTotals(): UsageTotals {
     const { system, user } = process.cpuUsage();
     const { receivedBytes = 0, sentBytes = 0 } = this.#node?.metrics().counters ?? {};
     return {
@@ -116,7 +118,7 @@ export class SystemMonitor implements MetricSource, Readings {
     };
   }
 
-  /** In the background: a disk that hangs must not keep anybody from the other numbers. */
+  /** Runs in the background, so that a hanging disk does not block the other metrics. */
   #readDisk(): void {
     const nowMs = this.#clock.now();
     if (this.#folder === undefined || nowMs - this.#diskAtMs < DISK_MS) return;
@@ -133,7 +135,7 @@ export class SystemMonitor implements MetricSource, Readings {
   }
 }
 
-/** Without a limit, the system reports none, or one that no machine has. */
+/** Without a limit, the system reports either none or an impossibly large one. */
 function memoryLimit(): number {
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();

@@ -78,7 +78,7 @@ describe('the metrics of a node', () => {
   });
 });
 
-test('a text in a label stays a text, whatever it contains', () => {
+test('a label value is escaped, whatever it contains', () => {
   const samples = [{ labels: { peer: 'a"b\\c\nd' }, value: Number.POSITIVE_INFINITY }];
   const text = prometheusText([source({ ...gauge, help: 'one\ntwo', samples })]);
   expect(text).toBe('# HELP x one\\ntwo\n# TYPE x gauge\nx{peer="a\\"b\\\\c\\nd"} +Inf\n');
@@ -102,7 +102,7 @@ test('a histogram counts each sample once, up to the bound that it does not exce
   expect(counts.at(-1)).toBe(1);
 });
 
-test('OpenTelemetry gets no unit for a count, so that nobody renames it to a ratio', async () => {
+test('OpenTelemetry gets no unit for a count, so that it is not renamed to a ratio', async () => {
   const producer = openTelemetryProducer([
     nodeMetrics({ metrics: () => leader as MetricsSnapshot }),
   ]);

@@ -67,7 +67,7 @@ describe('an AlertManager', () => {
     ]);
   });
 
-  test('takes what one source has lost from another one', async () => {
+  test('uses another source for a subject that is gone from one', async () => {
     const now: Reading[] = [['lag', 'gone', 'eu']];
     const { told } = watch({ sources: [source, { read: () => now }] });
     readings = [['lag', 200, 'eu']];
@@ -77,7 +77,7 @@ describe('an AlertManager', () => {
     expect(told).toEqual(['alert eu', 'resolved eu']);
   });
 
-  test('goes on when a source or a listener throws', async () => {
+  test('continues when a source or a listener throws', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const broken = { read: () => JSON.parse('{') };
     const { manager, told } = watch({ sources: [broken, source] });
@@ -91,7 +91,7 @@ describe('an AlertManager', () => {
     warn.mockRestore();
   });
 
-  test('goes on when a source returns something other than readings', async () => {
+  test('continues when a source returns something other than readings', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const { told } = watch({ sources: [{ read: () => [{ lag: 200 }] as never }, source] });
     readings = [['lag', 200, 'eu']];
@@ -194,7 +194,7 @@ describe('notify', () => {
     expect(calls).toEqual(['alert', 'resolved']);
   });
 
-  test('is no longer retried once an alert that nobody has heard of is over', async () => {
+  test('is no longer retried once an undelivered alert has resolved', async () => {
     watch({ notify, logger });
     answer = failing;
     await set(200);
@@ -217,7 +217,7 @@ describe('notify', () => {
     expect(calls.filter((each) => each === 'resolved')).toHaveLength(5 + 24 * 60 - 1);
   });
 
-  test('is called for a new alert, although the end of the last one was never told', async () => {
+  test('is called for a new alert, although the last resolution was never delivered', async () => {
     watch({ notify, logger });
     await set(200);
     answer = () => Promise.reject(new Error('no network'));

@@ -35,7 +35,7 @@ const every = (ms: number, readings: readonly Reading[]) => {
 };
 
 describe('an alert', () => {
-  test('is told once, and once when it is resolved', () => {
+  test('notifies once when it fires, and once when it resolves', () => {
     const steps = every(10, [200, 200, 200, 200, 200, 200, 5, 5, 5, 5, 5]);
     expect(tell(rule, steps)).toEqual(['30 alert', '80 resolved']);
   });
@@ -44,7 +44,7 @@ describe('an alert', () => {
     expect(tell(rule, every(10, [200, 200, 200, 50, 200, 200, 200]))).toEqual([]);
   });
 
-  test('goes on between its two thresholds, and begins again after a short dip', () => {
+  test('stays active between its two thresholds, and begins again after a short dip', () => {
     const dips = every(10, [200, 200, 200, 200, 50, 50, 50, 5, 5, 50, 5, 5, 50, 50]);
     expect(tell(rule, dips)).toEqual(['30 alert']);
   });
@@ -65,7 +65,7 @@ describe('an alert', () => {
     expect(tell({ ...rule, missing: 'fire' }, silent)).toEqual(['40 alert']);
   });
 
-  test('that fires again in the cooldown is told when that ends, if it still fires', () => {
+  test('that fires again in the cooldown notifies when that ends, if it still fires', () => {
     const quick = { ...rule, holdMs: 0, keepMs: 0, cooldownMs: 50 };
     const still = every(10, [200, 5, 200, 200, 200, 200, 5]);
     expect(tell(quick, still)).toEqual(['0 alert', '10 resolved', '50 alert', '60 resolved']);
@@ -108,7 +108,7 @@ function tellSlowly(rule: AlertRule, steps: readonly Step[]): readonly string[] 
   return told.map(({ atMs, what }) => `${atMs} ${what}`);
 }
 
-test('an alert is told exactly when its whole past says so', () => {
+test('an alert notifies exactly when its whole history requires it', () => {
   const ms = fc.constantFrom(0, 1, 5, 20, 60);
   const rules = fc.record({
     clear: fc.constantFrom(10, 50, 100),

@@ -43,7 +43,7 @@ describe('the ready-made alerts', () => {
     expect(told).toEqual([]);
   });
 
-  test('tell of a member that is down, until another member leads', async () => {
+  test('report a member that is down, until another member leads', async () => {
     await world.elect('a');
     watch('a');
     await world.clock.advance(10_000);
@@ -63,7 +63,7 @@ describe('the ready-made alerts', () => {
     ]);
   });
 
-  test('tell that nobody can write', async () => {
+  test('report that the cluster cannot commit', async () => {
     await world.elect('a');
     watch('c');
     for (const id of 'ab') await world.node(id).close();

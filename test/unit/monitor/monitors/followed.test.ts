@@ -161,7 +161,7 @@ describe('a monitor that follows a SyncEngine', () => {
     expect(readingsOf(monitor)['sync_lag']).toBe('gone');
   });
 
-  test('takes changes that another member has received as a sign of life', async () => {
+  test('counts changes that another member has received as a sign of life', async () => {
     world = new SyncWorld();
     const peer = { site: 'shop', state: 'current', isComplete: true, deadLetters: 0, heardAt: 0 };
     let taken = 0;
@@ -234,7 +234,7 @@ describe('a monitor that follows a TableSync', () => {
     }
   });
 
-  test('knows which rows are refused, and that nobody tries again after it has stopped', () => {
+  test('knows which rows are refused, and that a stopped replication is not retried', () => {
     const monitor = new SyncMonitor({ clock: new ManualClock() });
     let status: SyncStatus = { ...idle, state: 'copying', recordsSynced: 9, rejected: 2 };
     followTables(monitor, 'orders', { status: () => status });

@@ -38,7 +38,7 @@ describe('a SyncMonitor', () => {
     expect(monitor.metrics('eu')).toMatchObject({ sync_lag: 0, sync_lag_ms: 0 });
   });
 
-  test('does not take a peer for current because it does not answer', async () => {
+  test('does not report an unresponsive peer as current', async () => {
     monitor.recordStart('one', pull);
     monitor.recordProgress('one', { cursor: 10, target: 10, oldestAtMs: clock.wallMs() });
     await clock.advance(60_000);
@@ -109,7 +109,7 @@ describe('a SyncMonitor', () => {
     expect(monitor.tasks()[0]).toMatchObject({ perSecond: 0, etaMs: undefined });
   });
 
-  test('ends alerts about a peer with which nobody synchronises here any more', () => {
+  test('resolves the alerts of a peer that this process no longer replicates with', () => {
     monitor.recordStart('one', pull);
     monitor.recordProgress('one', { cursor: 1, target: 9 });
     expect(reading('sync_lag')).toBe(8);
@@ -118,7 +118,7 @@ describe('a SyncMonitor', () => {
     expect(monitor.status().peers['eu']?.state).toBe('paused');
   });
 
-  test('never takes a change for younger than it is, however many there are', async () => {
+  test('never underestimates the age of a change, however many there are', async () => {
     monitor.recordStart('one', pull);
     for (let target = 1; target <= 1000; target++) {
       monitor.recordProgress('one', { cursor: 0, target });
@@ -131,7 +131,7 @@ describe('a SyncMonitor', () => {
     }
   });
 
-  test('tells a site from a database of the same name', () => {
+  test('distinguishes a site from a database of the same name', () => {
     monitor.recordStart('keys', pull);
     monitor.recordProgress('keys', { cursor: 1, target: 9 });
     monitor.recordStart('rows', { peer: 'eu', direction: 'push', kind: 'database' });

@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => void vi.restoreAllMocks());
 
 describe('a SystemMonitor', () => {
-  test('gives the CPU time of the last half minute, however often it is asked', async () => {
+  test('gives the CPU time of the last half minute, however often it is read', async () => {
     let user = 0;
     vi.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user, system: 0 }));
     const monitor = new SystemMonitor({ clock });
@@ -69,7 +69,7 @@ describe('a BusinessMonitor', () => {
     expect(response_time).toBeLessThan(12);
   });
 
-  test('forgets old requests even if nobody has read it meanwhile', async () => {
+  test('forgets old requests even if it was not read meanwhile', async () => {
     const monitor = new BusinessMonitor({ clock });
     await take(monitor, 1000);
     await monitor.measure('order', () => JSON.parse('{')).catch(() => undefined);
