@@ -4,7 +4,7 @@ import type { Clock, Member, MemberId } from '../contracts/index.ts';
 import { whenAborted } from '../host/index.ts';
 import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
 import { type FrameSender, unreachable } from './frame-sender.ts';
-import { type Fragment, Reassembler } from './frames.ts';
+import { type MessageFragment, Reassembler } from './frames.ts';
 import { readError } from './http-error.ts';
 
 interface OutgoingRequest {
@@ -70,7 +70,7 @@ export class FrameClient {
   }
 
   /** Handles one fragment of a response or of an error. */
-  onFragment(from: MemberId, fragment: Fragment): void {
+  onFragment(from: MemberId, fragment: MessageFragment): void {
     const pending = this.#pendingTo(from, fragment.number);
     if (pending === undefined) return;
     try {

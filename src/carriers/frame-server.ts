@@ -5,7 +5,12 @@ import { CoxswainError } from '../errors.ts';
 import { whenAborted } from '../host/index.ts';
 import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
 import type { FrameSender } from './frame-sender.ts';
-import { type ControlFrame, type Fragment, type FrameMessage, Reassembler } from './frames.ts';
+import {
+  type ControlFrame,
+  type FrameMessage,
+  type MessageFragment,
+  Reassembler,
+} from './frames.ts';
 import { errorResponse } from './http-error.ts';
 import { siteOfMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
@@ -55,7 +60,7 @@ export class FrameServer {
   }
 
   /** Handles one fragment of a request. */
-  onFragment(from: MemberId, fragment: Fragment): void {
+  onFragment(from: MemberId, fragment: MessageFragment): void {
     const known = this.#pending.get(from)?.get(fragment.number);
     // A transport may duplicate frames.
     if (known?.isComplete === true) return;
@@ -95,7 +100,7 @@ export class FrameServer {
   }
 
   /** Returns undefined if the request is rejected. No state is kept then, not even the error. */
-  #begin(from: MemberId, { ms, number }: Fragment): ServerRequest | undefined {
+  #begin(from: MemberId, { ms, number }: MessageFragment): ServerRequest | undefined {
     const site = siteOfMember(from) ?? '';
     let reservation: Reservation;
     try {

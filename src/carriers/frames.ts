@@ -20,7 +20,7 @@ export interface FrameMessage {
   readonly bytes: Uint8Array;
 }
 
-export interface Fragment extends FrameMessage {
+export interface MessageFragment extends FrameMessage {
   /** The length of the whole message; `at` is the offset of `bytes` in it. */
   readonly length: number;
   readonly at: number;
@@ -66,7 +66,7 @@ export function encodeControl({ kind, number }: ControlFrame): Uint8Array {
 }
 
 /** Throws ERR_FRAME. */
-export function decodeFrame(frame: Uint8Array): Fragment | ControlFrame {
+export function decodeFrame(frame: Uint8Array): MessageFragment | ControlFrame {
   const reader = new ByteReader(frame);
   const code = reader.u8();
   const kind = KINDS[code];
@@ -97,7 +97,7 @@ export class Reassembler {
    * Returns the message once it is complete. Throws ERR_COMMAND_TOO_LARGE if its actual or declared
    * length exceeds the limit, and ERR_FRAME if the fragments do not fit together.
    */
-  add({ at, bytes, length }: Fragment): Uint8Array | undefined {
+  add({ at, bytes, length }: MessageFragment): Uint8Array | undefined {
     if (length > this.#maxBytes) throw tooLarge(this.#what, this.#maxBytes);
     if (this.#fragments.has(at)) return undefined;
     if (at + bytes.length > length || this.#fragments.size === MAX_FRAGMENTS)

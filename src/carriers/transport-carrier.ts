@@ -14,7 +14,7 @@ import { MAX_MESSAGE_BYTES } from './compression.ts';
 import { FrameClient } from './frame-client.ts';
 import { FrameSender } from './frame-sender.ts';
 import { FrameServer } from './frame-server.ts';
-import { type ControlFrame, decodeFrame, type Fragment } from './frames.ts';
+import { type ControlFrame, decodeFrame, type MessageFragment } from './frames.ts';
 import { checkMemberAddress, parseMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
 
@@ -128,16 +128,16 @@ export class TransportCarrier implements SyncCarrier {
     await this.#transport.close();
   }
 
-  #dispatch(server: FrameServer, from: MemberId, content: Fragment | ControlFrame): void {
+  #dispatch(server: FrameServer, from: MemberId, content: MessageFragment | ControlFrame): void {
     if (content.kind === 'lost') this.#client.onLost(from, content.number);
     else if (content.kind === 'cancel' || content.kind === 'probe') server.onControl(from, content);
-    else if (content.kind === 'request') server.onFragment(from, content as Fragment);
-    else this.#client.onFragment(from, content as Fragment);
+    else if (content.kind === 'request') server.onFragment(from, content as MessageFragment);
+    else this.#client.onFragment(from, content as MessageFragment);
   }
 }
 
 /** An unreadable frame is treated as lost: a later release may add kinds of frames. */
-function decode(frame: Uint8Array): Fragment | ControlFrame | undefined {
+function decode(frame: Uint8Array): MessageFragment | ControlFrame | undefined {
   try {
     return decodeFrame(frame);
   } catch {
