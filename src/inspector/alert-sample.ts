@@ -1,4 +1,4 @@
-// What the page is told about alerts and their rules.
+// Converts alerts and their rules into the samples that are sent to the page.
 import type { Alert, AlertPhase, AlertRule, RuleReading, RuleReport } from '../monitor/index.ts';
 import type { AlertSample, AlertsSample, RuleSample, RuleText } from './messages.ts';
 import type { InspectedAlerts } from './options.ts';

@@ -1,7 +1,7 @@
-// The cards for consistency checks and for the tasks of an engine. They are worded here, which
-// keeps the script of the page small.
+// Builds the cards for consistency checks and engine tasks. Their wording is chosen on the server,
+// which keeps the page's script small.
 import type { CheckReport, CheckSummary, EngineTaskReport } from '../monitor/index.ts';
-import type { CardSample, Part } from './messages.ts';
+import type { CardSample, TruncatedList } from './messages.ts';
 import { partOf, short, shortName } from './part.ts';
 
 type Words = Pick<CardSample, 'level' | 'title' | 'text' | 'todo'>;
@@ -24,7 +24,7 @@ export function cardSamples(
   checks: readonly CheckReport[],
   tasks: readonly EngineTaskReport[],
   wallMs: number,
-): Part<CardSample> | undefined {
+): TruncatedList<CardSample> | undefined {
   const latest = [...tasks].reverse().sort((one, other) => other.updatedAt - one.updatedAt);
   const open = latest.filter((task) => !hasEnded(task));
   const ended = latest.filter(hasEnded).slice(0, MAX_ENDED);
@@ -89,7 +89,8 @@ function differenceOf(last: CheckSummary): Words {
     const todo = 'The next check shows whether the sites are equal now.';
     return { level: 'warn', title: `${found} repaired`, text, todo };
   }
-  const todo = "Decide open conflicts. For other keys, check with repair: 'resolve' at both sites.";
+  const todo =
+    "Resolve open conflicts. For other keys, check with repair: 'resolve' at both sites.";
   return { level: 'bad', title: `${found} ${count === 1 ? 'differs' : 'differ'}`, text, todo };
 }
 

@@ -1,15 +1,15 @@
-// Reads the open conflicts while somebody looks at the page. The stores keep resolved ones as well,
-// so reading may take long: the pause after it is much longer, and so it never costs much.
+// Polls the open conflicts while a page is open. The stores also keep resolved conflicts, so a read
+// may be slow. The pause after it is much longer, which bounds the cost.
 import type { Clock } from '../contracts/index.ts';
 import type { StoredConflict } from '../sync/index.ts';
 import { conflictSample } from './conflict-sample.ts';
-import type { ConflictSample, Part } from './messages.ts';
+import type { ConflictSample, TruncatedList } from './messages.ts';
 import type { InspectedConflicts } from './options.ts';
 import { messageOf } from './part.ts';
 
 const MAX_CONFLICTS = 20;
 const PAUSE_MS = 2000;
-/** The pause, as a multiple of the time that the last reading took. */
+/** The pause, as a multiple of the duration of the last read. */
 const PAUSE_TIMES = 50;
 const TIMEOUT_MS = 10_000;
 
@@ -18,7 +18,7 @@ export class ConflictReader {
   readonly #clock: Clock;
   readonly #closing = new AbortController();
   /** Undefined until they have been read. */
-  #latest: Part<ConflictSample> | undefined;
+  #latest: TruncatedList<ConflictSample> | undefined;
   #foundMs = 0;
   #isReading = false;
   #nextMs = Number.NEGATIVE_INFINITY;
@@ -28,8 +28,8 @@ export class ConflictReader {
     this.#clock = clock;
   }
 
-  /** The conflicts as they were last read. Begins to read them again if it is time. */
-  read(): Part<ConflictSample> | undefined {
+  /** Returns the conflicts from the last read, and starts another read if one is due. */
+  read(): TruncatedList<ConflictSample> | undefined {
     if (!this.#isReading && this.#clock.now() >= this.#nextMs) void this.#readAll();
     if (this.#latest === undefined) return undefined;
     const passedMs = this.#clock.now() - this.#foundMs;
@@ -39,7 +39,7 @@ export class ConflictReader {
     return { ...this.#latest, shown };
   }
 
-  /** Nobody looks. Whoever looks next should not see what was true long ago. */
+  /** Drops the result when no page is open, so that the next visitor does not see stale data. */
   rest(): void {
     if (this.#clock.now() >= this.#nextMs) this.#latest = undefined;
   }
@@ -53,7 +53,7 @@ export class ConflictReader {
     const beganMs = this.#clock.now();
     const found = await this.#find();
     const now = this.#clock.now();
-    // While the cluster has no leader, the last answer is better than none.
+    // While the cluster has no leader, the last result is better than none.
     const isKept = found.error !== undefined && found.shown.length === 0 && this.#latest;
     this.#latest = isKept ? { ...isKept, error: found.error } : found;
     if (!isKept) this.#foundMs = now;
@@ -61,7 +61,7 @@ export class ConflictReader {
     this.#isReading = false;
   }
 
-  async #find(): Promise<Part<ConflictSample>> {
+  async #find(): Promise<TruncatedList<ConflictSample>> {
     const wait = { signal: this.#closing.signal, timeoutMs: TIMEOUT_MS };
     let latest: readonly StoredConflict<unknown>[] = [];
     let found = 0;

@@ -1,4 +1,4 @@
-// What the page is told about a conflict: both sides and what was there before, as short texts.
+// Converts a conflict into the sample for the page: both sides and their base, as short strings.
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { StoredConflict } from '../sync/index.ts';
 import type { ConflictSample } from './messages.ts';
@@ -6,7 +6,7 @@ import { short, shortName } from './part.ts';
 
 const MAX_TEXT = 300;
 
-type Side = Pick<StoredConflict<unknown>['conflict']['source'], 'content' | 'deleted'>;
+type ConflictSideValue = Pick<StoredConflict<unknown>['conflict']['source'], 'content' | 'deleted'>;
 
 export function conflictSample(
   { conflict, openedAt }: StoredConflict<unknown>,
@@ -26,8 +26,10 @@ export function conflictSample(
   };
 }
 
-/** Of objects, only the fields that differ are left: in a long value nobody would find them. */
-function textsOf(sides: readonly Side[]): readonly string[] {
+/**
+ * For objects, only the fields that differ are kept: in a long value they would be hard to find.
+ */
+function textsOf(sides: readonly ConflictSideValue[]): readonly string[] {
   const all = sides.flatMap(({ content, deleted }) => (deleted ? [] : [content]));
   const names = all.every(isPlainObject)
     ? new Set(all.flatMap((each) => Object.keys(each)))
@@ -48,7 +50,7 @@ function textsOf(sides: readonly Side[]): readonly string[] {
   });
 }
 
-/** Values may have any type: the host's codec makes them. */
+/** Values may have any type, as the host's codec decodes them. */
 function textOf(value: unknown): string {
   if (value instanceof Uint8Array) return `${value.length} bytes`;
   const replace = (_: string, part: unknown) => (typeof part === 'bigint' ? `${part}` : part);

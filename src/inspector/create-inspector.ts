@@ -1,4 +1,4 @@
-// A live page that shows how a cluster is, for any server of Node.js.
+// A live status page for a cluster, which can be mounted in any Node.js server.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { backgroundClock } from '../host/index.ts';
@@ -10,13 +10,13 @@ import { PageFiles } from './page-files.ts';
 import { Reporter } from './reporter.ts';
 import { Streams } from './streams.ts';
 
-/** Fits `createServer` of `node:http` and `node:http2`, and as middleware Express. */
+/** A request listener for `node:http` and `node:http2`, which is also Express middleware. */
 export interface Inspector extends AsyncDisposable {
   (request: Http2ServerRequest, response: Http2ServerResponse): void;
   (request: IncomingMessage, response: ServerResponse, next?: (error?: unknown) => void): void;
   /**
-   * Ends the streams of all pages, without which `server.close()` would wait for them. Later
-   * requests get status 503. The nodes and the server belong to the host, who closes them.
+   * Ends the event streams of all open pages; otherwise `server.close()` would wait for them. Later
+   * requests get status 503. The nodes and the server are yours to close.
    */
   close(): Promise<void>;
 }
@@ -45,8 +45,8 @@ export interface Inspector extends AsyncDisposable {
  * }
  * ```
  *
- * It reads each node twice a second, for as long as it is open, and keeps the last quarter of an
- * hour. Throws ERR_INVALID_OPTION.
+ * While it is open, it samples each node twice a second, and keeps the last 15 minutes.
+ * Throws ERR_INVALID_OPTION.
  */
 export function createInspector(options: InspectorOptions): Inspector {
   checkInspectorOptions(options);
@@ -82,7 +82,7 @@ export function createInspector(options: InspectorOptions): Inspector {
     // `exchange.ts` has the few differences between the two.
     const response = given as ServerResponse;
     handler.answer(request as IncomingMessage, response, next).catch(() => {
-      // The function that decides about access has failed, so nobody gets in.
+      // The access check has thrown, so the request is denied.
       if (response.headersSent) response.destroy();
       else response.writeHead(500).end();
     });

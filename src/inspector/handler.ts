@@ -1,14 +1,19 @@
-// Answers the requests of the page. Only `act` changes anything, and only by POST.
+// Handles the page's requests. Only `act` changes anything, and only by POST.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Guard } from './access.ts';
 import { hostOf, isOver } from './exchange.ts';
-import { FORMAT, type Hello } from './messages.ts';
+import { FORMAT, type InspectorHello } from './messages.ts';
 import type { Observer } from './observer.ts';
 import type { InspectorAction } from './options.ts';
 import type { PageFiles } from './page-files.ts';
 import type { Reporter } from './reporter.ts';
-import { findRoute, type Route } from './routes.ts';
-import { type Headers, originsOf, securityHeaders, sharingHeaders } from './security-headers.ts';
+import { findRoute, type InspectorRoute } from './routes.ts';
+import {
+  originsOf,
+  type ResponseHeaders,
+  securityHeaders,
+  sharingHeaders,
+} from './security-headers.ts';
 import type { Streams } from './streams.ts';
 
 export interface HandlerParts {
@@ -17,14 +22,14 @@ export interface HandlerParts {
   readonly guard: Guard;
   readonly members: Readonly<Record<string, string>>;
   readonly observer: Observer;
-  readonly reporter: Pick<Reporter, 'tell'>;
+  readonly reporter: Pick<Reporter, 'send'>;
   readonly streams: Streams;
   readonly nowMs: () => number;
 }
 
 type Next = (error?: unknown) => void;
 
-const METHODS: Readonly<Record<Route['to'], readonly string[]>> = {
+const METHODS: Readonly<Record<InspectorRoute['to'], readonly string[]>> = {
   file: ['GET', 'HEAD'],
   redirect: ['GET', 'HEAD'],
   events: ['GET', 'OPTIONS'],
@@ -32,7 +37,7 @@ const METHODS: Readonly<Record<Route['to'], readonly string[]>> = {
   nowhere: [],
 };
 
-/** Longer ids of members do not exist. */
+/** The maximum length of a member id. */
 const MAX_ID = 255;
 
 const NOT_BUILT =
@@ -41,7 +46,7 @@ const NOT_BUILT =
 
 export class Handler {
   readonly #parts: HandlerParts;
-  readonly #headers: Headers;
+  readonly #headers: ResponseHeaders;
   readonly #origins: readonly string[];
   #isClosed = false;
 
@@ -58,7 +63,7 @@ export class Handler {
   async answer(request: IncomingMessage, response: ServerResponse, next?: Next): Promise<void> {
     const route = findRoute(request, next !== undefined);
     if (route.to === 'nowhere') {
-      if (next === undefined) this.#say(response, 404, 'There is nothing here.');
+      if (next === undefined) this.#say(response, 404, 'Not found.');
       else next();
       return;
     }
@@ -68,7 +73,7 @@ export class Handler {
       return;
     }
     const sharing = sharingHeaders(request.headers.origin, this.#origins);
-    // A browser asks first, without the token, whether another page may send one.
+    // A CORS preflight, which the browser sends without the token.
     if (method === 'OPTIONS') {
       this.#say(response, 204, '', sharing);
       return;
@@ -96,13 +101,13 @@ export class Handler {
     response.end(isHead ? undefined : file.text);
   }
 
-  #stream(response: ServerResponse, sharing: Headers): void {
+  #stream(response: ServerResponse, sharing: ResponseHeaders): void {
     const { actions, members, nowMs, observer, reporter, streams } = this.#parts;
     if (streams.isFull) {
       this.#say(response, 503, 'Too many pages are open.', { ...sharing, 'retry-after': '5' });
       return;
     }
-    const hello: Hello = {
+    const hello: InspectorHello = {
       format: FORMAT,
       nowMs: nowMs(),
       members: observer.members,
@@ -115,20 +120,20 @@ export class Handler {
       ...this.#headers,
       ...sharing,
       'content-type': 'text/event-stream',
-      // nginx would collect the messages otherwise.
+      // Otherwise nginx would buffer the events.
       'x-accel-buffering': 'no',
     });
     streams.add(response, hello);
-    reporter.tell();
+    reporter.send();
   }
 
   async #act(
     request: IncomingMessage,
     response: ServerResponse,
-    { action: name, member }: Extract<Route, { to: 'act' }>,
+    { action: name, member }: Extract<InspectorRoute, { to: 'act' }>,
   ): Promise<void> {
     const { actions, observer } = this.#parts;
-    // Browsers name the page that sends a POST, so no other site can press the buttons.
+    // CSRF protection: browsers send the origin with a POST, so no other site can run an action.
     if (!isSameOrigin(request.headers.origin, hostOf(request))) {
       this.#say(response, 403, 'Only the page of this inspector may do that.');
       return;
@@ -144,12 +149,12 @@ export class Handler {
     } catch {
       isDone = false;
     }
-    if (!this.#isClosed) observer.tell(member, { what: 'action', name, isDone });
+    if (!this.#isClosed) observer.record(member, { what: 'action', name, isDone });
     if (isOver(response)) return;
     this.#say(response, isDone ? 204 : 409, isDone ? '' : 'The action failed.');
   }
 
-  #say(response: ServerResponse, status: number, text: string, more: Headers = {}): void {
+  #say(response: ServerResponse, status: number, text: string, more: ResponseHeaders = {}): void {
     const type = text === '' ? {} : { 'content-type': 'text/plain; charset=utf-8' };
     response.writeHead(status, { ...this.#headers, ...type, ...more });
     response.end(text === '' ? undefined : `${text}\n`);

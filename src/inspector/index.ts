@@ -1,3 +1,19 @@
+/**
+ * The inspector is a live status page for a cluster: its leader, members, logs and events and,
+ * optionally, replication, conflicts and alerts. Mount it in any Node.js HTTP server. By default,
+ * only browsers on the same machine may see it.
+ *
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import { createInspector, type InspectedNode } from 'coxswain/inspector';
+ *
+ * export function serveInspector(node: InspectedNode): void {
+ *   createServer(createInspector({ nodes: [node] })).listen(8080, '127.0.0.1');
+ * }
+ * ```
+ *
+ * @module
+ */
 export { createInspector, type Inspector } from './create-inspector.ts';
 export type {
   Authorize,

@@ -1,36 +1,36 @@
-// What the handler sends to the page: one stream of server-sent events for each process. The names
-// of the events are those of the fields in `Messages`.
+// The protocol between the handler and the page: one stream of server-sent events per process. The
+// event names are the field names of `Messages`.
 
-/** Rises when a page of an earlier version would misread what is sent. */
+/** The protocol version. It rises when an older page would misread the messages. */
 export const FORMAT = 1;
 
 export type MemberRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export interface Messages {
   /** The first message of each stream. */
-  readonly hello: Hello;
+  readonly hello: InspectorHello;
   readonly sample: MemberSample;
   readonly happened: Happened;
   /** Once a second, if the inspector was given a monitor, conflicts or alerts. */
-  readonly report: Report;
+  readonly report: ProcessReport;
 }
 
-export interface Hello {
+export interface InspectorHello {
   readonly format: number;
   /** The wall clock of the process. */
   readonly nowMs: number;
   /** The members that run in this process. */
   readonly members: readonly string[];
-  /** Where the inspectors of other members are, by member id. */
+  /** The URLs of the other members' inspectors, by member id. */
   readonly pages: Readonly<Record<string, string>>;
-  /** The names of what the page may do to a member. */
+  /** The names of the actions that the page may run on a member. */
   readonly actions: readonly string[];
   /** The last minutes of each member in this process, oldest first. */
-  readonly history: Readonly<Record<string, readonly PackedMoment[]>>;
+  readonly history: Readonly<Record<string, readonly PackedPoint[]>>;
   readonly happened: readonly Happened[];
 }
 
-/** What a member says about itself, twice a second. */
+/** A member's own status, sent twice a second. */
 export interface MemberSample {
   readonly member: string;
   readonly atMs: number;
@@ -46,7 +46,7 @@ export interface MemberSample {
   readonly durable: number;
   readonly commit: number;
   readonly applied: number;
-  readonly terms: readonly TermRun[];
+  readonly terms: readonly TermSpan[];
   readonly voters: readonly string[];
   readonly learners: readonly string[];
   /** The shortest time without a leader after which a member campaigns. */
@@ -56,12 +56,12 @@ export interface MemberSample {
   readonly health: MemberHealth;
   /** The other members as this one sees them; empty unless it leads. */
   readonly peers: readonly PeerSample[];
-  /** Time to commit in the last seconds, in ms; undefined if nothing was committed. */
+  /** The recent commit latency, in ms; undefined if nothing was committed. */
   readonly p50?: number | undefined;
   readonly p99?: number | undefined;
 }
 
-export interface TermRun {
+export interface TermSpan {
   readonly from: number;
   readonly term: number;
 }
@@ -77,13 +77,13 @@ export interface MemberHealth {
 
 export interface PeerSample {
   readonly id: string;
-  /** The last entry that is known to be durable there; undefined while that is unknown. */
+  /** The last entry that is known to be durable on the peer; undefined while that is unknown. */
   readonly match?: number | undefined;
   readonly silentMs: number;
 }
 
-/** One moment of one member, as the charts need it. */
-export interface Moment {
+/** One data point of one member, for the charts. */
+export interface HistoryPoint {
   readonly atMs: number;
   readonly role: MemberRole;
   readonly term: number;
@@ -92,16 +92,16 @@ export interface Moment {
   readonly canCommit: boolean;
   readonly p50: number | undefined;
   readonly p99: number | undefined;
-  /** Of a leader: the most entries that a follower is known to lack. Earlier releases send none. */
+  /** On a leader: the largest known follower lag, in entries. Earlier releases do not send it. */
   readonly behind?: number | undefined;
 }
 
-/** The fields of a `Moment` in their order, as numbers. The role is an index in `ROLES`. */
-export type PackedMoment = readonly (number | null)[];
+/** The fields of a `HistoryPoint` in order, as numbers. The role is an index into `ROLES`. */
+export type PackedPoint = readonly (number | null)[];
 
 const ROLES: readonly MemberRole[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 
-export function momentOf(sample: MemberSample): Moment {
+export function momentOf(sample: MemberSample): HistoryPoint {
   const { atMs, commit, health, last, p50, p99, peers, role, term } = sample;
   const matches = peers.flatMap(({ match }) => match ?? []);
   const isKnown = role === 'leader' && matches.length > 0;
@@ -109,7 +109,7 @@ export function momentOf(sample: MemberSample): Moment {
   return { atMs, role, term, last, commit, canCommit: health.canCommit, p50, p99, behind };
 }
 
-export function packMoment(moment: Moment): PackedMoment {
+export function packMoment(moment: HistoryPoint): PackedPoint {
   const {
     atMs,
     behind = null,
@@ -124,7 +124,7 @@ export function packMoment(moment: Moment): PackedMoment {
   return [atMs, ROLES.indexOf(role), term, last, commit, Number(canCommit), p50, p99, behind];
 }
 
-export function unpackMoment(packed: PackedMoment): Moment {
+export function unpackMoment(packed: PackedPoint): HistoryPoint {
   const [atMs, role, term, last, commit, canCommit, p50, p99, behind] = packed;
   return {
     atMs: atMs ?? 0,
@@ -139,7 +139,7 @@ export function unpackMoment(packed: PackedMoment): Moment {
   };
 }
 
-/** Something that happened on a member. */
+/** An event on a member, with its time. */
 export type Happened = { readonly atMs: number; readonly member: string } & Occurrence;
 
 export type Occurrence =
@@ -159,28 +159,28 @@ export type Occurrence =
   | { readonly what: 'closed' }
   | { readonly what: 'action'; readonly name: string; readonly isDone: boolean };
 
-/** What a process knows beside its own members. Every list and every text in it is bounded. */
-export interface Report {
+/** A process's report on replication, conflicts and alerts. Every list and string is bounded. */
+export interface ProcessReport {
   /** Those that need attention come first. Undefined if there are none. */
-  readonly sites?: Part<StreamSample> | undefined;
-  readonly databases?: Part<StreamSample> | undefined;
-  /** Checks and tasks, for the tab of the sites. Earlier releases send none, and ignore them. */
-  readonly cards?: Part<CardSample> | undefined;
+  readonly sites?: TruncatedList<StreamSample> | undefined;
+  readonly databases?: TruncatedList<StreamSample> | undefined;
+  /** Checks and tasks, for the sites tab. Earlier releases neither send nor read them. */
+  readonly cards?: TruncatedList<CardSample> | undefined;
   /** The open ones, the latest first. */
-  readonly conflicts?: Part<ConflictSample> | undefined;
+  readonly conflicts?: TruncatedList<ConflictSample> | undefined;
   readonly alerts?: AlertsSample | undefined;
 }
 
-/** The beginning of a list. */
-export interface Part<T> {
+/** A list that may be truncated. */
+export interface TruncatedList<T> {
   readonly shown: readonly T[];
   /** The number of items that were left out. */
   readonly more: number;
-  /** Why the list could not be read; then it is what was read before. */
+  /** Why the list could not be read. The items are then those from the previous read. */
   readonly error?: string | undefined;
 }
 
-/** What comes from another site or goes to it, or to a database. */
+/** One direction of replication with another site or a database. */
 export interface StreamSample {
   readonly peer: string;
   readonly direction: 'push' | 'pull';
@@ -220,7 +220,7 @@ export interface ErrorSample {
   readonly message: string;
 }
 
-/** An open conflict. The values are texts, of which only the fields are left that differ. */
+/** An open conflict. The values are strings that show only the fields that differ. */
 export interface ConflictSample {
   readonly key: string;
   readonly openForMs: number;
@@ -233,10 +233,10 @@ export interface ConflictSample {
 }
 
 export interface AlertsSample {
-  readonly active: Part<AlertSample>;
-  /** Those that have ended, the latest first. */
-  readonly recent: Part<AlertSample>;
-  readonly rules: Part<RuleSample>;
+  readonly active: TruncatedList<AlertSample>;
+  /** The resolved alerts, latest first. */
+  readonly recent: TruncatedList<AlertSample>;
+  readonly rules: TruncatedList<RuleSample>;
 }
 
 export interface RuleText {
@@ -249,18 +249,18 @@ export interface RuleText {
 }
 
 export interface ReadingSample {
-  /** What it is about, such as a member or a site. */
+  /** The subject, such as a member or a site. */
   readonly of?: string | undefined;
   readonly value?: number | undefined;
 }
 
 export interface AlertSample extends RuleText, ReadingSample {
-  /** When it fired, or, if it is over, when it ended. */
+  /** When it fired or, if it has resolved, when it resolved. */
   readonly atMs: number;
   /** For how long it has been active, or was. */
   readonly forMs: number;
 }
 
 export interface RuleSample extends RuleText {
-  readonly readings: Part<ReadingSample>;
+  readonly readings: TruncatedList<ReadingSample>;
 }

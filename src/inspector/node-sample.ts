@@ -1,15 +1,17 @@
-// What the page is told about a member, taken from its status and its metrics.
+// Builds a member's sample for the page from its status and its metrics.
 import type { HistogramBucket, HistogramSnapshot } from '../node/index.ts';
 import type { MemberSample, PeerSample } from './messages.ts';
 import type { InspectedNode } from './options.ts';
 
-/** Samples over which the time to commit is measured: five seconds. */
+/** The number of samples over which commit latency is measured: five seconds. */
 const WINDOW = 10;
 
 /** Takes the samples of one node. */
 export class NodeSampler {
   readonly #node: InspectedNode;
-  /** The times to commit as of the last samples: since the start they say nothing about now. */
+  /**
+   * The commit histograms at the last samples. Totals since the start would hide recent changes.
+   */
   readonly #before: HistogramSnapshot[] = [];
 
   constructor(node: InspectedNode) {
@@ -71,7 +73,7 @@ export function difference(
     .filter(({ count }) => count > 0);
 }
 
-/** The bound of the bucket in which that share of all samples ends; undefined without samples. */
+/** Returns the upper bound of the bucket that holds this quantile; undefined without samples. */
 export function quantileOf(buckets: readonly HistogramBucket[], share: number): number | undefined {
   const wanted = buckets.reduce((sum, { count }) => sum + count, 0) * share;
   let seen = 0;

@@ -1,5 +1,5 @@
-// Looks at the nodes of this process twice a second, and keeps the last minutes for pages that are
-// opened later. Everything it keeps is bounded.
+// Samples the nodes of this process twice a second, and keeps the last minutes for pages that are
+// opened later. Everything that it keeps is bounded.
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { HostMistakes, silentLogger } from '../host/index.ts';
 import {
@@ -8,7 +8,7 @@ import {
   type Messages,
   momentOf,
   type Occurrence,
-  type PackedMoment,
+  type PackedPoint,
   packMoment,
 } from './messages.ts';
 import { listenTo } from './node-events.ts';
@@ -16,12 +16,12 @@ import { NodeSampler } from './node-sample.ts';
 import type { InspectedNode } from './options.ts';
 
 const SAMPLE_MS = 500;
-/** A moment is kept for every so many samples. */
+/** One in this many samples is kept as a history point. */
 const KEPT_EVERY = 4;
-/** Moments kept of each member: a quarter of an hour. */
+/** The history points kept for each member: 15 minutes. */
 const MAX_MOMENTS = 450;
 const MAX_EVENTS = 400;
-/** Members whose moments are kept, also when they are replaced over and over: a count. */
+/** The maximum number of members with a history, even if members are replaced over and over. */
 const MAX_MEMBERS = 100;
 
 export type Publish = <E extends keyof Messages>(event: E, message: Messages[E]) => void;
@@ -36,7 +36,7 @@ export class Observer {
   readonly #nodes: () => readonly InspectedNode[];
   readonly #publish: Publish;
   readonly #followed = new Map<InspectedNode, Followed>();
-  readonly #history = new Map<string, PackedMoment[]>();
+  readonly #history = new Map<string, PackedPoint[]>();
   readonly #happened: Happened[] = [];
   readonly #mistakes = new HostMistakes(silentLogger);
   #samples = 0;
@@ -47,10 +47,10 @@ export class Observer {
     this.#clock = clock;
     this.#publish = publish;
     this.#cancel = () => undefined;
-    this.#look();
+    this.#poll();
   }
 
-  /** The members in this process, and those that have run here before: a page should miss them. */
+  /** The members in this process, and those that ran here before, which a page shows as missing. */
   get members(): readonly string[] {
     const ids = [...this.#followed.keys()].map(({ id }) => id);
     return [...new Set([...this.#history.keys(), ...ids])];
@@ -60,11 +60,11 @@ export class Observer {
     return this.#happened;
   }
 
-  history(): Readonly<Record<string, readonly PackedMoment[]>> {
+  history(): Readonly<Record<string, readonly PackedPoint[]>> {
     return Object.fromEntries(this.#history);
   }
 
-  tell(member: string, occurrence: Occurrence): void {
+  record(member: string, occurrence: Occurrence): void {
     const event: Happened = { atMs: this.#clock.wallMs(), member, ...occurrence };
     this.#happened.push(event);
     if (this.#happened.length > MAX_EVENTS) this.#happened.shift();
@@ -77,13 +77,13 @@ export class Observer {
     this.#followed.clear();
   }
 
-  #look(): void {
-    this.#cancel = this.#clock.after(SAMPLE_MS, () => this.#look());
+  #poll(): void {
+    this.#cancel = this.#clock.after(SAMPLE_MS, () => this.#poll());
     try {
       this.#follow(this.#nodes());
       this.#sample();
     } catch (error) {
-      // In a timer, the error would end the host's process.
+      // Thrown in a timer, the error would crash the host's process.
       this.#mistakes.tell('the inspector could not read its nodes', error);
     }
   }
@@ -98,7 +98,7 @@ export class Observer {
     }
   }
 
-  /** A member that was started again is another node with the same id. */
+  /** A restarted member is a new node object with the same id. */
   #follow(nodes: readonly InspectedNode[]): void {
     for (const [node, { leave }] of this.#followed) {
       if (nodes.includes(node)) continue;
@@ -107,9 +107,9 @@ export class Observer {
     }
     for (const node of nodes) {
       if (this.#followed.has(node)) continue;
-      const leave = listenTo(node, (event) => this.tell(node.id, event));
+      const leave = listenTo(node, (event) => this.record(node.id, event));
       this.#followed.set(node, { sampler: new NodeSampler(node), leave });
-      if (this.#samples > 0) this.tell(node.id, { what: 'opened' });
+      if (this.#samples > 0) this.record(node.id, { what: 'opened' });
     }
   }
 

@@ -1,4 +1,4 @@
-// The options of the inspector and their checks.
+// The options of the inspector and their validation.
 import type { IncomingMessage } from 'node:http';
 import type { EventEmitter } from 'eventemitter3';
 import type { Clock } from '../contracts/index.ts';
@@ -28,50 +28,52 @@ export type InspectedConflicts = Pick<ConflictStore<unknown>, 'list'>;
 /** The part of an `AlertManager` that the inspector reads. */
 export type InspectedAlerts = Pick<AlertManager, 'active' | 'recent' | 'rules'>;
 
-/** Decides whether a request may see the data. A rejected promise refuses it, too. */
+/** Decides whether a request may see the data. A rejected promise denies access too. */
 export type Authorize = (request: IncomingMessage) => boolean | Promise<boolean>;
 
+/** A button on the page that runs an action on a member. */
 export interface InspectorAction {
-  /** The text of the button, such as `Restart`. */
+  /** The label of the button, such as `Restart`. */
   readonly name: string;
   /** Called with the id of the member that was chosen on the page. */
   readonly run: (member: string) => Promise<void>;
 }
 
+/** The options of `createInspector`. */
 export interface InspectorOptions {
   /**
-   * The nodes in this process, mostly one. Pass a function if they are replaced while the process
+   * The nodes in this process, usually one. Pass a function if they are replaced while the process
    * runs: `nodes: () => cluster.nodes`.
    */
   readonly nodes: readonly InspectedNode[] | (() => readonly InspectedNode[]);
   /**
-   * Who may see the data:
+   * Access control for the data:
    *
    * - `'loopback'`, the default: browsers on this machine, without a proxy in between.
-   * - `{ token }`: everybody who types the token, a random string of 16 characters or more. The
-   *   page asks for it. Use it only behind TLS.
-   * - a function: every request for which it returns true. It is asked for the files of the page,
-   *   too. Use it with the sessions or the single sign-on of your server.
+   * - `{ token }`: anyone who enters the token, a random string of at least 16 characters. The page
+   *   prompts for it. Use it only behind TLS.
+   * - a function: every request for which it returns true. It is also called for the files of the
+   *   page. Use it with your server's sessions or single sign-on.
    */
   readonly access?: 'loopback' | { readonly token: string } | Authorize;
   /**
-   * Where the inspectors of the members are, by member id: `https://b.example.org/inspector/`, or
-   * a path such as `/b/inspector/` if one proxy leads to all. The page then asks each member
-   * itself, and goes on when the one that served it has ended.
+   * The URLs of the members' inspectors, by member id: `https://b.example.org/inspector/`, or a
+   * path such as `/b/inspector/` if one proxy serves them all. The page then connects to each
+   * member directly, and keeps working when the process that served it stops.
    */
   readonly members?: Readonly<Record<string, string>>;
   /**
-   * A monitor of what is replicated. The page then has a tab for the sites that it follows, and one
-   * for the databases, with the messages of their last errors. The tab for sites also shows tasks
-   * and consistency checks, with the names of some keys that differ.
+   * A replication monitor. The page then has a tab for its sites and one for its databases, with
+   * the messages of their last errors. The sites tab also shows tasks and consistency checks, with
+   * the names of some keys that differ.
    */
   readonly sync?: InspectedSync | undefined;
   /**
-   * Where conflicts between sites are stored; a list if there are several namespaces. The page then
-   * shows the open ones, with their keys and values.
+   * The store of conflicts between sites, or a list if there are several namespaces. The page then
+   * shows the open conflicts, with their keys and values.
    */
   readonly conflicts?: InspectedConflicts | readonly InspectedConflicts[] | undefined;
-  /** The page then has a tab for alerts and their rules. */
+  /** An alert manager. The page then has a tab for alerts and their rules. */
   readonly alerts?: InspectedAlerts | undefined;
   /** Buttons for the chosen member. Default: none, and the page changes nothing. */
   readonly actions?: readonly InspectorAction[];
@@ -97,7 +99,7 @@ const BASE = 'http://localhost';
 /** Throws ERR_INVALID_OPTION. */
 export function checkInspectorOptions(options: InspectorOptions): void {
   checkObject('options', options);
-  // A token may stand under a misspelt name, so the error shows no values.
+  // A misspelt option may hold a token, so the error shows no values.
   const names = Object.fromEntries(Object.keys(options).map((name) => [name, '(not shown)']));
   checkKnown('', names, NAMES);
   const { access, actions = [], alerts, conflicts = [], members = {}, nodes, sync } = options;

@@ -1,4 +1,4 @@
-// The files of the page, as the build has made them.
+// Loads the page's static files from the build output.
 import { readFile } from 'node:fs/promises';
 
 export interface PageFile {

@@ -1,16 +1,20 @@
-// Keeps messages short, however much there is to tell.
-import type { Part } from './messages.ts';
+// Truncates lists and strings, so that messages stay short.
+import type { TruncatedList } from './messages.ts';
 
 const MAX_NAME = 80;
 const MAX_TEXT = 200;
-/** JSON writes six bytes for each of them, and no page can show them. */
+/** JSON needs six bytes for each of these characters, and no page can show them. */
 const UNSEEN = /[\p{Cc}\p{Surrogate}]/gu;
 
-export function partOf<T, S>(all: readonly T[], most: number, toSample: (one: T) => S): Part<S> {
+export function partOf<T, S>(
+  all: readonly T[],
+  most: number,
+  toSample: (one: T) => S,
+): TruncatedList<S> {
   return { shown: all.slice(0, most).map(toSample), more: Math.max(0, all.length - most) };
 }
 
-/** Cuts a text, and leaves out what is no character. */
+/** Truncates a string, and replaces control characters and lone surrogates with spaces. */
 export function short(text: string, most: number = MAX_TEXT): string {
   const isCut = text.length > most;
   return `${text.slice(0, most).replace(UNSEEN, ' ').trimEnd()}${isCut ? '…' : ''}`;

@@ -1,9 +1,9 @@
-// Tells the open pages about sites, databases and alerts. While no page is open, nothing is read.
+// Reports on sites, databases and alerts to the open pages. While no page is open, nothing is read.
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { alertSamples } from './alert-sample.ts';
 import { cardSamples } from './card-sample.ts';
 import { ConflictReader } from './conflict-reader.ts';
-import type { Report } from './messages.ts';
+import type { ProcessReport } from './messages.ts';
 import type { InspectedSync, InspectorOptions } from './options.ts';
 import { messageOf } from './part.ts';
 import { streamSamples } from './stream-sample.ts';
@@ -14,7 +14,7 @@ const NOTHING = { shown: [], more: 0 };
 export interface ReporterParts extends Pick<InspectorOptions, 'alerts' | 'conflicts' | 'sync'> {
   readonly clock: Clock;
   readonly isWatched: () => boolean;
-  readonly publish: (report: Report) => void;
+  readonly publish: (report: ProcessReport) => void;
 }
 
 export class Reporter {
@@ -29,8 +29,8 @@ export class Reporter {
     if ([alerts, conflicts, sync].some((source) => source !== undefined)) this.#repeat();
   }
 
-  /** A page was opened: it should not wait for its first report. */
-  tell(): void {
+  /** Sends a report now, so that a newly opened page does not wait for its first one. */
+  send(): void {
     const { alerts, clock, conflicts, isWatched, publish, sync } = this.#parts;
     if ([alerts, conflicts, sync].every((source) => source === undefined)) return;
     if (!isWatched()) {
@@ -60,13 +60,16 @@ export class Reporter {
 
   #repeat(): void {
     this.#cancel = this.#parts.clock.after(REPORT_MS, () => {
-      this.tell();
+      this.send();
       this.#repeat();
     });
   }
 }
 
-function read(sync: InspectedSync, wallMs: number): Pick<Report, 'sites' | 'databases' | 'cards'> {
+function read(
+  sync: InspectedSync,
+  wallMs: number,
+): Pick<ProcessReport, 'sites' | 'databases' | 'cards'> {
   const streams = sync.streams();
   return {
     sites: streamSamples(streams, 'site'),
@@ -75,7 +78,7 @@ function read(sync: InspectedSync, wallMs: number): Pick<Report, 'sites' | 'data
   };
 }
 
-/** What the host has passed may throw. That must not end its process, and the page says it. */
+/** The host's objects may throw. That must not crash its process; the page shows the error. */
 function attempt<T>(work: () => T, instead: (error: unknown) => T): T {
   try {
     return work();

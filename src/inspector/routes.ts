@@ -1,13 +1,13 @@
-// Finds out what a request is for, wherever the inspector is mounted.
+// Routes a request, wherever the inspector is mounted.
 import type { IncomingMessage } from 'node:http';
 
-/** A request as Express leaves it. */
+/** A request with the field that Express adds. */
 interface Mounted extends IncomingMessage {
-  /** The URL before the path of the mount was taken off. */
+  /** The URL before the mount path was stripped. */
   readonly originalUrl?: string;
 }
 
-export type Route =
+export type InspectorRoute =
   | { readonly to: 'file'; readonly name: string }
   | { readonly to: 'events' }
   | { readonly to: 'act'; readonly action: string; readonly member: string }
@@ -15,13 +15,13 @@ export type Route =
   | { readonly to: 'nowhere' };
 
 const FILES: readonly string[] = ['page.js', 'page.css', 'playground.html', 'playground.js'];
-const NOWHERE: Route = { to: 'nowhere' };
+const NOWHERE: InspectorRoute = { to: 'nowhere' };
 
 /**
- * The last part of the path names what is asked for. A framework that passes `next` has taken off
- * the path of the mount, and everything else is for its other handlers.
+ * The last path segment names the resource. A framework that passes `next` has stripped the mount
+ * path, and any other path is left to its other handlers.
  */
-export function findRoute({ originalUrl, url = '/' }: Mounted, hasNext: boolean): Route {
+export function findRoute({ originalUrl, url = '/' }: Mounted, hasNext: boolean): InspectorRoute {
   const path = pathOf(url);
   if (hasNext && path.lastIndexOf('/') > 0) return NOWHERE;
   const name = path.slice(path.lastIndexOf('/') + 1);
@@ -32,11 +32,11 @@ export function findRoute({ originalUrl, url = '/' }: Mounted, hasNext: boolean)
     return { to: 'act', action: query.get('action') ?? '', member: query.get('member') ?? '' };
   }
   if (name === '') return redirectOf(originalUrl ?? path) ?? { to: 'file', name: 'index.html' };
-  // Without a slash at its end, the mount point would make the page look for its files beside it.
+  // Without a trailing slash, the page's relative URLs would resolve outside the mount path.
   return (hasNext ? undefined : redirectOf(path)) ?? NOWHERE;
 }
 
-function redirectOf(url: string): Route | undefined {
+function redirectOf(url: string): InspectorRoute | undefined {
   const path = pathOf(url);
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (name === '' || name.includes('.')) return undefined;

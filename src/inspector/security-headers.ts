@@ -1,9 +1,10 @@
-// The headers of every answer. They make the browser refuse whatever the page does not need.
+// The security headers of every response. They make the browser block whatever the page does not
+// need.
 
-export type Headers = Readonly<Record<string, string>>;
+export type ResponseHeaders = Readonly<Record<string, string>>;
 
-/** `origins` are those of other inspectors, which the page asks, too. */
-export function securityHeaders(origins: readonly string[]): Headers {
+/** `origins` are those of the other inspectors, to which the page also connects. */
+export function securityHeaders(origins: readonly string[]): ResponseHeaders {
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
@@ -20,7 +21,7 @@ export function securityHeaders(origins: readonly string[]): Headers {
     'content-security-policy': policy.join('; '),
     'x-content-type-options': 'nosniff',
     'referrer-policy': 'no-referrer',
-    // Servers that compress answers would hold back the messages of a stream.
+    // Compression middleware would buffer the events of a stream.
     'cache-control': 'no-store, no-transform',
   };
 }
@@ -31,8 +32,11 @@ export function originsOf(members: Readonly<Record<string, string>>): readonly s
   return [...new Set(addresses.map((address) => new URL(address).origin))];
 }
 
-/** Lets the pages of the other inspectors read an answer, and nobody else. */
-export function sharingHeaders(origin: string | undefined, origins: readonly string[]): Headers {
+/** CORS headers that let only the pages of the other inspectors read a response. */
+export function sharingHeaders(
+  origin: string | undefined,
+  origins: readonly string[],
+): ResponseHeaders {
   if (origin === undefined || !origins.includes(origin)) return { vary: 'origin' };
   return {
     vary: 'origin',

@@ -1,11 +1,11 @@
-// What the page is told about the sites and databases with which data is exchanged.
+// Converts the replication streams of sites and databases into samples for the page.
 import type { StreamReport } from '../monitor/index.ts';
-import type { Part, StreamSample } from './messages.ts';
+import type { StreamSample, TruncatedList } from './messages.ts';
 import { partOf, short, shortName } from './part.ts';
 
 const MAX_STREAMS = 40;
 const MAX_ERRORS = 3;
-/** What a person should see first. */
+/** The states that need attention come first. */
 const ORDER: readonly StreamSample['state'][] = [
   'stopped',
   'failing',
@@ -19,7 +19,7 @@ const ORDER: readonly StreamSample['state'][] = [
 export function streamSamples(
   streams: readonly StreamReport[],
   wanted: StreamReport['kind'],
-): Part<StreamSample> | undefined {
+): TruncatedList<StreamSample> | undefined {
   const rank = ({ isStalled, refused, state }: StreamReport): number => {
     return isStalled || refused > 0 ? -1 : ORDER.indexOf(state);
   };

@@ -1,13 +1,13 @@
-// The open streams of pages. A page that does not read what it is sent must not take memory.
+// The open event streams, with backpressure: a page that does not read must not use up memory.
 import type { ServerResponse } from 'node:http';
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { outputOf } from './exchange.ts';
 import type { Messages } from './messages.ts';
 
 const MAX_STREAMS = 16;
-/** With so much unread, a page gets only what happened; with so much, its stream is ended. */
+/** Above this many unread bytes, a page gets only events; above the second limit, it is dropped. */
 const MAX_UNREAD_BYTES = 256 * 1024;
-const HOPELESS_BYTES = 1024 * 1024;
+const DISCONNECT_BYTES = 1024 * 1024;
 /** Proxies close connections on which nothing is sent for a minute or less. */
 const PING_MS = 15_000;
 
@@ -29,7 +29,7 @@ export class Streams {
     return this.#open.size === 0;
   }
 
-  /** Adds a response whose head was written. */
+  /** Adds a response whose headers have been written. */
   add(response: ServerResponse, hello: Messages['hello']): void {
     this.#open.add(response);
     response.once('close', () => this.#open.delete(response));
@@ -41,7 +41,7 @@ export class Streams {
     const text = textOf(event, message);
     for (const response of this.#open) {
       const unread = response.writableLength;
-      if (unread > HOPELESS_BYTES) response.destroy();
+      if (unread > DISCONNECT_BYTES) response.destroy();
       else if (unread < MAX_UNREAD_BYTES || event === 'happened') response.write(text);
     }
   }
@@ -49,7 +49,7 @@ export class Streams {
   close(): void {
     this.#cancel();
     for (const response of this.#open) {
-      // The end would wait behind all that a page has not read, and `server.close()` with it.
+      // `end` would wait for the page to read its backlog, and so would `server.close()`.
       if (outputOf(response).writableNeedDrain) response.destroy();
       else response.end();
     }

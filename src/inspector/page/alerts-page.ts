@@ -1,4 +1,4 @@
-// The tab for alerts: what fires, every rule with its readings, and what has ended.
+// The alerts tab: firing alerts, every rule with its readings, and resolved alerts.
 import { html, type TemplateResult } from 'lit-html';
 import type {
   AlertSample,
@@ -10,11 +10,11 @@ import type {
 import { banner } from './banner.ts';
 import { feed } from './feed.ts';
 import { clock, count, duration, span } from './format.ts';
-import type { Verdict } from './judge.ts';
+import type { PageVerdict } from './judge.ts';
 import { rest, table } from './table.ts';
 
 const LEVELS = { info: 'unknown', warning: 'warn', critical: 'bad' } as const;
-const CALM: Verdict = { level: 'good', title: 'No alert is active', text: '' };
+const CALM: PageVerdict = { level: 'good', title: 'No alert is active', text: '' };
 
 export function alertsPage(all: readonly AlertsSample[]): TemplateResult {
   const active = all.flatMap(({ active }) => active.shown).map(verdictOf);
@@ -33,7 +33,7 @@ export function alertsPage(all: readonly AlertsSample[]): TemplateResult {
     ${feed(stories, 'Ended', 'None yet.')}`;
 }
 
-/** Each process has a manager of its own. A rule that several of them have is one row. */
+/** Each process has its own manager. A rule that several of them share is one row. */
 export function ruleRows(rules: readonly RuleSample[]): readonly (readonly string[])[] {
   const rows = new Map<string, readonly string[]>();
   for (const rule of rules) {
@@ -46,7 +46,7 @@ export function ruleRows(rules: readonly RuleSample[]): readonly (readonly strin
   return [...rows.values()].map((row) => row.map((text) => text || 'no reading'));
 }
 
-function verdictOf(alert: AlertSample): Verdict {
+function verdictOf(alert: AlertSample): PageVerdict {
   const now = `Now ${valueText(alert, alert.value)}; it fires when ${conditionOf(alert)}.`;
   return {
     level: LEVELS[alert.severity],

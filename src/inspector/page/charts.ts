@@ -1,6 +1,6 @@
-// Three small charts over the same minutes, with the moments at which the leader changed.
+// Three small charts over the same time range, with a marker for each leader change.
 import { html, svg, type TemplateResult } from 'lit-html';
-import type { Happened, Moment } from '../messages.ts';
+import type { Happened, HistoryPoint } from '../messages.ts';
 import { amount, count, duration, span } from './format.ts';
 import {
   commitRate,
@@ -10,14 +10,14 @@ import {
   ofLeaders,
   type Point,
 } from './timeline.ts';
-import type { ClusterView } from './view.ts';
+import type { PageClusterView } from './view.ts';
 
 const WIDE = 400;
 const HIGH = 92;
 
 export interface ChartsParts {
-  readonly view: ClusterView;
-  readonly histories: readonly (readonly Moment[])[];
+  readonly view: PageClusterView;
+  readonly histories: readonly (readonly HistoryPoint[])[];
   readonly happened: readonly Happened[];
   readonly spanMs: number;
 }
@@ -96,7 +96,7 @@ function draw(chart: Chart, { happened, spanMs, view }: ChartsParts): TemplateRe
     </svg><span class="most">${show(most)}</span></figure>`;
 }
 
-/** No line is drawn over a time in which nobody has measured anything. */
+/** The line has a gap where nothing was measured. */
 function pathsOf(
   points: readonly Point[],
   x: (atMs: number) => number,

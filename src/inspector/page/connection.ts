@@ -1,24 +1,24 @@
-// One stream from one inspector, opened again whenever it ends.
-import { FORMAT, type Hello } from '../messages.ts';
-import type { Model } from './model.ts';
+// The event stream from one inspector. It reconnects whenever the stream ends.
+import { FORMAT, type InspectorHello } from '../messages.ts';
+import type { PageModel } from './model.ts';
 import { readEvents } from './read-events.ts';
 
 const RETRY_MS = 1000;
-/** A live stream is never silent for so long. */
+/** A live stream is never silent for this long. */
 const DEAD_MS = 5000;
 
 export interface ConnectionParts {
-  /** Where the inspector is; ends with a slash. */
+  /** The URL of the inspector; ends with a slash. */
   readonly url: string;
-  readonly model: Model;
+  readonly model: PageModel;
   readonly token: () => string;
-  readonly onHello: (hello: Hello) => void;
-  /** Something has happened that should be seen at once. */
-  readonly onNews: () => void;
+  readonly onHello: (hello: InspectorHello) => void;
+  /** Called after an event that should be drawn at once. */
+  readonly onUrgent: () => void;
   readonly onRefused: () => void;
 }
 
-export class Connection {
+export class StreamConnection {
   readonly #parts: ConnectionParts;
   #abort = new AbortController();
   #members: readonly string[];
@@ -50,7 +50,7 @@ export class Connection {
     }
   }
 
-  /** Returns true if the inspector wants a token, or another one. */
+  /** Returns true if the inspector requires a token, or has rejected this one. */
   async #read(until: AbortSignal): Promise<boolean> {
     const { token, url } = this.#parts;
     const dead = new AbortController();
@@ -66,7 +66,7 @@ export class Connection {
       for await (const { data, name } of readEvents(response.body)) {
         clearTimeout(timer);
         timer = setTimeout(() => dead.abort(), DEAD_MS);
-        if (!this.#take(name, data)) return false;
+        if (!this.#handle(name, data)) return false;
       }
       return false;
     } finally {
@@ -75,21 +75,21 @@ export class Connection {
   }
 
   /** Returns false for a stream that this page does not understand. */
-  #take(name: string, data: string): boolean {
-    const { model, onHello, onNews, url } = this.#parts;
+  #handle(name: string, data: string): boolean {
+    const { model, onHello, onUrgent, url } = this.#parts;
     if (name === 'hello') {
-      const hello: Hello = JSON.parse(data);
+      const hello: InspectorHello = JSON.parse(data);
       if (hello.format !== FORMAT) return false;
       this.#members = hello.members;
       model.hello(url, hello, Date.now());
       onHello(hello);
-      onNews();
+      onUrgent();
     } else if (name === 'sample') model.sample(url, JSON.parse(data), Date.now());
     else if (name === 'report') {
-      if (model.report(url, JSON.parse(data), Date.now())) onNews();
+      if (model.report(url, JSON.parse(data), Date.now())) onUrgent();
     } else if (name === 'happened') {
-      model.tell(url, JSON.parse(data));
-      onNews();
+      model.addEvent(url, JSON.parse(data));
+      onUrgent();
     }
     return true;
   }

@@ -1,4 +1,4 @@
-// Everything that the chosen member says about itself, and what may be done to it.
+// The detail panel: the selected member's own status, and its actions.
 import { html, type TemplateResult } from 'lit-html';
 import { count, list, span } from './format.ts';
 import { reasonText } from './reasons.ts';
@@ -24,7 +24,7 @@ export function facts(all: readonly Fact[]): TemplateResult {
 function factsOf({ isHeard, sample, state, unheardMs }: MemberView): readonly Fact[] {
   if (sample === undefined) {
     const isSeen = state !== 'unknown' && state !== 'silent';
-    return [['Source', isSeen ? 'the leader; this page does not hear the member itself' : 'none']];
+    return [['Source', isSeen ? 'the leader; this page does not reach the member itself' : 'none']];
   }
   const { applied, base, commit, durable, health, last, leader, snapshot, term } = sample;
   const mebibytes = ((snapshot?.bytes ?? 0) / 2 ** 20).toFixed(1);

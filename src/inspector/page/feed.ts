@@ -1,4 +1,4 @@
-// What happened, the latest first.
+// The event feed, latest first.
 import { html, type TemplateResult } from 'lit-html';
 import { clock } from './format.ts';
 import type { Story } from './stories.ts';

@@ -1,15 +1,15 @@
-// How numbers, times and lists are written on the page.
+// Formats numbers, times and lists for the page.
 
 export function count(value: number): string {
   return Math.round(value).toLocaleString('en-US').replaceAll(',', '\u202f');
 }
 
-/** A number with the word that fits it. */
+/** Formats a number with its singular or plural noun. */
 export function amount(value: number, one: string, several: string): string {
   return `${count(value)} ${value === 1 ? one : several}`;
 }
 
-/** A duration that was measured, with as many digits as matter. */
+/** Formats a measured duration, with as many digits as matter. */
 export function duration(ms: number | undefined): string {
   if (ms === undefined) return '–';
   if (ms < 10) return `${ms.toFixed(1)} ms`;
@@ -17,7 +17,7 @@ export function duration(ms: number | undefined): string {
   return span(ms);
 }
 
-/** How long something has lasted. */
+/** Formats how long something has lasted. */
 export function span(ms: number): string {
   if (ms < 10_000) return `${(ms / 1000).toFixed(1)} s`;
   if (ms < 120_000) return `${Math.round(ms / 1000)} s`;
@@ -35,7 +35,7 @@ export function list(words: readonly string[]): string {
   return `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
-/** The class that gives a term its colour. Terms in a row never look alike. */
+/** Returns the CSS class for a term's colour. Consecutive terms never look alike. */
 export function hue(term: number): string {
   return `t${term % 5}`;
 }

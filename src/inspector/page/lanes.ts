@@ -1,18 +1,18 @@
-// A row for each member: what it was in the last minutes, and the end of its log.
+// A row for each member: its roles over the last minutes, and the tail of its log.
 import { html, svg, type TemplateResult } from 'lit-html';
-import type { Moment } from '../messages.ts';
+import type { HistoryPoint } from '../messages.ts';
 import { clock, count, hue, span } from './format.ts';
 import type { Chosen } from './ring.ts';
 import { stateText } from './state-text.ts';
 import { piecesOf } from './timeline.ts';
-import type { ClusterView, LogEnd, MemberView } from './view.ts';
+import type { LogEnd, MemberView, PageClusterView } from './view.ts';
 
 const WIDE = 360;
 const HIGH = 34;
 /** The width of an entry, and how many are drawn. */
 const CELL = 8;
 const CELLS = 36;
-const HEIGHTS: Readonly<Record<Moment['role'], number>> = {
+const HEIGHTS: Readonly<Record<HistoryPoint['role'], number>> = {
   follower: 6,
   'pre-candidate': 12,
   candidate: 12,
@@ -20,8 +20,8 @@ const HEIGHTS: Readonly<Record<Moment['role'], number>> = {
 };
 
 export interface LanesParts {
-  readonly view: ClusterView;
-  readonly momentsOf: (id: string) => readonly Moment[];
+  readonly view: PageClusterView;
+  readonly momentsOf: (id: string) => readonly HistoryPoint[];
   readonly spanMs: number;
   readonly chosen: Chosen;
   /** How many entries at the end of each log are drawn. */
@@ -54,7 +54,7 @@ export function lanes({
 
 function row(
   { behind, id, isHeard, silentMs, state }: MemberView,
-  { leading }: ClusterView,
+  { leading }: PageClusterView,
   [ribbon, end]: readonly (TemplateResult | string)[],
   chosen: Chosen,
 ): TemplateResult {
@@ -73,7 +73,7 @@ function row(
 
 function past(
   id: string,
-  moments: readonly Moment[],
+  moments: readonly HistoryPoint[],
   nowMs: number,
   spanMs: number,
 ): TemplateResult {

@@ -1,14 +1,14 @@
-// The page: streams in, one template out.
+// The page's entry point: reads the event streams, and renders one template.
 import { html, render, type TemplateResult } from 'lit-html';
-import type { Hello } from '../messages.ts';
+import type { InspectorHello } from '../messages.ts';
 import { banner } from './banner.ts';
 import { charts } from './charts.ts';
-import { Connection } from './connection.ts';
+import { StreamConnection } from './connection.ts';
 import { detail } from './detail.ts';
 import { feed } from './feed.ts';
 import { judge } from './judge.ts';
 import { lanes } from './lanes.ts';
-import { LONGEST_MS, Model } from './model.ts';
+import { LONGEST_MS, PageModel } from './model.ts';
 import { reportOf } from './report.ts';
 import { ring } from './ring.ts';
 import { Settings } from './settings.ts';
@@ -18,22 +18,22 @@ import { viewOf } from './view.ts';
 
 const DRAW_MS = 500;
 /**
- * A page that nobody sees ends its streams. Browsers open only six connections to a server, so a
- * seventh tab stays blank for up to this time.
+ * A hidden page closes its streams after this time. Browsers open only six connections to a server,
+ * so a seventh tab stays blank for up to this long.
  */
 const HIDDEN_MS = 5000;
 const SHORT_MS = 120_000;
 const MAX_STORIES = 10;
-/** For so long a button waits to be pressed again. */
+/** How long a button waits for the second, confirming press. */
 const CONFIRM_MS = 5000;
 
-class Page {
+class InspectorPage {
   readonly #app: HTMLElement;
-  /** Asks for the token. It never changes, so it is in index.html. */
-  readonly #door = document.querySelector('form') as HTMLFormElement;
-  readonly #model = new Model();
+  /** The form for the token. It never changes, so it is in index.html. */
+  readonly #tokenForm = document.querySelector('form') as HTMLFormElement;
+  readonly #model = new PageModel();
   readonly #settings = new Settings();
-  readonly #connections = new Map<string, Connection>();
+  readonly #connections = new Map<string, StreamConnection>();
   readonly #home = new URL('.', location.href).href;
   #actions: readonly string[] = [];
   #isRefused = false;
@@ -45,15 +45,15 @@ class Page {
   constructor(app: HTMLElement) {
     this.#app = app;
     app.replaceChildren();
-    this.#door.addEventListener('submit', (event) => {
+    this.#tokenForm.addEventListener('submit', (event) => {
       event.preventDefault();
-      this.#door.classList.remove('wrong');
-      this.#settings.token = this.#door['token'].value.trim();
+      this.#tokenForm.classList.remove('wrong');
+      this.#settings.token = this.#tokenForm['token'].value.trim();
       this.#restart();
     });
     this.#connect(this.#home, []);
     setInterval(() => {
-      // Nobody looks at a page that is hidden, and nobody reads faster than this.
+      // A hidden page is not drawn, and drawing faster would not help a reader.
       if (!document.hidden) this.#draw();
     }, DRAW_MS);
     addEventListener('hashchange', () => this.#draw());
@@ -64,18 +64,18 @@ class Page {
   }
 
   #connect(url: string, members: readonly string[]): void {
-    const connection = new Connection(
+    const connection = new StreamConnection(
       {
         url,
         model: this.#model,
         token: () => this.#settings.token,
-        onHello: (hello) => this.#greet(url, hello),
-        onNews: () => {
+        onHello: (hello) => this.#onHello(url, hello),
+        onUrgent: () => {
           if (!document.hidden) this.#draw();
         },
         onRefused: () => {
           this.#isRefused = true;
-          this.#door.classList.toggle('wrong', this.#settings.token !== '');
+          this.#tokenForm.classList.toggle('wrong', this.#settings.token !== '');
           this.#draw();
         },
       },
@@ -85,8 +85,8 @@ class Page {
     connection.start();
   }
 
-  /** Listens to the inspectors of the other members, too. */
-  #greet(from: string, { actions, members, pages }: Hello): void {
+  /** Also connects to the inspectors of the other members. */
+  #onHello(from: string, { actions, members, pages }: InspectorHello): void {
     this.#isRefused = false;
     if (from === this.#home) this.#actions = actions;
     const heard = new Set([...members, ...this.#model.expected().keys()]);
@@ -127,7 +127,7 @@ class Page {
     const spanMs = isLong ? LONGEST_MS : SHORT_MS;
     const momentsOf = (id: string) => this.#model.known(id).moments;
     const histories = view.members.map(({ id }) => momentsOf(id));
-    // Buttons are for the leader until somebody else is chosen: that is what people try first.
+    // Buttons act on the leader until another member is selected: people try that first.
     const subject = chosen ?? (this.#actions.length > 0 ? view.leader : undefined);
     const member = view.members.find(({ id }) => id === subject);
     const choice = { id: chosen, choose: (id: string) => this.#then(() => choose(id)) };
@@ -137,7 +137,7 @@ class Page {
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
     render(
       html`${this.#header(cluster, copy)}${tabs.length === 0 ? '' : tabBar(tabs, tab, mark)}
-      ${this.#isRefused ? this.#door : (tab?.body ?? banner(verdict))}
+      ${this.#isRefused ? this.#tokenForm : (tab?.body ?? banner(verdict))}
       ${
         view.members.length === 0 || tab !== undefined
           ? ''
@@ -213,4 +213,4 @@ function tabBar(tabs: readonly Tab[], chosen: Tab | undefined, mark: string): Te
 }
 
 const app = document.querySelector<HTMLElement>('#app');
-if (app !== null) new Page(app);
+if (app !== null) new InspectorPage(app);

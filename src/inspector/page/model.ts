@@ -1,50 +1,53 @@
-// What the page has heard: the latest sample of each member, its last minutes, and what happened.
-// All times in it are those of this browser, because the clocks of the members may differ.
+// The page's data: each member's latest sample, its recent history, and the events. All times are
+// converted to this browser's clock, because the members' clocks may differ.
 import {
   type Happened,
-  type Hello,
+  type HistoryPoint,
+  type InspectorHello,
   type MemberSample,
-  type Moment,
   momentOf,
-  type Report,
+  type ProcessReport,
   unpackMoment,
 } from '../messages.ts';
-import type { Heard } from './reports.ts';
+import type { ReceivedReport } from './reports.ts';
 
-/** A member that has sent nothing for so long is silent. Samples come twice a second. */
+/** A member that has sent nothing for this long is silent. Samples come twice a second. */
 export const SILENT_MS = 1600;
 /** The longest time that the page can show. */
 export const LONGEST_MS = 900_000;
-/** Moments in which nothing changed are kept once in so many milliseconds. */
+/** History points without a change are kept at most once in this many milliseconds. */
 const SPACING_MS = 900;
 const MAX_EVENTS = 400;
-/** The same event may seem to be so much earlier when it is sent again. */
+/** An event that is sent again may seem to be this much earlier. */
 const JITTER_MS = 100;
 
-export interface Known {
+export interface KnownMember {
   readonly sample: MemberSample | undefined;
   /** When the page last heard from it; -Infinity if never. */
   readonly heardMs: number;
-  readonly moments: readonly Moment[];
+  readonly moments: readonly HistoryPoint[];
 }
 
-interface Source {
+interface SampleSource {
   members: readonly string[];
   happened: readonly Happened[];
-  /** Its clock minus ours. */
+  /** The source's clock minus the browser's. */
   aheadMs: number;
-  /** Since when the page has tried to hear it without a pause. */
+  /** Since when the page has been trying to receive from it, without a pause. */
   sinceMs: number;
 }
 
-const NOTHING: Known = { sample: undefined, heardMs: -Infinity, moments: [] };
+const NOTHING: KnownMember = { sample: undefined, heardMs: -Infinity, moments: [] };
 
-export class Model {
-  readonly #known = new Map<string, Known>();
-  readonly #sources = new Map<string, Source>();
-  readonly #reports = new Map<string, { readonly report: Report; readonly heardMs: number }>();
+export class PageModel {
+  readonly #known = new Map<string, KnownMember>();
+  readonly #sources = new Map<string, SampleSource>();
+  readonly #reports = new Map<
+    string,
+    { readonly report: ProcessReport; readonly heardMs: number }
+  >();
 
-  /** The members that the page should hear, and since when it has tried to. */
+  /** Returns the members that the page expects samples from, and since when. */
   expected(): ReadonlyMap<string, number> {
     return new Map(
       [...this.#sources.values()].flatMap(({ members, sinceMs }) => {
@@ -57,17 +60,17 @@ export class Model {
     return [...this.#known.keys()].sort();
   }
 
-  known(id: string): Known {
+  known(id: string): KnownMember {
     return this.#known.get(id) ?? NOTHING;
   }
 
-  /** Everything that happened, oldest first. */
+  /** Returns all events, oldest first. */
   happened(): readonly Happened[] {
     const all = [...this.#sources.values()].flatMap(({ happened }) => happened);
     return all.sort((a, b) => a.atMs - b.atMs);
   }
 
-  /** The page begins, or begins again, to listen to a process with these members. */
+  /** Records that the page has connected, or reconnected, to a process with these members. */
   listen(source: string, members: readonly string[], nowMs: number): void {
     const before = this.#sources.get(source);
     const fresh = { members, happened: [], aheadMs: 0 };
@@ -76,7 +79,7 @@ export class Model {
 
   hello(
     source: string,
-    { happened, history, members, nowMs: theirMs }: Hello,
+    { happened, history, members, nowMs: theirMs }: InspectorHello,
     nowMs: number,
   ): void {
     const aheadMs = theirMs - nowMs;
@@ -110,21 +113,21 @@ export class Model {
   }
 
   /** Returns true for the first report of a process, which may bring new tabs. */
-  report(source: string, report: Report, heardMs: number): boolean {
+  report(source: string, report: ProcessReport, heardMs: number): boolean {
     const isFirst = !this.#reports.has(source);
     this.#reports.set(source, { report, heardMs });
     return isFirst;
   }
 
   /** The latest report of each process. */
-  reports(nowMs: number): readonly Heard[] {
+  reports(nowMs: number): readonly ReceivedReport[] {
     return [...this.#reports.values()].map(({ heardMs, report }) => {
       return { report, ageMs: nowMs - heardMs };
     });
   }
 
-  /** Something has happened since the last sample: it counts at once. */
-  tell(source: string, event: Happened): void {
+  /** Applies an event at once, without waiting for the next sample. */
+  addEvent(source: string, event: Happened): void {
     const from = this.#sources.get(source);
     if (from === undefined) return;
     const own = { ...event, atMs: event.atMs - from.aheadMs };
@@ -141,13 +144,17 @@ export class Model {
   }
 }
 
-/** Those before the first one of `next`. A process that was started again knows fewer. */
+/** Returns the items before the first of `next`. A restarted process has a shorter history. */
 function older<T extends { readonly atMs: number }>(all: readonly T[], next: readonly T[]): T[] {
   const untilMs = (next[0]?.atMs ?? Infinity) - JITTER_MS;
   return all.filter(({ atMs }) => atMs < untilMs);
 }
 
-function withMoment(all: readonly Moment[], next: Moment, nowMs: number): readonly Moment[] {
+function withMoment(
+  all: readonly HistoryPoint[],
+  next: HistoryPoint,
+  nowMs: number,
+): readonly HistoryPoint[] {
   const [before, last] = all.slice(-2);
   const isSame = last?.role === next.role && last.term === next.term;
   const isClose = before !== undefined && next.atMs - before.atMs < SPACING_MS;

@@ -25,7 +25,7 @@ export async function* readEvents(
   }
 }
 
-/** Comments have no name. They only show that the stream is alive. */
+/** SSE comments have no name. They are only keep-alives. */
 function eventOf(block: string): ServerEvent {
   const fields = new Map(
     block.split('\n').map((line): [string, string] => {

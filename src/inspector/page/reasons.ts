@@ -1,15 +1,15 @@
 // A sentence for each reason why a member is not healthy. The member is named before it.
 
 export const REASONS = {
-  'not-admitted': 'has not met enough of the other first members yet',
+  'not-admitted': 'has not reached enough of the other initial members yet',
   'no-leader': 'knows no leader',
   'leader-silent': 'has not heard from its leader for too long',
-  'quorum-silent': 'leads, but does not hear a majority',
+  'quorum-silent': 'leads, but cannot reach a majority',
   'store-slow': 'waits for its disk: a write takes longer than an election timeout',
   'disk-low': 'has hardly any free disk space left, and refuses commands while it leads',
   'machine-slow': 'is busy: its state machine takes longer than an election timeout for one batch',
   'machine-behind': 'falls behind: its state machine applies entries more slowly than they arrive',
-  'machine-differs': 'has another state than the other members, and is being repaired',
+  'machine-differs': 'has diverged from the other members, and is being repaired',
   closed: 'was closed',
 } as const;
 

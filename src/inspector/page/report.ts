@@ -1,14 +1,14 @@
 // The state of the cluster as plain text, for a ticket or a chat.
 import { count, span } from './format.ts';
-import type { Verdict } from './judge.ts';
+import type { PageVerdict } from './judge.ts';
 import { stateText } from './state-text.ts';
 import type { Story } from './stories.ts';
-import type { ClusterView } from './view.ts';
+import type { PageClusterView } from './view.ts';
 
 export function reportOf(
   cluster: string,
-  { text, title, todo = '' }: Verdict,
-  { members, nowMs }: ClusterView,
+  { text, title, todo = '' }: PageVerdict,
+  { members, nowMs }: PageClusterView,
   stories: readonly Story[],
 ): string {
   const rows = members.map(({ behind, id, log, sample, silentMs, state }) => [

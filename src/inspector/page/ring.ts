@@ -1,8 +1,8 @@
-// The members around a circle, and whom the leader hears.
+// Draws the members around a circle, with a link to each one that the leader hears from.
 import { html, svg, type TemplateResult } from 'lit-html';
 import { hue } from './format.ts';
 import { stateText } from './state-text.ts';
-import { type ClusterView, isGone, type MemberView } from './view.ts';
+import { isGone, type MemberView, type PageClusterView } from './view.ts';
 
 const SIZE = 300;
 const MIDDLE = SIZE / 2;
@@ -10,22 +10,22 @@ const RADIUS = 104;
 /** Longer ids are shortened inside the circles, which are smaller in a large cluster. */
 const MAX_LETTERS = 6;
 
-type Place = readonly [x: number, y: number];
+type RingPosition = readonly [x: number, y: number];
 
 export interface Chosen {
   readonly id: string | undefined;
   readonly choose: (id: string) => void;
 }
 
-export function placeOf(members: readonly MemberView[], id: string): Place {
+export function placeOf(members: readonly MemberView[], id: string): RingPosition {
   const at = members.findIndex((member) => member.id === id);
   const angle = (at / members.length) * 2 * Math.PI - Math.PI / 2;
   return [MIDDLE + RADIUS * Math.cos(angle), MIDDLE + RADIUS * Math.sin(angle)];
 }
 
-/** `flights` are messages on their way. Without them, lines show whom the leader hears. */
+/** `flights` are messages in flight. Without them, lines show whom the leader hears from. */
 export function ring(
-  view: ClusterView,
+  view: PageClusterView,
   chosen: Chosen,
   flights?: readonly TemplateResult[],
 ): TemplateResult {
@@ -46,7 +46,7 @@ export function ring(
 }
 
 function linkOf(
-  { leading, members, nowMs, term }: ClusterView,
+  { leading, members, nowMs, term }: PageClusterView,
   member: MemberView,
   dot: number,
 ): TemplateResult | string {
@@ -54,7 +54,7 @@ function linkOf(
   const [x1, y1] = placeOf(members, leading.member);
   const [x2, y2] = placeOf(members, member.id);
   const length = Math.hypot(x2 - x1, y2 - y1);
-  const part = (at: number): Place => [
+  const part = (at: number): RingPosition => [
     x1 + ((x2 - x1) * at) / length,
     y1 + ((y2 - y1) * at) / length,
   ];
@@ -62,13 +62,13 @@ function linkOf(
   const [bx, by] = part(length - dot - 7);
   const isDead = member.silentMs > leading.electionTimeoutMs;
   const look = isDead ? 'link dead' : `link live ${hue(term)}`;
-  // The dots move with each drawing. An animation in the style would triple the processor time.
+  // The dots move with each redraw. A CSS animation would triple the CPU time.
   return svg`<line class=${look} x1=${ax} y1=${ay} x2=${bx} y2=${by}
     stroke-dashoffset=${isDead ? 0 : -(nowMs / 200) % 10} />`;
 }
 
 function dotOf(
-  { members }: ClusterView,
+  { members }: PageClusterView,
   member: MemberView,
   dot: number,
   chosen: Chosen,

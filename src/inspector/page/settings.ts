@@ -1,5 +1,4 @@
-// What the visitor has chosen. The tab and the member are in the address of the page, so a link
-// shows them, too.
+// The visitor's settings. The tab and the member are stored in the URL, so a link restores them.
 
 const TOKEN = 'coxswain-inspector-token';
 const THEME = 'coxswain-inspector-theme';
@@ -21,7 +20,7 @@ export class Settings {
     return fromHash('tab');
   }
 
-  /** Chooses a member, or none if it was chosen already. */
+  /** Selects a member, or deselects it if it was already selected. */
   readonly choose = (id: string): void => {
     const next = id === this.chosen ? '' : `#${new URLSearchParams({ member: id })}`;
     history.replaceState(undefined, '', location.pathname + location.search + next);

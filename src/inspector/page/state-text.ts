@@ -1,4 +1,4 @@
-// The words for the state of a member. No state is shown by a colour alone.
+// The label for each member state. No state is shown by colour alone.
 import type { MemberState } from './view.ts';
 
 const TEXTS: Readonly<Record<MemberState, string>> = {

@@ -1,4 +1,4 @@
-// What happened, in words. Several members tell about one event; it becomes one line.
+// Turns events into lines for the feed. An event that several members report becomes one line.
 import type { Happened } from '../messages.ts';
 import { count, hue, list, span } from './format.ts';
 
@@ -7,18 +7,18 @@ export interface Story {
   /** The member that it is about; empty for the whole cluster. */
   readonly who: string;
   readonly text: string;
-  /** A class: `bad`, `warn`, `plain`, or that of a term. */
+  /** A CSS class: `bad`, `warn`, `plain`, or that of a term. */
   readonly tone: string;
 }
 
 /** A shorter time without a leader is part of a transfer. */
 const NOTABLE_MS = 300;
-/** Members tell about the same event within this time. */
+/** Members report the same event within this time. */
 const SAME_MS = 10_000;
 
 const PLACES = { store: 'disk', apply: 'state machine', loop: 'event loop' } as const;
 
-/** The latest ones first. */
+/** Returns the lines, latest first. */
 export function storiesOf(happened: readonly Happened[], limit: number): readonly Story[] {
   const stories: Story[] = [];
   for (const event of happened) {
@@ -32,19 +32,19 @@ export function storiesOf(happened: readonly Happened[], limit: number): readonl
   return stories.slice(-limit).reverse();
 }
 
-type Telling = readonly [text: string, tone?: string, who?: string];
+type StoryText = readonly [text: string, tone?: string, who?: string];
 
 function storyOf(event: Happened, all: readonly Happened[]): Story | undefined {
-  const telling = tell(event, all);
-  if (telling === undefined) return undefined;
-  const [text, tone = 'plain', who = event.member] = telling;
+  const story = describe(event, all);
+  if (story === undefined) return undefined;
+  const [text, tone = 'plain', who = event.member] = story;
   return { atMs: event.atMs, who, text, tone };
 }
 
-function tell(event: Happened, all: readonly Happened[]): Telling | undefined {
+function describe(event: Happened, all: readonly Happened[]): StoryText | undefined {
   switch (event.what) {
     case 'role':
-      return tellRole(event, all);
+      return describeRole(event, all);
     case 'leader':
       return undefined;
     case 'members':
@@ -55,7 +55,7 @@ function tell(event: Happened, all: readonly Happened[]): Telling | undefined {
       return [`was held up by its ${PLACES[event.where]} for ${span(event.forMs)}`, 'warn'];
     case 'divergence':
       if (event.isRepaired) return ['has the same state as the others again'];
-      return ['has another state than the others', 'bad'];
+      return ['has diverged from the others', 'bad'];
     case 'fault':
       return [`was stopped by an error: ${event.code}`, 'bad'];
     case 'opened':
@@ -63,14 +63,14 @@ function tell(event: Happened, all: readonly Happened[]): Telling | undefined {
     case 'closed':
       return ['was closed', 'bad'];
     case 'action':
-      return [`“${event.name}” ${event.isDone ? 'was done' : 'failed'}, as asked on this page`];
+      return [`“${event.name}” ${event.isDone ? 'was done' : 'failed'}, as requested on this page`];
   }
 }
 
-function tellRole(
+function describeRole(
   { member, role, term }: Extract<Happened, { what: 'role' }>,
   all: readonly Happened[],
-): Telling | undefined {
+): StoryText | undefined {
   if (role === 'candidate') {
     const roles = all.flatMap((each) => (each.what === 'role' ? each : []));
     if (roles.some((each) => each.role === 'leader' && each.term === term)) return undefined;

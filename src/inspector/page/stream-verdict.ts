@@ -1,11 +1,11 @@
-// How a stream of changes is, in a sentence.
+// Describes the state of a replication stream in one sentence.
 import type { StreamSample } from '../messages.ts';
 import { amount, span } from './format.ts';
-import type { Verdict } from './judge.ts';
+import type { PageVerdict } from './judge.ts';
 
-type State = readonly [level: Verdict['level'], word: string];
+type StreamVerdictState = readonly [level: PageVerdict['level'], word: string];
 
-const STATES: Readonly<Record<StreamSample['state'], State>> = {
+const STATES: Readonly<Record<StreamSample['state'], StreamVerdictState>> = {
   current: ['good', 'up to date'],
   syncing: ['good', 'catching up'],
   copying: ['good', 'copying everything'],
@@ -14,7 +14,7 @@ const STATES: Readonly<Record<StreamSample['state'], State>> = {
   paused: ['unknown', 'paused'],
 };
 
-export function judgeStream(stream: StreamSample): Verdict {
+export function judgeStream(stream: StreamSample): PageVerdict {
   const { direction, peer, reason, refused } = stream;
   const [level, word] = stateOf(stream);
   const advice =
@@ -23,7 +23,7 @@ export function judgeStream(stream: StreamSample): Verdict {
   return { level, title: `${peer}: ${word}`, text, todo: reason ?? advice };
 }
 
-function stateOf({ isStalled, refused, state }: StreamSample): State {
+function stateOf({ isStalled, refused, state }: StreamSample): StreamVerdictState {
   if (isStalled && state === 'syncing') return ['warn', 'stalled'];
   return refused > 0 && state === 'current' ? ['warn', 'incomplete'] : STATES[state];
 }

@@ -1,6 +1,6 @@
 // The tabs for sites and databases: a card for each stream, check and task, and the open conflicts.
 import { html, type TemplateResult } from 'lit-html';
-import type { CardSample, ConflictSample, Part, StreamSample } from '../messages.ts';
+import type { CardSample, ConflictSample, StreamSample, TruncatedList } from '../messages.ts';
 import { banner } from './banner.ts';
 import { facts } from './detail.ts';
 import { feed } from './feed.ts';
@@ -38,7 +38,7 @@ export function card(shown: Card): TemplateResult {
   }${facts(shown.facts)}${stories.length === 0 ? '' : feed(stories, 'Last errors')}</article>`;
 }
 
-export function conflictTable(conflicts: Part<ConflictSample>): TemplateResult {
+export function conflictTable(conflicts: TruncatedList<ConflictSample>): TemplateResult {
   const rows = conflicts.shown.map(({ base = 'not known', here, key, openForMs, site, there }) => {
     return [key, base, here, `${site}: ${there}`, span(openForMs)];
   });

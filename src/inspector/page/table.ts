@@ -1,6 +1,6 @@
-// A table of texts. On a telephone each row is a block, and each cell says what it is.
+// A table of strings. On a phone, each row is a block, and each cell has a label.
 import { html, type TemplateResult } from 'lit-html';
-import type { Part } from '../messages.ts';
+import type { TruncatedList } from '../messages.ts';
 import { count } from './format.ts';
 
 export function table(
@@ -14,8 +14,8 @@ export function table(
   )}</tbody></table>`;
 }
 
-/** What a list does not show, and why it may be old. */
-export function rest(parts: readonly Part<unknown>[]): TemplateResult {
+/** Notes how many items a list omits, and why it may be stale. */
+export function rest(parts: readonly TruncatedList<unknown>[]): TemplateResult {
   const more = parts.reduce((sum, part) => sum + part.more, 0);
   const errors = parts.flatMap((part) => part.error ?? []);
   return html`${errors.map((error) => html`<p class="alarm">Cannot be read: ${error}</p>`)}

@@ -1,22 +1,22 @@
-// The tabs beside that of the cluster. One that would be empty does not exist.
+// The tabs beside the cluster tab. A tab that would be empty is not shown.
 import { html, type TemplateResult } from 'lit-html';
-import type { Part } from '../messages.ts';
+import type { TruncatedList } from '../messages.ts';
 import { alertsPage } from './alerts-page.ts';
 import { banner } from './banner.ts';
 import { span } from './format.ts';
-import { type Heard, OLD_MS, streamsOf, witnesses } from './reports.ts';
+import { OLD_MS, type ReceivedReport, streamsOf, witnesses } from './reports.ts';
 import { card, conflictTable, datedCard, streamCard } from './streams-page.ts';
 import { rest } from './table.ts';
 
 export interface Tab {
-  /** Also its name in the address of the page. */
+  /** Also the tab's name in the URL. */
   readonly title: string;
   /** How many things need attention there. */
   readonly alarms: number;
   readonly body: TemplateResult;
 }
 
-export function tabsOf(all: readonly Heard[]): readonly Tab[] {
+export function tabsOf(all: readonly ReceivedReport[]): readonly Tab[] {
   const watching = witnesses(all, 'alerts');
   const alerts = watching.flatMap(({ report }) => report.alerts ?? []);
   return [
@@ -27,7 +27,7 @@ export function tabsOf(all: readonly Heard[]): readonly Tab[] {
 }
 
 function streamTab(
-  all: readonly Heard[],
+  all: readonly ReceivedReport[],
   kind: 'sites' | 'databases',
   title: string,
 ): readonly Tab[] {
@@ -50,7 +50,7 @@ function streamTab(
 }
 
 function tab(
-  watching: readonly Heard[],
+  watching: readonly ReceivedReport[],
   title: string,
   alarms: number,
   body: TemplateResult,
@@ -63,6 +63,6 @@ function tab(
   return [{ title, alarms, body: html`${old}${body}` }];
 }
 
-function sizeOf(parts: readonly Part<unknown>[]): number {
+function sizeOf(parts: readonly TruncatedList<unknown>[]): number {
   return parts.reduce((sum, { more, shown }) => sum + shown.length + more, 0);
 }

@@ -1,21 +1,21 @@
-// The last minutes as runs and lines, for the ribbons and the charts.
-import type { Happened, Moment } from '../messages.ts';
+// Converts the recent history into segments for the ribbons, and lines for the charts.
+import type { Happened, HistoryPoint } from '../messages.ts';
 
 export type Point = readonly [atMs: number, value: number];
 
-/** After a longer time without a moment there is a gap: nobody has measured it. */
+/** A longer time without a data point is drawn as a gap. */
 export const GAP_MS = 3000;
 
-export interface Piece {
+export interface RoleSegment {
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly role: Moment['role'];
+  readonly role: HistoryPoint['role'];
   readonly term: number;
 }
 
-/** Runs in which a member had the same role in the same term. */
-export function piecesOf(moments: readonly Moment[]): readonly Piece[] {
-  const pieces: Piece[] = [];
+/** Returns the segments in which a member had the same role in the same term. */
+export function piecesOf(moments: readonly HistoryPoint[]): readonly RoleSegment[] {
+  const pieces: RoleSegment[] = [];
   for (const { atMs, role, term } of moments) {
     const before = pieces.at(-1);
     const isNext = before !== undefined && atMs - before.untilMs < GAP_MS;
@@ -34,10 +34,10 @@ const STEP_MS = 800;
 const RATE_MS = 3000;
 
 /**
- * Committed entries a second. It follows the highest commit index of all members, because the
- * counter of one leader ends with each election.
+ * Returns the committed entries per second. It follows the highest commit index of all members,
+ * because a leader's own counter ends with each election.
  */
-export function commitRate(histories: readonly (readonly Moment[])[]): readonly Point[] {
+export function commitRate(histories: readonly (readonly HistoryPoint[])[]): readonly Point[] {
   const commits: [number, number][] = [];
   let most = 0;
   for (const { atMs, commit } of histories.flat().sort((a, b) => a.atMs - b.atMs)) {
@@ -57,10 +57,11 @@ export function commitRate(histories: readonly (readonly Moment[])[]): readonly 
 }
 
 /**
- * How far the last member is behind the first one. A member that is down stays where it was. The
- * leader also tells of members that the page does not listen to. A lone follower can tell nothing.
+ * Returns how far the last member lags behind the first. A member that is down keeps its position.
+ * The leader also reports on members that the page is not connected to. A lone follower gives no
+ * data.
  */
-export function furthestBehind(histories: readonly (readonly Moment[])[]): readonly Point[] {
+export function furthestBehind(histories: readonly (readonly HistoryPoint[])[]): readonly Point[] {
   const all = histories.flatMap((moments, of) => moments.map((moment) => ({ ...moment, of })));
   const ends = new Map<number, number>();
   const points: [number, number][] = [];
@@ -78,10 +79,10 @@ export function furthestBehind(histories: readonly (readonly Moment[])[]): reado
   return points;
 }
 
-/** A number of whichever member led at each moment. */
+/** Returns a value from whichever member was the leader at each time. */
 export function ofLeaders(
-  histories: readonly (readonly Moment[])[],
-  read: (moment: Moment) => number | undefined,
+  histories: readonly (readonly HistoryPoint[])[],
+  read: (moment: HistoryPoint) => number | undefined,
 ): readonly Point[] {
   return histories
     .flat()
@@ -93,7 +94,7 @@ export function ofLeaders(
     .sort(([a], [b]) => a - b);
 }
 
-/** When another member began to lead. */
+/** Returns the times of the leader changes. */
 export function elections(happened: readonly Happened[]): readonly number[] {
   return happened.flatMap((event) => {
     return event.what === 'role' && event.role === 'leader' ? [event.atMs] : [];

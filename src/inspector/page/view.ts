@@ -1,17 +1,17 @@
-// What the page makes of all that it has heard. There are two witnesses for each member: this page,
-// and the leader. Only together can they tell a member that is down from one that is cut off, and
-// from one that merely cannot be reached from this browser.
-import type { MemberSample, Moment, TermRun } from '../messages.ts';
-import { type Known, SILENT_MS } from './model.ts';
+// Derives each member's state from the page's data. Each member has two observers: this page and
+// the leader. Only together can they distinguish a member that is down from one that is
+// partitioned, and from one that is merely unreachable from this browser.
+import type { HistoryPoint, MemberSample, TermSpan } from '../messages.ts';
+import { type KnownMember, SILENT_MS } from './model.ts';
 
 /**
  * - `old-leader`: it believes that it leads, but another member leads in a higher term.
- * - `cut-off`: the page hears it, and the leader does not.
- * - `unreachable`: the leader hears it, and the page does not, although it should.
- * - `silent`: the page has stopped hearing it, and nobody else can say more.
- * - `down`: neither hears it.
- * - `stopped`: its process runs, and the node was closed or has stopped by itself.
- * - `unknown`: the page does not listen to it, and no leader is heard that could tell.
+ * - `cut-off`: the page hears from it, and the leader does not.
+ * - `unreachable`: the leader hears from it, and the page does not, although it should.
+ * - `silent`: the page no longer hears from it, and has no other information.
+ * - `down`: neither hears from it.
+ * - `stopped`: its process runs, but the node was closed or has stopped after an error.
+ * - `unknown`: the page is not connected to it, nor to a leader that could report on it.
  */
 export type MemberState =
   | 'leader'
@@ -30,22 +30,22 @@ export interface MemberView {
   readonly id: string;
   readonly state: MemberState;
   readonly isVoter: boolean;
-  /** The page listens to its process, or tries to. */
+  /** The page is connected to its process, or tries to connect. */
   readonly isExpected: boolean;
-  /** What it last said about itself. It may be old: see `isHeard`. */
+  /** Its latest sample. It may be stale: see `isHeard`. */
   readonly sample: MemberSample | undefined;
   readonly isHeard: boolean;
-  /** How long ago the page heard it. */
+  /** How long ago the page heard from it. */
   readonly unheardMs: number;
-  /** Entries of the leader that it does not have; undefined while nobody knows. */
+  /** The number of the leader's entries that it lacks; undefined while that is unknown. */
   readonly behind: number | undefined;
-  /** For how long the leader has not heard it; undefined without a leader. */
+  /** How long the leader has not heard from it; undefined without a leader. */
   readonly silentMs: number | undefined;
-  /** The end of its log, as far as anybody knows. */
+  /** The end of its log, as far as it is known. */
   readonly log: LogEnd | undefined;
 }
 
-/** Neither the leader nor this page hears it. */
+/** True if neither the leader nor this page hears from it. */
 export function isGone({ state }: MemberView): boolean {
   return state === 'down' || state === 'silent' || state === 'stopped';
 }
@@ -54,32 +54,32 @@ export interface LogEnd {
   readonly last: number;
   readonly commit: number;
   readonly applied: number;
-  readonly terms: readonly TermRun[];
+  readonly terms: readonly TermSpan[];
 }
 
-export interface ClusterView {
+export interface PageClusterView {
   readonly nowMs: number;
   readonly members: readonly MemberView[];
   /** The id of the leader; undefined when no member that the page hears knows one. */
   readonly leader: string | undefined;
   readonly term: number;
-  /** What the leader says; undefined if the page does not hear it. */
+  /** The leader's sample; undefined if the page does not hear from the leader. */
   readonly leading: MemberSample | undefined;
   readonly canCommit: boolean;
-  /** The page has only begun to listen, so it cannot miss anybody. */
+  /** The page has only just connected, so no member counts as missing yet. */
   readonly isConnecting: boolean;
-  /** Since when no member has said that writes go on. */
+  /** The last time at which a member reported that the cluster can commit. */
   readonly blockedSinceMs: number;
 }
 
-/** What the view needs from the model. */
-export interface Heard {
+/** The part of the model that the view reads. */
+export interface ViewSource {
   readonly members: readonly string[];
-  known(id: string): Known;
+  known(id: string): KnownMember;
   expected(): ReadonlyMap<string, number>;
 }
 
-export function viewOf(heard: Heard, nowMs: number): ClusterView {
+export function viewOf(heard: ViewSource, nowMs: number): PageClusterView {
   const isHeard = (id: string) => nowMs - heard.known(id).heardMs <= SILENT_MS;
   const samples = heard.members.flatMap((id) => heard.known(id).sample ?? []);
   const live = samples.filter(({ isRunning, member }) => isRunning && isHeard(member));
@@ -109,14 +109,15 @@ export function viewOf(heard: Heard, nowMs: number): ClusterView {
 }
 
 /**
- * The page does not hear the leader, so it counts the voters that may follow it: those that say so,
- * and those that the page does not listen to. One follower that has not noticed yet is no majority.
+ * Without a connection to the leader, the page counts the voters that may follow it: those that
+ * report so, and those that the page is not connected to. One follower that has not yet noticed the
+ * leader's loss is not a majority.
  */
 function isFollowed(
   { leader: id = '', term }: MemberSample,
   live: readonly MemberSample[],
   voters: readonly string[],
-  heard: Heard,
+  heard: ViewSource,
 ): boolean {
   const last = heard.known(id).sample;
   // Its followers notice only after their election timeout that it has stopped.
@@ -132,13 +133,13 @@ function isFollowed(
   return followers.length > voters.length / 2;
 }
 
-interface Parts extends Pick<ClusterView, 'leader' | 'leading' | 'nowMs'> {
-  readonly heard: Heard;
+interface MemberViewParts extends Pick<PageClusterView, 'leader' | 'leading' | 'nowMs'> {
+  readonly heard: ViewSource;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
 }
 
-function memberOf(id: string, parts: Parts): MemberView {
+function memberOf(id: string, parts: MemberViewParts): MemberView {
   const { heard, leading, nowMs, voters } = parts;
   const { heardMs, moments, sample } = heard.known(id);
   const isHeard = nowMs - heardMs <= SILENT_MS;
@@ -158,7 +159,10 @@ function memberOf(id: string, parts: Parts): MemberView {
   };
 }
 
-function stateOf(id: string, { heard, leader, leading, learners, nowMs }: Parts): MemberState {
+function stateOf(
+  id: string,
+  { heard, leader, leading, learners, nowMs }: MemberViewParts,
+): MemberState {
   const { heardMs, sample } = heard.known(id);
   const unheardMs = nowMs - heardMs;
   const peer = leading?.peers.find((each) => each.id === id);
@@ -179,8 +183,8 @@ function stateOf(id: string, { heard, leader, leading, learners, nowMs }: Parts)
   }
   if (isMissed) return 'down';
   if (!isExpected) return place;
-  // Only a leader that has had an answer after the page heard it can say that it runs. A new leader
-  // counts the silence from its own election.
+  // The leader vouches for it only after a response that is newer than the page's last sample. A
+  // new leader counts the silence from its own election.
   const isAnswering = peer.match !== undefined && peer.silentMs < unheardMs - SILENT_MS / 2;
   return isAnswering ? 'unreachable' : 'silent';
 }
@@ -193,8 +197,8 @@ function newest<T extends { readonly term: number }>(all: readonly T[]): T | und
 }
 
 /**
- * A new leader knows nothing about a member that is silent. Then the member's own last word counts:
- * its log cannot have grown since in a way that matters.
+ * A new leader knows nothing about a silent member. The member's own last sample then counts: its
+ * log cannot have grown since in a way that matters.
  */
 function behindOf(
   own: LogEnd | undefined,
@@ -205,13 +209,13 @@ function behindOf(
   if (leading === undefined || (match === undefined && own === undefined)) return undefined;
   const known = match ?? 0;
   const agreed = own === undefined ? known : agreement(leading, own);
-  // What the leader says is as old as the last answer, and what the member says is newer.
+  // The leader's view is as old as the last response; the member's own sample is newer.
   return Math.max(0, leading.last - (isHeard ? agreed : Math.max(known, agreed)));
 }
 
 /**
- * The last index up to which two logs are equal: two entries with the same index and term have the
- * same past (§5.3). Lengths say nothing: a leader that was cut off may have as many entries.
+ * Returns the last index up to which two logs match: entries with the same index and term have the
+ * same prefix (Raft §5.3). Lengths prove nothing: a partitioned leader may have as many entries.
  */
 function agreement(
   one: Pick<LogEnd, 'last' | 'terms'>,
@@ -225,13 +229,13 @@ function agreement(
   }
 }
 
-function runAt(terms: readonly TermRun[], index: number): TermRun | undefined {
+function runAt(terms: readonly TermSpan[], index: number): TermSpan | undefined {
   return terms.findLast(({ from }) => from <= index);
 }
 
 /** A member that fell silent before this page was opened: only the length of its log was kept. */
 function lastLog(
-  moment: Moment | undefined,
+  moment: HistoryPoint | undefined,
   leading: MemberSample | undefined,
 ): LogEnd | undefined {
   if (moment === undefined || leading === undefined) return undefined;
@@ -239,7 +243,7 @@ function lastLog(
   return { last: Math.min(last, leading.last), commit, applied: commit, terms: leading.terms };
 }
 
-/** The log of a member that only the leader hears: up to the match it equals the leader's. */
+/** The log of a member that only the leader hears from. Up to `match`, it equals the leader's. */
 function logOf(leading: MemberSample | undefined, match: number | undefined): LogEnd | undefined {
   if (leading === undefined || match === undefined) return undefined;
   const commit = Math.min(match, leading.commit);

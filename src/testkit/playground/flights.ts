@@ -1,13 +1,17 @@
 // Messages on their way between the members. The style gives each type of message its colour.
 import { html, svg, type TemplateResult } from 'lit-html';
 import { placeOf } from '../../inspector/page/ring.ts';
-import type { ClusterView } from '../../inspector/page/view.ts';
+import type { PageClusterView } from '../../inspector/page/view.ts';
 import type { Flight, World } from './world.ts';
 
 /** Messages leave and arrive at the edge of a member's circle, at this part of the way. */
 const EDGE = 0.16;
 
-export function drawFlight(flight: Flight, world: World, { members }: ClusterView): TemplateResult {
+export function drawFlight(
+  flight: Flight,
+  world: World,
+  { members }: PageClusterView,
+): TemplateResult {
   const { dueMs, letter, sentMs } = flight;
   const [x1, y1] = placeOf(members, world.members[letter.from]?.id ?? '');
   const [x2, y2] = placeOf(members, world.members[letter.to]?.id ?? '');

@@ -5,10 +5,10 @@ import { banner } from '../../inspector/page/banner.ts';
 import { feed } from '../../inspector/page/feed.ts';
 import { judge } from '../../inspector/page/judge.ts';
 import { lanes } from '../../inspector/page/lanes.ts';
-import { Model } from '../../inspector/page/model.ts';
+import { PageModel } from '../../inspector/page/model.ts';
 import { type Chosen, ring } from '../../inspector/page/ring.ts';
 import { storiesOf } from '../../inspector/page/stories.ts';
-import { type ClusterView, viewOf } from '../../inspector/page/view.ts';
+import { type PageClusterView, viewOf } from '../../inspector/page/view.ts';
 import { type PlaygroundRun, readRun, writeRun } from './address.ts';
 import { storiesOfDeeds } from './deeds.ts';
 import { drawFlight, LEGEND } from './flights.ts';
@@ -46,7 +46,7 @@ class Playground {
   #run: PlaygroundRun = ownRun();
   #tale: Tale | undefined;
   #world = new World(this.#run);
-  #model = new Model();
+  #model = new PageModel();
   /** The end of the slider: the run is known up to there. */
   #endMs = 0;
   #isRunning = true;
@@ -94,7 +94,7 @@ class Playground {
 
   #restart(): void {
     this.#world = new World(this.#run);
-    this.#model = new Model();
+    this.#model = new PageModel();
     const members = this.#world.members.map(({ id }) => id);
     const nothing = { pages: {}, actions: [], history: {}, happened: [] };
     this.#model.listen(SOURCE, members, MIDNIGHT_MS);
@@ -154,7 +154,7 @@ class Playground {
   }
 
   /** Returns what it shows. */
-  #drawRing(): { readonly view: ClusterView; readonly chosen: Chosen } {
+  #drawRing(): { readonly view: PageClusterView; readonly chosen: Chosen } {
     const view = viewOf(this.#model, MIDNIGHT_MS + this.#world.nowMs);
     const choose = (id: string): void => {
       this.#chosen = id;

@@ -1,7 +1,7 @@
 // Members as the page hears them, for tests of what it makes of that.
 import type { MemberSample } from '../../../src/inspector/messages.ts';
-import type { Known } from '../../../src/inspector/page/model.ts';
-import type { Heard } from '../../../src/inspector/page/view.ts';
+import type { KnownMember } from '../../../src/inspector/page/model.ts';
+import type { ViewSource } from '../../../src/inspector/page/view.ts';
 
 export const NOW_MS = 1_000_000;
 
@@ -62,9 +62,9 @@ export interface Given {
   readonly commitMs?: number;
 }
 
-export function heard({ commitMs, expected = '', live, lost = [] }: Given): Heard {
+export function heard({ commitMs, expected = '', live, lost = [] }: Given): ViewSource {
   const last = lost.map((sample) => [sample, NOW_MS - 10_000] as const);
-  const known = new Map<string, Known>(
+  const known = new Map<string, KnownMember>(
     [...live.map((sample) => [sample, NOW_MS - 200] as const), ...last].map(([sample, heardMs]) => {
       const { commit, role, term } = sample;
       const moment = { role, term, last: sample.last, commit, p50: undefined, p99: undefined };

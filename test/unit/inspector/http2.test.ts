@@ -46,7 +46,7 @@ test('by HTTP/2 only the page itself can press a button', async () => {
   expect(run.mock.calls).toEqual([['a']]);
 });
 
-test('by HTTP/2 visitors that leave during the check of their access take no place', async () => {
+test('by HTTP/2 visitors that leave during the access check occupy no stream', async () => {
   let asked: (closed: unknown) => void = () => undefined;
   const access = async (request) => {
     if (request.headers.leaves === undefined) return true;

@@ -9,7 +9,7 @@ import { ManualClock } from 'coxswain/testkit';
 import express from 'express';
 import fastify from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { Hello, MemberSample } from '../../../src/inspector/messages.ts';
+import type { InspectorHello, MemberSample } from '../../../src/inspector/messages.ts';
 import { readEvents } from '../../../src/inspector/page/read-events.ts';
 import { Recorder } from '../../support/cluster/recorder.ts';
 
@@ -56,11 +56,11 @@ async function ask(
 const statusOf = async (...args: Parameters<typeof ask>) => (await ask(...args)).statusCode;
 
 describe('the stream of the inspector', () => {
-  test('begins with what happened before, and goes on with samples of every member', async () => {
+  test('begins with what happened before, and continues with samples of every member', async () => {
     const url = await serve(inspect());
     const { body } = await fetch(`${url}/events`);
     const samples = new Map<string, MemberSample>();
-    let hello: Hello | undefined;
+    let hello: InspectorHello | undefined;
     for await (const { data, name } of readEvents(body as ReadableStream<Uint8Array>)) {
       if (name === 'hello') hello = JSON.parse(data);
       if (name === 'sample') samples.set(JSON.parse(data).member, JSON.parse(data));
@@ -85,7 +85,7 @@ describe('the stream of the inspector', () => {
     }
   });
 
-  test('goes on after the function for the nodes has thrown', async () => {
+  test('continues after the function for the nodes has thrown', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const clock = new ManualClock();
     let nodes = (): typeof cluster.nodes => JSON.parse('{');
@@ -151,7 +151,7 @@ describe('the stream of the inspector', () => {
 });
 
 describe('the inspector shows its data', () => {
-  test('only on its own machine, unless it is told otherwise', async () => {
+  test('only on its own machine, by default', async () => {
     const url = await serve(inspect());
     expect(await statusOf(`${url}/events`)).toBe(200);
     // The name of another site leads to this address, or a proxy stands in between.
@@ -172,7 +172,7 @@ describe('the inspector shows its data', () => {
     expect(answers[0]?.headers['content-type']).toBeUndefined();
   });
 
-  test('to those whom a function lets in, and to nobody when it fails', async () => {
+  test('to requests that a function allows, and to none when it throws', async () => {
     const access = async ({ headers }: IncomingMessage) => {
       if (headers.cookie === undefined) throw new Error('no session');
       return headers.cookie === 'session=anna';

@@ -53,22 +53,22 @@ const says = (tab: Tab, words: RegExp) => {
 };
 
 describe('the page of the inspector', () => {
-  test('follows the loss of the leader and of the majority, and asks nobody else', async () => {
+  test('follows the loss of leader and majority, and contacts no other host', async () => {
     const url = await serve();
     const tab = await browser.open(`${url}/`, DESK);
     await says(tab, /Healthy/);
     const first = (await cluster.leader()).id;
     await cluster.stop(first);
-    await says(tab, new RegExp(`${first} is (down|silent).*writes go on`));
+    await says(tab, new RegExp(`${first} is (down|silent).*writes continue`));
     await cluster.stop((await cluster.leader()).id);
     await says(tab, /No leader.*1 of 3 voters is up; 2 are needed.*Start 1 of/);
     await cluster.start(first);
-    await says(tab, /writes go on, with 2 of 3 voters/);
+    await says(tab, /writes continue, with 2 of 3 voters/);
     expect(tab.complaints).toEqual([]);
     expect([...new Set(tab.requests.map((asked) => new URL(asked).origin))]).toEqual([url]);
   });
 
-  test('can be used with the keyboard alone, and asks back before it does anything', async () => {
+  test('can be used with the keyboard alone, and confirms each action', async () => {
     const done: string[] = [];
     const run = async (id: string) => void done.push(id);
     const url = await serve({ actions: [{ name: 'Restart', run }] });
@@ -113,7 +113,7 @@ describe('the page of the inspector', () => {
     expect(tab.requests.filter((asked) => asked.includes(token))).toEqual([]);
   });
 
-  test('says that a token is wrong, and takes none that a browser cannot send', async () => {
+  test('says that a token is wrong, and accepts none that a browser cannot send', async () => {
     const token = 'a-token-of-this-test';
     const tab = await browser.open(`${await serve({ access: { token } })}/`, DESK);
     await tab.until(`document.querySelector('header ~ .door') !== null`);
@@ -129,7 +129,7 @@ describe('the page of the inspector', () => {
     await says(tab, /Healthy/);
   });
 
-  test('claims neither a missing leader nor a rate when it hears nobody', async () => {
+  test('claims neither a missing leader nor a rate when it reaches no member', async () => {
     const tab = await browser.open(`${await serve()}/`, DESK);
     await says(tab, /Healthy/);
     await ends.pop()?.();
@@ -226,7 +226,7 @@ describe('a page over several servers', () => {
     return `${row}?.querySelector('.state').textContent`;
   };
 
-  test('goes on when the process that served it is killed', async () => {
+  test('keeps working when the process that served it is killed', async () => {
     const { end, urls } = await serveEach();
     const first = (await cluster.leader()).id;
     const tab = await browser.open(urls.get(first) ?? '', DESK);
@@ -234,12 +234,12 @@ describe('a page over several servers', () => {
     await tab.until(`document.querySelectorAll('.lanes tr:not(.unheard) .tail').length === 3`);
     end(first);
     await cluster.stop(first);
-    await says(tab, new RegExp(`${first} is (down|silent).*writes go on, with 2 of 3 voters`));
+    await says(tab, new RegExp(`${first} is (down|silent).*writes continue, with 2 of 3 voters`));
     const next = (await cluster.leader()).id;
     await tab.until(`${stateOf(next)} === 'leader'`);
   });
 
-  test('tells a member that only the browser has lost from one that is down', async () => {
+  test('distinguishes a member that only the browser has lost from one that is down', async () => {
     const { end, urls } = await serveEach({ token: 'a-token-of-this-test' });
     const { id: leader } = await cluster.leader();
     const other = cluster.ids.find((id) => id !== leader) ?? '';

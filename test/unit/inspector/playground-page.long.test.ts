@@ -33,7 +33,7 @@ const press = async (tab: Tab, text: string): Promise<void> => {
 };
 
 describe('docs/playground.html', () => {
-  test('runs by itself, and asks for nothing else', async () => {
+  test('is self-contained, and requests no other file', async () => {
     const tab = await open();
     await tab.until(`${time} > 0.5`);
     expect(await tab.read(`document.querySelector('header a')`)).toBeNull();
@@ -41,7 +41,7 @@ describe('docs/playground.html', () => {
     expect(tab.complaints).toEqual([]);
   });
 
-  test('tells all stories to somebody who only presses Next', async () => {
+  test('plays all stories for a visitor who only presses Next', async () => {
     const tab = await open();
     const seen = new Set<string>();
     const scene = `document.querySelector('.scene span').textContent.trim()`;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { FORMAT } from '../../../src/inspector/messages.ts';
 import { judge } from '../../../src/inspector/page/judge.ts';
-import { Model } from '../../../src/inspector/page/model.ts';
+import { PageModel } from '../../../src/inspector/page/model.ts';
 import { viewOf } from '../../../src/inspector/page/view.ts';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
 import { readRun, writeRun } from '../../../src/testkit/playground/address.ts';
@@ -27,7 +27,7 @@ interface Moment {
 
 function watch(seed: number, acts: readonly Act[], untilMs: number): readonly Moment[] {
   const world = new World({ seed, acts });
-  const model = new Model();
+  const model = new PageModel();
   const members = world.members.map(({ id }) => id);
   const nothing = { pages: {}, actions: [], history: {}, happened: [] };
   model.listen('world', members, 0);
@@ -60,7 +60,7 @@ function trouble(seed: number): readonly Act[] {
 describe('the verdict on a simulated cluster', () => {
   const seeds = Array.from({ length: howMany(12, 80) }, (_, at) => at + 1);
 
-  test.each(seeds)('is right about whether writes go on, with seed %i', (seed) => {
+  test.each(seeds)('is right about whether writes continue, with seed %i', (seed) => {
     const moments = watch(seed, trouble(seed), 100_000);
     const window = PATIENCE_MS / STEP_MS;
     for (let at = window; at < moments.length; at++) {
@@ -170,7 +170,7 @@ describe('a run of the playground', () => {
     expect(other.samples()).toEqual(one.samples());
   });
 
-  test('tells of an act that was not possible', () => {
+  test('reports an action that was not possible', () => {
     const write = { atMs: 10, name: 'write', member: 'leader' } as const;
     const world = new World({ seed: 1, acts: [write, { ...write, name: 'start', member: 'a' }] });
     world.runUntil(20);

@@ -10,12 +10,12 @@ import {
 import type { ConflictStore, StoredConflict } from 'coxswain/sync';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Report } from '../../../src/inspector/messages.ts';
+import type { ProcessReport } from '../../../src/inspector/messages.ts';
 import { Reporter, type ReporterParts } from '../../../src/inspector/reporter.ts';
 import { SyncWorld } from '../../support/sync/sync-world.ts';
 
 let clock: ManualClock;
-let reports: Report[];
+let reports: ProcessReport[];
 let isWatched: boolean;
 const ends: (() => unknown)[] = [];
 
@@ -27,7 +27,7 @@ afterEach(async () => {
 });
 
 function watch(sources: Partial<ReporterParts>): Reporter {
-  const publish = (report: Report) => void reports.push(report);
+  const publish = (report: ProcessReport) => void reports.push(report);
   const shared = { clock, isWatched: () => isWatched, publish };
   const reporter = new Reporter({ ...shared, ...sources });
   ends.push(() => reporter.close());
@@ -122,13 +122,13 @@ describe('a report for the page', () => {
     sync.followTasks(() => tasks);
     for (let at = 1; at <= 50; at++) tasks.push(task('completed', at));
     const reporter = watch({ sync });
-    reporter.tell();
+    reporter.send();
     expect(reports[0]?.cards?.shown).toMatchObject([
       { title: 'task-0: failed', level: 'bad', done: 0.25, todo: `${'x'.repeat(200)}…` },
       ...[50, 49, 48].map((at) => ({ title: `task-${at}: completed` })),
     ]);
     for (let at = 51; at <= 100; at++) tasks.push(task('running', at));
-    reporter.tell();
+    reporter.send();
     expect(reports[1]?.cards).toMatchObject({ shown: { length: 20 }, more: 34 });
     expect(reports[1]?.cards?.shown[0]?.title).toBe('task-0: failed');
   });
@@ -146,14 +146,14 @@ describe('a report for the page', () => {
     const none = { missing: [], mismatch: [], extra: [], isTruncated: false, repaired: 0 };
     sync.recordCheck({ site: 'us', equal: false, ...none, ...found });
     if (failsLater) sync.recordCheckFailure('us', new Error('no answer'));
-    watch({ sync }).tell();
+    watch({ sync }).send();
     const [card] = reports[0]?.cards?.shown ?? [];
     expect(card).toMatchObject({ title: `us: ${title}`, level });
     expect(card?.todo === 'The last check failed: no answer').toBe(failsLater);
   });
 
   test('accepts a monitor that only has streams', () => {
-    watch({ sync: { streams: () => [] } }).tell();
+    watch({ sync: { streams: () => [] } }).send();
     expect(reports).toEqual([{}]);
   });
 
@@ -164,7 +164,7 @@ describe('a report for the page', () => {
       const reason = at === 70 ? 'no connection' : undefined;
       sync.recordProgress(`${at}`, { cursor: 1, reason, refused: at === 90 ? 1 : 0 });
     }
-    watch({ sync }).tell();
+    watch({ sync }).send();
     const names = reports[0]?.sites?.shown.map(({ peer }) => peer);
     expect(names?.slice(0, 2)).toEqual(['site 90', 'site 70']);
   });

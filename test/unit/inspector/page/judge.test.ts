@@ -25,7 +25,7 @@ describe('the verdict', () => {
     });
   });
 
-  test('is amber and not red while two of five are down, since writes go on', () => {
+  test('is amber and not red while two of five are down, since writes continue', () => {
     const live = [leader('de', five), follower('b', five), follower('c', five)];
     const found = verdict({ live, lost: [follower('d', five), follower('e', five)] });
     expect(found).toMatchObject({ level: 'warn', title: 'd and e are down' });
@@ -42,10 +42,10 @@ describe('the verdict', () => {
     expect(found.todo).toMatch(/^Start 1 of a, b and e,/);
   });
 
-  test('says that an election is under way when enough voters are up', () => {
+  test('says that an election is in progress when enough voters are up', () => {
     const live = [deaf('b'), deaf('c')];
     const found = verdict({ live, lost: [leader()], commitMs: NOW_MS - 900 });
-    expect(found).toMatchObject({ level: 'bad', todo: 'An election is under way.' });
+    expect(found).toMatchObject({ level: 'bad', todo: 'An election is in progress.' });
   });
 
   test('does not say that a stopped leader leads, although its followers still believe it', () => {
@@ -59,7 +59,7 @@ describe('the verdict', () => {
       const live = ['a', 'b', 'c'].map((id) => deaf(id, { uptimeMs }));
       return verdict({ live, commitMs: -Infinity }).todo;
     };
-    expect(todo(500)).toBe('An election is under way.');
+    expect(todo(500)).toBe('An election is in progress.');
     expect(todo(60_000)).toMatch(/Check the network between them\.$/);
   });
 
@@ -69,18 +69,18 @@ describe('the verdict', () => {
     expect(verdict(given).todo).toMatch(/Check the network between them, or start a\.$/);
   });
 
-  test('says nothing about the cluster when the page hears nobody', () => {
+  test('says nothing about the cluster when the page reaches no member', () => {
     const found = verdict({ live: [], lost: [leader(), follower('b'), follower('c')] });
     expect(found.level).toBe('unknown');
     expect(found.text).toContain('says nothing about the cluster');
   });
 
-  test('tells a member that is cut off from one that is down', () => {
+  test('distinguishes a member that is cut off from one that is down', () => {
     const found = verdict({ live: [leader('c'), follower('b'), deaf('c')] });
     expect(found).toMatchObject({ level: 'warn', title: 'c runs, but is cut off' });
   });
 
-  test('does not take a member for down that only this browser cannot reach', () => {
+  test('does not show a member as down if only this browser cannot reach it', () => {
     const found = verdict({ live: [leader(), follower('b')], lost: [follower('c')] });
     expect(found).toMatchObject({ level: 'good', title: 'c cannot be reached from here' });
   });
@@ -96,7 +96,7 @@ describe('the verdict', () => {
 
   test('does not believe the only member that it hears when that one has lost the others', () => {
     const found = verdict({ live: [leader('bc')] });
-    expect(found).toMatchObject({ level: 'bad', title: 'a leads, but does not hear a majority' });
+    expect(found).toMatchObject({ level: 'bad', title: 'a leads, but cannot reach a majority' });
   });
 
   test('names what is wrong with a member in words', () => {
@@ -108,7 +108,7 @@ describe('the verdict', () => {
   test('of a page over one follower says what that one knows, and no more', () => {
     const found = verdict({ live: [follower('b')] });
     expect(found).toMatchObject({ level: 'unknown', title: 'b follows a' });
-    expect(found.text).toBe('a leads in term 3. Only a knows how the other members are.');
+    expect(found.text).toBe('a leads in term 3. Only a knows the state of the other members.');
     const states = viewOf(heard({ live: [follower('b')] }), NOW_MS).members.map((m) => m.state);
     expect(states).toEqual(['leader', 'follower', 'unknown']);
   });

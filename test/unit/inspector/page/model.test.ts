@@ -1,13 +1,18 @@
 // What the page keeps of several streams, whose clocks and starts differ.
 import { describe, expect, test } from 'vitest';
-import { FORMAT, type Hello, momentOf, packMoment } from '../../../../src/inspector/messages.ts';
-import { Model, SILENT_MS } from '../../../../src/inspector/page/model.ts';
+import {
+  FORMAT,
+  type InspectorHello,
+  momentOf,
+  packMoment,
+} from '../../../../src/inspector/messages.ts';
+import { PageModel, SILENT_MS } from '../../../../src/inspector/page/model.ts';
 import { storiesOf } from '../../../../src/inspector/page/stories.ts';
 import { commitRate, piecesOf } from '../../../../src/inspector/page/timeline.ts';
 import { viewOf } from '../../../../src/inspector/page/view.ts';
 import { follower, leader } from '../../../support/inspector/samples.ts';
 
-const hello = (nowMs: number, more: Partial<Hello> = {}): Hello => ({
+const hello = (nowMs: number, more: Partial<InspectorHello> = {}): InspectorHello => ({
   format: FORMAT,
   nowMs,
   members: ['a'],
@@ -19,8 +24,8 @@ const hello = (nowMs: number, more: Partial<Hello> = {}): Hello => ({
 });
 
 describe('the model of the page', () => {
-  test('does not take a member for silent because its clock is an hour behind', () => {
-    const model = new Model();
+  test('does not show a member as silent because its clock is an hour behind', () => {
+    const model = new PageModel();
     const theirs = (nowMs: number) => nowMs - 3_600_000;
     model.listen('x', [], 1000);
     model.hello('x', hello(theirs(1000)), 1000);
@@ -31,16 +36,16 @@ describe('the model of the page', () => {
   });
 
   test('shows a new leader at once, before its next sample', () => {
-    const model = new Model();
+    const model = new PageModel();
     model.listen('x', [], 0);
     model.hello('x', hello(0), 0);
     model.sample('x', follower('a', { atMs: 10, voters: ['a'] }), 10);
-    model.tell('x', { atMs: 20, member: 'a', what: 'role', role: 'leader', term: 4 });
+    model.addEvent('x', { atMs: 20, member: 'a', what: 'role', role: 'leader', term: 4 });
     expect(viewOf(model, 30)).toMatchObject({ leader: 'a', term: 4 });
   });
 
   test('keeps what it knows when a process comes back without a memory', () => {
-    const model = new Model();
+    const model = new PageModel();
     const before = { atMs: 5, member: 'a', what: 'fault', code: 'ERR_STORAGE' } as const;
     const moment = packMoment(momentOf(follower('a', { atMs: 5 })));
     model.listen('x', [], 10);
@@ -51,7 +56,7 @@ describe('the model of the page', () => {
   });
 
   test('has each event once when a stream is opened again', () => {
-    const model = new Model();
+    const model = new PageModel();
     const event = { atMs: 5, member: 'a', what: 'opened' } as const;
     model.listen('x', [], 10);
     model.hello('x', hello(10, { happened: [event] }), 10);
@@ -60,8 +65,8 @@ describe('the model of the page', () => {
     expect(model.happened()).toHaveLength(1);
   });
 
-  test('misses nobody before it has listened for a while', () => {
-    const model = new Model();
+  test('shows no member as missing before it has listened for a while', () => {
+    const model = new PageModel();
     model.listen('x', [], 0);
     model.hello('x', hello(0, { members: ['a', 'b', 'c'] }), 0);
     model.sample('x', leader('', { atMs: 5 }), 5);
@@ -75,7 +80,7 @@ describe('the history', () => {
     return momentOf(follower('a', { atMs: second * 1000, commit: second * 50 }));
   });
 
-  test('has a gap where nobody has heard the member', () => {
+  test('has a gap where the member sent no samples', () => {
     expect(piecesOf(moments).map(({ fromMs, untilMs }) => [fromMs, untilMs])).toEqual([
       [0, 3000],
       [10_000, 11_000],
@@ -103,7 +108,7 @@ describe('what happened', () => {
     ]);
   });
 
-  test('is one line when every member tells it', () => {
+  test('is one line when every member reports it', () => {
     const voters = ['a', 'b'];
     const events = ['a', 'b'].map(
       (member) => ({ atMs: 1, member, what: 'members', voters }) as const,

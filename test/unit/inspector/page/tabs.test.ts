@@ -1,6 +1,10 @@
 // The tabs for sites, databases and alerts, as several processes report them.
 import { describe, expect, test, vi } from 'vitest';
-import type { AlertSample, Report, StreamSample } from '../../../../src/inspector/messages.ts';
+import type {
+  AlertSample,
+  ProcessReport,
+  StreamSample,
+} from '../../../../src/inspector/messages.ts';
 import { ruleRows } from '../../../../src/inspector/page/alerts-page.ts';
 import { OLD_MS, streamsOf } from '../../../../src/inspector/page/reports.ts';
 import { judgeStream } from '../../../../src/inspector/page/stream-verdict.ts';
@@ -35,7 +39,7 @@ const alert: AlertSample = {
 };
 
 describe('the tabs of the page', () => {
-  const titles = (report: Report, ageMs = 0) => {
+  const titles = (report: ProcessReport, ageMs = 0) => {
     return tabsOf([{ report, ageMs }]).map(({ alarms, title }) => `${title} ${alarms}`);
   };
 
@@ -58,8 +62,10 @@ describe('the tabs of the page', () => {
   });
 
   test('count an alert of a process that has ended only if no other process has alerts', () => {
-    const report = { alerts: { active: part(alert), recent: part(), rules: part() } } as Report;
-    const calm = { alerts: { active: part(), recent: part(), rules: part() } } as Report;
+    const report = {
+      alerts: { active: part(alert), recent: part(), rules: part() },
+    } as ProcessReport;
+    const calm = { alerts: { active: part(), recent: part(), rules: part() } } as ProcessReport;
     const old = { report, ageMs: OLD_MS + 1 };
     expect(tabsOf([old])[0]?.alarms).toBe(1);
     expect(tabsOf([old, { report: calm, ageMs: 0 }])[0]?.alarms).toBe(0);
