@@ -56,15 +56,15 @@ export { type FollowedChecker, followChecker } from './monitors/follow-checker.t
 export { type FollowedEngine, type FollowedPeer, followEngine } from './monitors/follow-engine.ts';
 export { type FollowedStatus, followTables } from './monitors/follow-tables.ts';
 export type { PeerContact } from './monitors/peer-presence.ts';
-export type { SyncMetrics } from './monitors/peer-record.ts';
-export type { StreamReport, SyncError } from './monitors/stream-record.ts';
+export type { SyncMetrics } from './monitors/peer-stats.ts';
+export type { StreamReport, SyncError } from './monitors/stream-stats.ts';
 export {
   type PeerReport,
   SyncMonitor,
   type SyncMonitorOptions,
   type SyncMonitorStatus,
 } from './monitors/sync-monitor.ts';
-export type { SyncProgress, SyncTaskAbout, TaskReport } from './monitors/sync-task.ts';
+export type { SyncProgress, SyncTaskAbout, TaskReport } from './monitors/sync-run.ts';
 export {
   type SystemMetrics,
   SystemMonitor,

@@ -19,9 +19,9 @@ import {
   type Rules,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { momentOf } from '../clock-pair.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
-import { momentOf } from '../moment.ts';
 import { ALERTS, metricsOf } from '../monitors/monitor-table.ts';
 import { type AlertRule, checkRules, type Readings } from './alert-rule.ts';
 import { Notifier, type Notify } from './notifier.ts';

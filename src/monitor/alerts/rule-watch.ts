@@ -1,6 +1,6 @@
 // Evaluates one rule for each of its subjects: every member, peer or task has its own alert.
 import { printable } from '../../errors.ts';
-import type { ClockPair } from '../moment.ts';
+import type { ClockPair } from '../clock-pair.ts';
 import type { AlertRule } from './alert-rule.ts';
 import {
   type AlertPhase,

@@ -9,9 +9,9 @@ import {
   TEXT,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
-import type { ClockPair } from '../moment.ts';
+import type { ClockPair } from '../clock-pair.ts';
 import type { MonitorPart } from './monitor-table.ts';
-import type { SyncError } from './stream-record.ts';
+import type { SyncError } from './stream-stats.ts';
 
 /** The part of a `ConsistencyReport` that a monitor reads. */
 export interface FollowedCheck {

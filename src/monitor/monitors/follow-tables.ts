@@ -2,7 +2,7 @@
 import type { Cancel } from '../../contracts/index.ts';
 import { checkArgument, TEXT, withMethods } from '../../lib/check-arguments.ts';
 import type { SyncMonitor } from './sync-monitor.ts';
-import type { SyncTaskAbout } from './sync-task.ts';
+import type { SyncTaskAbout } from './sync-run.ts';
 
 /** The part of a `TableSync`'s status that a monitor reads. */
 export interface FollowedStatus {

@@ -4,8 +4,9 @@
 // A peer without addresses may connect to any member. So followers export the silence too, and
 // Prometheus takes the minimum. An `AlertManager` sees only one member, so there the leader
 // decides: a follower cannot distinguish a silent peer from one that talks to another member.
+
+import type { ClockPair } from '../clock-pair.ts';
 import type { MetricLabels } from '../member-labels.ts';
-import type { ClockPair } from '../moment.ts';
 import type { MonitorPart } from './monitor-table.ts';
 
 /** The last contact with a site, which a `SyncMonitor` records apart from its runs. */

@@ -15,15 +15,15 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import type { Reading, Readings } from '../alerts/alert-rule.ts';
+import { momentOf } from '../clock-pair.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
 import type { Metric, MetricSource } from '../metric.ts';
-import { momentOf } from '../moment.ts';
 import { CheckRecord, type CheckReport, checkReport, type FollowedCheck } from './check-record.ts';
 import { type EngineTaskReport, EngineTasks, type FollowedTask } from './engine-tasks.ts';
 import { type MonitorPart, metricsOf, readingsOf, SYNC } from './monitor-table.ts';
 import { type PeerContact, PeerPresence } from './peer-presence.ts';
-import { PeerStats, type SyncMetrics } from './peer-record.ts';
-import { type StreamReport, StreamStats, type SyncError } from './stream-record.ts';
+import { PeerStats, type SyncMetrics } from './peer-stats.ts';
+import { type StreamReport, StreamStats, type SyncError } from './stream-stats.ts';
 import {
   checkAbout,
   checkProgress,
@@ -31,7 +31,7 @@ import {
   SyncRun,
   type SyncTaskAbout,
   type TaskReport,
-} from './sync-task.ts';
+} from './sync-run.ts';
 
 /** The options of `SyncMonitor`. */
 export interface SyncMonitorOptions {

@@ -1,8 +1,8 @@
 // The statistics of one peer across all runs: totals only rise, and a new run resets nothing.
 
 import { TimeWindow } from '../../host/index.ts';
-import type { ClockPair } from '../moment.ts';
-import type { SyncRun, SyncTaskAbout } from './sync-task.ts';
+import type { ClockPair } from '../clock-pair.ts';
+import type { SyncRun, SyncTaskAbout } from './sync-run.ts';
 
 /** The replication metrics for one peer, or for all. */
 export interface SyncMetrics {

@@ -2,7 +2,7 @@
 
 import { TimeWindow } from '../../host/index.ts';
 import { checkArgument, isObject, oneOf, type Rule, TEXT } from '../../lib/check-arguments.ts';
-import type { ClockPair } from '../moment.ts';
+import type { ClockPair } from '../clock-pair.ts';
 
 /** The peer and the direction of a run. */
 export interface SyncTaskAbout {

@@ -1,8 +1,8 @@
 // The statistics of one direction of replication across all its runs, also while it is paused.
 
 import { TimeWindow } from '../../host/index.ts';
-import type { ClockPair } from '../moment.ts';
-import type { SyncRun, SyncTaskAbout } from './sync-task.ts';
+import type { ClockPair } from '../clock-pair.ts';
+import type { SyncRun, SyncTaskAbout } from './sync-run.ts';
 
 /** A recent replication error. */
 export interface SyncError {
