@@ -1,5 +1,5 @@
-// A sink applies changed rows, and stores with them how far it has come. Both happen in one
-// transaction, so that a batch that is sent twice takes effect once.
+// A sink applies changed rows, and stores the source's cursor with them. Both happen in one
+// transaction, so a batch that is sent twice takes effect once.
 import type {
   Change,
   PageQuery,
@@ -9,6 +9,7 @@ import type {
   SourceDescription,
 } from './change-source.ts';
 
+/** The stored state of a stream, as `ChangeSink.open` returns it. */
 export interface StreamPosition {
   /** The token that `apply` is going to use. */
   readonly fencingToken: number;
@@ -16,10 +17,11 @@ export interface StreamPosition {
   readonly cursor: string | undefined;
   /** `Batch.progress` of the last batch. */
   readonly progress: string | undefined;
-  /** The number of rows that the sink has refused and that are not in order yet. */
+  /** The number of rows that the sink has rejected and not written since. */
   readonly rejected: number;
 }
 
+/** The changes that a sink applies in one transaction, with the cursors before and after them. */
 export interface Batch {
   /** The cursor that the sink must have. */
   readonly from: string | undefined;
@@ -46,6 +48,7 @@ export interface Cascade {
   ): Promise<readonly Row[]>;
 }
 
+/** A target for changed rows. Implement it to pass your own `to` to `syncTables`. */
 export interface ChangeSink {
   readonly supports?: {
     /**
@@ -57,11 +60,12 @@ export interface ChangeSink {
     readonly refusedRows?: boolean;
   };
   /**
-   * Where the sink deletes more than it is told to, as `prepare` has found. Such rows are added to
-   * the batch if the source still has them, so `apply` must delete rows before it writes others.
+   * The foreign keys by which the sink deletes more rows than a batch names, as `prepare` has
+   * found. Such rows are added to the batch if the source still has them, so `apply` must delete
+   * rows before it writes others.
    */
   readonly cascades?: readonly Cascade[];
-  /** What `prepare` has found. See `SourceDescription.objections`. */
+  /** The objections that `prepare` has found. See `SourceDescription.objections`. */
   readonly objections?: readonly string[];
 
   /**
@@ -84,8 +88,8 @@ export interface ChangeSink {
   /**
    * It must apply the changes and store `to` and `progress` in one transaction, or do nothing. It
    * must do nothing and reject if the stored cursor is not `from`, and reject with ERR_FENCED if
-   * somebody has claimed the stream since. Rows that cannot be applied are kept as rejected rows.
-   * Returns their number, earlier ones included.
+   * another process has claimed the stream since. Rows that cannot be applied are kept as rejected
+   * rows. Returns their number, earlier ones included.
    */
   apply(batch: Batch, signal: AbortSignal): Promise<number>;
 

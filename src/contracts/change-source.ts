@@ -9,6 +9,7 @@ export type ColumnValue = string | null;
 /** The values of a row, or of its key, by column name. */
 export type Row = Readonly<Record<string, ColumnValue>>;
 
+/** Identifies a row by its table and its primary key. */
 export interface RowKey {
   /** The table, by the name that the host gave to it. */
   readonly table: string;
@@ -16,12 +17,14 @@ export interface RowKey {
   readonly key: Row;
 }
 
+/** The current state of a changed row, or the truncation of a table. */
 export type Change =
   | (RowKey & { readonly type: 'put'; readonly row: Row })
   | (RowKey & { readonly type: 'delete' })
   /** All rows of the table are deleted. It comes before the puts of the same table. */
   | { readonly type: 'truncate'; readonly table: string };
 
+/** A replicated column, as the source describes it. */
 export interface ColumnShape {
   readonly name: string;
   /** The SQL type, as a `create table` statement needs it. */
@@ -29,6 +32,7 @@ export interface ColumnShape {
   readonly isNullable: boolean;
 }
 
+/** A replicated table, as the source describes it. */
 export interface TableShape {
   /** The name that the host gave to it. */
   readonly name: string;
@@ -39,6 +43,7 @@ export interface TableShape {
   readonly key: readonly string[];
 }
 
+/** The result of `ChangeSource.describe`: the database and its tables. */
 export interface SourceDescription {
   /** The same for every connection to this database, and different for any other database. */
   readonly database: string;
@@ -59,6 +64,7 @@ export interface SuspendedTable {
   readonly reason: string;
 }
 
+/** Options for `ChangeSource.describe` and `ChangeSource.open`. */
 export interface DescribeOptions {
   /**
    * Allows the source to list a table as `suspended`, instead of rejecting. It then skips the
@@ -67,8 +73,9 @@ export interface DescribeOptions {
   readonly isPartial?: boolean | undefined;
 }
 
+/** The result of `ChangeSource.open`. */
 export interface OpenedSource {
-  /** A cursor is opaque to everybody but its source. */
+  /** A cursor is opaque to all but its source. */
   readonly cursor: string;
   /** Tables that must be copied, because changes before this cursor may be missing. */
   readonly incomplete: readonly string[];
@@ -76,6 +83,7 @@ export interface OpenedSource {
   readonly uncaptured?: readonly SuspendedTable[] | undefined;
 }
 
+/** A batch of changes from a source, and the cursor after it. */
 export interface ChangedRows {
   readonly changes: readonly Change[];
   /** A sink that has applied `changes` has everything up to this cursor. */
@@ -86,6 +94,7 @@ export interface ChangedRows {
   readonly ageMs: number;
 }
 
+/** Selects a page of a table, by keyset pagination. */
 export interface PageQuery {
   readonly table: string;
   /** The page starts after this key. */
@@ -102,6 +111,7 @@ export interface RejectedRow extends RowKey {
   readonly sinceMs: number;
 }
 
+/** A source of changed rows. Implement it to pass your own `from` to `syncTables`. */
 export interface ChangeSource {
   /** How much room the changes take that some reader still needs, in bytes, if it is known. */
   readonly retainedBytes?: number | undefined;
@@ -111,7 +121,7 @@ export interface ChangeSource {
    * meanwhile. Default false.
    */
   readonly readsAhead?: boolean;
-  /** What the source itself cannot read as rows. The target keeps the rows that it has for them. */
+  /** The rows that the source itself cannot read. The target keeps its versions of them. */
   readonly refused?: readonly RejectedRow[];
 
   /** Rejects with ERR_SCHEMA if a table cannot be followed. */
@@ -154,8 +164,8 @@ export interface ChangeSource {
   read(signal: AbortSignal): Promise<ChangedRows>;
 
   /**
-   * Calls `wake` when there may be something to read, so that nobody has to wait for the next
-   * question. Questions go on, so a call may be missing. Resolves once `signal` is aborted.
+   * Calls `wake` when there may be something to read, to save the wait for the next poll. Polling
+   * continues, so a call may be missed. Resolves once `signal` is aborted.
    */
   watch?(wake: () => void, signal: AbortSignal): Promise<void>;
 
@@ -169,16 +179,16 @@ export interface ChangeSource {
   findMissing(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]>;
 
   /**
-   * The sink has stored everything up to `cursor` durably, so older changes can be removed. It is
-   * called now and then. It must reject if the tables are no longer as `describe` said. Returns a
-   * cursor for the same place, which the sink stores: if the source is restored to an older state,
-   * it does not remember this call, and so recognises that it has lost changes.
+   * Acknowledges that the sink has stored everything up to `cursor` durably, so older changes can
+   * be removed. It is called periodically. It must reject if the tables are no longer as `describe`
+   * said. Returns a cursor for the same position, which the sink stores: if the source is restored
+   * to an older state, it does not remember this call, and so recognises that it has lost changes.
    */
   release(cursor: string, signal: AbortSignal): Promise<string>;
 
-  /** Nobody is going to continue after `cursor`: removes what was created for it. */
+  /** Removes what was created for a stream that will never resume from `cursor`. */
   forget(cursor: string | undefined, signal: AbortSignal): Promise<void>;
 
-  /** The statements that prepare the source, for those who run them by themselves. */
+  /** Returns the statements that prepare the source, for users who run them in migrations. */
   ddl?(signal: AbortSignal): Promise<string>;
 }

@@ -7,7 +7,7 @@ import { isMysqlDatabase } from './shared/sql-database.ts';
 import { SqliteProbe } from './sqlite/sqlite-probe.ts';
 import type { SyncTablesOptions } from './sync-tables-options.ts';
 
-/** Undefined for a source or sink that is no database. */
+/** Returns undefined for a source or sink that is not a database. */
 export function createProbe(
   side: SyncTablesOptions['from' | 'to'],
   clock: Clock,

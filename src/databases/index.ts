@@ -1,10 +1,24 @@
 /**
- * Tables that stay in step: copies tables from one database to another one, and follows every
- * change.
+ * Table replication by change data capture. {@link syncTables} copies tables between PostgreSQL,
+ * MariaDB, MySQL and SQLite, and then follows every change. Changes can also go to Redis streams
+ * and replicated keys, and {@link ReadWriteRouter} sends reads to PostgreSQL standbys.
  *
- * @module
+ * ```ts
+ * import { fromPg, syncTables } from 'coxswain/databases';
+ * import pg from 'pg';
+ *
+ * const shop = new pg.Pool({ database: 'shop' });
+ * const reports = new pg.Pool({ database: 'reports' });
+ * const sync = await syncTables({ from: fromPg(shop), to: fromPg(reports), tables: ['orders'] });
+ * await sync.caughtUp();
+ * await sync.close();
+ * await Promise.all([shop.end(), reports.end()]);
+ * ```
+ *
+ * @module coxswain/databases
  */
 
+// Contracts for sources and sinks of your own
 export type {
   Batch,
   Cascade,
@@ -25,15 +39,18 @@ export type {
   SuspendedTable,
   TableShape,
 } from '../contracts/index.ts';
+// Connectors for replicated keys and Redis streams
 export { KvSink, type KvSinkOptions } from './kv/kv-sink.ts';
 export { KvSource, type KvSourceOptions } from './kv/kv-source.ts';
 export { type KeyValues, type TableMap, type TableMapOptions, tableMap } from './kv/table-map.ts';
+// Adapters for database drivers
 export {
   fromMysql2,
   type Mysql2Connection,
   type Mysql2Pool,
   type Mysql2Query,
 } from './mysql/from-mysql2.ts';
+// Replication, its options and its status
 export type { SyncWaitOptions } from './pipeline/sync-requests.ts';
 export type { SyncError, SyncState, SyncStatus } from './pipeline/sync-status.ts';
 export type { SyncLeadership, SyncStatements, TableSync } from './pipeline/table-sync.ts';
@@ -53,6 +70,7 @@ export {
   type RedisEvents,
   type RedisEventsOptions,
 } from './redis/redis-event-source.ts';
+// Read routing and dual writes
 export {
   type DualWrite,
   DualWriter,
@@ -89,5 +107,6 @@ export {
 } from './sqlite/from-sqlite.ts';
 export { syncTables } from './sync-tables.ts';
 export type { SyncTablesOptions } from './sync-tables-options.ts';
+// Verification and cut-over
 export type { CutOverOptions, CutOverReport, SequencePosition } from './verify/cut-over.ts';
 export type { VerifyOptions, VerifyProgress, VerifyReport } from './verify/verify.ts';

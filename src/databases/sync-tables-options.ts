@@ -17,6 +17,7 @@ import type { SqlDatabase } from './shared/sql-database.ts';
 import type { TableOptions } from './shared/table-options.ts';
 import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
 
+/** Options for `syncTables`. */
 export interface SyncTablesOptions {
   /**
    * The database that is followed, `fromPg(pool)`, `fromMysql2(pool)` or `fromSqlite(database)`, or
@@ -24,15 +25,15 @@ export interface SyncTablesOptions {
    */
   readonly from: SqlDatabase | SqliteDatabase | ChangeSource;
   /**
-   * The database that is kept equal, `fromPg(pool)`, `fromMysql2(pool)` or `fromSqlite(database)`,
-   * or a sink of yours, for a search index.
+   * The target: `fromPg(pool)`, `fromMysql2(pool)` or `fromSqlite(database)`, or a sink of your
+   * own, such as one for a search index.
    */
   readonly to: SqlDatabase | SqliteDatabase | ChangeSink;
   /** The names of the tables, or an object for each that has another name or fewer columns. */
   readonly tables: readonly (string | TableOptions)[];
   /**
-   * Under which name the target remembers how far it has come. Default: made from the source and
-   * the tables, so another list of tables is another stream. With a name, only added tables are
+   * The name under which the target stores the stream's cursor. Default: derived from the source
+   * and the tables, so another list of tables is another stream. With a name, only added tables are
    * copied.
    */
   readonly name?: string | undefined;
@@ -95,9 +96,7 @@ export interface SyncTablesOptions {
    * old one. Default false.
    */
   readonly takeOver?: boolean | undefined;
-  /**
-   * How long to wait before asking an idle source again, in ms. Default 100, with timestamps 1000.
-   */
+  /** The polling interval while the source is idle, in ms. Default 100, with timestamps 1000. */
   readonly pollMs?: number | undefined;
   /** How many rows a copy may read in a second. Changes are not limited. Default: no limit. */
   readonly maxRowsPerSecond?: number | undefined;
@@ -107,8 +106,8 @@ export interface SyncTablesOptions {
    */
   readonly between?: readonly [from: string, to: string] | undefined;
   /**
-   * How often all tables are copied again, in ms, which repairs what no trigger has noticed. With
-   * 86 400 000, that is at midnight UTC. It is left out while a copy is under way. Default: never.
+   * How often all tables are copied again, in ms, which repairs what no trigger has captured. With
+   * 86 400 000, that is at midnight UTC. It is skipped while a copy is under way. Default: never.
    */
   readonly copyEveryMs?: number | undefined;
   /** Default: nothing is logged. */
@@ -117,7 +116,7 @@ export interface SyncTablesOptions {
   readonly clock?: Clock | undefined;
 }
 
-/** A database, or what does its work. */
+/** Accepts a database, or a source or sink with these methods. */
 function databaseOr(...methods: readonly string[]): Rule {
   const [database, own] = [withMethods('connect'), withMethods(...methods)];
   const sqlite = withMethods('transact');

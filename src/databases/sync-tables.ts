@@ -1,4 +1,4 @@
-// The entry to this folder: connects two databases.
+// The entry to this folder: builds a source, a sink and the pipeline between them.
 import { guardLogger, silentLogger, systemClock } from '../host/index.ts';
 import { checkOptions } from '../lib/check-arguments.ts';
 import { createProbe } from './create-probe.ts';
@@ -15,9 +15,14 @@ import { SYNC_TABLES_RULES, type SyncTablesOptions } from './sync-tables-options
 const HOUR_MS = 3_600_000;
 
 /**
- * Keeps tables of one database equal to those of another one: copies the rows, then
- * follows every change. Rejects with ERR_SCHEMA or ERR_DATABASE if the tables do not fit or a
- * database cannot be reached; later, it tries again by itself.
+ * Replicates tables from one database to another by change data capture: copies the existing rows,
+ * then follows every change. Rejects with ERR_SCHEMA or ERR_DATABASE if the tables do not match or
+ * a database cannot be reached. After the start, it retries automatically.
+ *
+ * ```js
+ * const sync = await syncTables({ from: fromPg(shop), to: fromPg(reports), tables: ['orders'] });
+ * await sync.caughtUp();
+ * ```
  */
 export async function syncTables(options: SyncTablesOptions): Promise<TableSync> {
   checkOptions('syncTables', options, SYNC_TABLES_RULES);

@@ -87,7 +87,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     await own.close();
   });
 
-  test('copies everything again when the history was shortened', async () => {
+  test('copies everything again when the history was compacted', async () => {
     const own = await openKeys({ keepRevisions: 1000 });
     const { client, map, same } = await numbers('shortened', own);
     for (let id = 0; id < 20; id++) await client.set(String(id), { n: id });
@@ -143,7 +143,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('lists keys that are no rows, and writes the others', async () => {
+  test('lists keys that do not map to rows, and writes the others', async () => {
     const { client, map, same } = await numbers('typos');
     await client.set('1', { n: 1 });
     await client.set('2', { n: 2 });
@@ -273,7 +273,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     const { machine, proposer } = keys;
     const open = (options: object) => () =>
       new KvSource({ proposer, machine, ...options } as never);
-    expect(open({ tables: [{}] })).toThrow('what tableMap returns');
+    expect(open({ tables: [{}] })).toThrow('results of tableMap');
     expect(open({ machine: undefined })).toThrow('new KvSource: machine');
     expect(open({ table: 1 })).toThrow("no option 'table'");
   });

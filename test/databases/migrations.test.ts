@@ -77,23 +77,20 @@ describe.skipIf(server === undefined)('a table is copied again', () => {
     expect(rows).toEqual([{ id: 2 }, { id: 3 }]);
   });
 
-  test.skipIf(mariadb === undefined)(
-    'when MariaDB was restored between two questions',
-    async () => {
-      const { drop, pool } = await openMariadb('migrations');
-      await pair.to.query('create table restored (id int primary key)');
-      await pool.query('create table restored (id int primary key)');
-      const { sync } = await follow('restored', { from: fromMysql2(pool) });
-      for (const id of [1, 2, 3]) {
-        await pool.query('insert into restored values (?)', [id]);
-        await sync.caughtUp();
-      }
-      await pool.query(`delete from restored; delete from coxswain_change;
-      update coxswain_reader set done = 0`);
+  test.skipIf(mariadb === undefined)('when MariaDB was restored between two polls', async () => {
+    const { drop, pool } = await openMariadb('migrations');
+    await pair.to.query('create table restored (id int primary key)');
+    await pool.query('create table restored (id int primary key)');
+    const { sync } = await follow('restored', { from: fromMysql2(pool) });
+    for (const id of [1, 2, 3]) {
+      await pool.query('insert into restored values (?)', [id]);
       await sync.caughtUp();
-      await sync.close();
-      await drop();
-      expect((await pair.to.query('select from restored')).rowCount).toBe(0);
-    },
-  );
+    }
+    await pool.query(`delete from restored; delete from coxswain_change;
+      update coxswain_reader set done = 0`);
+    await sync.caughtUp();
+    await sync.close();
+    await drop();
+    expect((await pair.to.query('select from restored')).rowCount).toBe(0);
+  });
 });

@@ -30,7 +30,7 @@ describe.skipIf(server === undefined)('with notify, a change', () => {
   });
   afterAll(() => pair.close());
 
-  test('arrives before the next question', async () => {
+  test('arrives before the next poll', async () => {
     await pair.both('create table called (id int primary key)');
     const sync = await pair.sync(['called'], options);
     await sync.caughtUp();
@@ -106,11 +106,11 @@ describe.skipIf(server === undefined)('with notify, a change', () => {
     await listens(pair.from);
     await pair.from.query('insert into deaf values (2)');
     await until(pair.to, 'exists (select from deaf where id = 2)');
-    expect(warnings).toMatchObject([/^no notifications from .* so changes are found by asking/]);
+    expect(warnings).toMatchObject([/^no notifications from .* so changes are found by polling/]);
     await sync.uninstall();
   });
 
-  test('is found by asking behind a pooler that passes no notifications on', async () => {
+  test('is found by polling behind a pooler that passes no notifications on', async () => {
     await pair.both('create table pooled (id int primary key)');
     let now = 0;
     const clock = { ...systemClock, now: () => systemClock.now() + now };

@@ -63,7 +63,7 @@ describe.skipIf(server === undefined)('the replication', () => {
     expect(sync.status()).toMatchObject({ state: 'idle', lagMs: 0 });
   });
 
-  test('warns once when the noted changes take a gigabyte', async () => {
+  test('warns once when the change records take a gigabyte', async () => {
     await pair.both('create table heavy (id int primary key)');
     const source = fromPg(pair.from);
     const connect = async () => {
@@ -77,7 +77,7 @@ describe.skipIf(server === undefined)('the replication', () => {
     const logger = { debug: log, info: log, warn: log, error: log };
     const sync = await pair.sync(['heavy'], { from: { label: 'shop', connect }, logger });
     for (let round = 0; round < 3; round++) await sync.caughtUp();
-    expect(warnings).toEqual([expect.stringContaining('noted changes take over 1 GiB')]);
+    expect(warnings).toEqual([expect.stringContaining('change records take over 1 GiB')]);
   });
 
   test('gives up on a connection that is dead without an error', async () => {

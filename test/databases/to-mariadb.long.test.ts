@@ -140,6 +140,6 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     // MySQL leaves the display width out.
     await expect(follow(['strict'])).rejects.toThrow(/`strict` modify `must` int(\(11\))? null/);
     await copy.query('alter table `strict` modify `must` int(11) null');
-    await refused("does not tell 'a' from 'A' in its key");
+    await refused("does not distinguish 'a' from 'A' in its key");
   });
 });

@@ -1,4 +1,5 @@
-// The value of a column as JSON, and back. Whatever JSON cannot hold exactly becomes text.
+// Converts the value of a column to JSON and back. A value that JSON cannot hold exactly becomes a
+// string.
 import type { ColumnValue } from '../../contracts/index.ts';
 import { decodeBase64 } from '../../lib/encodings.ts';
 import { findRoundedNumber, isExactNumber } from './exact-number.ts';
@@ -14,7 +15,7 @@ const FORMS: readonly (readonly [type: RegExp, form: Form])[] = [
   [/^(bytea|(tiny|medium|long)?blob|(var)?binary)$/, 'bytes'],
 ];
 
-/** The name of an SQL type without its length, in lower case. */
+/** Returns the name of an SQL type without its length, in lower case. */
 export function baseTypeOf(type: string): string {
   const name = type.toLowerCase().replace(/\([^)]*\)/g, '');
   return name
@@ -28,14 +29,14 @@ function formOf(type: string): Form {
   return FORMS.find(([pattern]) => pattern.test(name))?.[1] ?? 'text';
 }
 
-/** Whether values of a column become what `type` promises. Any value can be text. */
+/** Whether a column's values can be read as the declared `type`. Any value can be read as text. */
 export function fitsColumn(type: string, column: string): boolean {
   return formOf(type) !== 'text' || baseTypeOf(type) === 'text' || formOf(column) === 'text';
 }
 
 /**
- * `text` is the value as the database writes it. Undefined, which is no field at all, is SQL's NULL
- * in a column with JSON: `null` is a value there. Throws an Error that says what is wrong.
+ * Converts a value from the database's text form. SQL's NULL in a JSON column becomes undefined, so
+ * that the field is omitted: `null` is a JSON value there. Throws an Error with the reason.
  */
 export function jsonOf(type: string, text: ColumnValue): unknown {
   const form = formOf(type);
@@ -57,12 +58,12 @@ export function jsonOf(type: string, text: ColumnValue): unknown {
   }
 }
 
-/** The text that a database reads as the value. Throws an Error that says what is wrong. */
+/** Converts a JSON value to the database's text form. Throws an Error with the reason. */
 export function textOf(type: string, value: unknown): ColumnValue {
   const form = formOf(type);
   if (value === undefined || (value === null && form !== 'json')) return null;
   if (form === 'json') return JSON.stringify(value);
-  if (typeof value === 'object') throw new Error(`it is no value of the type ${type}`);
+  if (typeof value === 'object') throw new Error(`it is not a value of the type ${type}`);
   const text = String(value);
   if (form !== 'bytes') return text;
   const bytes = typeof value === 'string' ? decodeBase64(text) : undefined;

@@ -1,22 +1,22 @@
-// Finds numbers that JavaScript would round. JSON has no limit for the digits of a number, and
-// `JSON.parse` does not tell when it drops some.
+// Finds numbers that JavaScript would round. JSON allows any number of digits, and `JSON.parse`
+// drops the excess silently.
 import { decimalOf } from '../shared/decimal.ts';
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /** Up to 15 digits without an exponent are never rounded. */
 const MAY_BE_ROUNDED = /[\d.]{16}|\d[eE]/;
 
-/** As JSON writes a number: without spaces, a plus or a point at its start. */
+/** A number as JSON writes it: no spaces, and no leading plus or point. */
 const PLAIN = /^-?\d\S*$/;
 
-/** Whether a JavaScript number has the same value, and is written as the same number again. */
+/** Whether the number survives a round trip through a JavaScript number. */
 export function isExactNumber(text: string): boolean {
   const number = Number(text);
   const value = PLAIN.test(text) ? decimalOf(text) : undefined;
   return value !== undefined && value === decimalOf(String(number)) && !Object.is(number, -0);
 }
 
-/** The first number in a JSON text that JavaScript would round. */
+/** Returns the first number in a JSON document that JavaScript would round. */
 export function findRoundedNumber(json: string): string | undefined {
   if (!MAY_BE_ROUNDED.test(json)) return undefined;
   for (const [token] of json.matchAll(STRING_OR_NUMBER)) {

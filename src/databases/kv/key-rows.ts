@@ -1,13 +1,13 @@
-// Reads the present values of keys as rows, and remembers the keys that are no rows.
+// Reads the current values of keys as rows, and tracks the keys that do not map to a row.
 import type { Change, RejectedRow } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { TableMap } from './table-map.ts';
 
-/** More keys that are no rows stop the stream: then not the keys are wrong, but the map. */
+/** With more unmappable keys, the table map is probably wrong, so the stream stops. */
 const MAX_REFUSED = 100;
-/** How many keys are checked before others have their turn. */
+/** The number of keys that are checked before yielding to the event loop. */
 const CHECKED_AT_ONCE = 1000;
 
 export class KeyRows {
@@ -29,7 +29,7 @@ export class KeyRows {
     return this.#tables.some((map) => map.namespace === namespace);
   }
 
-  /** Finds the keys that are no rows. Nobody remembers them after a restart. */
+  /** Finds the keys that do not map to a row. The list is not stored, so each start rebuilds it. */
   async check(signal: AbortSignal): Promise<void> {
     if (this.#refused !== undefined) return;
     this.#refused = new Map();
@@ -53,14 +53,14 @@ export class KeyRows {
     return undefined;
   }
 
-  /** The present state of a row. Undefined if the key is no row. */
+  /** Returns the current state of a row, or undefined if the key does not map to one. */
   find(namespace: string, key: string): Change | undefined {
     const map = this.#tables.find((each) => each.namespace === namespace);
     const version = this.#log.latest(namespace, key);
     return map === undefined || version === undefined ? undefined : this.#read(map, version);
   }
 
-  /** The next rows behind the key `after`. */
+  /** Returns the next rows after the key `after`. */
   page(map: TableMap, after: string, limit: number): readonly Change[] {
     const changes: Change[] = [];
     for (const version of this.#log.behind(map.namespace, after)) {
@@ -92,9 +92,9 @@ export class KeyRows {
   #refuse(namespace: string, key: string, row: RejectedRow): void {
     this.#refused?.set(`${namespace}/${key}`, row);
     if ((this.#refused?.size ?? 0) <= MAX_REFUSED) return;
-    // The next attempt checks all keys again, as somebody may have corrected them.
+    // The next attempt checks all keys again, because they may have been corrected.
     this.#refused = undefined;
-    const message = `keys: more than ${MAX_REFUSED} keys are no rows, for example`;
+    const message = `keys: more than ${MAX_REFUSED} keys do not map to rows, for example`;
     throw new CoxswainError('ERR_DATABASE', `${message} ${namespace}/${key}: ${row.message}`);
   }
 }

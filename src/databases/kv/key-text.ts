@@ -1,11 +1,11 @@
-// The key of a row as one text. Two rows never have the same key, and no row has two: values that
-// are equal in SQL, such as 1.5 and 1.50, must have the same text.
+// Encodes the primary key of a row as one string. The encoding is canonical: two rows never share a
+// key, and values that are equal in SQL, such as 1.5 and 1.50, give the same string.
 import { baseTypeOf } from './column-value.ts';
 
 const DATE = String.raw`(\d{4}|[1-9]\d{4,})-\d\d-\d\d`;
 const TIME = String.raw`([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{0,5}[1-9])?`;
 
-/** How the values of a type are written in a key. */
+/** The canonical form of each type in a key. */
 const FORMS: readonly (readonly [type: RegExp, text: RegExp])[] = [
   [/^((tiny|small|medium|big)?int|integer|int[248]|(small|big)?serial)$/, /^(0|-?[1-9]\d*)$/],
   [/^(numeric|decimal)$/, /^(0|-?[1-9]\d*|-?(0|[1-9]\d*)\.\d*[1-9]|NaN|-?Infinity)$/],
@@ -30,23 +30,23 @@ const ANY_TEXT = /^/;
 const AMBIGUOUS =
   /^(citext|interval|real|double|float|jsonb?\b|xml|money|time with time zone|timetz)|\[\]$|range$/;
 
-/** At the end of a fraction. MariaDB writes them in times as well, and leaves out the zone. */
+/** Trailing zeros of a fraction. MariaDB also writes them in times, and omits the zone. */
 const LAST_ZEROS = /(\.\d*?)0+$/;
 
-/** The form of values in a key; undefined if the type cannot be part of a key. */
+/** Returns the canonical form of a type, or undefined if the type cannot be part of a key. */
 export function keyFormOf(type: string): RegExp | undefined {
   const name = baseTypeOf(type);
   if (AMBIGUOUS.test(name)) return undefined;
   return FORMS.find(([pattern]) => pattern.test(name))?.[1] ?? ANY_TEXT;
 }
 
-/** Whether a column that is declared as `type` writes each value of a column as one text. */
+/** Whether the declared `type` has the same canonical form as the column's actual type. */
 export function hasSameKeyForm(type: string, column: string): boolean {
   const form = keyFormOf(column);
   return form === ANY_TEXT || (form !== undefined && form === keyFormOf(type));
 }
 
-/** A value as it is written in a key; undefined if it is no value of the type. */
+/** Returns the canonical form of a value, or undefined if it is not a value of the type. */
 export function keyPartOf(type: string, text: string): string | undefined {
   const form = keyFormOf(type);
   if (form === undefined) return undefined;
@@ -55,8 +55,8 @@ export function keyPartOf(type: string, text: string): string | undefined {
 }
 
 /**
- * A single column is the key itself, except that a key must not be empty: texts of nothing but
- * percent signs get one more. Several columns are separated by slashes.
+ * Joins the columns of a key with slashes. A single column is the key itself, except that a key
+ * must not be empty: a string that has nothing but percent signs gets one more.
  */
 export function joinKey(parts: readonly string[]): string {
   const [only = ''] = parts;
@@ -64,7 +64,7 @@ export function joinKey(parts: readonly string[]): string {
   return parts.map((part) => part.replaceAll('%', '%25').replaceAll('/', '%2F')).join('/');
 }
 
-/** The inverse of `joinKey`; undefined if it does not make this key of anything. */
+/** The inverse of `joinKey`. Returns undefined for a key that `joinKey` cannot produce. */
 export function splitKey(key: string, count: number): readonly string[] | undefined {
   if (count === 1) return [/^%+$/.test(key) ? key.slice(1) : key];
   const parts = key.split('/').map((part) => part.replaceAll('%2F', '/').replaceAll('%25', '%'));

@@ -9,7 +9,7 @@ import type { StreamNotes } from './stream-notes.ts';
 export interface StreamCursor {
   readonly cursor?: string | undefined;
   readonly progress?: string | undefined;
-  /** By table: how its rows were mapped. */
+  /** A fingerprint of each table's map, by the name of the table. */
   readonly layouts: Readonly<Record<string, string>>;
 }
 
@@ -35,7 +35,7 @@ export const CURSOR = 'cursor';
 export class KeyWriter {
   readonly #parts: KeyWriterParts;
   #cursor: StreamCursor;
-  /** At which revision the cursor was written. */
+  /** The revision at which the cursor was written. */
   #revision: number;
   #partBytes = PART_BYTES;
 
@@ -50,8 +50,8 @@ export class KeyWriter {
   }
 
   /**
-   * Only the last transaction moves the cursor to `next`. If there is a crash before it, the same
-   * changes come again.
+   * Only the last transaction moves the cursor to `next`. After a crash before that one, the same
+   * changes are delivered again.
    */
   async write(writes: readonly RowWrite[], next: StreamCursor, signal: AbortSignal): Promise<void> {
     let rest = writes;
@@ -89,7 +89,7 @@ export class KeyWriter {
     }
   }
 
-  /** What to write in place of writes that are too large for one command. */
+  /** Returns a replacement for writes that are too large for one command. */
   #shrink(part: readonly RowWrite[], error: CoxswainError): readonly RowWrite[] {
     if (part.length > 1) {
       this.#partBytes = Math.floor(bytesOf(part) / 2);

@@ -1,7 +1,7 @@
-// Writes changed rows into replicated keys. The cursor of the source is a key as well, written in
-// the same transactions. Each of them has the condition that nobody else has claimed the stream or
-// moved the cursor. So two writers cannot both go on, and a batch whose answer was lost does not
-// take effect twice.
+// Writes changed rows into replicated keys. The source's cursor is a key as well, and is written in
+// the same transactions. Each transaction is a compare-and-set on the stream's claim and on the
+// cursor. So a replaced writer is fenced off, and a batch whose response was lost is not applied
+// twice.
 import type {
   Batch,
   Change,
@@ -33,10 +33,11 @@ import { AUTHOR, moved, StreamClaim } from './stream-claim.ts';
 import { StreamNotes } from './stream-notes.ts';
 import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
+/** Options for `KvSink`. */
 export interface KvSinkOptions {
   /** A node whose state machine is a `KvMachine`, or a `FileVersionStore`. */
   readonly proposer: KvProposer;
-  /** What `tableMap` returns, for each table. */
+  /** One result of `tableMap` for each table. */
   readonly tables: readonly TableMap[];
   /**
    * Accepts a smaller fencing token than before. Pass true once when the keys have moved to a new
@@ -56,7 +57,14 @@ interface Opened {
   readonly writer: KeyWriter;
 }
 
-/** Pass it to `syncTables` as `to`. */
+/**
+ * Writes the rows of tables into replicated keys. Pass it to `syncTables` as `to`.
+ *
+ * ```js
+ * const to = new KvSink({ proposer: node, tables: [orders] });
+ * const sync = await syncTables({ from: fromPg(pool), to, tables: ['orders'] });
+ * ```
+ */
 export class KvSink implements ChangeSink {
   readonly supports: { readonly transactionRows: number; readonly refusedRows: boolean } = {
     transactionRows: MAX_WRITES,
@@ -91,7 +99,7 @@ export class KvSink implements ChangeSink {
     const { proposer, tables, takeOver = false } = this.#options;
     const notes = new StreamNotes(proposer, stream);
     const claim = await StreamClaim.make(proposer, notes, { token, takeOver }, signal);
-    // From here on, nobody else can move the cursor.
+    // The claim is ours now, so no other process can move the cursor.
     const { revision, value: stored } = await notes.read<StreamCursor>(CURSOR, signal);
     const refused = new RefusedRows(notes, await readRefused(notes, signal));
     const layouts = Object.fromEntries(tables.map((map) => [map.table, map.layout]));
@@ -146,7 +154,7 @@ export class KvSink implements ChangeSink {
     return [...rows, ...refused].map(({ key, table }) => ({ table, key }));
   }
 
-  /** Leaves out what would change nothing, so that no watcher is woken and no history grows. */
+  /** Skips writes that would change nothing, so that they wake no watcher and add no history. */
   async #findNeeded(
     writes: readonly PlannedWrite[],
     signal: AbortSignal,
@@ -167,7 +175,7 @@ export class KvSink implements ChangeSink {
     return (await Promise.all(needed)).flat();
   }
 
-  /** Deletes all keys of a table but those that are `kept`. */
+  /** Deletes all keys of a table except those in `kept`. */
   async #empty(
     { namespace }: TableMap,
     writer: KeyWriter,

@@ -1,5 +1,5 @@
-// Follows replicated keys: the log of a `KvMachine` says which ones have changed, and they are read
-// as they are now.
+// Reads replicated keys as a source of rows. The change log of a `KvMachine` says which keys have
+// changed, and their current values are sent.
 import type {
   Change,
   ChangedRows,
@@ -25,12 +25,13 @@ import type { SiteLog, Version } from '../../versions/index.ts';
 import { KeyRows } from './key-rows.ts';
 import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
+/** Options for `KvSource`. */
 export interface KvSourceOptions {
   /** A node whose state machine is a `KvMachine`, or a `FileVersionStore`. */
   readonly proposer: KvProposer;
   /** The `KvMachine` of that node or store. */
   readonly machine: Pick<KvMachine, 'siteLog'>;
-  /** What `tableMap` returns, for each table. */
+  /** One result of `tableMap` for each table. */
   readonly tables: readonly TableMap[];
 }
 
@@ -41,19 +42,26 @@ const MACHINE: Rule = {
 };
 const RULES: Rules = { proposer: PROPOSER, machine: MACHINE, tables: TABLE_MAPS };
 
-/** How many transactions and changed keys are read at once. */
+/** The maximum numbers of transactions and of changed keys in one batch. */
 const [MAX_TRANSACTIONS, MAX_KEYS] = [10_000, 2000];
 
 interface Cursor {
   /** The last revision that was read. */
   readonly revision: number;
-  /** The fingerprint of the history up to it. Another history has another one. */
+  /** The history hash up to that revision. It differs after a restore has forked the history. */
   readonly mark: number | null;
-  /** By table: how keys were mapped. */
+  /** A fingerprint of each table's map, by the name of the table. */
   readonly layouts: Readonly<Record<string, string>>;
 }
 
-/** Pass it to `syncTables` as `from`. */
+/**
+ * Reads replicated keys as the rows of tables. Pass it to `syncTables` as `from`.
+ *
+ * ```js
+ * const from = new KvSource({ proposer: node, machine, tables: [orders] });
+ * const sync = await syncTables({ from, to: fromPg(pool), tables: ['orders'] });
+ * ```
+ */
 export class KvSource implements ChangeSource {
   readonly #options: KvSourceOptions;
   readonly #log: SiteLog;
@@ -110,7 +118,7 @@ export class KvSource implements ChangeSource {
     return { cursor: JSON.stringify(this.#cursor), incomplete };
   }
 
-  /** After this, the machine has everything that was written before the call. */
+  /** A read barrier: afterwards, the machine has every write that preceded the call. */
   async #catchUp(signal: AbortSignal): Promise<void> {
     const { proposer, tables } = this.#options;
     const { namespace = '' } = tables[0] ?? {};
@@ -122,21 +130,21 @@ export class KvSource implements ChangeSource {
     return { revision, mark: revision === 0 ? null : (this.#log.markAt(revision) ?? null) };
   }
 
-  /** Returns the reason if the changes after the cursor are not known. */
+  /** Returns the reason if the changes after the cursor are no longer available. */
   #findLoss({ mark, revision }: Partial<Cursor>): string | undefined {
     if (revision === undefined) return 'another source wrote the cursor';
     if (revision > this.#log.revision) return 'the keys were restored to an older state';
-    if (revision < this.#log.floor) return 'their history was shortened meanwhile';
+    if (revision < this.#log.floor) return 'their history was compacted meanwhile';
     return this.#placeAt(revision).mark === mark ? undefined : 'the keys have another history';
   }
 
   /** @internal */
   async read(signal: AbortSignal): Promise<ChangedRows> {
     await this.#catchUp(signal);
-    // From here on, nothing is waited for, so all rows are of one state.
+    // The rest is synchronous, so all rows come from the same state.
     const cursor = this.#opened();
     const loss = this.#findLoss(cursor);
-    // `open` finds out what that means.
+    // The stream is reopened, and `open` decides whether to copy the tables again.
     if (loss !== undefined) throw new CoxswainError('ERR_DATABASE', `keys: ${loss}`);
     const { revision, versions } = this.#readLog(cursor.revision);
     const changes = versions.flatMap(({ key, namespace }) => {
@@ -149,7 +157,7 @@ export class KvSource implements ChangeSource {
     return { changes, to: JSON.stringify(this.#cursor), isComplete, ageMs };
   }
 
-  /** The first version of each key that was written after `since`, and how far that goes. */
+  /** Returns the first version of each key written after `since`, and the revision reached. */
   #readLog(since: number): { readonly revision: number; readonly versions: readonly Version[] } {
     const changed = new Map<string, Version>();
     let revision = since;
@@ -200,7 +208,7 @@ export class KvSource implements ChangeSource {
       .map(({ key, table }): Change => ({ type: 'delete', table, key }));
   }
 
-  /** The key of a row that the target has. Undefined if no such key exists. */
+  /** Returns the key for a row of the target, or undefined if no such key exists. */
   #findKey(row: RowKey): KeyName | undefined {
     const map = this.#mapOf(row.table);
     try {
@@ -208,13 +216,13 @@ export class KvSource implements ChangeSource {
       const name = { namespace: map.namespace, key: map.keyOf(row.key) };
       return this.#log.latest(name.namespace, name.key)?.deleted === false ? name : undefined;
     } catch (error) {
-      // A row that cannot have a key.
+      // The row does not map to a key.
       if (error instanceof CoxswainError) return undefined;
       throw error;
     }
   }
 
-  /** Nobody else depends on it: the history of the keys has its own limits. @internal */
+  /** Releases nothing: the history of the keys has its own retention. @internal */
   async release(cursor: string): Promise<string> {
     return cursor;
   }

@@ -1,4 +1,4 @@
-// Decides which keys a batch of changed rows writes and deletes, and which rows have none.
+// Plans the writes and deletes for a batch of changed rows, and lists the rows that map to no key.
 import type { Change, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { rowName } from '../shared/row-name.ts';
@@ -18,7 +18,7 @@ export interface RefusedRow extends RowKey {
 }
 
 export interface KeyPlan {
-  /** These lose all keys first, except for those that are written. */
+  /** The truncated tables. They lose all keys except those in `writes`. */
   readonly emptied: readonly TableMap[];
   /** At most one for each key. */
   readonly writes: readonly PlannedWrite[];

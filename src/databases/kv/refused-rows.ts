@@ -1,4 +1,4 @@
-// The rows that cannot be keys, with the reason. They are stored until they change.
+// Stores the rows that do not map to a key, each with the reason, until the row changes.
 import type { Change, RejectedRow, RowKey } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Write } from '../../kv/index.ts';
@@ -7,7 +7,7 @@ import { hashText } from '../shared/sql-text.ts';
 import type { RefusedRow } from './plan-writes.ts';
 import type { StreamNotes } from './stream-notes.ts';
 
-/** More refused rows than this stop the stream: then not the rows are wrong, but the table. */
+/** With more rejected rows, the schema is probably wrong, so the stream stops. */
 const MAX_REFUSED_ROWS = 100;
 const PREFIX = 'refused/';
 
@@ -54,7 +54,7 @@ export class RefusedRows {
       if (change.type !== 'truncate') rows.delete(rowName(change));
       else for (const [name, { table }] of rows) if (table === change.table) rows.delete(name);
     }
-    // The time of the first refusal stays.
+    // A row keeps the time of its first rejection.
     for (const row of refused) rows.set(rowName(row), { ...before.get(rowName(row)), ...row });
     if (rows.size > MAX_REFUSED_ROWS) {
       const message = `keys: more than ${MAX_REFUSED_ROWS} rows are refused, for example`;

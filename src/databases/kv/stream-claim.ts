@@ -1,5 +1,5 @@
-// Decides who may write a stream. A new writer claims it. From then on, earlier ones are refused:
-// each of their transactions has the condition that the claim is still theirs.
+// Fences the writers of a stream. A new writer claims the stream with its fencing token. Each
+// transaction requires that its writer's claim is unchanged, so those of earlier writers fail.
 import { CoxswainError } from '../../errors.ts';
 import { type KeyCondition, type KvProposer, proposeWrites, type Write } from '../../kv/index.ts';
 import type { StreamNotes } from './stream-notes.ts';
@@ -37,7 +37,7 @@ export class StreamClaim {
         const written = await proposeWrites(proposer, command, { signal });
         return new StreamClaim(notes, fence, written.revision);
       } catch (error) {
-        // Somebody else has claimed it at the same time. Then the larger token counts.
+        // Another process has claimed the stream at the same time. The larger token wins.
         if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
       }
     }
@@ -53,12 +53,12 @@ export class StreamClaim {
     return this.#notes.isAt(NAME, this.#revision);
   }
 
-  /** The write that gives the claim up. */
+  /** The write that releases the claim. */
   get removal(): Write {
     return this.#notes.remove(NAME);
   }
 
-  /** Rejects if somebody else has claimed the stream since. */
+  /** Rejects if another process has claimed the stream since. */
   async confirm(signal: AbortSignal): Promise<void> {
     const { revision, value } = await this.#notes.read<Claim>(NAME, signal);
     if (revision === this.#revision) return;
@@ -74,7 +74,7 @@ function fenced({ stream }: StreamNotes, stored: number, token: number): Coxswai
   return new CoxswainError('ERR_FENCED', message);
 }
 
-/** An earlier transaction was applied, but its answer was lost. Or somebody has deleted a key. */
+/** An earlier transaction was applied but its response was lost, or a key was deleted by hand. */
 export function moved({ stream }: StreamNotes, cause?: unknown): CoxswainError {
   const message = `keys: the cursor of ${stream}, or a key, was changed meanwhile`;
   return new CoxswainError('ERR_DATABASE', message, { retryable: true, cause });

@@ -1,10 +1,10 @@
-// What a `KvSink` stores about a stream, beside the keys that it writes for rows. These are keys
-// too, so one transaction writes both.
+// The metadata that a `KvSink` stores about a stream: its claim, its cursor and its rejected rows.
+// These are keys too, so one transaction writes them together with the rows.
 import type { KeyCondition, KvProposer, Write } from '../../kv/index.ts';
 import { jsonValues } from '../../kv/index.ts';
 import { hashText } from '../shared/sql-text.ts';
 
-/** No `SyncEngine` is told to replicate it, so each site has its own. */
+/** No `SyncEngine` replicates this namespace, so each site has its own. */
 const NAMESPACE = '.tables';
 const MAX_READ = 10_000;
 const VALUES = jsonValues<unknown>();
@@ -38,7 +38,7 @@ export class StreamNotes {
     return { value, revision: version.revision, timeMs: version.createdAt };
   }
 
-  /** All notes whose names begin with `prefix`. */
+  /** Returns all entries whose names begin with `prefix`. */
   async list<T>(prefix: string, signal: AbortSignal): Promise<readonly Note<T>[]> {
     const { key, namespace } = this.#key(prefix);
     const query = { type: 'list', namespace, prefix: key, limit: MAX_READ } as const;
@@ -58,7 +58,7 @@ export class StreamNotes {
     return { ...this.#key(name), delete: true };
   }
 
-  /** Requires that nobody has written the note since `revision`. */
+  /** Returns the condition that the entry has not been written since `revision`. */
   isAt(name: string, revision: number): KeyCondition {
     return { ...this.#key(name), revision };
   }

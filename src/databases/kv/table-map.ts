@@ -16,6 +16,7 @@ import { jsonOf, textOf } from './column-value.ts';
 import { findRoundedNumber } from './exact-number.ts';
 import { joinKey, keyFormOf, keyPartOf, splitKey } from './key-text.ts';
 
+/** Options for `tableMap`. */
 export interface TableMapOptions {
   /** The table, by the name that it has in the `tables` of `syncTables`. */
   readonly table: string;
@@ -24,8 +25,8 @@ export interface TableMapOptions {
   /** The columns of the primary key. Their values are the key, with slashes between them. */
   readonly key: readonly string[];
   /**
-   * The SQL type of each column, those of the key included: `{ id: 'bigint', name: 'text' }`.
-   * Columns that are not listed have no part in it.
+   * The SQL type of each column, including those of the key: `{ id: 'bigint', name: 'text' }`.
+   * Columns that are not listed are not replicated.
    */
   readonly columns: Readonly<Record<string, string>>;
 }
@@ -43,16 +44,16 @@ const TYPES: Rule = {
 };
 const RULES: Rules = { table: TEXT, namespace: TEXT, key: LIST, columns: TYPES };
 const MAX_KEY_BYTES = 1024;
-/** It has no UTF-8, so two different ones would become the same bytes. */
+/** A lone surrogate has no UTF-8 encoding, so two different ones would become the same bytes. */
 const HALF_PAIR = /\p{Surrogate}/u;
 
-/** `tableMap` makes it. */
+/** Maps the rows of one table to keys with JSON values, and back. `tableMap` creates it. */
 export class TableMap {
   readonly table: string;
   readonly namespace: string;
   readonly key: readonly string[];
   readonly columns: ReadonlyMap<string, string>;
-  /** It differs if rows are written in another way. @internal */
+  /** A fingerprint of the mapping. It changes when rows would be encoded differently. @internal */
   readonly layout: string;
 
   /** @internal */
@@ -64,7 +65,7 @@ export class TableMap {
     this.layout = hashText(JSON.stringify([namespace, key, [...this.columns]]));
   }
 
-  /** The key of the row with these values: `orders.keyOf({ id: 7 })`. */
+  /** Returns the key of the row with these values: `orders.keyOf({ id: 7 })`. */
   keyOf(values: KeyValues): string {
     const parts = this.key.map((name) => {
       const value = Object.hasOwn(values, name) ? values[name] : undefined;
@@ -79,7 +80,7 @@ export class TableMap {
     throw this.#refuse(`a key has at most ${MAX_KEY_BYTES} bytes, which is too few for`, key);
   }
 
-  /** The values of the columns of a key. Throws ERR_SCHEMA if no row can have this key. */
+  /** Returns the values of the key's columns. Throws ERR_SCHEMA if no row can have this key. */
   keyRowOf(key: string): Row {
     const row = this.findKeyRow(key);
     if (row === undefined) throw this.#refuse('no row has the key', key);
@@ -97,7 +98,7 @@ export class TableMap {
     return Object.fromEntries(this.key.map((name, at) => [name, parts?.[at] ?? null]));
   }
 
-  /** The value for a row, as JSON without the columns of the key. Throws ERR_SCHEMA. */
+  /** Encodes a row as JSON, without the columns of the key. Throws ERR_SCHEMA. */
   contentOf(row: Row): Uint8Array {
     const fields = this.#rest().map(([name, type]) => {
       const text = Object.hasOwn(row, name) ? row[name] : null;
@@ -107,7 +108,7 @@ export class TableMap {
     return encodeUtf8(this.#convert('', () => canonicalJson(value)));
   }
 
-  /** The row that a key and its value stand for. Throws ERR_SCHEMA if they are none. */
+  /** Decodes a key and its value. Throws ERR_SCHEMA if they do not map to a row. */
   rowOf(key: string, content: Uint8Array): Row {
     const keyRow = this.keyRowOf(key);
     const value = this.#convert('', () => parse(content));
@@ -141,7 +142,8 @@ export class TableMap {
 function parse(content: Uint8Array): Readonly<Record<string, unknown>> {
   const text = new TextDecoder('utf-8', { fatal: true }).decode(content);
   const value: unknown = JSON.parse(text);
-  if (!isPlainObject(value)) throw new Error('it is no JSON object with a field for each column');
+  if (!isPlainObject(value))
+    throw new Error('it is not a JSON object with a field for each column');
   const rounded = findRoundedNumber(text);
   if (rounded === undefined) return value;
   throw new Error(`JavaScript would round ${rounded}; write it as a string`);
@@ -149,7 +151,7 @@ function parse(content: Uint8Array): Readonly<Record<string, unknown>> {
 
 /** The option `tables` of `KvSink` and `KvSource`. */
 export const TABLE_MAPS: Rule = {
-  accepted: 'a list of what tableMap returns, with each table and each namespace once',
+  accepted: 'a list of results of tableMap, with each table and each namespace once',
   accepts: (value) =>
     Array.isArray(value) &&
     value.length > 0 &&
@@ -159,8 +161,13 @@ export const TABLE_MAPS: Rule = {
 };
 
 /**
- * Says which keys the rows of a table have, and how their values are written. `KvSink` and
- * `KvSource` need one for each table.
+ * Declares how the rows of a table map to keys and JSON values. `KvSink` and `KvSource` need one
+ * map for each table.
+ *
+ * ```js
+ * const columns = { id: 'bigint', name: 'text' };
+ * const orders = tableMap({ table: 'orders', namespace: 'orders', key: ['id'], columns });
+ * ```
  */
 export function tableMap(options: TableMapOptions): TableMap {
   checkOptions('tableMap', options, RULES);

@@ -10,7 +10,7 @@ import type {
 } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
 
-/** What `fromMysql2` needs from a pool of `mysql2/promise`. */
+/** The part of a `mysql2/promise` pool that `fromMysql2` uses. */
 export interface Mysql2Pool {
   getConnection(): Promise<Mysql2Connection>;
   readonly pool?: {
@@ -26,6 +26,7 @@ export interface Mysql2Pool {
   };
 }
 
+/** The part of a `mysql2/promise` connection that `fromMysql2` uses. */
 export interface Mysql2Connection {
   execute(query: Mysql2Query): Promise<readonly [unknown, ...unknown[]]>;
   query(query: Mysql2Query): Promise<readonly [unknown, ...unknown[]]>;
@@ -34,6 +35,7 @@ export interface Mysql2Connection {
   destroy(): void;
 }
 
+/** A query, as `fromMysql2` passes it to a connection. */
 export interface Mysql2Query {
   readonly sql: string;
   readonly values?: (string | null)[];
@@ -96,8 +98,12 @@ export function errorNumberOf(error: unknown): number | undefined {
 }
 
 /**
- * Uses the connections of a pool of `mysql2/promise`, one at a time, and gives them back with the
- * settings that they had. The pool remains yours to close.
+ * Adapts a `mysql2/promise` pool for `syncTables`, for MariaDB and MySQL. Each connection is
+ * released with the settings that it had. The pool remains yours to close.
+ *
+ * ```js
+ * const shop = fromMysql2(mysql.createPool({ database: 'shop' }));
+ * ```
  */
 export function fromMysql2(pool: Mysql2Pool): SqlDatabase {
   const accepted = "a pool of 'mysql2/promise'";

@@ -13,7 +13,7 @@ export interface CascadePath {
   readonly skipped: readonly MysqlTable[];
 }
 
-/** What happens to the rows of the child of `key`. */
+/** The action of `key` on the rows of its child table. */
 interface Effect {
   readonly key: ForeignKey;
   readonly type: 'delete' | 'update';

@@ -13,7 +13,7 @@ export interface MysqlColumn {
   readonly text: { readonly charset: string; readonly collation: string } | undefined;
 }
 
-/** What `readMysqlColumn` needs from `information_schema.columns`. More may follow. */
+/** The fields of `information_schema.columns` that `readMysqlColumn` needs. More may follow. */
 export const COLUMN_FIELDS = `column_name, data_type, column_type like '%unsigned%',
   is_nullable = 'YES', character_set_name, collation_name, column_type`;
 
@@ -126,8 +126,8 @@ const CASTS: Readonly<Record<string, string>> = {
 };
 
 /**
- * A text as a value that is compared with the column, so that an index is used. A cast makes the
- * best of a text that does not fit: `spellMysqlKey` tells whether it does.
+ * Casts a string for a comparison with the column, so that an index is used. The cast silently
+ * coerces a string that does not fit, so check it with `spellMysqlKey` first.
  */
 export function fromText(column: MysqlColumn, text: string): string {
   const { isUnsigned, text: form, type } = column;

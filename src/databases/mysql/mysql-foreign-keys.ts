@@ -14,7 +14,7 @@ export interface ForeignKey {
   readonly parent: MysqlTableName;
   readonly columns: readonly string[];
   readonly parentColumns: readonly string[];
-  /** What becomes of the children when their parent is deleted; undefined if nothing does. */
+  /** The action on the children when their parent is deleted; undefined if there is none. */
   readonly onDelete: 'delete' | 'update' | undefined;
   /** Whether the children change when the values that they refer to do. */
   readonly isUpdated: boolean;
@@ -45,7 +45,7 @@ export function isSameTable(one: MysqlTableName, other: MysqlTableName): boolean
   return one.name === other.name && one.schema === other.schema;
 }
 
-/** Those of the table, of its parents, of their parents, and so on. */
+/** Reads the cascading foreign keys of the table, of its parents, of their parents, and so on. */
 export async function readCascadesInto(
   connection: SqlConnection,
   table: MysqlTableName,

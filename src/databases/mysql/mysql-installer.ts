@@ -38,7 +38,7 @@ async function hasTable(connection: SqlConnection, name: string): Promise<boolea
   return (await connection.query(text, [name])).rows.length > 0;
 }
 
-/** Readers that exist without the table of change records have missed changes, and get a mark. */
+/** Readers that exist without the table of change records have missed changes, and are flagged. */
 export async function createTables(connection: SqlConnection): Promise<void> {
   const hasReaders = await hasTable(connection, 'coxswain_reader');
   if (hasReaders && (await hasTable(connection, 'coxswain_change'))) return;
@@ -78,7 +78,7 @@ export async function removeReader(connection: SqlConnection, reader: string): P
   for (const trigger of await selectTriggers(connection, WRITES_HERE, [triggerPrefix(reader)])) {
     await dropTrigger(connection, trigger);
   }
-  // Otherwise this would also lock the places where the application adds records.
+  // Otherwise gap locks would block the application's triggers from adding records.
   await connection.query('set transaction isolation level read committed');
   const records = 'delete c from coxswain_change c force index (reader) where reader = ?';
   await connection.query(records, [reader]);

@@ -34,7 +34,7 @@ export function pageClauses(key: readonly MysqlColumn[], after?: KeyValues): Pag
   return { text: `where ${text} ${order}`, values: ranges.flat().flatMap(({ values }) => values) };
 }
 
-/** The server sorts an enum or a set by its number, but compares it with a text by its name. */
+/** The server sorts an enum or a set by its number, but compares it with a string by its name. */
 function isSortedByName(column: MysqlColumn): boolean {
   return column.type === 'set' || (column.type === 'enum' && membersOf(column) === undefined);
 }
@@ -66,8 +66,8 @@ function compare(column: MysqlColumn, operator: '>' | '=', value: ColumnValue = 
 }
 
 /**
- * The values of an enum. Undefined if the catalog does not tell them for sure: it has `?` in place
- * of a character of four bytes, and escapes some others.
+ * Returns the values of an enum, or undefined if the catalog does not show them reliably: it has
+ * `?` for a character of four bytes, and escapes some others.
  */
 export function membersOf({ fullType, type }: MysqlColumn): readonly string[] | undefined {
   if (type !== 'enum' || fullType === undefined || /[?\\]|''[,)]|[(,]x'/.test(fullType)) {
@@ -78,8 +78,9 @@ export function membersOf({ fullType, type }: MysqlColumn): readonly string[] | 
 }
 
 /**
- * What the text of any database may stand for in a column, in a form that `fromText` does not
- * change. There is nothing for a value that the column cannot hold: a cast would turn `abc` into 0.
+ * Returns the values that a string from any database may stand for in a column, in a form that
+ * `fromText` does not change. It returns none for a value that the column cannot hold: a cast would
+ * turn `abc` into 0.
  */
 export function spellMysqlKey(column: MysqlColumn, text: string): readonly string[] {
   const { type } = column;

@@ -68,7 +68,7 @@ export function mayLackRows({ columns, key }: MysqlTable, { traits }: MysqlLayou
   );
 }
 
-/** A text that differs once a table or one of its parents is altered. It is quick to read. */
+/** Returns a hash that changes when a table or one of its parents is altered. It is cheap. */
 export async function readDefinitions(
   connection: SqlConnection,
   tables: readonly MysqlTable[],

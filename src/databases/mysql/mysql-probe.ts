@@ -83,7 +83,7 @@ export class MysqlProbe implements DatabaseProbe {
   }
 }
 
-/** A text for the value that is short, is never null, and shows where it ends. */
+/** An expression for the value that is short, is never null, and shows where it ends. */
 function digestOf(column: MysqlColumn): string {
   const name = quoteMysqlName(column.name);
   const isNumber = column.type === 'float' || column.type === 'bit';

@@ -155,7 +155,7 @@ async function readByKeys(
     const asked = keys[numberOf(row) - 1] ?? [];
     const found = places.map((at) => row[at] ?? null);
     if (found.includes(null)) return [deleteOf(shape, asked)];
-    // The server also finds the row 'A' if it is asked for 'a', which does not exist any more.
+    // A lookup of 'a', which no longer exists, also finds the row 'A'.
     const isSame = key.every((column, at) => column.text === undefined || found[at] === asked[at]);
     const deletes = isSame ? [] : [deleteOf(shape, asked)];
     return isMissing ? deletes : [...deletes, putOf(shape, row)];

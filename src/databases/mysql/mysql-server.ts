@@ -1,4 +1,5 @@
-// What a server of MariaDB or MySQL does to rows without running a trigger, and how that shows.
+// Detects that a MariaDB or MySQL server has changed rows without running a trigger: by
+// replication, by a crash, or by `truncate`.
 import { sqlStateOf } from '../shared/database-error.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
@@ -41,7 +42,7 @@ export async function readAccount(connection: SqlConnection): Promise<string> {
   return `${quoteMysqlName(account.slice(0, at))}@${quoteMysqlName(account.slice(at + 1))}`;
 }
 
-/** Undefined if this role may not ask, or the server does not know the statement. */
+/** Returns undefined if this role may not run the statement, or the server does not know it. */
 export async function askIfAllowed(
   connection: SqlConnection,
   text: string,

@@ -1,9 +1,9 @@
-// Follows tables of MariaDB and MySQL. Triggers record the key of each changed row, and this source
-// reads the rows with these keys as they are now.
+// Trigger-based change data capture for MariaDB and MySQL. Triggers record the key of each changed
+// row, and this source reads the current rows with these keys.
 //
-// The change records are a queue: those that were read are deleted once the sink has the rows. To
-// remember the last number instead would skip transactions, because they commit in another order
-// than they take their numbers.
+// The change records are a queue: those that were read are deleted once the sink has the rows.
+// Remembering the last id instead would skip transactions, because they do not commit in the order
+// of their ids.
 import { randomBytes } from 'node:crypto';
 import type {
   Change,
@@ -84,7 +84,7 @@ export class MysqlSource implements ChangeSource {
   #triggers: readonly MysqlTrigger[] = [];
   /** The tables whose triggers were refused. They are tried again after the next `describe`. */
   #uncaptured: readonly SuspendedTable[] = [];
-  /** What `readDefinitions` returned before the tables were last found unchanged. */
+  /** The result of `readDefinitions` before the tables were last found unchanged. */
   #definitions: string | undefined;
   #isReplica = false;
   #cursor: MysqlCursor | undefined;
@@ -167,7 +167,8 @@ export class MysqlSource implements ChangeSource {
       await connection.query(text, [reader, stream]);
       return 0;
     });
-    // Nobody is going to read what its triggers record. If this fails, it is reported as idle.
+    // No stream will read what this reader's triggers record. If this fails, it is reported as
+    // idle.
     const abandon = () =>
       withConnection(database, signal, (each) => removeReader(each, reader)).catch(() => undefined);
     if (typeof done === 'string') {
@@ -299,7 +300,7 @@ export class MysqlSource implements ChangeSource {
     if (stored !== cursor.done) throw this.#stale('the database is not as this reader has left it');
     if (this.#taken === undefined) return cursor;
     const { done, ids } = this.#taken;
-    // Otherwise this could also lock the places where the application adds records.
+    // Otherwise gap locks could block the application's triggers from adding records.
     await connection.query('set transaction isolation level read committed');
     await connection.query('start transaction');
     // For a list of ids, the server may scan the table, and wait for records that are uncommitted.
@@ -397,7 +398,7 @@ export class MysqlSource implements ChangeSource {
     return this.#write(readCursor(cursor) ?? this.#opened());
   }
 
-  /** `open` finds out what that means. */
+  /** Returns an error that makes the stream reopen. `open` then decides what has to be copied. */
   #stale(reason: string): CoxswainError {
     const message = `${this.#options.database.label}: ${reason}`;
     return new CoxswainError('ERR_DATABASE', message, { retryable: true });

@@ -135,5 +135,5 @@ function findLooseKey({ key, sql }: Table): string | undefined {
   if (loose === undefined) return undefined;
   const type = `varchar(${sizesOf(loose)[0] ?? 191}) ${exactText(loose.limits)} not null`;
   const statement = `alter table ${sql} modify ${quoteMysqlName(loose.name)} ${type}`;
-  return `does not tell 'a' from 'A' in its key: ${statement}`;
+  return `does not distinguish 'a' from 'A' in its key: ${statement}`;
 }

@@ -42,7 +42,9 @@ export async function findVictims(
   return { puts, tables: tables.filter((table) => !truncated.includes(table)) };
 }
 
-/** The other rows that go with these, level by level. Undefined if there are too many. */
+/**
+ * Returns the rows that the deletes cascade to, level by level; undefined if there are too many.
+ */
 async function readReached(
   cascades: readonly Cascade[],
   deleted: readonly RowKey[],

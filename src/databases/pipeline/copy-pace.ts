@@ -24,7 +24,7 @@ export const BETWEEN: Rule = {
 export class CopyPace {
   readonly #clock: Clock;
   readonly #options: CopyPaceOptions;
-  /** When the rows that were copied last have had their time. */
+  /** The earliest time at which the rate limit allows the next page. */
   #nextAt = Number.NEGATIVE_INFINITY;
   /** When the next regular copy begins, by the wall clock. */
   #dueAtMs = Number.POSITIVE_INFINITY;

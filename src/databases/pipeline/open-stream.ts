@@ -24,7 +24,7 @@ export interface OpenRequest {
   readonly fencingToken: number | undefined;
   /** Tables whose copies have just failed. Their changes are applied, but their copies wait. */
   readonly deferred: readonly SuspendedTable[];
-  /** False while the host waits for the start, and can be told of a fault by an error. */
+  /** False at the start of a new stream, which is refused for a broken table instead. */
   readonly maySuspend: boolean;
   /** The result of `checkSetup`, if it has just run. The catalogs are then not read again. */
   readonly prepared?: PreparedTables | undefined;

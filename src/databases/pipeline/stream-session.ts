@@ -1,5 +1,5 @@
-// One opened stream: reads from the source, writes to the sink, and keeps count of the cursor.
-// After any error it is thrown away, and the next one continues from what the sink has stored.
+// One open stream: reads from the source, writes to the sink, and tracks the cursor. After any
+// error the session is discarded, and the next one resumes from what the sink has stored.
 import type {
   Batch,
   Change,
@@ -47,7 +47,7 @@ export interface SessionParts {
   readonly logger: Logger;
   readonly status: StatusKeeper;
   readonly stream: string;
-  /** With which phase the copy of a table begins. */
+  /** The phase with which the copy of a table begins. */
   readonly firstPhase: CopyPhase;
   /** How often to look for deleted rows, in ms, if the source does not report them. */
   readonly sweepMs: number | undefined;
@@ -84,7 +84,7 @@ export type ChangeObserver = (
   signal: AbortSignal,
 ) => void | Promise<void>;
 
-/** How often the source hears how far the sink has come. */
+/** How often the sink's cursor is acknowledged to the source. */
 const RELEASE_MS = 10_000;
 /** After so many batches, requests and copies have their turn. */
 const MAX_BATCHES = 32;
@@ -115,7 +115,7 @@ export class StreamSession {
   readonly suspended: readonly SuspendedTable[];
   /** The table whose copy has ended this session with an error that is not retryable. */
   failedCopy: SuspendedTable | undefined;
-  /** What the sink has stored. */
+  /** The cursor that the sink has stored. */
   #cursor: string;
   #progress: CopyProgress;
   #rejected: number;
@@ -126,7 +126,7 @@ export class StreamSession {
     maxBytes: 4 * 1024 * 1024,
     firstGrowth: 25,
   });
-  /** The table that both are about. */
+  /** The table whose rows both page sizes were learned from. */
   #copied = '';
   #releaseAt: number;
   readonly #retries = new RetrySchedule();
@@ -163,8 +163,8 @@ export class StreamSession {
   }
 
   /**
-   * Returns true if the sink has everything that had been committed when the call was made.
-   * `isAwaited`: a caller waits for that answer, so migrations and rejected rows are checked.
+   * Returns true if the sink has everything that had been committed when the call was made. With
+   * `isAwaited`, a caller waits for that, so migrations and rejected rows are checked as well.
    */
   async step(isAwaited: boolean, signal: AbortSignal): Promise<boolean> {
     const { clock, pace, source, status, sweepMs } = this.#parts;
@@ -290,7 +290,7 @@ export class StreamSession {
     if (victims.tables.length > 0) status.enter('copying');
   }
 
-  /** Copies tables from the start, while changes go on. */
+  /** Copies tables from the start, while changes continue to be applied. */
   async beginCopies(tables: readonly string[] | undefined, signal: AbortSignal): Promise<void> {
     const wanted = tables?.filter((table) => !this.#skipped.has(table));
     await this.#begin(wanted ?? this.#order, this.#parts.firstPhase, signal);
@@ -401,7 +401,7 @@ export class StreamSession {
 
 const SWEPT_AT_ONCE = 1000;
 
-/** Waits for both, also if one fails. */
+/** Waits for both, even if one fails. */
 async function both<One, Other>(
   one: Promise<One>,
   other: Promise<Other>,

@@ -1,10 +1,11 @@
-// What others ask of a running stream. A request stays open over errors and new attempts.
+// The pending calls on a running stream, such as `caughtUp`. A request survives errors and retries.
 import type { Clock } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { whenAborted, withWaitOptions } from '../../host/index.ts';
 import { ANY_TIMEOUT_MS, type Rules, SIGNAL } from '../../lib/check-arguments.ts';
 import type { StreamSession } from './stream-session.ts';
 
+/** The limits of a call that waits for the stream, such as `caughtUp`. */
 export interface SyncWaitOptions {
   /** Ends the wait. */
   readonly signal?: AbortSignal | undefined;
@@ -84,7 +85,7 @@ export class SyncRequests {
     });
   }
 
-  /** Takes one step, and settles what was asked for before it. Returns what the step returns. */
+  /** Runs one step, and settles the requests that preceded it. Returns the step's result. */
   async serve(session: StreamSession, signal: AbortSignal): Promise<boolean> {
     const asked = [...this.#open];
     for (const request of asked) {
@@ -97,7 +98,7 @@ export class SyncRequests {
     return isComplete;
   }
 
-  /** Tells strict requests that an attempt has failed, or that a table is suspended. */
+  /** Reports a failed attempt or a suspended table to the strict requests. */
   fail(error: CoxswainError): void {
     if (error.retryable) return;
     for (const request of [...this.#open]) {

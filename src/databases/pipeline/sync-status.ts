@@ -1,6 +1,7 @@
-// What `TableSync.status` reports.
+// The state, the counters and the lag that `TableSync.status` reports.
 import type { Clock, SuspendedTable } from '../../contracts/index.ts';
 
+/** The state of a stream. `TableSyncStatus.state` explains each one. */
 export type SyncState =
   | 'idle'
   | 'starting'
@@ -10,28 +11,30 @@ export type SyncState =
   | 'retrying'
   | 'stopped';
 
+/** A failed attempt, as `status().recentErrors` lists it. */
 export interface SyncError {
   readonly time: Date;
   readonly code: string;
   readonly message: string;
 }
 
+/** The result of `TableSync.status`. */
 export interface SyncStatus {
   /**
-   * - `idle`: this process does not run it, because another one leads, or because it is closed.
-   * - `starting`: it connects to both databases.
+   * - `idle`: this process does not run the stream, because another one leads or it is closed.
+   * - `starting`: it is connecting to both databases.
    * - `copying`: whole tables are being copied. Changes are applied as well.
-   * - `running`: changes are applied as they come.
-   * - `paused`: `pause` was called. The source goes on noting changes.
-   * - `retrying`: the last attempt has failed, or a table is suspended. `reason` says why, and it
-   *   continues automatically.
-   * - `stopped`: it cannot go on. `reason` says why.
+   * - `running`: changes are applied as they arrive.
+   * - `paused`: `pause` was called. The source continues to capture changes.
+   * - `retrying`: the last attempt has failed, or a table is suspended. `reason` says why, and the
+   * stream resumes automatically.
+   * - `stopped`: the stream cannot continue. `reason` says why.
    */
   readonly state: SyncState;
   readonly reason: string | undefined;
   /** Tables that wait until they are corrected, while the others are replicated. */
   readonly suspended: readonly SuspendedTable[];
-  /** When this process had applied everything last. */
+  /** When this process was last caught up. */
   readonly lastSyncTime: Date | undefined;
   /** How many rows this process has written or deleted. */
   readonly recordsSynced: number;
@@ -41,11 +44,11 @@ export interface SyncStatus {
   readonly recentErrors: readonly SyncError[];
   /** The number of rows that the target refuses. `rejected()` lists them. */
   readonly rejected: number;
-  /** For how long the oldest change that is not applied has waited, in ms, as far as is known. */
+  /** How long the oldest unapplied change has waited, in ms, as far as is known. */
   readonly lagMs: number;
   /**
-   * How much room PostgreSQL uses for noted changes, in bytes, as of the last half minute. If it
-   * keeps growing, some stream is behind, or was given up without `uninstall`.
+   * The size of the change records in PostgreSQL, in bytes, as of the last half minute. If it keeps
+   * growing, some stream lags, or was abandoned without `uninstall`.
    */
   readonly retainedBytes: number | undefined;
 }
@@ -56,7 +59,7 @@ const WAITS: Readonly<Partial<Record<SyncState, string>>> = {
   copying: 'tables are still being copied',
 };
 
-/** Why a call that waits for the stream has not ended, if the status tells. */
+/** Explains why a call that waits for the stream has not ended, if the status shows a reason. */
 export function explainWait({ reason, state }: SyncStatus): string | undefined {
   return reason ?? WAITS[state];
 }
@@ -132,7 +135,7 @@ export class StatusKeeper {
   fail(state: 'retrying' | 'stopped', code: string, message: string): void {
     this.#state = state;
     this.#reason = message;
-    // Changes that come from now on wait as well, although nobody can count them.
+    // New changes pile up from now on, although they cannot be counted.
     this.#behindSince ??= this.#clock.now();
     this.addError(code, message);
   }

@@ -1,4 +1,4 @@
-// Runs one stream from a source to a sink: opens it, keeps it going, and opens it again after an
+// Runs one stream from a source to a sink: opens it, polls it, and reopens it with backoff after an
 // error. A new attempt relies on nothing but what the databases have stored.
 import type { RejectedRow, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -28,7 +28,7 @@ import { type SessionWork, SyncRequests, type SyncWaitOptions } from './sync-req
 import { explainWait, StatusKeeper, type SyncStatus } from './sync-status.ts';
 import { Watchdog } from './watchdog.ts';
 
-/** What `whileLeader` passes to its work. */
+/** The leadership that `whileLeader` passes to its work. */
 export interface SyncLeadership {
   readonly signal: AbortSignal;
   readonly fencingToken?: number;
@@ -47,7 +47,7 @@ export interface TableSyncParts extends Omit<OpenParts, 'observers' | 'status'> 
   ddl(signal: AbortSignal): Promise<SyncStatements>;
 }
 
-/** When the noted changes take this much room in the source, somebody should know. */
+/** A warning is logged when the change records in the source reach this size. */
 const MUCH_BYTES = 1024 ** 3;
 const RETRY = { firstMs: 200, maxMs: 30_000 };
 /** Any long time would do: `resume` ends the wait. */
@@ -60,7 +60,7 @@ const FINAL: readonly string[] = [
   'ERR_INVARIANT',
 ];
 
-/** Keeps tables of one database equal to those of another one. `syncTables` makes it. */
+/** A running replication of tables from one database to another. `syncTables` creates it. */
 export class TableSync implements AsyncDisposable {
   readonly #parts: TableSyncParts;
   readonly #status: StatusKeeper;
@@ -68,7 +68,7 @@ export class TableSync implements AsyncDisposable {
   readonly #requests: SyncRequests;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
-  /** Why it cannot go on. */
+  /** The error that has stopped the stream for good. */
   #stopped: CoxswainError | undefined;
   #lastReason = '';
   /** How many attempts in a row have failed. */
@@ -108,7 +108,7 @@ export class TableSync implements AsyncDisposable {
     if (!signal.aborted && this.#stopped !== undefined) throw this.#stopped;
   }
 
-  /** Resolves once both databases are open; then it goes on by itself. @internal */
+  /** Resolves once both databases are open. The stream then runs in the background. @internal */
   async start({ hasCursor, prepared }: CheckedSetup): Promise<void> {
     const { signal } = this.#closing;
     const session = await this.#open(signal, undefined, hasCursor, prepared).catch((error) => {
@@ -146,7 +146,10 @@ export class TableSync implements AsyncDisposable {
     try {
       await source.watch?.(() => this.#pause.wake(), signal);
     } catch (error) {
-      logger.warn({ stream }, `changes are only found by asking: ${messageOf(error)}`);
+      logger.warn(
+        { stream },
+        `notifications are unavailable; polling instead: ${messageOf(error)}`,
+      );
     }
   }
 
@@ -174,7 +177,7 @@ export class TableSync implements AsyncDisposable {
     };
     while (!signal.aborted && this.#stopped === undefined) {
       if (this.#isPaused) {
-        // Tables are often altered during a pause, so both databases are opened anew.
+        // Tables are often altered during a pause, so the stream is reopened afterwards.
         session = undefined;
         this.#status.enter('paused');
         await this.#resumed.wait(PAUSED_MS, signal);
@@ -198,7 +201,7 @@ export class TableSync implements AsyncDisposable {
         // Another process has the stream now. If this one leads again, it gets a larger token.
         const isFenced = this.#fail(error) === 'ERR_FENCED' && token !== undefined;
         const delayMs = retryDelayMs(++this.#failures, RETRY, Math.random());
-        if (isFenced) await aborted(signal);
+        if (isFenced) await new Promise<void>((resolve) => whenAborted(signal, resolve));
         else await this.#resumed.wait(delayMs, signal);
       }
     }
@@ -212,8 +215,8 @@ export class TableSync implements AsyncDisposable {
     const bytes = source.retainedBytes;
     this.#status.retain(bytes);
     if (bytes === undefined || bytes < MUCH_BYTES || before >= MUCH_BYTES) return;
-    const advice = 'see whether a stream is behind, or was given up without uninstall()';
-    logger.warn({ stream, bytes }, `noted changes take over 1 GiB in the source; ${advice}`);
+    const advice = 'check whether a stream lags, or was abandoned without uninstall()';
+    logger.warn({ stream, bytes }, `change records take over 1 GiB in the source; ${advice}`);
   }
 
   #fail(error: unknown): string {
@@ -275,7 +278,8 @@ export class TableSync implements AsyncDisposable {
 
   /**
    * Leaves both databases alone until `resume`, and resolves once this process no longer writes to
-   * them. Nothing is lost: the source goes on noting changes. In a cluster, call it on all members.
+   * them. Nothing is lost: the source continues to capture changes. In a cluster, call it on all
+   * members.
    */
   async pause(): Promise<void> {
     this.#isPaused = true;
@@ -290,15 +294,15 @@ export class TableSync implements AsyncDisposable {
     this.#resumed.wake();
   }
 
-  /** Copies tables again, all of them by default, while changes go on. */
+  /** Copies tables again, all of them by default, while changes continue to be applied. */
   async copy(tables?: readonly string[], options: SyncWaitOptions = {}): Promise<void> {
     this.#checkTables('sync.copy', tables);
     return this.#ask('copy', options, (session, signal) => session.beginCopies(tables, signal));
   }
 
   /**
-   * Writes the rows again that the target has refused, as they are now. Returns how many it still
-   * refuses. This also happens by itself twice a minute.
+   * Retries the rows that the target has rejected, with their current values. Returns how many it
+   * still rejects. This also happens automatically twice a minute.
    */
   async retry(options: SyncWaitOptions = {}): Promise<number> {
     await this.#ask('retry', options, (session, signal) => session.retry(signal));
@@ -385,7 +389,9 @@ export class TableSync implements AsyncDisposable {
     return this.#requests.limit(`sync.${call}`, options, (each) => this.#request(work, each));
   }
 
-  /** The rows that the target has refused, and why. Of a `KvSource`, also keys that are no rows. */
+  /**
+   * Returns the rejected rows with their reasons. For a `KvSource`, it includes unmappable keys.
+   */
   async rejected(): Promise<readonly RejectedRow[]> {
     const { sink, source, stream } = this.#parts;
     const rejected = await sink.readRejected(stream, this.#closing.signal);
@@ -411,7 +417,7 @@ export class TableSync implements AsyncDisposable {
     await source.forget(await sink.forget(stream, signal), signal);
   }
 
-  /** Ends the replication. It continues from the same place when it is started again. */
+  /** Ends the replication. It resumes from its cursor when it is started again. */
   async close(): Promise<void> {
     this.#closing.abort(closed());
     this.#requests.rejectAll(closed());
@@ -425,8 +431,4 @@ export class TableSync implements AsyncDisposable {
 
 function closed(): CoxswainError {
   return new CoxswainError('ERR_CLOSED', 'the replication was closed');
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => void whenAborted(signal, resolve));
 }

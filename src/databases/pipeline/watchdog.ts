@@ -1,10 +1,10 @@
-// Gives up on a database that does not answer. A connection can be dead without any error: when a
-// machine or a firewall between the two disappears, nobody says so.
+// Aborts a step when a database does not respond. A connection can be dead without any error, as
+// when a machine or a firewall between the two disappears.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
 
-/** No batch takes so long, and deleting all rows of a large table hardly does. */
+/** No batch takes this long, and deleting all rows of a large table rarely does. */
 const ANSWER_MS = 600_000;
 
 export class Watchdog {
@@ -26,7 +26,7 @@ export class Watchdog {
   start(): void {
     this.stop();
     this.#cancel = this.#clock.after(ANSWER_MS, () => {
-      const message = `a database has not answered for ${ANSWER_MS / 60_000} minutes`;
+      const message = `a database has not responded for ${ANSWER_MS / 60_000} minutes`;
       this.#controller.abort(new CoxswainError('ERR_TIMEOUT', message, { retryable: true }));
     });
   }

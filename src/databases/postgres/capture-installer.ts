@@ -84,7 +84,7 @@ export function isLockTimeout(error: unknown): boolean {
   return sqlStateOf(error instanceof CoxswainError ? error.cause : error) === LOCK_NOT_AVAILABLE;
 }
 
-/** Whether a transaction that records changes notifies those who listen. */
+/** Whether a transaction that records changes notifies listeners. */
 export async function hasWakeTrigger(connection: SqlConnection): Promise<boolean> {
   return (await readWakeTrigger(connection)) !== undefined;
 }
@@ -127,7 +127,7 @@ export interface CaptureInstallerOptions {
 export class CaptureInstaller {
   readonly #options: CaptureInstallerOptions;
   readonly #warned = new Set<string>();
-  /** An older build that follows the same table puts its function back. They must not alternate. */
+  /** An older build that follows the same table restores its function. They must not alternate. */
   readonly #upgraded = new Set<string>();
 
   constructor(options: CaptureInstallerOptions) {

@@ -1,4 +1,4 @@
-// Reads from PostgreSQL's catalog what a table looks like, and what this role may do with it.
+// Reads a table's definition, and this role's rights on it, from PostgreSQL's catalog.
 import type { ColumnValue } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
@@ -9,8 +9,8 @@ export interface CatalogColumn {
   readonly name: string;
   /**
    * The type without a length or precision, to which values are cast. A cast to `varchar(5)` would
-   * cut a text that is too long; without the length, the column refuses it. For the same reason,
-   * a domain has the type that it is based on.
+   * truncate a string that is too long; without the length, the column refuses it. For the same
+   * reason, a domain has its base type.
    */
   readonly type: string;
   /** The type as it was declared. */
@@ -177,7 +177,7 @@ function columnOf(row: readonly ColumnValue[]): CatalogColumn {
   };
 }
 
-/** It differs once one of the columns has been added, renamed or altered. */
+/** Returns a hash that changes when one of the columns is added, renamed or altered. */
 export function layoutOf(columns: readonly CatalogColumn[]): string {
   return hashText(list(columns, ({ name, version }) => `${name} ${version}`, ','));
 }

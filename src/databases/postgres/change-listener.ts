@@ -1,5 +1,6 @@
-// Hears at once when a transaction has changed a table of PostgreSQL. A notification only says that
-// there is something to read, and may be lost: the changes are found without it a moment later.
+// Wakes the stream by PostgreSQL's LISTEN/NOTIFY when a transaction has changed a table. A
+// notification only says that there is something to read. If it is lost, polling finds the changes
+// a moment later.
 import { randomUUID } from 'node:crypto';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -22,7 +23,7 @@ export class ChangeListener {
   readonly #parts: ChangeListenerParts;
   /** Ends the connection that listens; undefined if none does. */
   #end: ((reason: Error) => void) | undefined;
-  /** What was sent to this listener and has not arrived. */
+  /** The probe that was sent to this listener and has not arrived yet. */
   #awaited: string | undefined;
   #failures = 0;
   #lastReason = '';
@@ -31,7 +32,7 @@ export class ChangeListener {
     this.#parts = parts;
   }
 
-  /** Calls `wake` for each transaction, until `signal` is aborted. It takes a connection. */
+  /** Calls `wake` for each transaction, until `signal` is aborted. It occupies a connection. */
   async run(wake: () => void, signal: AbortSignal): Promise<void> {
     const { clock, database } = this.#parts;
     while (!signal.aborted) {
@@ -59,7 +60,7 @@ export class ChangeListener {
         else wake();
       };
       await connection.listen(CHANNEL, hear, (error) => this.#end?.(error));
-      // Changes may have been made while nobody listened.
+      // Changes may have been made while no connection was listening.
       wake();
       return await ended;
     } finally {
@@ -95,7 +96,7 @@ export class ChangeListener {
     if (reason === this.#lastReason) return;
     this.#lastReason = reason;
     const { database, logger } = this.#parts;
-    const effect = 'changes are found by asking, as without `notify`';
+    const effect = 'changes are found by polling, as without `notify`';
     logger.warn({}, `no notifications from ${database.label}, so ${effect}: ${reason}`);
   }
 }

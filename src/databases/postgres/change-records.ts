@@ -18,7 +18,7 @@ const MAX_BYTES = 2 * 1024 * 1024;
 /** Changes of transactions that were open in the snapshot $1, and of those that began after it. */
 const UNSEEN = ['xid = any (array(select pg_snapshot_xip($1)))', 'xid >= pg_snapshot_xmax($1)'];
 
-/** With `order by`, the index is used even if nobody has analyzed the table. */
+/** With `order by`, the index is used even if the table has never been analyzed. */
 const HAS_UNSEEN = UNSEEN.map(
   (unseen) => `exists (select from (
     select from ${SCHEMA}.change where ${unseen} and tab = any ($2) order by xid, id limit 1) c)`,
@@ -48,7 +48,7 @@ const RECORDS = `
   .replaceAll('$3', '$3::pg_snapshot')
   .replaceAll('$6', '$6::text::bigint');
 
-/** The place of the first key in a row of the answer. */
+/** The index of the first key column in a row of the result. */
 const FIRST_KEY = 6;
 
 /** One row for each table. Each column of its keys is a list; `width` is the most columns. */
@@ -79,7 +79,7 @@ export interface RecordsQuery {
   readonly snapshot: string;
   /** Whether to look for the keys or rows that have made a query fail. */
   readonly isCareful: boolean;
-  /** Gets the tables whose rows are read. */
+  /** Collects the tables whose rows are read. */
   readonly read: Set<SourceTable>;
 }
 
@@ -87,7 +87,7 @@ export interface RecordedRows {
   readonly packed: readonly PackedRows[];
   /** Quoted names of tables. */
   readonly truncated: ReadonlySet<string>;
-  /** The place after these rows. */
+  /** The position after these rows. */
   readonly next: CursorPage;
   readonly isLast: boolean;
   readonly ageMs: number;

@@ -1,4 +1,5 @@
-// Up to which time no transaction that is still open can have written a timestamp.
+// Computes the low watermark for polling by timestamps: the time before which no open transaction
+// can have written a row.
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
@@ -43,7 +44,7 @@ export class CommitBounds {
   /** The last bound for the transactions that belong to a session. */
   #last: Times | undefined;
   /**
-   * A prepared transaction has left its session, and the server no longer tells when it began. So
+   * A prepared transaction has left its session, and the server no longer reports when it began. So
    * it keeps the bound from before it was first seen. The oldest one comes first.
    */
   readonly #prepared = new Map<string, Times | undefined>();

@@ -12,7 +12,7 @@ import type {
 } from '../shared/sql-database.ts';
 import { copyOf } from './pg-copy.ts';
 
-/** What `fromPg` needs from a `pg.Pool`. */
+/** The part of a `pg.Pool` that `fromPg` uses. */
 export interface PgPool {
   connect(): Promise<PgClient>;
   on(event: 'error', listener: (error: Error) => void): unknown;
@@ -26,7 +26,7 @@ export interface PgPool {
   };
 }
 
-/** What `fromPg` needs from a client of a `pg.Pool`. */
+/** The part of a pooled `pg` client that `fromPg` uses. */
 export interface PgClient {
   query(query: PgQuery): Promise<PgResult>;
   release(error?: Error | boolean): void;
@@ -36,10 +36,12 @@ export interface PgClient {
   off(event: 'error', listener: (error: Error) => void): unknown;
 }
 
+/** A notification, as a `pg` client emits it. */
 export interface PgNotification {
   readonly payload?: string | undefined;
 }
 
+/** A query, as `fromPg` passes it to a `pg` client. */
 export interface PgQuery {
   readonly text: string;
   readonly values?: unknown[];
@@ -47,6 +49,7 @@ export interface PgQuery {
   readonly types: { readonly getTypeParser: () => (value: string) => unknown };
 }
 
+/** The part of a `pg` result that `fromPg` uses. */
 export interface PgResult {
   readonly rows: readonly unknown[];
   readonly rowCount: number | null;
@@ -56,8 +59,12 @@ const AS_TEXT = { getTypeParser: () => (value: string) => value };
 const ignore = () => undefined;
 
 /**
- * Uses the connections of a `pg.Pool`, one at a time. The pool remains yours to close. If nobody
- * listens to its errors, a connection that breaks while it is idle no longer ends the process.
+ * Adapts a `pg.Pool` for `syncTables`. The pool remains yours to close. If the pool has no error
+ * listener, one is added, so that an idle connection that breaks does not end the process.
+ *
+ * ```js
+ * const shop = fromPg(new pg.Pool({ database: 'shop' }));
+ * ```
  */
 export function fromPg(pool: PgPool): SqlDatabase {
   checkArgument('fromPg: pool', pool, withMethods('connect', 'on', 'listenerCount'));
@@ -101,7 +108,7 @@ function readUrl(text: string | undefined): UrlParts | undefined {
 
 class PgConnection implements SqlConnection {
   readonly #client: PgClient;
-  /** It would keep the only connection of the pool. */
+  /** False for a pool with one connection, which a listener would occupy. */
   readonly #mayListen: boolean;
   readonly copy: SqlCopy | undefined;
   #isReleased = false;
@@ -142,7 +149,7 @@ class PgConnection implements SqlConnection {
   release(reason?: Error): void {
     if (this.#isReleased) return;
     this.#isReleased = true;
-    // Whoever had it next would hear the notifications.
+    // The connection is closed, or its next user would receive the notifications.
     const error = this.#isListening ? (reason ?? new Error('it has listened')) : reason;
     this.#client.release(error);
     if (error === undefined) this.#client.off('error', ignore);

@@ -9,8 +9,8 @@ import { columnValue } from './row-reader.ts';
 import type { SourceTable } from './source-table.ts';
 
 /**
- * How many rows are put into one list by the server. With more, it needs so much memory for a query
- * that it gives it back afterwards, and getting it anew takes longer than the query itself.
+ * The number of rows that the server aggregates into one list. With more, a query needs so much
+ * memory that the server frees it afterwards, and allocating it again takes longer than the query.
  */
 const LISTED = 50;
 /** Longer lists are not sent, and rows of a page after that are dropped: they are read again. */
@@ -75,12 +75,12 @@ export function packChanges(
   return { rows: packed.filter(({ count }) => count > 0), bytes: bytesOf(changes) };
 }
 
-/** The place of the first list in a row of the answer. */
+/** The index of the first list in a row of the result. */
 const FIRST_LIST = 4;
 
 function packedText({ columns, key, rows }: SourceTable): string {
   const names = list(key, (_, at) => `c${at}`);
-  // A key may be noted several times, and be written in several ways: 1.0 and 1.00.
+  // A key may be captured several times, and in several spellings: 1.0 and 1.00.
   const typed = list(key, ({ type }, at) => `x.c${at}::${type} as c${at}`);
   const keys = `select ${names}, min(n) / ${LISTED} as part
     from (select ${typed}, x.n from ${unnest(key.length)}) k group by ${names} order by part`;

@@ -3,14 +3,14 @@
 // `pg-copy-streams` use them.
 import type { CopiedLines, SqlCopy } from '../shared/sql-database.ts';
 
-/** What these queries need from the connection of a client. */
+/** The part of a client's connection that these queries use. */
 export interface PgCopyConnection {
   query(text: string): void;
   sendCopyFromChunk(chunk: Uint8Array): void;
   endCopyFrom(): void;
 }
 
-/** What takes such a query: a client of `pg`. */
+/** A `pg` client, which accepts such a query. */
 interface PgCopyClient {
   query(copy: CopyQuery<unknown>): unknown;
 }

@@ -1,4 +1,4 @@
-// Says what is to blame for an error of PostgreSQL, by its SQLSTATE.
+// Classifies PostgreSQL's errors by their SQLSTATE: caused by a row, by a table, or transient.
 // https://www.postgresql.org/docs/current/errcodes-appendix.html
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import type { Fault } from '../sink/dialect.ts';

@@ -1,4 +1,4 @@
-// Conditions that say whether a column of PostgreSQL holds exactly the value of a text.
+// SQL conditions that check whether a PostgreSQL column holds exactly the value that it was sent.
 //
 // PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
 // a string that is too long, and drops the time of day from a date, all without an error.
@@ -47,7 +47,7 @@ export function mayChange(column: Column): boolean {
   return !hasSourceType(column) && (LOSSY.test(column.native.type) || isNumberForText(column));
 }
 
-/** Whether the column takes two keys for one that the source distinguishes. */
+/** Whether the column treats two keys as equal that the source distinguishes. */
 export function isLooseKey({ from, native }: Column): boolean {
   const { looseCollation } = native;
   return (

@@ -103,7 +103,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
   }
 
   /**
-   * Runs a statement for each row by itself, and returns the rows for which it fails. Returns
+   * Runs a statement for each row separately, and returns the rows for which it fails. Returns
    * undefined if there are too many, or if the list is refused as a whole, as for its encoding.
    */
   async #tryEach(

@@ -141,12 +141,12 @@ async function readByKeys(
   const { columns, key, shape } = table;
   const names = key.map(({ name }) => `t.${quoteName(name)}`);
   const same = list(key, ({ type }, at) => `${names[at]} = x.c${at}::${type}`, ' and ');
-  // The server also finds the row 'A' if it is asked for 'a', which does not exist any more.
+  // A lookup of 'a', which no longer exists, also finds the row 'A'.
   const other = key.flatMap(({ isLoose }, at) =>
     isLoose ? [` or ${names[at]}::text collate "C" <> x.c${at}`] : [],
   );
   const isGone = `${names[0]} is null${other.join('')}`;
-  // With `offset`, a condition that may fail is only tested on the rows that are asked for.
+  // With `offset`, a condition that may fail is only tested on the requested rows.
   const join =
     table.mapping.where === undefined
       ? `${table.rows} t on ${same}`
@@ -169,7 +169,7 @@ async function readByKeys(
   return [...changes.values()];
 }
 
-/** What the text of any database may stand for in a column of a key. */
+/** Returns the values that a string from any database may stand for in a key column. */
 export function spellPostgresKey({ type }: CatalogColumn, text: string): readonly string[] {
   if (/^(text|character varying|bpchar)$|\.citext$/.test(type)) return textSpellings(text);
   if (/^(smallint|integer|bigint)$/.test(type)) {

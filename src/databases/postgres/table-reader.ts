@@ -1,5 +1,5 @@
-// What all sources in PostgreSQL have in common: which tables there are, whether they are still the
-// same, and reading rows as they are now.
+// The base class of both PostgreSQL sources. It describes the tables, detects that they have been
+// altered, and reads their current rows.
 import type {
   Change,
   Clock,
@@ -47,7 +47,7 @@ export abstract class TableReader {
   readonly #mappings: readonly TableMapping[];
   protected tables: readonly SourceTable[] = [];
   protected isStandby = false;
-  /** Whether the server tells positions in its write-ahead log. */
+  /** Whether the server reports positions in its write-ahead log. */
   protected hasWal = true;
   /** The name of the triggers that capture changes; null if there are none. */
   protected abstract readonly trigger: string | null;
@@ -80,7 +80,7 @@ export abstract class TableReader {
   /** A condition that holds if all that a snapshot has shown so far survives a crash. */
   protected abstract isDurable(): string;
 
-  /** Is called when that condition did not hold, before rows are handed on. */
+  /** Called when that condition did not hold, before rows are passed on. */
   protected abstract makeDurable(signal: AbortSignal): Promise<void>;
 
   describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
@@ -186,13 +186,13 @@ export abstract class TableReader {
     return traits;
   }
 
-  /** `open` finds out what that means. */
+  /** Returns an error that makes the stream reopen. `open` then decides what has to be copied. */
   protected stale(reason: string): CoxswainError {
     const message = `${this.database.label}: ${reason}`;
     return new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }
 
-  /** Runs `work` in one snapshot. It adds to `read` the tables whose rows it has asked for. */
+  /** Runs `work` in one snapshot. `work` adds each table whose rows it queries to `read`. */
   protected async inSnapshot<T>(
     signal: AbortSignal,
     work: (connection: SqlConnection, read: Set<SourceTable>) => Promise<T>,

@@ -1,10 +1,10 @@
-// What PostgreSQL does to the rows of a table without running a trigger, and how that shows in its
-// catalog: partitions that come or go, renamed enum values, and the crash of an unlogged table.
+// Detects from PostgreSQL's catalog that rows have changed without running a trigger: partitions
+// that come or go, renamed enum values, and the crash of an unlogged table.
 import type { SqlConnection } from '../shared/sql-database.ts';
 
 /**
- * For the row `c` of `pg_class`: a text that differs once the table has another name, other columns
- * or another key, or is hidden from this role.
+ * For the row `c` of `pg_class`: a hash that changes when the table gets another name, other
+ * columns or another key, or is hidden from this role.
  */
 export const DEFINITION = `md5(concat_ws(' ', c.relnamespace::regnamespace, c.relname,
   has_any_column_privilege(c.oid, 'select'), row_security_active(c.oid),

@@ -1,8 +1,9 @@
-// Follows tables that have a column with the time of the last write, without writing to the source.
+// Polls tables that have a column with the time of the last write, without writing to the source.
 //
 // A transaction writes the time at which it began, and becomes visible when it commits. So a reader
-// that goes on after the latest time that it has seen misses those that took longer. This one looks
-// again at everything that is not older than the oldest open transaction, and skips what it knows.
+// that resumes after the latest time that it has seen misses slow transactions. This one rereads
+// everything that is not older than the oldest open transaction, and skips the row versions that it
+// has already sent.
 import type {
   Change,
   ChangedRows,

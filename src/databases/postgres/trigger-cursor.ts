@@ -1,7 +1,7 @@
-// The cursor of a `TriggerTableSource`: a snapshot of the database's transactions.
+// The cursor of a `PostgresTriggerSource`: a snapshot of the database's transactions.
 //
-// Transactions become visible in another order than they wrote in. A cursor that is a number or a
-// time therefore skips a transaction that was open for long. A snapshot says exactly which ones had
+// Transactions do not become visible in the order in which they wrote. A cursor that is a number or
+// a time therefore skips a long-running transaction. A snapshot says exactly which transactions had
 // been committed, so the next changes are those of all others.
 import type { RejectedRow } from '../../contracts/index.ts';
 import type { TableTraits } from '../shared/table-traits.ts';
@@ -20,7 +20,7 @@ export interface TriggerCursor {
   readonly traits?: TableTraits | undefined;
   readonly unreadable?: readonly RejectedRow[] | undefined;
   readonly snapshot: string;
-  /** If more had changed than fits into one batch: where to go on before `until` is reached. */
+  /** If the changes did not fit into one batch: where to resume before `until` is reached. */
   readonly page?: CursorPage;
 }
 

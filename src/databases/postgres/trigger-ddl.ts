@@ -7,7 +7,7 @@ import type { CatalogTable } from './catalog.ts';
 export const ROW_TRIGGER = 'coxswain_capture';
 export const TRUNCATE_TRIGGER = 'coxswain_truncate';
 
-/** Tells whoever listens to `CHANNEL` that a transaction has recorded changes. */
+/** Notifies the listeners on `CHANNEL` that a transaction has recorded changes. */
 export const WAKE_TRIGGER = 'coxswain_wake';
 export const CHANNEL = 'coxswain_change';
 

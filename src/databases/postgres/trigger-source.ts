@@ -1,9 +1,9 @@
-// Follows tables of PostgreSQL 13 or later. Triggers record the key of each changed row in a table;
-// this source reads the rows with these keys as they are now.
+// Trigger-based change data capture for PostgreSQL 13 or later. Triggers write the key of each
+// changed row into a table of change records; this source reads the current rows with these keys.
 //
-// With `synchronous_commit = off`, a transaction is visible before it is on disk. A crash takes it
-// back, and the server gives its number out again. So no row and no snapshot is handed on before
-// the write-ahead log is flushed.
+// With `synchronous_commit = off`, a transaction is visible before it is on disk. A crash undoes
+// it, and the server reuses its id. So no row and no snapshot is passed on before the write-ahead
+// log is flushed.
 import type {
   Change,
   ChangedRows,
@@ -101,7 +101,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   readonly #idleReaders: IdleReaders;
   readonly #records: ChangeRecords;
   protected readonly trigger: string = ROW_TRIGGER;
-  /** Everything that it needs to go on is in the cursor. */
+  /** The cursor holds all the state that the next read needs. */
   readonly readsAhead = true;
   /** The tables as they were described when the stream was opened. */
   #followed: readonly SourceTable[] = [];
@@ -136,7 +136,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     // Each attempt begins here, so the size is also known while the target is down.
     await this.#measure(signal);
     if (!this.isStandby) return description;
-    // Snapshots of a standby do not tell which transactions are running.
+    // The snapshots of a standby do not show which transactions are running.
     throw this.stale('this server is a standby; connect to the primary');
   }
 
@@ -221,7 +221,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     return writeCursor({ ...cursor, traits: this.#traits, unreadable: this.unreadable.stored });
   }
 
-  /** Nobody removes changes until this transaction has ended. */
+  /** Locks the source's row, so that no change records are pruned until this transaction ends. */
   async #lockSource(connection: SqlConnection): Promise<Omit<FixedParts, 'captures'>> {
     await connection.query(FLUSH);
     const text = `select system_identifier || '/' || id, ${this.hasWal ? TIMELINE : "''"},
@@ -358,8 +358,8 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const read = await this.#records.read(query, page ?? { until, xid: '0', id: '0' });
     const { ageMs, isLast, next, packed } = read;
     // A transaction that began before the `truncate` may have written after it, so the order of the
-    // records does not tell which came first. But all rows that exist now did: their puts come
-    // later.
+    // records does not show which came first. But all rows that exist now were written after it, so
+    // their puts come later.
     const isSplit = !isLast && page === undefined;
     const truncated = isSplit ? await readTruncated(query) : read.truncated;
     const truncates = page === undefined ? this.#truncatesOf(truncated) : [];

@@ -1,7 +1,8 @@
-// A place in the write-ahead log of a PostgreSQL server: what it has written, or has replayed.
+// A position (LSN) in the write-ahead log of a PostgreSQL server, up to which it has written or
+// replayed.
 
 export interface WalPosition {
-  /** It rises by one with each failover. Places on different timelines cannot be compared. */
+  /** It increases with each failover. Positions on different timelines cannot be compared. */
   readonly timeline: number;
   readonly lsn: bigint;
 }
@@ -32,8 +33,8 @@ const FILE_HEADER = 40;
 /** Reads the row that `READ_STATE` returns. */
 export function readState([isStandby, lsn, timeline, offset]: readonly unknown[]): ServerState {
   const at = Number(offset);
-  // At the start of a page, the next record goes behind the header. A standby that has everything
-  // is still in front of it.
+  // At the start of a page, the next record goes after the header. A standby that has replayed
+  // everything still reports the position before the header.
   const header = at === FILE_HEADER ? FILE_HEADER : at % PAGE_BYTES === PAGE_HEADER && PAGE_HEADER;
   return {
     isPrimary: isStandby === 'f',

@@ -1,4 +1,4 @@
-// The connection to Redis, as this folder needs it, and the names of its keys.
+// The part of a Redis client that the sink and the source use, and the names of their keys.
 import { CoxswainError } from '../../errors.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { messageOf } from '../shared/database-error.ts';
@@ -11,14 +11,14 @@ export interface RedisClient {
 
 const ANSWER_MS = 30_000;
 
-/** Beside the stream: who writes it, and how far it has come. In a cluster, on the same node. */
+/** The hash with the stream's fencing token and cursor. In a cluster, it is in the same slot. */
 export function stateKey(stream: string): string {
   return `{${stream}}:coxswain`;
 }
 
 /**
- * The key of the stream. In a cluster, it must be in the slot of `stateKey`. A client's `keyPrefix`
- * moves it to another one, unless it gets braces as well.
+ * Returns the key of the stream. In a cluster, it must be in the slot of `stateKey`. A client's
+ * `keyPrefix` would move it to another slot, so it then gets a hash tag as well.
  */
 export async function findStreamKey(
   redis: RedisClient,
@@ -31,8 +31,8 @@ export async function findStreamKey(
 }
 
 /**
- * A client waits for ever for a server that is silent. So the call is given up when `signal` is
- * aborted, and rejects with its reason.
+ * Runs a command with a timeout, because a client waits forever for a silent server. If `signal` is
+ * aborted, it rejects with the signal's reason.
  */
 export function callRedis(
   redis: RedisClient,
@@ -41,7 +41,7 @@ export function callRedis(
   values: readonly string[],
 ): Promise<unknown> {
   const late = () => {
-    const message = `Redis has not answered ${command} for ${ANSWER_MS / 1000} seconds`;
+    const message = `Redis has not responded to ${command} for ${ANSWER_MS / 1000} seconds`;
     return new CoxswainError('ERR_DATABASE', message, { retryable: true });
   };
   return withDeadline({ clock: systemClock, ms: ANSWER_MS, late, signal }, async () => {

@@ -1,5 +1,5 @@
-// Appends changed rows to a stream of Redis, for any number of readers. Each entry has the next
-// number, so a reader notices when entries are missing.
+// Appends changed rows to a Redis stream, for any number of consumers. Entries have consecutive
+// sequence numbers, so a consumer detects gaps.
 import { randomBytes } from 'node:crypto';
 import type {
   Batch,
@@ -23,12 +23,13 @@ import {
 import { readProgress } from '../shared/copy-progress.ts';
 import { callRedis, findStreamKey, type RedisClient, stateKey } from './redis-client.ts';
 
+/** Options for `RedisEventSink`. */
 export interface RedisEventSinkOptions {
   /** A client of `ioredis`. */
   readonly redis: RedisClient;
   /** The key of the stream. */
   readonly stream: string;
-  /** About how many entries are kept. Default 1 000 000. */
+  /** The approximate number of entries that are kept. Default 1 000 000. */
   readonly maxEntries?: number | undefined;
   /**
    * Accepts a smaller fencing token than before. Pass true once when a new cluster has replaced the
@@ -71,7 +72,14 @@ end
 redis.call('HSET', KEYS[1], 'cursor', ARGV[3], 'progress', ARGV[4])
 return {'done'}`;
 
-/** Pass it to `syncTables` as `to`. */
+/**
+ * Appends changed rows to a Redis stream. Pass it to `syncTables` as `to`.
+ *
+ * ```js
+ * const to = new RedisEventSink({ redis, stream: 'shop' });
+ * const sync = await syncTables({ from: fromPg(pool), to, tables: ['orders'] });
+ * ```
+ */
 export class RedisEventSink implements ChangeSink {
   readonly #options: RedisEventSinkOptions;
   #fence = '';
@@ -131,7 +139,7 @@ export class RedisEventSink implements ChangeSink {
   async apply({ changes, from, progress, to }: Batch, signal: AbortSignal): Promise<number> {
     const { maxEntries = 1_000_000, redis, stream } = this.#options;
     const starting = startingOf(progress);
-    // Readers do not know which rows are gone since the last copy, so they begin with none.
+    // Consumers cannot know which rows were deleted before a copy, so it begins with a truncate.
     const emptied = starting
       .filter((table) => !this.#starting.includes(table))
       .map((table): Change => ({ type: 'truncate', table }));
@@ -142,7 +150,7 @@ export class RedisEventSink implements ChangeSink {
     const [state, stored] = answer as readonly (string | null)[];
     if (state === 'fenced') throw this.#fenced(String(stored));
     if (state === 'moved') {
-      // An earlier batch was appended, but the answer was lost. Or Redis has lost its data.
+      // An earlier batch was appended but the reply was lost, or Redis has lost its data.
       const message = `Redis: the cursor of ${stream} has moved`;
       throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
     }

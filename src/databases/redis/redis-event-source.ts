@@ -15,31 +15,34 @@ import {
 import { callRedis, findStreamKey, type RedisClient, stateKey } from './redis-client.ts';
 import { STREAM } from './redis-event-sink.ts';
 
+/** Options for `RedisEventSource`. */
 export interface RedisEventSourceOptions {
   /** A client of `ioredis`. */
   readonly redis: RedisClient;
   /** The key of the stream. */
   readonly stream: string;
-  /** How long to wait before asking again when there is nothing new, in ms. Default 100. */
+  /** The polling interval while there are no new events, in ms. Default 100. */
   readonly pollMs?: number | undefined;
   /** Default: the system's. */
   readonly clock?: Clock | undefined;
 }
 
+/** Options for `RedisEventSource.read`. */
 export interface RedisEventsOptions {
-  /** The `position` of the last events that you have dealt with. Default: the first event. */
+  /** The `position` of the last events that you have processed. Default: from the first event. */
   readonly after?: string | undefined;
   /** Ends the loop. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** A batch of changes from the stream, and the position after it. */
 export interface RedisEvents {
   /**
    * `put`: the row now has these values. `delete`: it is gone. `truncate`: all rows of the table
    * are gone; this also comes before all rows are sent again.
    */
   readonly changes: readonly Change[];
-  /** Store it together with what you make of the changes. */
+  /** The checkpoint for `after`. Store it together with the results of these changes. */
   readonly position: string;
 }
 
@@ -59,6 +62,14 @@ const AT_ONCE = '500';
 
 type Entry = readonly [id: string, fields: readonly string[]];
 
+/**
+ * Reads the changes that a `RedisEventSink` has appended to a Redis stream.
+ *
+ * ```js
+ * const source = new RedisEventSource({ redis, stream: 'shop' });
+ * for await (const { changes, position } of source.read()) console.log(changes, position);
+ * ```
+ */
 export class RedisEventSource {
   readonly #options: RedisEventSourceOptions;
 
@@ -69,18 +80,18 @@ export class RedisEventSource {
     this.#options = options;
   }
 
-  /** The position of the last event. */
+  /** Returns the position of the last event. */
   async end(): Promise<string> {
     const { redis, stream } = this.#options;
     const key = await findStreamKey(redis, stream, undefined);
-    // In this order, the count has no event that the stream gets meanwhile.
+    // The count is read first, so it includes no event that is appended between the two reads.
     const { count, epoch } = await this.#readState(undefined);
     const answer = await callRedis(redis, undefined, 'XREVRANGE', [key, '+', '-', 'COUNT', '1']);
     const [last] = answer as readonly Entry[];
     return last === undefined ? `0-0 ${count} ${epoch}` : positionOf(last);
   }
 
-  /** How many events the sink has appended. This outlives a stream that Redis has evicted. */
+  /** Reads how many events the sink has appended. The count survives the eviction of the stream. */
   async #readState(signal: AbortSignal | undefined): Promise<{ count: number; epoch: string }> {
     const { redis, stream } = this.#options;
     const answer = await callRedis(redis, signal, 'HMGET', [stateKey(stream), 'count', 'epoch']);
@@ -89,9 +100,8 @@ export class RedisEventSource {
   }
 
   /**
-   * Returns events as they come, in their order, until `signal` is aborted. Rejects with
-   * ERR_COMPACTED if events after the position are missing, because the stream was shortened or
-   * Redis has lost data.
+   * Yields events in order as they arrive, until `signal` is aborted. Rejects with ERR_COMPACTED if
+   * events after the position are missing, because the stream was trimmed or Redis has lost data.
    */
   async *read(options: RedisEventsOptions = {}): AsyncGenerator<RedisEvents, void, undefined> {
     checkOptions('read', options, READ);
@@ -123,7 +133,7 @@ export class RedisEventSource {
     const range = [key, `(${id}`, '+', 'COUNT', AT_ONCE];
     const entries = (await callRedis(redis, signal, 'XRANGE', range)) as readonly Entry[];
     const [first] = entries;
-    // Without a state, the sink has not come back yet. It then begins another epoch.
+    // Without a state, the sink has not reconnected yet. It begins a new epoch when it does.
     if (first === undefined && state.epoch === '') return entries;
     const [, , next, history] = first ? (PARTS.exec(positionOf(first)) ?? []) : [];
     const before = first ? Number(next) - 1 : Math.max(state.count, Number(number));

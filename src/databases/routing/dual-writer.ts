@@ -1,6 +1,6 @@
-// Writes to two databases while one replaces the other. To write to both at once would leave them
-// different whenever the second write fails. So each write is one transaction on the primary, and
-// the replication of the tables carries it to the secondary, however long that is down.
+// Dual writes for the migration from one database to another. Writing to both directly would leave
+// them different whenever the second write fails. So each write is one transaction on the primary,
+// and table replication carries it to the secondary, however long that one is down.
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -22,8 +22,9 @@ import { messageOf } from '../shared/database-error.ts';
 import type { HostPool, HostWork } from './host-transaction.ts';
 import { ServerLink } from './server-link.ts';
 
+/** Options for `DualWriter`. */
 export interface DualWriterOptions<Client extends PgClient> {
-  /** The `pg.Pool` of the database that counts. */
+  /** The `pg.Pool` of the database that is the source of truth. */
   readonly primary: HostPool<Client>;
   /** The `pg.Pool` of the database that `sync` writes to. Needed for `shadow`. */
   readonly secondary?: HostPool<Client> | undefined;
@@ -32,40 +33,45 @@ export interface DualWriterOptions<Client extends PgClient> {
   /**
    * - `async`: `write` does not wait for the secondary.
    * - `strict`: `write` waits for it. This process must be the one that runs `sync`.
-   * - `shadow`: as `async`; `read` also asks the secondary afterwards, and compares.
+   * - `shadow`: as `async`; `read` also queries the secondary afterwards, and compares.
    *
    * Default `async`.
    */
   readonly mode?: 'async' | 'strict' | 'shadow' | undefined;
   /** How long to wait for the secondary, in ms. Default 5000. */
   readonly timeoutMs?: number | undefined;
-  /** Is called for each read to which the secondary gives another answer. */
+  /** Called for each shadow read whose result differs on the secondary. */
   readonly onDifference?: ((difference: ReadDifference) => void) | undefined;
   /** Default: the system's. */
   readonly clock?: Clock | undefined;
 }
 
+/** The result of `DualWriter.write`. */
 export interface DualWrite<T> {
   readonly value: T;
   /**
-   * Whether the secondary has this write, and all earlier ones. If false, the write counts all the
-   * same, and arrives later. Undefined if nobody has waited for it.
+   * Whether the secondary has this write and all earlier ones. If false, the write is still
+   * committed, and arrives later. Undefined if the mode does not wait for the secondary.
    */
   readonly isCopied: boolean | undefined;
 }
 
+/** A shadow read whose result differs between the two databases. */
 export interface ReadDifference {
-  /** What the primary has answered, and the caller was given. */
+  /** The primary's result, which the caller received. */
   readonly primary: unknown;
   readonly secondary: unknown;
-  /** Why the secondary could not answer. */
+  /** The error of the secondary, if the read failed there. */
   readonly error: Error | undefined;
 }
 
+/** The number of shadow reads with each outcome. */
 export interface ShadowReads {
   readonly equal: number;
   readonly different: number;
-  /** The rows changed meanwhile, the secondary was too far behind, or 1000 other reads waited. */
+  /**
+   * The rows changed meanwhile, the secondary lagged too much, or 1000 other reads were waiting.
+   */
   readonly undecided: number;
 }
 
@@ -82,12 +88,21 @@ const RULES: Rules = {
 };
 const ANSWER_MS = 5000;
 const ATTEMPTS = 3;
-/** Each keeps an answer in memory for as long as a slow secondary takes. */
+/** Each comparison keeps a result in memory for as long as a slow secondary takes. */
 const MAX_COMPARISONS = 1000;
 
 type Answer = { readonly value: unknown } | { readonly error: Error };
 type Verdict = keyof ShadowReads;
 
+/**
+ * Writes to a primary database while `syncTables` carries each write to a secondary, and can
+ * compare reads on both. Use it while the secondary is prepared to replace the primary.
+ *
+ * ```js
+ * const writer = new DualWriter({ primary, secondary, sync, mode: 'shadow' });
+ * await writer.write((client) => client.query('insert into orders (id) values (7)'));
+ * ```
+ */
 export class DualWriter<Client extends PgClient> {
   readonly #options: DualWriterOptions<Client>;
   readonly #primary: ServerLink<Client>;
@@ -131,13 +146,13 @@ export class DualWriter<Client extends PgClient> {
       () => true,
       () => false,
     );
-    // Nobody waits for rows that the secondary refuses.
+    // `caughtUp` does not wait for rows that the secondary rejects.
     return isCaughtUp && sync.status().rejected === 0;
   }
 
   /**
-   * Runs `work` in a transaction of the primary that only reads, and returns its answer. With
-   * `shadow`, `work` is called again afterwards, for both databases.
+   * Runs `work` in a read-only transaction on the primary, and returns its result. With `shadow`,
+   * `work` is called again afterwards, for both databases.
    */
   async read<T>(work: HostWork<Client, T>): Promise<T> {
     checkArgument('read: work', work, FUNCTION);
@@ -181,7 +196,7 @@ export class DualWriter<Client extends PgClient> {
       if (isSame(shadow, before)) return 'equal';
       const after = await readFrom(this.#primary, work);
       if (isSame(shadow, after)) return 'equal';
-      // Only if the rows have not changed meanwhile, the secondary should have had the same.
+      // The secondary is only expected to agree if the rows have not changed meanwhile.
       if (isSame(before, after)) {
         this.#report(before, shadow);
         return 'different';
@@ -203,7 +218,7 @@ export class DualWriter<Client extends PgClient> {
     }
   }
 
-  /** How many reads have been compared. Waits for those that are being compared. */
+  /** Waits for the comparisons under way, and returns the number of reads with each outcome. */
   async shadowReads(): Promise<ShadowReads> {
     await Promise.all(this.#comparisons);
     return this.#reads;
@@ -226,7 +241,9 @@ async function readFrom<Client extends PgClient, T>(
   }
 }
 
-/** The result of a query also describes its columns, by numbers that each database chooses. */
+/**
+ * Compares rows only: a result also describes its columns, by oids that differ between databases.
+ */
 function isSame(one: Answer, other: Answer): boolean {
   if ('error' in one || 'error' in other) return false;
   return isDeepStrictEqual(rowsOf(one.value), rowsOf(other.value));

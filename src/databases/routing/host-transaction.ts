@@ -1,12 +1,12 @@
-// Runs the work of a host in a transaction, on a connection of the host's own driver, and says what
-// became of it.
+// Runs the application's work in a transaction, on a connection from its own driver, and reports
+// whether the transaction was committed.
 import { CoxswainError } from '../../errors.ts';
 import type { PgClient, PgQuery, PgResult } from '../postgres/from-pg.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 
 /**
- * A `pg.Pool`. Its `connect` has two signatures, and TypeScript only finds out what its clients can
- * do if both are here.
+ * A `pg.Pool`. Its `connect` has two signatures, and TypeScript only infers the type of its clients
+ * if both are declared here.
  */
 export interface HostPool<Client extends PgClient> {
   connect(): Promise<Client>;
@@ -20,6 +20,7 @@ export interface HostPool<Client extends PgClient> {
   };
 }
 
+/** The application's work within one transaction. It must not commit or roll back. */
 export type HostWork<Client extends PgClient, T> = (client: Client) => Promise<T>;
 
 const AS_TEXT: PgQuery['types'] = { getTypeParser: () => (value) => value };
@@ -50,7 +51,7 @@ export async function commit(
       cause: error,
     });
   });
-  // This is how PostgreSQL answers if a statement has failed and the work went on regardless.
+  // PostgreSQL responds with ROLLBACK if a statement has failed and the work ignored the error.
   if (results[0]?.command === 'ROLLBACK') {
     const message = 'nothing was written, because a statement has failed and its error was ignored';
     throw new CoxswainError('ERR_DATABASE', `${label}: ${message}`, { outcome: 'not-applied' });
@@ -59,8 +60,8 @@ export async function commit(
 }
 
 /**
- * Whether the server has refused to commit. When it shuts down, it may have committed although it
- * reports an error.
+ * Whether the server has definitely refused the commit. A server that shuts down may have committed
+ * although it reports an error.
  */
 function isRefusal(error: unknown): boolean {
   return /^(2|40(?!003)|42|44|P0)/.test(sqlStateOf(error) ?? '');

@@ -1,7 +1,8 @@
 // Sends writes to the primary of several PostgreSQL servers, and reads to its standbys.
 //
-// A standby is always a little behind. So each write returns a token, the place in the log where it
-// ends, and a read with this token is answered by a standby only if that has replayed the place.
+// A standby always lags a little. For read-your-writes consistency, each write returns a token: the
+// WAL position at which it ends. A standby serves a read with this token only if it has replayed
+// that position.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
@@ -30,15 +31,16 @@ import { FreshnessMarks } from './freshness-marks.ts';
 import type { HostPool, HostWork } from './host-transaction.ts';
 import { type FoundServer, ServerLink } from './server-link.ts';
 
+/** Options for `ReadWriteRouter`. */
 export interface ReadWriteRouterOptions<Client extends PgClient> {
   /**
    * A `pg.Pool` for the primary and one for each standby, in any order. The router finds out which
    * server is the primary, and finds the new one after a failover.
    */
   readonly servers: readonly HostPool<Client>[];
-  /** How old the answer of a standby may be, for reads that do not say it. Default: no limit. */
+  /** The default for the `maxStalenessMs` of reads. Default: no limit. */
   readonly maxStalenessMs?: number | undefined;
-  /** After which silence, in ms, a server counts as lost. Default 2000. */
+  /** The timeout after which a silent server counts as unreachable, in ms. Default 2000. */
   readonly answerMs?: number | undefined;
   /** Default: the system's. */
   readonly clock?: Clock | undefined;
@@ -52,19 +54,22 @@ export interface DatabaseSession {
   databaseToken?: string | undefined;
 }
 
+/** Options for `ReadWriteRouter.write`. */
 export interface RoutedWriteOptions {
   readonly session?: DatabaseSession | undefined;
 }
 
+/** The freshness that a read requires. Without any, a standby may serve it however much it lags. */
 export interface RoutedReadOptions {
-  /** The answer includes the write that has returned this token, and all earlier ones. */
+  /** The read sees the write that returned this token, and all earlier ones. */
   readonly token?: string | undefined;
-  /** The answer includes the last write with this session. */
+  /** The read sees the last write with this session. */
   readonly session?: DatabaseSession | undefined;
-  /** The answer includes every write that was committed this long before the call, in ms. */
+  /** The read sees every write that was committed at least this long before the call, in ms. */
   readonly maxStalenessMs?: number | undefined;
 }
 
+/** The result of `ReadWriteRouter.write`. */
 export interface RoutedWrite<T> {
   readonly value: T;
   /** Pass it to `read`, in any process. */
@@ -95,6 +100,16 @@ const SESSION: Rule = {
 const WRITE: Rules = { session: SESSION };
 const READ: Rules = { session: SESSION, token: TOKEN, maxStalenessMs: wholeNumber(0) };
 
+/**
+ * Sends writes to a PostgreSQL primary and reads to its standbys, with read-your-writes
+ * consistency. It finds the new primary after a failover.
+ *
+ * ```js
+ * const router = new ReadWriteRouter({ servers: [primary, standby] });
+ * const { token } = await router.write((client) => client.query('delete from orders'));
+ * await router.read((client) => client.query('select * from orders'), { token });
+ * ```
+ */
 export class ReadWriteRouter<Client extends PgClient> {
   readonly #servers: readonly ServerLink<Client>[];
   readonly #clock: Clock;
@@ -154,12 +169,12 @@ export class ReadWriteRouter<Client extends PgClient> {
       }
       if (this.#primary === server) this.#primary = undefined;
     }
-    throw unavailable(`no server takes writes: ${reason}`);
+    throw unavailable(`no server accepts writes: ${reason}`);
   }
 
   /**
-   * Runs `work` in a transaction that only reads: on a standby if it is new enough, otherwise on
-   * the primary. If that server fails meanwhile, `work` is called again with another one.
+   * Runs `work` in a read-only transaction: on a standby if that is fresh enough, otherwise on the
+   * primary. If the server fails meanwhile, `work` is called again with another one.
    */
   async read<T>(work: HostWork<Client, T>, options: RoutedReadOptions = {}): Promise<T> {
     checkArgument('read: work', work, FUNCTION);
@@ -172,17 +187,19 @@ export class ReadWriteRouter<Client extends PgClient> {
         reasons.push(answer);
         continue;
       }
-      // After a failover, no standby can tell whether it has a write of the time before.
+      // After a failover, no standby can prove that it has a write from the earlier timeline.
       const { timeline } = parseToken(options.session?.databaseToken ?? '') ?? answer.state;
       if (answer.state.isPrimary && timeline < answer.state.timeline) {
         keepToken(options.session, answer.state);
       }
       return answer.value;
     }
-    throw unavailable(`no server can answer: ${reasons.join('; ')}`);
+    throw unavailable(`no server can serve the read: ${reasons.join('; ')}`);
   }
 
-  /** The places that a standby must have replayed; undefined if only the primary may answer. */
+  /**
+   * Returns the positions that a standby must have replayed; undefined if only the primary will do.
+   */
   async #needsOf(options: RoutedReadOptions): Promise<readonly WalPosition[] | undefined> {
     const { maxStalenessMs = this.#maxStalenessMs, session, token } = options;
     const tokens = [token ?? [], session?.databaseToken ?? []].flat();
@@ -196,7 +213,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     return fresh === undefined ? undefined : [...needs, fresh];
   }
 
-  /** What the primary had written at a time, or later. */
+  /** Returns the primary's WAL position at this time or later. */
   async #findMark(timeMs: number, renewMs: number): Promise<WalPosition | undefined> {
     const mark = this.#marks.since(timeMs);
     const isCurrent = this.#marks.since(timeMs + renewMs) !== undefined;
@@ -205,7 +222,9 @@ export class ReadWriteRouter<Client extends PgClient> {
     return mark ?? asked;
   }
 
-  /** The servers in the order in which they are asked: a standby, the primary, all others. */
+  /**
+   * Returns the servers in the order in which they are tried: a standby, the primary, all others.
+   */
   #order(): readonly ServerLink<Client>[] {
     const primary = this.#primary;
     const others = this.#servers.filter((server) => server !== primary);
@@ -215,7 +234,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     return restingLast([first, primary ?? [], rest].flat());
   }
 
-  /** Returns the reason if this server cannot answer. */
+  /** Returns the reason if this server cannot serve the read. */
   async #readFrom<T>(
     server: ServerLink<Client>,
     needs: readonly WalPosition[] | undefined,
@@ -256,7 +275,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     this.#marks.add(askedAt, state);
   }
 
-  /** Asks all servers, or waits for the answers if that was done at `timeMs` or later. */
+  /** Queries all servers for their roles, or joins a round that began at `timeMs` or later. */
   #findPrimary(timeMs = Number.NEGATIVE_INFINITY): Promise<ServerState> {
     const current = this.#search;
     if (current !== undefined && current.askedAt >= timeMs) return current.found;
@@ -315,7 +334,7 @@ function restingLast<Server extends { readonly isResting: boolean }>(
   ];
 }
 
-/** Of two writes at the same time, the one that was committed later counts. */
+/** Of two concurrent writes, the session keeps the token of the later commit. */
 function keepToken(session: DatabaseSession | undefined, position: WalPosition): void {
   if (session === undefined) return;
   const kept = parseToken(session.databaseToken ?? '');

@@ -1,22 +1,22 @@
-// One of the servers that a `ReadWriteRouter` knows: takes connections from its pool, and learns
-// from each which role the server has at the moment.
+// One server of a `ReadWriteRouter`. It acquires connections from the server's pool, and learns
+// from each whether the server is currently a primary or a standby.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { labelOf, type PgClient } from '../postgres/from-pg.ts';
 import { READ_STATE, readState, type ServerState } from '../postgres/wal-position.ts';
 import { messageOf } from '../shared/database-error.ts';
 import { commit, type HostPool, type HostWork, runStatements } from './host-transaction.ts';
 
-/** For how long a server that has failed is only asked when no other one can answer. */
+/** After a failure, a server is only used as a last resort for this long. */
 const REST_MS = 2000;
 
-/** Which copies belong together, and which of them are the same server. */
+/** Identifies the replication cluster, and the server within it. */
 const READ_IDENTITY = `
   select system_identifier::text, extract(epoch from pg_postmaster_start_time())::text
   from pg_control_system()`;
 
 export interface FoundServer {
   readonly state: ServerState;
-  /** The same for all copies of a primary. */
+  /** The system identifier, which a primary shares with its standbys. */
   readonly system: string;
   /** When the server was started. */
   readonly startedAt: string;
@@ -51,8 +51,8 @@ export class ServerLink<Client extends PgClient> {
   }
 
   /**
-   * Begins a transaction that only reads. It must see each commit as it comes: a snapshot that
-   * covers all of its statements may be older than the state that is returned.
+   * Begins a read-only transaction. It uses `read committed`, because a snapshot for the whole
+   * transaction may be older than the state that is returned.
    */
   async beginReading(
     isPatient: boolean,
@@ -81,8 +81,8 @@ export class ServerLink<Client extends PgClient> {
   }
 
   /**
-   * Runs `work` in the transaction that has begun, and commits. `askedAt` is the time just before
-   * that. If `work` rejects, nothing is written, and its error is passed on.
+   * Runs `work` in the open transaction, and commits. `askedAt` is the time just before the commit.
+   * If `work` rejects, nothing is written, and its error is passed on.
    */
   async commit<T>(client: Client, work: HostWork<Client, T>): Promise<Committed<T>> {
     let value: T;
@@ -103,7 +103,7 @@ export class ServerLink<Client extends PgClient> {
     }
   }
 
-  /** Rolls back and gives the connection back. Resolves with false if the connection was lost. */
+  /** Rolls back and releases the connection. Resolves with false if the connection was lost. */
   async undo(client: Client): Promise<boolean> {
     const lost = await runStatements(client, 'rollback').then(ignore, toError);
     this.release(client, lost);
@@ -140,7 +140,7 @@ export class ServerLink<Client extends PgClient> {
     }
   }
 
-  /** With patience, it waits for as long as the connections of the pool are in use. */
+  /** With `isPatient`, the timeout does not apply while all connections of the pool are in use. */
   async #connect(isPatient: boolean): Promise<Client> {
     const connecting = this.#pool.connect();
     return this.#within(connecting, () => {
@@ -150,13 +150,13 @@ export class ServerLink<Client extends PgClient> {
     });
   }
 
-  /** `giveUp` is asked each time the limit has passed. */
+  /** `giveUp` is called each time the timeout expires, and decides whether to reject. */
   #within<T>(answer: Promise<T>, giveUp: () => boolean): Promise<T> {
     return new Promise((resolve, reject) => {
       let cancel: Cancel = ignore;
       const begin = () => {
         cancel = this.#clock.after(this.#answerMs, () => {
-          if (giveUp()) reject(new Error(`no answer within ${this.#answerMs} ms`));
+          if (giveUp()) reject(new Error(`no response within ${this.#answerMs} ms`));
           else begin();
         });
       };

@@ -10,7 +10,7 @@ export interface ConvertedColumn {
   readonly table: string;
   /** The column's name in the source. */
   readonly name: string;
-  /** The column's type, in PostgreSQL's words. */
+  /** The column's type, as PostgreSQL names it. */
   readonly type: string;
 }
 
@@ -48,7 +48,8 @@ function timeOf(value: string, unitMs: number): string {
   if (!/^-?\d+(\.\d+)?$/.test(value)) return value;
   const time = new Date(Math.round(Number(value) * unitMs));
   const year = time.getUTCFullYear();
-  if (!(year >= 1 && year <= 9999)) throw new Error(`${value} is no time in the years 1 to 9999`);
+  if (!(year >= 1 && year <= 9999))
+    throw new Error(`${value} is not a time in the years 1 to 9999`);
   return time.toISOString().slice(0, -1).replace('T', ' ');
 }
 

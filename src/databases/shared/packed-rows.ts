@@ -30,8 +30,8 @@ export interface CopiedPage {
 }
 
 /**
- * What passes from a source in PostgreSQL to a target in PostgreSQL beside the changes of a batch.
- * They come after those changes.
+ * The rows that pass from a PostgreSQL source to a PostgreSQL target in addition to the changes of
+ * a batch. They are applied after those changes.
  */
 export interface PackedBatch {
   readonly packed?: readonly PackedRows[] | undefined;
@@ -96,7 +96,7 @@ export function joinTexts(arrays: readonly ColumnValue[]): string {
 const QUOTE = 34;
 const BACKSLASH = 92;
 
-/** The place of the next quote that is not escaped. */
+/** Returns the index of the next quote that is not escaped. */
 function findQuote(text: string, from: number): number {
   let at = text.indexOf('"', from);
   for (;;) {

@@ -1,5 +1,5 @@
-// How many rows are read at once. Rows may be a few bytes or many megabytes long, and nobody knows
-// before they are read. So the number follows the size of the last rows.
+// Adapts the number of rows in a page. Rows may be a few bytes or many megabytes long, which is
+// unknown until they are read. So the number follows the size of the last rows.
 import type { Change } from '../../contracts/index.ts';
 
 const FIRST = 50;
@@ -19,7 +19,7 @@ export class PageSize {
   readonly #maxBytes: number;
   readonly #firstGrowth: number;
   #rows = FIRST;
-  /** For how many rows it does not grow. */
+  /** The number of rows that must be read before the page grows again. */
   #carefulFor = 0;
 
   constructor({

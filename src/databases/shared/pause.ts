@@ -1,4 +1,5 @@
-// Waits, by a clock that tests can replace.
+// A sleep that another part of the stream can cut short. Unlike `pause` from `host`, on which it is
+// built, it remembers a wake-up that arrives between two waits.
 import type { Clock } from '../../contracts/index.ts';
 import { pause, whenAborted } from '../../host/index.ts';
 
@@ -12,7 +13,7 @@ export class Pause {
     this.#clock = clock;
   }
 
-  /** Ends the wait, or the next one if nobody waits at the moment. */
+  /** Ends the current wait, or the next one if none is under way. */
   wake(): void {
     this.#isWoken = true;
     this.#end?.();

@@ -10,7 +10,7 @@ export interface SqlDatabase {
   connect(): Promise<SqlConnection>;
 }
 
-/** A list is sent as an array of texts. */
+/** A parameter of a statement. A list is sent as an array of strings. */
 export type SqlParameter = ColumnValue | readonly ColumnValue[];
 
 /** PostgreSQL's statement `copy`. */
@@ -21,6 +21,7 @@ export interface SqlCopy {
   write(text: string, lines: Uint8Array): Promise<void>;
 }
 
+/** The rows that `copy … to stdout` has returned. */
 export interface CopiedLines {
   /** The number of rows, each of which is a line. */
   readonly count: number;
@@ -29,6 +30,7 @@ export interface CopiedLines {
   readonly last: Uint8Array | undefined;
 }
 
+/** One connection from the pool of an `SqlDatabase`. */
 export interface SqlConnection {
   /** Undefined if the driver cannot do it. Copies of whole tables are then slower. */
   readonly copy?: SqlCopy | undefined;
@@ -46,10 +48,11 @@ export interface SqlConnection {
     hear: (message: string) => void,
     lost: (error: Error) => void,
   ): Promise<void>;
-  /** Gives the connection back. After an error it is closed, and a running query is rejected. */
+  /** Releases the connection. With an error it is closed, and a running query is rejected. */
   release(error?: Error): void;
 }
 
+/** The result of a statement. Each value is the server's own text, or null. */
 export interface SqlResult {
   readonly rows: readonly (readonly ColumnValue[])[];
   /** The number of rows that the statement has written or returned. */

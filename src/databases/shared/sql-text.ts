@@ -17,7 +17,7 @@ const SETTINGS = [
   'set local extra_float_digits = 1',
   'set local row_security = off',
   // All rows are looked up by their keys, or read in the order of an index. The planner may prefer
-  // to read or sort a whole table for each batch if nobody has analyzed it.
+  // to read or sort a whole table for each batch if the table has never been analyzed.
   'set local enable_seqscan = off',
   'set local enable_bitmapscan = off',
   'set local enable_hashjoin = off',

@@ -1,7 +1,7 @@
 // Turns the changes of a batch into steps: the rows that one statement writes to one table.
 import type { Change, Row } from '../../contracts/index.ts';
 
-/** What a plan needs to know of a table. */
+/** The parts of a table that a plan needs. */
 export interface KeyedTable {
   readonly name: string;
   readonly key: readonly { readonly source: string }[];
@@ -55,7 +55,7 @@ export function keyText({ key }: KeyedTable, row: Row): string {
   return JSON.stringify(key.map(({ source }) => row[source] ?? null));
 }
 
-/** Splits a list into parts of at most `maxSize`. An item that is larger is a part by itself. */
+/** Splits a list into parts of at most `maxSize`. A larger item gets a part of its own. */
 export function splitBySize<T>(
   items: readonly T[],
   sizeOf: (item: T) => number,

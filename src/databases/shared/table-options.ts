@@ -14,6 +14,7 @@ export type RowFilter =
   | string
   | Readonly<Record<string, string | number | bigint | boolean | null>>;
 
+/** A table to replicate, with its name in the target and its columns and rows. */
 export interface TableOptions {
   /** The table in the source, `users` or `sales.users`. */
   readonly from: string;

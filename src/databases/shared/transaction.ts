@@ -1,4 +1,4 @@
-// Takes a connection for as long as some work lasts, and gives it back, whatever happens.
+// Acquires a connection for the duration of some work, and always releases it.
 import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
 import { databaseError, sqlStateOf } from './database-error.ts';
@@ -29,7 +29,7 @@ export async function withConnection<T>(
   }
 }
 
-/** Rejects as soon as `signal` is aborted. A connection that is made later is given back. */
+/** Rejects as soon as `signal` is aborted. A connection that arrives later is released. */
 function connect(database: SqlDatabase, signal: AbortSignal): Promise<SqlConnection> {
   return new Promise((resolve, reject) => {
     const leave = whenAborted(signal, () => reject(signal.reason));
@@ -61,7 +61,7 @@ export function inTransaction<T>(
       await connection.query('commit');
       return result;
     } catch (error) {
-      // The server has answered, so the connection can be used again.
+      // The server has responded, so the connection can be used again.
       if (sqlStateOf(error) !== undefined || error instanceof CoxswainError) {
         const release = () => connection.release();
         await connection.query('rollback').then(release, () => undefined);

@@ -1,5 +1,6 @@
-// What a database must provide to be the target of `SqlSink`: its catalog, its statements, and the
-// meaning of its errors. The rules of replication are not here; they are the same for all.
+// The interface that a database implements to be the target of `SqlSink`: its catalog, its
+// statements, and the meaning of its errors. The rules of replication are not here; they are the
+// same for all.
 import type { Batch, ColumnValue, Row } from '../../contracts/index.ts';
 import type { CopiedRows, PackedRows } from '../shared/packed-rows.ts';
 import type { Step } from '../shared/steps.ts';

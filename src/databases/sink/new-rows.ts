@@ -6,7 +6,7 @@ export class NewRows {
   /** For tables that had a row already: after how many pages it is worth another attempt. */
   readonly #pauses = new Map<string, { readonly pages: number; left: number }>();
 
-  /** Asked once for each page. */
+  /** Call it once for each page. */
   areLikely(table: string): boolean {
     const pause = this.#pauses.get(table);
     if (pause === undefined || pause.left === 0) return true;

@@ -1,4 +1,4 @@
-// What a sink knows about the tables on both sides, in terms that all dialects share.
+// A sink's model of the tables on both sides, in terms that all dialects share.
 import type { ColumnShape, TableShape } from '../../contracts/index.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 

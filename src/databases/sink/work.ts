@@ -1,13 +1,13 @@
-// Lets one algorithm drive all three databases. A transaction of SQLite must begin and end within
-// one call, while PostgreSQL and MySQL answer with promises. So the algorithm is a generator that
-// yields the result of each call, and its runner awaits that result or passes it straight back.
+// Lets one algorithm drive all three databases. An SQLite transaction must begin and end within one
+// call, while PostgreSQL and MySQL return promises. So the algorithm is a generator that yields the
+// result of each call, and its runner awaits that result or passes it straight back.
 
 /** The result of a call to a dialect. */
 export type Answer<T> = T | Promise<T>;
 
 export type Work<T> = Generator<unknown, T, unknown>;
 
-/** `yield* wait(answer)` takes the place of `await answer`. */
+/** `yield* wait(result)` stands for `await result`. */
 export function* wait<T>(answer: Answer<T>): Work<T> {
   return (yield answer) as T;
 }
@@ -23,7 +23,7 @@ export async function runAsync<T>(work: Work<T>): Promise<T> {
   return next.value;
 }
 
-/** Runs work whose answers are never promises. */
+/** Runs work whose calls never return promises. */
 export function runSync<T>(work: Work<T>): T {
   let next = work.next();
   while (next.done !== true) next = work.next(next.value);

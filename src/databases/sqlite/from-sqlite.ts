@@ -7,9 +7,12 @@ import { randomBytes } from 'node:crypto';
 import { invalidOption } from '../../host/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 
+/** A value, as the SQLite drivers bind and return it. */
 export type SqliteValue = bigint | number | string | Uint8Array | null;
 
-/** What `fromSqlite` needs from a `Database` of `better-sqlite3`, or a `DatabaseSync`. */
+/**
+ * The part of a `Database` from `better-sqlite3`, or of a `DatabaseSync`, that `fromSqlite` uses.
+ */
 export interface SqliteDriver {
   exec(sql: string): unknown;
   prepare(sql: string): SqliteStatement;
@@ -19,9 +22,9 @@ export interface SqliteDriver {
 export interface SqliteStatement {
   all(...values: SqliteValue[]): unknown[];
   run(...values: SqliteValue[]): unknown;
-  /** Of `better-sqlite3`: integers are read as `bigint`. */
+  /** In `better-sqlite3`: reads integers as `bigint`. */
   safeIntegers?(isOn: boolean): unknown;
-  /** Of `node:sqlite`: the same. */
+  /** In `node:sqlite`: reads integers as `bigint`. */
   setReadBigInts?(isOn: boolean): unknown;
 }
 
@@ -42,7 +45,12 @@ const COMMIT_MS = 100;
 const ACCEPTED = 'a Database of better-sqlite3, or a DatabaseSync of node:sqlite';
 
 /**
- * Uses a database of `better-sqlite3` or `node:sqlite`. It remains yours to use and to close.
+ * Adapts a database from `better-sqlite3` or `node:sqlite` for `syncTables`. It remains yours to
+ * use and to close.
+ *
+ * ```js
+ * const shop = fromSqlite(new Database('shop.db'));
+ * ```
  */
 export function fromSqlite(database: SqliteDriver): SqliteDatabase {
   const { accepts } = withMethods('exec', 'prepare');
@@ -88,6 +96,7 @@ function transact<T>(
 /** More statements are not kept prepared. */
 const MAX_PREPARED = 100;
 
+/** The connection that `SqliteDatabase.transact` passes to its work. */
 export class SqliteConnection {
   readonly #database: SqliteDriver;
   readonly #prepared = new Map<string, SqliteStatement>();

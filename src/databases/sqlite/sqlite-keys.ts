@@ -29,7 +29,7 @@ export interface SqliteField {
   readonly isExact: boolean;
 }
 
-/** What the functions here need to know of a table. */
+/** The parts of a table that the functions here need. */
 export interface KeyedRows {
   /** Quoted. */
   readonly sql: string;

@@ -66,7 +66,7 @@ export class SqliteProbe implements DatabaseProbe {
     });
   }
 
-  /** A file has one writer at a time. Nobody can see which tables it writes. */
+  /** A file has one writer at a time, and SQLite does not show which tables it writes. */
   async hasOpenWrites(_table: ProbedTable, signal: AbortSignal): Promise<boolean> {
     try {
       return await inSqlite(this.#database, 'write', { clock: this.#clock, signal }, () => false);

@@ -118,7 +118,7 @@ function readCondition(
   refuse: (reason: string) => CoxswainError,
 ): string | undefined {
   const wrong = (reason: string) => refuse(`cannot be read; correct its option where: ${reason}`);
-  // SQLite may take an unknown name in quotes for a text.
+  // SQLite may treat an unknown name in quotes as a string.
   const unknown = filterColumns(where).find((each) => !columns.some(({ name }) => name === each));
   if (unknown !== undefined) throw wrong(`there is no column ${unknown}`);
   const condition = filterCondition(where, { quoteName, constant });

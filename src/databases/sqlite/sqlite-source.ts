@@ -1,8 +1,8 @@
-// Follows tables of SQLite. Triggers record the key of each changed row, and this source reads
-// the rows with these keys as they are now.
+// Trigger-based change data capture for SQLite. Triggers record the key of each changed row, and
+// this source reads the current rows with these keys.
 //
-// SQLite has one writer at a time, so change records are committed in the order of their numbers,
-// and the cursor is the last number that was read.
+// SQLite has one writer at a time, so change records are committed in the order of their ids, and
+// the cursor is the last id that was read.
 import { randomBytes } from 'node:crypto';
 import type {
   Change,
@@ -49,7 +49,7 @@ import {
 
 interface SqliteCursor {
   readonly sqliteReader: string;
-  /** The last record that was read. */
+  /** The id of the last change record that was read. Stored cursors have this field name. */
   readonly note: number;
   /**
    * The last record that existed then, and its time. The rows may be as new as this record. A
@@ -95,7 +95,7 @@ export class SqliteSource implements ChangeSource {
   readonly #idleReaders: IdleReaders;
   readonly #unreadable: UnreadableRows;
   readonly #backlog = new Backlog();
-  /** An older build that follows the same table puts its triggers back. They must not alternate. */
+  /** An older build that follows the same table restores its triggers. They must not alternate. */
   #hasOpened = false;
 
   constructor(options: SqliteSourceOptions) {
@@ -344,7 +344,7 @@ export class SqliteSource implements ChangeSource {
     });
   }
 
-  /** Rejects if a table has been altered, or created anew without its triggers. */
+  /** Rejects if a table has been altered, or created again without its triggers. */
   #checkSchema(connection: SqliteConnection): unknown {
     const version = connection.select('pragma schema_version')[0]?.[0];
     if (version === this.#schemaVersion) return version;

@@ -1,4 +1,4 @@
-// Tells rows that differ from rows that were only on their way. A row differs if the target still
+// Separates rows that differ from rows that were only in flight. A row differs if the target still
 // has something else after it has caught up, and the source's row has not changed meanwhile.
 //
 // Two equal reads of the source's row prove nothing: it may have changed, and changed back. So the

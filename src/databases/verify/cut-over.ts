@@ -8,6 +8,7 @@ import { SYNC_WAIT, type SyncWaitOptions } from '../pipeline/sync-requests.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
 import { Verification, type VerifyOptions, type VerifyReport } from './verify.ts';
 
+/** Options for `TableSync.cutOver`. */
 export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'onProgress'> {
   /** For how long at least no row of the source may change, in ms. Default 2000. */
   readonly quietMs?: number | undefined;
@@ -23,6 +24,7 @@ export interface SequencePosition {
   readonly last: string;
 }
 
+/** The result of `TableSync.cutOver`. */
 export interface CutOverReport {
   /** How many rows were compared. All are equal. */
   readonly rows: number;
@@ -35,7 +37,7 @@ export const CUT_OVER_RULES: Rules = {
   onProgress: FUNCTION,
 };
 
-/** How often the stream is asked for changes while the source has to be quiet. */
+/** The polling interval while the source has to be quiet. */
 const LOOK_MS = 100;
 
 export async function cutOver(

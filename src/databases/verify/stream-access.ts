@@ -1,4 +1,4 @@
-// What `verify` and `cutOver` need from a running stream.
+// The access to a running stream that `verify` and `cutOver` need.
 import type {
   ChangeSink,
   ChangeSource,

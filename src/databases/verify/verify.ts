@@ -7,6 +7,7 @@ import { confirmRows, type RowDifference } from './confirm-rows.ts';
 import { TableScan } from './scan-table.ts';
 import type { StreamAccess } from './stream-access.ts';
 
+/** Options for `TableSync.verify`. */
 export interface VerifyOptions extends SyncWaitOptions {
   /** Default: all. */
   readonly tables?: readonly string[] | undefined;
@@ -23,6 +24,7 @@ export interface VerifyOptions extends SyncWaitOptions {
   readonly onProgress?: ((progress: VerifyProgress) => unknown) | undefined;
 }
 
+/** The progress that `verify` reports to `onProgress`. */
 export interface VerifyProgress {
   /** The table that is being compared. */
   readonly table: string;
@@ -34,6 +36,7 @@ export interface VerifyProgress {
   readonly differences: number;
 }
 
+/** The result of `TableSync.verify`. */
 export interface VerifyReport {
   /** True if no row differed, and none is rejected. It is false also if all rows were repaired. */
   readonly equal: boolean;

@@ -197,7 +197,7 @@ describe('the value of a row', () => {
     refused([]).toThrow('no JSON object');
     refused({ photo: 'AP8' }).toThrow('t: the value of photo is refused: it is not base64');
     refused({ photo: 5 }).toThrow('it is not base64');
-    refused({ tags: ['a'] }).toThrow('the value of tags is refused: it is no value of the type');
+    refused({ tags: ['a'] }).toThrow('the value of tags is refused: it is not a value of the type');
     expect(() => map.rowOf('7', Buffer.of(0x22, 0xff, 0x22))).toThrow('t: the value is refused');
     expect(() => map.contentOf({ ...row, isOpen: 'maybe' })).toThrow('neither true nor false');
     expect(() => map.contentOf({ ...row, photo: 'abc' })).toThrow('the value of photo');
