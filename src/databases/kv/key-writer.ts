@@ -4,7 +4,7 @@ import { type KvProposer, proposeWrites, type Write } from '../../kv/index.ts';
 import type { PlannedWrite } from './plan-writes.ts';
 import type { RefusedRows } from './refused-rows.ts';
 import { AUTHOR, moved, type StreamClaim } from './stream-claim.ts';
-import type { StreamNotes } from './stream-notes.ts';
+import type { StreamNotes } from './stream-metadata.ts';
 
 export interface StreamCursor {
   readonly cursor?: string | undefined;

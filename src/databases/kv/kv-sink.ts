@@ -30,7 +30,7 @@ import { CURSOR, KeyWriter, MAX_WRITES, type RowWrite, type StreamCursor } from 
 import { type PlannedWrite, planWrites } from './plan-writes.ts';
 import { RefusedRows, readRefused, removeRefused } from './refused-rows.ts';
 import { AUTHOR, moved, StreamClaim } from './stream-claim.ts';
-import { StreamNotes } from './stream-notes.ts';
+import { StreamNotes } from './stream-metadata.ts';
 import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
 /** Options for `KvSink`. */

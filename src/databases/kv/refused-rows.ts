@@ -5,7 +5,7 @@ import type { Write } from '../../kv/index.ts';
 import { rowName } from '../shared/row-name.ts';
 import { hashText } from '../shared/sql-text.ts';
 import type { RefusedRow } from './plan-writes.ts';
-import type { StreamNotes } from './stream-notes.ts';
+import type { StreamNotes } from './stream-metadata.ts';
 
 /** With more rejected rows, the schema is probably wrong, so the stream stops. */
 const MAX_REFUSED_ROWS = 100;

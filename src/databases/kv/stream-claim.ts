@@ -2,7 +2,7 @@
 // transaction requires that its writer's claim is unchanged, so those of earlier writers fail.
 import { CoxswainError } from '../../errors.ts';
 import { type KeyCondition, type KvProposer, proposeWrites, type Write } from '../../kv/index.ts';
-import type { StreamNotes } from './stream-notes.ts';
+import type { StreamNotes } from './stream-metadata.ts';
 
 interface Claim {
   readonly stream: string;

@@ -27,7 +27,7 @@ import {
   writeToken,
 } from '../postgres/wal-position.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
-import { FreshnessMarks } from './freshness-marks.ts';
+import { FreshnessMarks } from './wal-samples.ts';
 import type { HostPool, HostWork } from './host-transaction.ts';
 import { type FoundServer, ServerLink } from './server-link.ts';
 
