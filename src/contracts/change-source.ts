@@ -60,7 +60,7 @@ export interface SourceDescription {
 /** A table that waits until it is corrected, while the other tables are replicated. */
 export interface SuspendedTable {
   readonly table: string;
-  /** What is wrong, and the remedy. */
+  /** The fault, and its remedy. */
   readonly reason: string;
 }
 

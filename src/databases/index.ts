@@ -52,7 +52,17 @@ export {
 } from './mysql/from-mysql2.ts';
 // Replication, its options and its status
 export type { SyncWaitOptions } from './pipeline/sync-requests.ts';
-export type { SyncError, SyncState, SyncStatus } from './pipeline/sync-status.ts';
+export type {
+  TableSyncError,
+  /** @deprecated Use `TableSyncError`. */
+  TableSyncError as SyncError,
+  TableSyncState,
+  /** @deprecated Use `TableSyncState`. */
+  TableSyncState as SyncState,
+  TableSyncStatus,
+  /** @deprecated Use `TableSyncStatus`. */
+  TableSyncStatus as SyncStatus,
+} from './pipeline/sync-status.ts';
 export type { SyncLeadership, SyncStatements, TableSync } from './pipeline/table-sync.ts';
 export {
   fromPg,

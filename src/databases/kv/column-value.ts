@@ -4,10 +4,10 @@ import type { ColumnValue } from '../../contracts/index.ts';
 import { decodeBase64 } from '../../lib/encodings.ts';
 import { findRoundedNumber, isExactNumber } from './exact-number.ts';
 
-type Form = 'number' | 'boolean' | 'json' | 'bytes' | 'text';
+type JsonForm = 'number' | 'boolean' | 'json' | 'bytes' | 'text';
 
 /** All other types, such as `bigint`, `numeric` and times, are text. */
-const FORMS: readonly (readonly [type: RegExp, form: Form])[] = [
+const FORMS: readonly (readonly [type: RegExp, form: JsonForm])[] = [
   [/^((tiny|small|medium)?int|integer|int[24]|(small)?serial)$/, 'number'],
   [/^(real|double( precision)?|float[48]?)$/, 'number'],
   [/^bool(ean)?$/, 'boolean'],
@@ -24,7 +24,7 @@ export function baseTypeOf(type: string): string {
     .trim();
 }
 
-function formOf(type: string): Form {
+function formOf(type: string): JsonForm {
   const name = baseTypeOf(type);
   return FORMS.find(([pattern]) => pattern.test(name))?.[1] ?? 'text';
 }

@@ -4,7 +4,7 @@ import { type KvProposer, proposeWrites, type Write } from '../../kv/index.ts';
 import type { PlannedWrite } from './plan-writes.ts';
 import type { RefusedRows } from './refused-rows.ts';
 import { AUTHOR, moved, type StreamClaim } from './stream-claim.ts';
-import type { StreamNotes } from './stream-metadata.ts';
+import type { StreamMetadata } from './stream-metadata.ts';
 
 export interface StreamCursor {
   readonly cursor?: string | undefined;
@@ -21,7 +21,7 @@ export interface RowWrite {
 
 export interface KeyWriterParts {
   readonly proposer: KvProposer;
-  readonly notes: StreamNotes;
+  readonly metadata: StreamMetadata;
   readonly claim: StreamClaim;
   readonly refused: RefusedRows;
 }
@@ -75,9 +75,9 @@ export class KeyWriter {
     cursor: StreamCursor,
     signal: AbortSignal,
   ): Promise<void> {
-    const { claim, notes, proposer } = this.#parts;
-    const writes = [...part.map(({ write }) => write), notes.write(CURSOR, cursor)];
-    const conditions = [claim.condition, notes.isAt(CURSOR, this.#revision)];
+    const { claim, metadata, proposer } = this.#parts;
+    const writes = [...part.map(({ write }) => write), metadata.write(CURSOR, cursor)];
+    const conditions = [claim.condition, metadata.isAt(CURSOR, this.#revision)];
     try {
       const command = { writes, conditions, by: AUTHOR };
       const { revision } = await proposeWrites(proposer, command, { signal });
@@ -85,7 +85,7 @@ export class KeyWriter {
       this.#cursor = cursor;
     } catch (error) {
       const isRefused = error instanceof CoxswainError && error.code === 'ERR_CONDITION';
-      throw isRefused ? moved(notes, error) : error;
+      throw isRefused ? moved(metadata, error) : error;
     }
   }
 

@@ -30,7 +30,7 @@ import { CURSOR, KeyWriter, MAX_WRITES, type RowWrite, type StreamCursor } from 
 import { type PlannedWrite, planWrites } from './plan-writes.ts';
 import { RefusedRows, readRefused, removeRefused } from './refused-rows.ts';
 import { AUTHOR, moved, StreamClaim } from './stream-claim.ts';
-import { StreamNotes } from './stream-metadata.ts';
+import { StreamMetadata } from './stream-metadata.ts';
 import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
 /** Options for `KvSink`. */
@@ -50,8 +50,8 @@ const PROPOSER = withMethods('propose', 'read');
 const RULES: Rules = { proposer: PROPOSER, tables: TABLE_MAPS, takeOver: BOOLEAN };
 const PAGE = 1000;
 
-interface Opened {
-  readonly notes: StreamNotes;
+interface OpenedKvStream {
+  readonly metadata: StreamMetadata;
   readonly claim: StreamClaim;
   readonly refused: RefusedRows;
   readonly writer: KeyWriter;
@@ -71,7 +71,7 @@ export class KvSink implements ChangeSink {
     refusedRows: true,
   };
   readonly #options: KvSinkOptions;
-  #opened: Opened | undefined;
+  #opened: OpenedKvStream | undefined;
 
   constructor(options: KvSinkOptions) {
     checkOptions('new KvSink', options, RULES);
@@ -97,11 +97,11 @@ export class KvSink implements ChangeSink {
     signal: AbortSignal,
   ): Promise<StreamPosition> {
     const { proposer, tables, takeOver = false } = this.#options;
-    const notes = new StreamNotes(proposer, stream);
-    const claim = await StreamClaim.make(proposer, notes, { token, takeOver }, signal);
+    const metadata = new StreamMetadata(proposer, stream);
+    const claim = await StreamClaim.make(proposer, metadata, { token, takeOver }, signal);
     // The claim is ours now, so no other process can move the cursor.
-    const { revision, value: stored } = await notes.read<StreamCursor>(CURSOR, signal);
-    const refused = new RefusedRows(notes, await readRefused(notes, signal));
+    const { revision, value: stored } = await metadata.read<StreamCursor>(CURSOR, signal);
+    const refused = new RefusedRows(metadata, await readRefused(metadata, signal));
     const layouts = Object.fromEntries(tables.map((map) => [map.table, map.layout]));
     // Keys that were written with other columns have to be written again.
     const changed = Object.keys(layouts).filter((name) => {
@@ -114,11 +114,11 @@ export class KvSink implements ChangeSink {
         : writeProgress(beginCopies(readProgress(stored?.progress), changed, 'rows'));
     const cursor = stored?.cursor;
     const writer = new KeyWriter(
-      { proposer, notes, claim, refused },
+      { proposer, metadata, claim, refused },
       { cursor, progress, layouts },
       revision,
     );
-    this.#opened = { notes, claim, refused, writer };
+    this.#opened = { metadata, claim, refused, writer };
     return { fencingToken: claim.fence, cursor, progress, rejected: refused.count };
   }
 
@@ -128,19 +128,19 @@ export class KvSink implements ChangeSink {
     if (this.#opened === undefined) {
       throw new CoxswainError('ERR_INVARIANT', 'the sink is used before it is open');
     }
-    const { claim, notes, refused, writer } = this.#opened;
+    const { claim, metadata, refused, writer } = this.#opened;
     // After this, a local read has everything that was written for the stream.
     await claim.confirm(signal);
-    if (writer.cursor.cursor !== from) throw moved(notes);
+    if (writer.cursor.cursor !== from) throw moved(metadata);
     const plan = planWrites(this.#options.tables, changes);
     const kept = new Set(plan.writes.map(({ key, namespace }) => `${namespace}/${key}`));
     for (const map of plan.emptied) await this.#empty(map, writer, kept, signal);
     const needed = await this.#findNeeded(plan.writes, signal);
-    const notesOnRows = refused
+    const rejectionWrites = refused
       .update(changes, [...plan.refused, ...unconverted])
       .map((write) => ({ write }));
     const next = { ...writer.cursor, cursor: to, progress };
-    await writer.write([...notesOnRows, ...needed], next, signal);
+    await writer.write([...rejectionWrites, ...needed], next, signal);
     return refused.count;
   }
 
@@ -214,23 +214,23 @@ export class KvSink implements ChangeSink {
 
   /** @internal */
   readRejected(stream: string, signal: AbortSignal): Promise<readonly RejectedRow[]> {
-    return readRefused(new StreamNotes(this.#options.proposer, stream), signal);
+    return readRefused(new StreamMetadata(this.#options.proposer, stream), signal);
   }
 
   /** @internal */
   async forget(stream: string, signal: AbortSignal): Promise<string | undefined> {
     const { proposer } = this.#options;
-    const notes = new StreamNotes(proposer, stream);
+    const metadata = new StreamMetadata(proposer, stream);
     const claim = await StreamClaim.make(
       proposer,
-      notes,
+      metadata,
       { token: undefined, takeOver: true },
       signal,
     );
-    const { revision, value } = await notes.read<StreamCursor>(CURSOR, signal);
-    const rows = await readRefused(notes, signal);
-    const cursor = revision === 0 ? [] : [notes.remove(CURSOR)];
-    const writes = [...rows.map((row) => removeRefused(notes, row)), ...cursor, claim.removal];
+    const { revision, value } = await metadata.read<StreamCursor>(CURSOR, signal);
+    const rows = await readRefused(metadata, signal);
+    const cursor = revision === 0 ? [] : [metadata.remove(CURSOR)];
+    const writes = [...rows.map((row) => removeRefused(metadata, row)), ...cursor, claim.removal];
     const command = { writes, conditions: [claim.condition], by: AUTHOR };
     await proposeWrites(proposer, command, { signal });
     return value?.cursor;

@@ -45,7 +45,7 @@ const RULES: Rules = { proposer: PROPOSER, machine: MACHINE, tables: TABLE_MAPS 
 /** The maximum numbers of transactions and of changed keys in one batch. */
 const [MAX_TRANSACTIONS, MAX_KEYS] = [10_000, 2000];
 
-interface Cursor {
+interface KvCursor {
   /** The last revision that was read. */
   readonly revision: number;
   /** The history hash up to that revision. It differs after a restore has forked the history. */
@@ -66,7 +66,7 @@ export class KvSource implements ChangeSource {
   readonly #options: KvSourceOptions;
   readonly #log: SiteLog;
   readonly #rows: KeyRows;
-  #cursor: Cursor | undefined;
+  #cursor: KvCursor | undefined;
 
   constructor(options: KvSourceOptions) {
     checkOptions('new KvSource', options, RULES);
@@ -104,7 +104,7 @@ export class KvSource implements ChangeSource {
   ): Promise<OpenedSource> {
     await this.#catchUp(signal);
     await this.#rows.check(signal);
-    const known: Partial<Cursor> | undefined = text === undefined ? undefined : JSON.parse(text);
+    const known: Partial<KvCursor> | undefined = text === undefined ? undefined : JSON.parse(text);
     const loss = known === undefined ? undefined : this.#findLoss(known);
     if (loss !== undefined) {
       const message = `keys: changes since the last batch are lost: ${loss}`;
@@ -112,7 +112,7 @@ export class KvSource implements ChangeSource {
     }
     const { tables } = this.#options;
     const layouts = Object.fromEntries(tables.map((map) => [map.table, map.layout]));
-    this.#cursor = { ...this.#placeAt(known?.revision ?? this.#log.revision), layouts };
+    this.#cursor = { ...this.#checkpointAt(known?.revision ?? this.#log.revision), layouts };
     const names = tables.map(({ table }) => table);
     const incomplete = names.filter((name) => known?.layouts?.[name] !== layouts[name]);
     return { cursor: JSON.stringify(this.#cursor), incomplete };
@@ -126,16 +126,16 @@ export class KvSource implements ChangeSource {
   }
 
   /** Before the first write, all histories are the same. */
-  #placeAt(revision: number): Pick<Cursor, 'mark' | 'revision'> {
+  #checkpointAt(revision: number): Pick<KvCursor, 'mark' | 'revision'> {
     return { revision, mark: revision === 0 ? null : (this.#log.markAt(revision) ?? null) };
   }
 
   /** Returns the reason if the changes after the cursor are no longer available. */
-  #findLoss({ mark, revision }: Partial<Cursor>): string | undefined {
+  #findLoss({ mark, revision }: Partial<KvCursor>): string | undefined {
     if (revision === undefined) return 'another source wrote the cursor';
     if (revision > this.#log.revision) return 'the keys were restored to an older state';
     if (revision < this.#log.floor) return 'their history was compacted meanwhile';
-    return this.#placeAt(revision).mark === mark ? undefined : 'the keys have another history';
+    return this.#checkpointAt(revision).mark === mark ? undefined : 'the keys have another history';
   }
 
   /** @internal */
@@ -150,7 +150,7 @@ export class KvSource implements ChangeSource {
     const changes = versions.flatMap(({ key, namespace }) => {
       return this.#rows.find(namespace, key) ?? [];
     });
-    this.#cursor = { ...cursor, ...this.#placeAt(revision) };
+    this.#cursor = { ...cursor, ...this.#checkpointAt(revision) };
     const [first] = versions;
     const ageMs = first === undefined ? 0 : Math.max(0, systemClock.wallMs() - first.createdAt);
     const isComplete = revision === this.#log.revision;
@@ -173,7 +173,7 @@ export class KvSource implements ChangeSource {
     return { revision, versions: [...changed.values()] };
   }
 
-  #opened(): Cursor {
+  #opened(): KvCursor {
     if (this.#cursor !== undefined) return this.#cursor;
     throw new CoxswainError('ERR_INVARIANT', 'the source is used before it is open');
   }

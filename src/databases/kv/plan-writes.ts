@@ -12,7 +12,7 @@ export interface PlannedWrite {
   readonly content: Uint8Array | undefined;
 }
 
-export interface RefusedRow extends RowKey {
+export interface UnmappableRow extends RowKey {
   readonly code: string;
   readonly message: string;
 }
@@ -22,7 +22,7 @@ export interface KeyPlan {
   readonly emptied: readonly TableMap[];
   /** At most one for each key. */
   readonly writes: readonly PlannedWrite[];
-  readonly refused: readonly RefusedRow[];
+  readonly refused: readonly UnmappableRow[];
 }
 
 /** The limit of a `KvMachine`. */
@@ -31,11 +31,11 @@ const MAX_BYTES = 4 * 1024 * 1024;
 export function planWrites(tables: readonly TableMap[], changes: readonly Change[]): KeyPlan {
   const emptied: TableMap[] = [];
   const writes: PlannedWrite[] = [];
-  const refused: RefusedRow[] = [];
+  const refused: UnmappableRow[] = [];
   for (const table of tables) {
     // By key, because a deleted row may be named in several ways: 1.5 and 1.50.
     const last = new Map<string, PlannedWrite>();
-    const bad = new Map<string, RefusedRow>();
+    const bad = new Map<string, UnmappableRow>();
     for (const change of changes) {
       if (change.table !== table.table) continue;
       if (change.type === 'truncate') {
@@ -59,7 +59,7 @@ export function planWrites(tables: readonly TableMap[], changes: readonly Change
 function planWrite(
   table: TableMap,
   change: Exclude<Change, { readonly type: 'truncate' }>,
-): PlannedWrite | RefusedRow | undefined {
+): PlannedWrite | UnmappableRow | undefined {
   const row: RowKey = { table: change.table, key: change.key };
   try {
     const { namespace } = table;

@@ -4,37 +4,37 @@ import { CoxswainError } from '../../errors.ts';
 import type { Write } from '../../kv/index.ts';
 import { rowName } from '../shared/row-name.ts';
 import { hashText } from '../shared/sql-text.ts';
-import type { RefusedRow } from './plan-writes.ts';
-import type { StreamNotes } from './stream-metadata.ts';
+import type { UnmappableRow } from './plan-writes.ts';
+import type { StreamMetadata } from './stream-metadata.ts';
 
 /** With more rejected rows, the schema is probably wrong, so the stream stops. */
 const MAX_REFUSED_ROWS = 100;
 const PREFIX = 'refused/';
 
 export async function readRefused(
-  notes: StreamNotes,
+  metadata: StreamMetadata,
   signal: AbortSignal,
 ): Promise<readonly RejectedRow[]> {
-  const found = await notes.list<RefusedRow>(PREFIX, signal);
+  const found = await metadata.list<UnmappableRow>(PREFIX, signal);
   return found
     .flatMap(({ timeMs, value }) => (value === undefined ? [] : [{ sinceMs: timeMs, ...value }]))
     .sort((one, other) => one.sinceMs - other.sinceMs);
 }
 
-export function removeRefused(notes: StreamNotes, row: RowKey): Write {
-  return notes.remove(noteOf(rowName(row)));
+export function removeRefused(metadata: StreamMetadata, row: RowKey): Write {
+  return metadata.remove(entryNameOf(rowName(row)));
 }
 
-function noteOf(name: string): string {
+function entryNameOf(name: string): string {
   return PREFIX + hashText(name);
 }
 
 export class RefusedRows {
-  readonly #notes: StreamNotes;
-  #rows: ReadonlyMap<string, RefusedRow>;
+  readonly #metadata: StreamMetadata;
+  #rows: ReadonlyMap<string, UnmappableRow>;
 
-  constructor(notes: StreamNotes, rows: readonly RefusedRow[]) {
-    this.#notes = notes;
+  constructor(metadata: StreamMetadata, rows: readonly UnmappableRow[]) {
+    this.#metadata = metadata;
     this.#rows = new Map(rows.map((row) => [rowName(row), row]));
   }
 
@@ -46,7 +46,7 @@ export class RefusedRows {
    * Forgets the rows that have changed, and adds those that are refused. Returns the writes that
    * store this.
    */
-  update(changes: readonly Change[], refused: readonly RefusedRow[]): readonly Write[] {
+  update(changes: readonly Change[], refused: readonly UnmappableRow[]): readonly Write[] {
     if (this.#rows.size === 0 && refused.length === 0) return [];
     const before = this.#rows;
     const rows = new Map(before);
@@ -64,8 +64,8 @@ export class RefusedRows {
     const gone = [...before.keys()].filter((name) => !rows.has(name));
     const added = [...rows].filter(([name, row]) => before.get(name)?.message !== row.message);
     return [
-      ...gone.map((name) => this.#notes.remove(noteOf(name))),
-      ...added.map(([name, row]) => this.#notes.write(noteOf(name), row)),
+      ...gone.map((name) => this.#metadata.remove(entryNameOf(name))),
+      ...added.map(([name, row]) => this.#metadata.write(entryNameOf(name), row)),
     ];
   }
 }

@@ -2,9 +2,9 @@
 // transaction requires that its writer's claim is unchanged, so those of earlier writers fail.
 import { CoxswainError } from '../../errors.ts';
 import { type KeyCondition, type KvProposer, proposeWrites, type Write } from '../../kv/index.ts';
-import type { StreamNotes } from './stream-metadata.ts';
+import type { StreamMetadata } from './stream-metadata.ts';
 
-interface Claim {
+interface StoredClaim {
   readonly stream: string;
   readonly fence: number;
 }
@@ -15,27 +15,29 @@ export const AUTHOR = 'syncTables';
 
 export class StreamClaim {
   readonly fence: number;
-  readonly #notes: StreamNotes;
+  readonly #metadata: StreamMetadata;
   readonly #revision: number;
 
   /** Rejects with ERR_FENCED if the stream was claimed with a larger token. */
   static async make(
     proposer: KvProposer,
-    notes: StreamNotes,
+    metadata: StreamMetadata,
     { takeOver, token }: { readonly token: number | undefined; readonly takeOver: boolean },
     signal: AbortSignal,
   ): Promise<StreamClaim> {
     for (;;) {
-      const { revision, value } = await notes.read<Claim>(NAME, signal);
+      const { revision, value } = await metadata.read<StoredClaim>(NAME, signal);
       const stored = value?.fence ?? 0;
       const fence = token ?? stored + 1;
-      if (fence < stored && !takeOver) throw fenced(notes, stored, fence);
-      const writes = [notes.write(NAME, { stream: notes.stream, fence } satisfies Claim)];
-      const conditions = [notes.isAt(NAME, revision)];
+      if (fence < stored && !takeOver) throw fenced(metadata, stored, fence);
+      const writes = [
+        metadata.write(NAME, { stream: metadata.stream, fence } satisfies StoredClaim),
+      ];
+      const conditions = [metadata.isAt(NAME, revision)];
       try {
         const command = { writes, conditions, by: AUTHOR };
         const written = await proposeWrites(proposer, command, { signal });
-        return new StreamClaim(notes, fence, written.revision);
+        return new StreamClaim(metadata, fence, written.revision);
       } catch (error) {
         // Another process has claimed the stream at the same time. The larger token wins.
         if (!(error instanceof CoxswainError) || error.code !== 'ERR_CONDITION') throw error;
@@ -43,31 +45,31 @@ export class StreamClaim {
     }
   }
 
-  private constructor(notes: StreamNotes, fence: number, revision: number) {
-    this.#notes = notes;
+  private constructor(metadata: StreamMetadata, fence: number, revision: number) {
+    this.#metadata = metadata;
     this.fence = fence;
     this.#revision = revision;
   }
 
   get condition(): KeyCondition {
-    return this.#notes.isAt(NAME, this.#revision);
+    return this.#metadata.isAt(NAME, this.#revision);
   }
 
   /** The write that releases the claim. */
   get removal(): Write {
-    return this.#notes.remove(NAME);
+    return this.#metadata.remove(NAME);
   }
 
   /** Rejects if another process has claimed the stream since. */
   async confirm(signal: AbortSignal): Promise<void> {
-    const { revision, value } = await this.#notes.read<Claim>(NAME, signal);
+    const { revision, value } = await this.#metadata.read<StoredClaim>(NAME, signal);
     if (revision === this.#revision) return;
     const isFenced = value !== undefined && value.fence !== this.fence;
-    throw isFenced ? fenced(this.#notes, value.fence, this.fence) : moved(this.#notes);
+    throw isFenced ? fenced(this.#metadata, value.fence, this.fence) : moved(this.#metadata);
   }
 }
 
-function fenced({ stream }: StreamNotes, stored: number, token: number): CoxswainError {
+function fenced({ stream }: StreamMetadata, stored: number, token: number): CoxswainError {
   const message =
     `keys: stream ${stream} was claimed with the token ${stored}, and this process has the token ` +
     `${token}. If the keys have moved to a new cluster, pass takeOver: true to KvSink once`;
@@ -75,7 +77,7 @@ function fenced({ stream }: StreamNotes, stored: number, token: number): Coxswai
 }
 
 /** An earlier transaction was applied but its response was lost, or a key was deleted by hand. */
-export function moved({ stream }: StreamNotes, cause?: unknown): CoxswainError {
+export function moved({ stream }: StreamMetadata, cause?: unknown): CoxswainError {
   const message = `keys: the cursor of ${stream}, or a key, was changed meanwhile`;
   return new CoxswainError('ERR_DATABASE', message, { retryable: true, cause });
 }

@@ -9,7 +9,7 @@ const NAMESPACE = '.tables';
 const MAX_READ = 10_000;
 const VALUES = jsonValues<unknown>();
 
-export interface Note<T> {
+export interface MetadataEntry<T> {
   /** Undefined if there is none. */
   readonly value: T | undefined;
   /** The revision of its last write; 0 if there is none. */
@@ -18,7 +18,7 @@ export interface Note<T> {
   readonly timeMs: number;
 }
 
-export class StreamNotes {
+export class StreamMetadata {
   readonly stream: string;
   readonly #proposer: KvProposer;
   /** The name of a stream may be longer than a key. */
@@ -30,7 +30,7 @@ export class StreamNotes {
     this.#prefix = `${hashText(stream)}/`;
   }
 
-  async read<T>(name: string, signal: AbortSignal): Promise<Note<T>> {
+  async read<T>(name: string, signal: AbortSignal): Promise<MetadataEntry<T>> {
     const query = { type: 'get', ...this.#key(name) } as const;
     const [version] = (await this.#proposer.read(query, { signal })).versions;
     if (version?.content === undefined) return { value: undefined, revision: 0, timeMs: 0 };
@@ -39,7 +39,7 @@ export class StreamNotes {
   }
 
   /** Returns all entries whose names begin with `prefix`. */
-  async list<T>(prefix: string, signal: AbortSignal): Promise<readonly Note<T>[]> {
+  async list<T>(prefix: string, signal: AbortSignal): Promise<readonly MetadataEntry<T>[]> {
     const { key, namespace } = this.#key(prefix);
     const query = { type: 'list', namespace, prefix: key, limit: MAX_READ } as const;
     const { versions } = await this.#proposer.read(query, { signal });

@@ -3,7 +3,7 @@ import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
-import type { Fault, SinkDialect } from '../sink/dialect.ts';
+import type { SinkDialect, WriteFault } from '../sink/dialect.ts';
 import { hasFewerDigits } from '../sink/rounding.ts';
 import { runAsync } from '../sink/work.ts';
 import { errorNumberOf } from './from-mysql2.ts';
@@ -23,7 +23,7 @@ const TABLE = [1036, 1288, 1364, 1423, 1442, 1449, 1467, 1471, 3105];
 /** Limits of the server, which pass, although their SQLSTATE is 42000. */
 const TRANSIENT = [1203, 1226, 1461];
 
-function blameMysql(error: unknown): Fault | undefined {
+function blameMysql(error: unknown): WriteFault | undefined {
   const [code, number = 0] = [sqlStateOf(error), errorNumberOf(error)];
   if (code === undefined || TRANSIENT.includes(number)) return undefined;
   const message = messageOf(error);

@@ -5,7 +5,7 @@
 import type { ColumnValue } from '../../contracts/index.ts';
 import { decimalOf } from '../shared/decimal.ts';
 import { momentIn, numberIn } from '../shared/key-spellings.ts';
-import type { Fault } from '../sink/dialect.ts';
+import type { WriteFault } from '../sink/dialect.ts';
 import { plainNumbers, toSourceNumber } from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import { isBinary, isWholeNumber, sizesOf } from './mysql-catalog.ts';
@@ -13,13 +13,15 @@ import { membersOf, spellMysqlKey } from './mysql-keys.ts';
 import { roundValue } from './mysql-rounding.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 
-export type Column = TargetColumn<MysqlStoredColumn>;
+export type MysqlTargetColumn = TargetColumn<MysqlStoredColumn>;
 
 /** Returns undefined if the column would not store the value as it is. */
 type Fit = (text: string) => string | undefined;
 
 /** Returns the function that converts the values for this column. */
-export function fitterFor(column: Column): (value: ColumnValue) => ColumnValue | Fault {
+export function fitterFor(
+  column: MysqlTargetColumn,
+): (value: ColumnValue) => ColumnValue | WriteFault {
   const { from, fullType, isNullable, maxBytes, name } = column;
   const convert = chooseFit(column);
   return (value) => {
@@ -36,7 +38,7 @@ export function fitterFor(column: Column): (value: ColumnValue) => ColumnValue |
   };
 }
 
-function chooseFit(column: Column): Fit {
+function chooseFit(column: MysqlTargetColumn): Fit {
   const { type } = column;
   if (isBinary(type)) return fitBytes(column);
   if (isWholeNumber(type) || type === 'decimal') return fitExact(column);
@@ -50,7 +52,7 @@ function chooseFit(column: Column): Fit {
 }
 
 /** Like PostgreSQL, it takes any text but the hexadecimal form for its bytes in UTF-8. */
-function fitBytes({ maxBytes, type }: Column): Fit {
+function fitBytes({ maxBytes, type }: MysqlTargetColumn): Fit {
   return (text) => {
     const isHex =
       text.startsWith('\\x') && text.length % 2 === 0 && !/[^\da-f]/i.test(text.slice(2));
@@ -61,7 +63,7 @@ function fitBytes({ maxBytes, type }: Column): Fit {
   };
 }
 
-function fitExact(column: Column): Fit {
+function fitExact(column: MysqlTargetColumn): Fit {
   const { from, isUnsigned, type } = column;
   const toDecimal = plainNumbers(from);
   // Two strings such as '7' and '007' would become one key.
@@ -78,7 +80,7 @@ function fitExact(column: Column): Fit {
 }
 
 /** Matches most numbers that the column takes as they are written, so that few are parsed. */
-function usualNumbers(column: Column): RegExp | undefined {
+function usualNumbers(column: MysqlTargetColumn): RegExp | undefined {
   if (column.type !== 'decimal') return /^[1-9]\d{0,14}$/;
   const [precision = 65, scale = 30] = sizesOf(column);
   if (column.from.isKey || precision === scale) return undefined;
@@ -86,7 +88,7 @@ function usualNumbers(column: Column): RegExp | undefined {
   return new RegExp(`^\\d{1,${precision - scale}}${fraction}$`);
 }
 
-function fitFloat(column: Column): Fit {
+function fitFloat(column: MysqlTargetColumn): Fit {
   const { from, limits, type } = column;
   const [, scale] = sizesOf(column);
   const round = type === 'float' ? Math.fround : Number;
@@ -107,7 +109,7 @@ function fitFloat(column: Column): Fit {
 
 const FLOAT_DIGITS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
-function fitMoment(column: Column): Fit {
+function fitMoment(column: MysqlTargetColumn): Fit {
   const [digits = 0] = sizesOf(column);
   const places = digits === 0 ? '' : `(\\.\\d{1,${digits}})?`;
   const clock = column.type === 'date' ? '' : ` \\d\\d:\\d\\d:\\d\\d${places}`;
@@ -122,7 +124,7 @@ function fitMoment(column: Column): Fit {
   };
 }
 
-function fitTime(column: Column): Fit {
+function fitTime(column: MysqlTargetColumn): Fit {
   const [digits = 0] = sizesOf(column);
   return (text) => {
     const [time] = spellMysqlKey(column, /^\d+:\d\d$/.test(text) ? `${text}:00` : text);
@@ -131,7 +133,7 @@ function fitTime(column: Column): Fit {
   };
 }
 
-function fitMembers(column: Column): Fit {
+function fitMembers(column: MysqlTargetColumn): Fit {
   const members = membersOf({ ...column, type: 'enum' });
   if (members === undefined) return (text) => text;
   if (column.type === 'enum') return (text) => (members.includes(text) ? text : undefined);
@@ -143,7 +145,7 @@ function fitMembers(column: Column): Fit {
 }
 
 /** The server does not refuse every string that is too long: it cuts off white space. */
-function fitText(column: Column): Fit {
+function fitText(column: MysqlTargetColumn): Fit {
   const { maxBytes, text: form, type } = column;
   const [maxLength] = sizesOf(column);
   const sizeOf = form?.charset.startsWith('utf8')
@@ -173,7 +175,7 @@ function keepsJson(text: string): boolean {
 }
 
 /** The opposite of `fitterFor`, for keys: spells a value so that the source recognises it. */
-export function spellForSource({ from, type }: Column, value: ColumnValue): ColumnValue {
+export function spellForSource({ from, type }: MysqlTargetColumn, value: ColumnValue): ColumnValue {
   if (value === null) return null;
   const sourceType = baseTypeOf(from);
   if (isBinary(type) && sourceType !== 'bytea')

@@ -9,7 +9,7 @@ export interface MysqlTableName {
   readonly name: string;
 }
 
-export interface ForeignKey {
+export interface CascadingKey {
   readonly child: MysqlTableName;
   readonly parent: MysqlTableName;
   readonly columns: readonly string[];
@@ -31,7 +31,7 @@ const COLUMNS = `
   from information_schema.key_column_usage
   where table_schema = ? and table_name = ? and referenced_table_name is not null
   order by ordinal_position`;
-const ON_DELETE: Readonly<Record<string, ForeignKey['onDelete']>> = {
+const ON_DELETE: Readonly<Record<string, CascadingKey['onDelete']>> = {
   CASCADE: 'delete',
   'SET NULL': 'update',
 };
@@ -49,8 +49,8 @@ export function isSameTable(one: MysqlTableName, other: MysqlTableName): boolean
 export async function readCascadesInto(
   connection: SqlConnection,
   table: MysqlTableName,
-): Promise<readonly ForeignKey[]> {
-  const found: ForeignKey[] = [];
+): Promise<readonly CascadingKey[]> {
+  const found: CascadingKey[] = [];
   const tables = new Map([[qualifiedName(table), table]]);
   for (const child of tables.values()) {
     for (const key of await readCascades(connection, child)) {
@@ -64,7 +64,7 @@ export async function readCascadesInto(
 async function readCascades(
   connection: SqlConnection,
   child: MysqlTableName,
-): Promise<readonly ForeignKey[]> {
+): Promise<readonly CascadingKey[]> {
   const rules = (await connection.query(RULES, [child.schema, child.name])).rows;
   if (rules.length === 0) return [];
   const { rows } = await connection.query(COLUMNS, [child.schema, child.name]);

@@ -3,7 +3,7 @@ import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf } from '../shared/database-error.ts';
-import { Pause } from '../shared/pause.ts';
+import { WakeableSleep } from '../shared/pause.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { errorNumberOf } from './from-mysql2.ts';
@@ -195,7 +195,7 @@ export class MysqlInstaller {
       } catch (error) {
         if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
-        await new Pause(clock).wait(delayMs, signal);
+        await new WakeableSleep(clock).wait(delayMs, signal);
       }
     }
   }

@@ -1,6 +1,6 @@
 // Keys of MariaDB and MySQL: pages in their order, and the values that a column of a key can hold.
 import type { ColumnValue } from '../../contracts/index.ts';
-import { type KeyValues, momentIn, numberIn, textSpellings } from '../shared/key-spellings.ts';
+import { type KeyTuple, momentIn, numberIn, textSpellings } from '../shared/key-spellings.ts';
 import { list } from '../shared/sql-text.ts';
 import {
   fromText,
@@ -17,13 +17,13 @@ export interface PageClauses {
   readonly values: readonly ColumnValue[];
 }
 
-interface Comparison {
+interface KeyComparison {
   readonly text: string;
   readonly values: readonly ColumnValue[];
 }
 
 /** Selects the rows after a key, in an order that agrees with that comparison. */
-export function pageClauses(key: readonly MysqlColumn[], after?: KeyValues): PageClauses {
+export function pageClauses(key: readonly MysqlColumn[], after?: KeyTuple): PageClauses {
   const order = `order by ${list(key, sortedBy)}`;
   if (after === undefined) return { text: order, values: [] };
   // With `(a, b) > (?, ?)`, the server would not use the index.
@@ -48,7 +48,11 @@ function bytesOf(text: string): string {
   return `cast(convert(${text} using utf8mb4) as binary)`;
 }
 
-function compare(column: MysqlColumn, operator: '>' | '=', value: ColumnValue = null): Comparison {
+function compare(
+  column: MysqlColumn,
+  operator: '>' | '=',
+  value: ColumnValue = null,
+): KeyComparison {
   const name = sortedBy(column);
   const members = membersOf(column);
   if (members === undefined) {

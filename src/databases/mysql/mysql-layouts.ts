@@ -6,7 +6,7 @@ import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../share
 import { isBinary } from './mysql-catalog.ts';
 import { isSameTable, qualifiedName } from './mysql-foreign-keys.ts';
 import { type InstalledTrigger, readTriggers } from './mysql-installer.ts';
-import { askIfAllowed, type MysqlServer, readServer, readStorageIds } from './mysql-server.ts';
+import { type MysqlServer, queryIfAllowed, readServer, readStorageIds } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 
 export interface MysqlLayouts {
@@ -76,7 +76,7 @@ export async function readDefinitions(
   const all = tables.flatMap((table) => [table, ...table.cascades.map(({ parent }) => parent)]);
   const definitions: string[] = [];
   for (const name of new Set(all.map(qualifiedName))) {
-    const [row] = (await askIfAllowed(connection, `show create table ${name}`)) ?? [];
+    const [row] = (await queryIfAllowed(connection, `show create table ${name}`)) ?? [];
     definitions.push(String(row?.[1]).replace(/ AUTO_INCREMENT=\d+/, ''));
   }
   return hashText(definitions.join());

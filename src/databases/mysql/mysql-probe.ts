@@ -6,7 +6,7 @@ import type {
   ProbedTable,
   SequenceValues,
 } from '../shared/database-probe.ts';
-import type { KeyValues } from '../shared/key-spellings.ts';
+import type { KeyTuple } from '../shared/key-spellings.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
 import { withConnection } from '../shared/transaction.ts';
@@ -93,7 +93,7 @@ function digestOf(column: MysqlColumn): string {
 }
 
 /** With `(a, b) > (?, ?)`, the server would not use the index. */
-function compareKey(key: readonly MysqlColumn[], operator: '>' | '<=', values: KeyValues) {
+function compareKey(key: readonly MysqlColumn[], operator: '>' | '<=', values: KeyTuple) {
   const parts = key.map((_, last) =>
     key.slice(0, last + 1).map((column, at) => {
       const sign = at < last ? '=' : last < key.length - 1 ? operator.charAt(0) : operator;

@@ -1,7 +1,7 @@
 // Reads the present rows of a table of MariaDB or MySQL, by key or page by page.
 import type { Change, ColumnValue, PageQuery, Row } from '../../contracts/index.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
-import { deleteOf, findInAnySpelling, type KeyValues, putOf } from '../shared/key-spellings.ts';
+import { deleteOf, findInAnySpelling, type KeyTuple, putOf } from '../shared/key-spellings.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
 import {
@@ -66,11 +66,11 @@ export async function readMysqlPage(
 ): Promise<readonly Change[]> {
   const { connection, table } = reading;
   const { columns, key, shape } = table;
-  const selectPage = (read: readonly MysqlColumn[], from: string, start?: KeyValues) => {
+  const selectPage = (read: readonly MysqlColumn[], from: string, start?: KeyTuple) => {
     const { text, values } = pageClauses(key, start);
     return select(connection, read, 'null', `${from} t ${text} limit ${limit}`, values);
   };
-  let start: KeyValues | undefined = after && key.map(({ name }) => after[name] ?? null);
+  let start: KeyTuple | undefined = after && key.map(({ name }) => after[name] ?? null);
   try {
     return (await selectPage(columns, table.rows, start)).map((row) => putOf(shape, row));
   } catch (error) {
@@ -95,7 +95,7 @@ export function readRecorded(
     (column.text !== undefined || spellMysqlKey(column, text).length > 0);
   // Others were recorded before the key was altered. The copy that follows finds their rows.
   const keys = [...new Set(records)]
-    .map((record): KeyValues => JSON.parse(record))
+    .map((record): KeyTuple => JSON.parse(record))
     .filter((values) => values.length === key.length && key.every((c, at) => fits(c, values[at])));
   return readAround(reading, keys);
 }
@@ -116,7 +116,7 @@ export function lookUpMysql(
 /** The rows with these keys. If the query fails, it finds the rows that are to blame. */
 async function readAround(
   reading: MysqlReading,
-  keys: readonly KeyValues[],
+  keys: readonly KeyTuple[],
 ): Promise<readonly Change[]> {
   const [first] = keys;
   if (first === undefined) return [];
@@ -139,7 +139,7 @@ async function readAround(
 
 async function readByKeys(
   { connection, isMissing = false, table }: MysqlReading,
-  keys: readonly KeyValues[],
+  keys: readonly KeyTuple[],
 ): Promise<readonly Change[]> {
   const { columns, key, shape } = table;
   const read = isMissing ? key : columns;
@@ -148,16 +148,16 @@ async function readByKeys(
   const from = `json_table(?, '$[*]' columns (n for ordinality, ${paths})) x
     left join ${table.rows} t on ${same}`;
   const rows = await select(connection, read, 'cast(x.n as char)', from, [JSON.stringify(keys)]);
-  const numberOf = (row: KeyValues) => Number(row[read.length]);
-  const places = key.map((column) => read.indexOf(column));
+  const numberOf = (row: KeyTuple) => Number(row[read.length]);
+  const indexes = key.map((column) => read.indexOf(column));
   const sorted = rows.toSorted((one, other) => numberOf(one) - numberOf(other));
   return sorted.flatMap((row): readonly Change[] => {
-    const asked = keys[numberOf(row) - 1] ?? [];
-    const found = places.map((at) => row[at] ?? null);
-    if (found.includes(null)) return [deleteOf(shape, asked)];
+    const wanted = keys[numberOf(row) - 1] ?? [];
+    const found = indexes.map((at) => row[at] ?? null);
+    if (found.includes(null)) return [deleteOf(shape, wanted)];
     // A lookup of 'a', which no longer exists, also finds the row 'A'.
-    const isSame = key.every((column, at) => column.text === undefined || found[at] === asked[at]);
-    const deletes = isSame ? [] : [deleteOf(shape, asked)];
+    const isSame = key.every((column, at) => column.text === undefined || found[at] === wanted[at]);
+    const deletes = isSame ? [] : [deleteOf(shape, wanted)];
     return isMissing ? deletes : [...deletes, putOf(shape, row)];
   });
 }

@@ -7,17 +7,17 @@ import type { ColumnValue, Row } from '../../contracts/index.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
 import { splitBySize } from '../shared/steps.ts';
-import type { Fault, Link, RefusedRow, RowWriter, TableStep } from '../sink/dialect.ts';
+import type { RefusedRow, RowWriter, TableLink, TableStep, WriteFault } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
 import type { TargetTable } from '../sink/schema.ts';
-import type { Work } from '../sink/work.ts';
+import type { SinkWork } from '../sink/work.ts';
 import { asText, fromText, isBinary, quoteMysqlName } from './mysql-catalog.ts';
-import { type Column, fitterFor, spellForSource } from './mysql-fit.ts';
+import { fitterFor, type MysqlTargetColumn, spellForSource } from './mysql-fit.ts';
 import { pageClauses } from './mysql-keys.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 
-type Table = TargetTable<MysqlStoredColumn>;
-type Step = TableStep<MysqlStoredColumn>;
+export type MysqlTargetTable = TargetTable<MysqlStoredColumn>;
+type MysqlStep = TableStep<MysqlStoredColumn>;
 
 interface EncodedRow {
   readonly row: Row;
@@ -28,7 +28,7 @@ interface EncodedRow {
 }
 
 interface EncodedRows {
-  readonly columns: readonly Column[];
+  readonly columns: readonly MysqlTargetColumn[];
   readonly rows: readonly (EncodedRow | RefusedRow)[];
 }
 
@@ -53,12 +53,12 @@ const MAX_TRIED_ROWS = 64;
 
 export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   readonly #connection: SqlConnection;
-  readonly #blame: (error: unknown) => Fault | undefined;
+  readonly #blame: (error: unknown) => WriteFault | undefined;
   readonly #savepoints: Savepoints;
   /** The rows of a step are checked, written and compared, but encoded only once. */
   readonly #encoded = new WeakMap<readonly Row[], EncodedRows>();
 
-  constructor(connection: SqlConnection, blame: (error: unknown) => Fault | undefined) {
+  constructor(connection: SqlConnection, blame: (error: unknown) => WriteFault | undefined) {
     this.#connection = connection;
     this.#blame = blame;
     this.#savepoints = new Savepoints(
@@ -67,11 +67,14 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     );
   }
 
-  atomically(work: Work<boolean>): Work<boolean> {
+  atomically(work: SinkWork<boolean>): SinkWork<boolean> {
     return this.#savepoints.atomically(work);
   }
 
-  #encode(columns: readonly Column[], rows: readonly Row[]): readonly (EncodedRow | RefusedRow)[] {
+  #encode(
+    columns: readonly MysqlTargetColumn[],
+    rows: readonly Row[],
+  ): readonly (EncodedRow | RefusedRow)[] {
     const known = this.#encoded.get(rows);
     if (known?.columns === columns) return known.rows;
     const encoded = rows.map(encoderFor(columns));
@@ -79,13 +82,13 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     return encoded;
   }
 
-  findUnfit(step: Step): readonly RefusedRow[] {
+  findUnfit(step: MysqlStep): readonly RefusedRow[] {
     return this.#encode(columnsOf(step), step.rows).filter((each) => 'fault' in each);
   }
 
   /** Runs statements for the rows that fit, in as many parts as the size of a packet demands. */
   async #run(
-    columns: readonly Column[],
+    columns: readonly MysqlTargetColumn[],
     rows: readonly Row[],
     statements: (input: Input) => readonly string[],
     found?: (result: SqlResult['rows'], part: readonly EncodedRow[]) => void,
@@ -118,13 +121,13 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     }
   }
 
-  async write(step: Step): Promise<void> {
+  async write(step: MysqlStep): Promise<void> {
     if (step.type === 'truncate') await this.#connection.query(`delete from ${step.table.sql}`);
     else await this.#run(columnsOf(step), step.rows, (input) => statementsOf(step, input));
   }
 
   /** A statement that fails leaves nothing behind, and each row takes only one. */
-  async writeEach(step: Step): Promise<readonly RefusedRow[] | undefined> {
+  async writeEach(step: MysqlStep): Promise<readonly RefusedRow[] | undefined> {
     if (step.rows.length > MAX_TRIED_ROWS) return undefined;
     const asked = step.type === 'put' ? step.rows : [];
     const existing = new Set(await this.findDifferent({ ...step, type: 'delete', rows: asked }));
@@ -142,7 +145,7 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     return refused;
   }
 
-  async findDifferent(step: Step): Promise<readonly Row[]> {
+  async findDifferent(step: MysqlStep): Promise<readonly Row[]> {
     const { table, type } = step;
     const columns = columnsOf(step);
     const query = (input: Input) => {
@@ -161,7 +164,11 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     return different;
   }
 
-  async readKeys(table: Table, after: Row | undefined, limit: number): Promise<readonly Row[]> {
+  async readKeys(
+    table: MysqlTargetTable,
+    after: Row | undefined,
+    limit: number,
+  ): Promise<readonly Row[]> {
     const { key, sql } = table;
     const start = after && key.map((column) => fitterFor(column)(after[column.source] ?? null));
     const page = pageClauses(
@@ -181,7 +188,7 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   }
 
   async readChildren(
-    { child, foreignKey, parent }: Link<MysqlStoredColumn>,
+    { child, foreignKey, parent }: TableLink<MysqlStoredColumn>,
     parents: readonly Row[],
     limit: number,
   ): Promise<readonly Row[]> {
@@ -204,11 +211,11 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
   }
 }
 
-function roomFor([first]: readonly Column[]): number {
+function roomFor([first]: readonly MysqlTargetColumn[]): number {
   return (first?.limits.maxPacketBytes ?? MAX_STATEMENT_BYTES) - PACKET_OVERHEAD;
 }
 
-function encoderFor(columns: readonly Column[]): (row: Row) => EncodedRow | RefusedRow {
+function encoderFor(columns: readonly MysqlTargetColumn[]): (row: Row) => EncodedRow | RefusedRow {
   const fitters = columns.map((column) => ({ source: column.source, convert: fitterFor(column) }));
   const room = roomFor(columns);
   return (row) => {
@@ -225,7 +232,7 @@ function encoderFor(columns: readonly Column[]): (row: Row) => EncodedRow | Refu
 }
 
 function encodeLong(
-  columns: readonly Column[],
+  columns: readonly MysqlTargetColumn[],
   row: Row,
   values: readonly ColumnValue[],
 ): EncodedRow | RefusedRow {
@@ -267,7 +274,10 @@ function toJson(values: readonly ColumnValue[]): string {
   return JSON.stringify(inGroups(values, size).map((group) => JSON.stringify(group)));
 }
 
-function inputFor(columns: readonly Column[], staged: ReadonlyMap<number, Buffer>): Input {
+function inputFor(
+  columns: readonly MysqlTargetColumn[],
+  staged: ReadonlyMap<number, Buffer>,
+): Input {
   const paths = (items: readonly unknown[]) =>
     list(items, (_, at) => `c${at} longtext character set utf8mb4 path '$[${at}]'`);
   const size = groupSize(columns.length);
@@ -285,19 +295,19 @@ function inputFor(columns: readonly Column[], staged: ReadonlyMap<number, Buffer
   };
 }
 
-function columnsOf({ table, type }: Step): readonly Column[] {
+function columnsOf({ table, type }: MysqlStep): readonly MysqlTargetColumn[] {
   return type === 'delete' ? table.key : table.columns;
 }
 
-function nameOf({ name }: Column): string {
+function nameOf({ name }: MysqlTargetColumn): string {
   return `t.${quoteMysqlName(name)}`;
 }
 
-function selectKey({ key }: Table, alias: string): string {
+function selectKey({ key }: MysqlTargetTable, alias: string): string {
   return list(key, (column) => asText(column, `${alias}.${quoteMysqlName(column.name)}`));
 }
 
-function keyOf({ key }: Table, values: readonly ColumnValue[]): Row {
+function keyOf({ key }: MysqlTargetTable, values: readonly ColumnValue[]): Row {
   return Object.fromEntries(
     key.map((column, at) => [column.source, spellForSource(column, values[at] ?? null)]),
   );
@@ -309,7 +319,7 @@ function isSameText(one: string, other: string): string {
 }
 
 /** Whether the column of the row `t` has exactly the value of the row `x`. */
-function holds(column: Column, at: number, input: Input): string {
+function holds(column: MysqlTargetColumn, at: number, input: Input): string {
   const [stored, text] = [nameOf(column), input.text(at)];
   if (isBinary(column.type)) return `convert(${stored} using binary) <=> ${input.bytes(at)}`;
   if (column.type === 'json') return isSameText(stored, `cast(${text} as json)`);
@@ -317,11 +327,11 @@ function holds(column: Column, at: number, input: Input): string {
   const isFloat = column.type === 'float' || column.type === 'double';
   const hasSign = isFloat ? ` and (concat(${stored}) = '-0') = (${text} = '-0')` : '';
   const isEqual = `${stored} = ${fromText(column, text)}${hasSign}`;
-  // A cast returns null for a text that it cannot read.
+  // A cast returns null for a string that it cannot read.
   return `if(${text} is null, ${isNull(stored)}, (${isEqual}) is true)`;
 }
 
-function isEqualRow(columns: readonly Column[], input: Input): string {
+function isEqualRow(columns: readonly MysqlTargetColumn[], input: Input): string {
   return list(columns, (column, at) => `(${holds(column, at, input)})`, ' and ');
 }
 
@@ -329,8 +339,8 @@ function isEqualRow(columns: readonly Column[], input: Input): string {
  * The condition for the row `t` that has the key of the row `x`. Unless the source has the same
  * collation, a key that is only equal by the collation belongs to another row.
  */
-function isSameKey({ key }: Table, input: Input): string {
-  const isSame = (column: Column, at: number) => {
+function isSameKey({ key }: MysqlTargetTable, input: Input): string {
+  const isSame = (column: MysqlTargetColumn, at: number) => {
     const isEqual = `${nameOf(column)} = ${fromText(column, input.text(at))}`;
     const { from, text } = column;
     const isStrict = text !== undefined && text.collation !== from.native?.looseCollation;
@@ -339,7 +349,7 @@ function isSameKey({ key }: Table, input: Input): string {
   return list(key, isSame, ' and ');
 }
 
-function statementsOf({ table, type }: Step, input: Input): readonly string[] {
+function statementsOf({ table, type }: MysqlStep, input: Input): readonly string[] {
   const { columns, sql, stored } = table;
   const same = isSameKey(table, input);
   if (type === 'delete') return [`delete t from ${input.from} straight_join ${sql} t on ${same}`];

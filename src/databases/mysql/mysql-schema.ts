@@ -1,8 +1,8 @@
 // Reads from the catalog of MariaDB or MySQL what a sink has to know about the tables on either
 // side: their columns, indexes, triggers and foreign keys.
-import type { ColumnValue } from '../../contracts/index.ts';
+
 import { CoxswainError } from '../../errors.ts';
-import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlDatabase, SqlRows } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import type {
   ForeignKey,
@@ -19,7 +19,7 @@ import {
   quoteMysqlName,
   readMysqlColumn,
 } from './mysql-catalog.ts';
-import { askIfAllowed } from './mysql-server.ts';
+import { queryIfAllowed } from './mysql-server.ts';
 
 export interface MysqlLimits {
   readonly isMariadb: boolean;
@@ -64,8 +64,6 @@ const ACTIONS = `
 const IDENTITY = `show variables where variable_name in
   ('server_uid', 'server_uuid', 'hostname', 'port', 'datadir')`;
 
-type Rows = readonly (readonly ColumnValue[])[];
-
 export async function readLimits(connection: SqlConnection): Promise<MysqlLimits> {
   const text = "select version() like '%MariaDB%', cast(@@max_allowed_packet as char)";
   const [isMariadb, bytes] = (await connection.query(text)).rows[0] ?? [];
@@ -102,8 +100,8 @@ export async function readMysqlTables(
       continue;
     }
     const indexes = groupBy(await read(UNIQUES), ([index]) => String(index));
-    const namesOf = (index: Rows) => index.flatMap(([, column]) => column ?? []);
-    const isWhole = (index: Rows) => index.every(([, column, whole]) => column && whole === '1');
+    const namesOf = (index: SqlRows) => index.flatMap(([, column]) => column ?? []);
+    const isWhole = (index: SqlRows) => index.every(([, column, whole]) => column && whole === '1');
     tables.push({
       id,
       sql: quoteMysqlName(name),
@@ -124,8 +122,8 @@ function objectToEngine(table: string, engine: string): string {
   return `${problem}: alter table ${quoteMysqlName(table)} engine = InnoDB`;
 }
 
-function groupBy(rows: Rows, idOf: (row: Rows[number]) => string): readonly Rows[] {
-  const groups = new Map<string, Rows>();
+function groupBy(rows: SqlRows, idOf: (row: SqlRows[number]) => string): readonly SqlRows[] {
+  const groups = new Map<string, SqlRows>();
   for (const row of rows) groups.set(idOf(row), [...(groups.get(idOf(row)) ?? []), row]);
   return [...groups.values()];
 }
@@ -135,7 +133,7 @@ function isExactCollation(collation: string): boolean {
   return /_(nopad|0900)_bin$/.test(collation);
 }
 
-function columnOf(row: Rows[number], limits: MysqlLimits): MysqlStoredColumn {
+function columnOf(row: SqlRows[number], limits: MysqlLimits): MysqlStoredColumn {
   const column = readMysqlColumn(row);
   const [isGenerated, hasDefault, isIdentity, maxBytes] = row.slice(-4);
   const { fullType = column.type, text } = column;
@@ -157,13 +155,13 @@ function columnOf(row: Rows[number], limits: MysqlLimits): MysqlStoredColumn {
 }
 
 /** No setting keeps a trigger from running. */
-function triggerOf([name, body]: Rows[number]): Trigger {
+function triggerOf([name, body]: SqlRows[number]): Trigger {
   const remedy = `drop trigger ${quoteMysqlName(String(name))}`;
   return { name: String(name), body: body ?? String(name), runsAs: ['origin', 'replica'], remedy };
 }
 
 async function readForeignKeys(connection: SqlConnection): Promise<readonly ForeignKey[]> {
-  const idOf = (row: Rows[number]) => JSON.stringify(row.slice(0, 2));
+  const idOf = (row: SqlRows[number]) => JSON.stringify(row.slice(0, 2));
   const actions = new Map((await connection.query(ACTIONS)).rows.map((row) => [idOf(row), row[2]]));
   return groupBy((await connection.query(FOREIGN_KEYS)).rows, idOf).map((rows) => {
     const [first = []] = rows;
@@ -190,7 +188,10 @@ export function mysqlInspector(database: SqlDatabase): SourceInspector {
           const columns = new Map(table.columns.map(({ name, native }) => [name, native]));
           tables.set(names[at] ?? '', { ...table, path: [table.id], columns });
         }
-        const rows = await askIfAllowed(connection, 'select stream, progress from coxswain_cursor');
+        const rows = await queryIfAllowed(
+          connection,
+          'select stream, progress from coxswain_cursor',
+        );
         const cursors = new Map(rows?.map(([name, text]) => [String(name), text ?? undefined]));
         const identity = await readIdentity(connection, label);
         return { dialect: 'mysql', identity, tables, cursors };

@@ -43,7 +43,7 @@ export async function readAccount(connection: SqlConnection): Promise<string> {
 }
 
 /** Returns undefined if this role may not run the statement, or the server does not know it. */
-export async function askIfAllowed(
+export async function queryIfAllowed(
   connection: SqlConnection,
   text: string,
 ): Promise<SqlResult['rows'] | undefined> {
@@ -57,10 +57,11 @@ export async function askIfAllowed(
 
 export async function isReplica(connection: SqlConnection, server: MysqlServer): Promise<boolean> {
   const text = server.isMariadb ? 'show all replicas status' : 'show replica status';
-  const sources = await askIfAllowed(connection, text);
+  const sources = await queryIfAllowed(connection, text);
   if (sources !== undefined) return sources.length > 0;
   if (!server.isMariadb) return server.isReadOnly;
-  const [row] = (await askIfAllowed(connection, "show global status like 'Slaves_running'")) ?? [];
+  const [row] =
+    (await queryIfAllowed(connection, "show global status like 'Slaves_running'")) ?? [];
   return Number(row?.[1]) > 0;
 }
 
@@ -76,7 +77,7 @@ export async function readStorageIds(
   const view = `information_schema.${isMariadb ? 'innodb_sys_tables' : 'innodb_tables'}`;
   const folder = schema.replace(/\W/g, '%');
   const text = `select name, cast(table_id as char) from ${view} where name like '${folder}/%'`;
-  const rows = (await askIfAllowed(connection, text)) ?? [];
+  const rows = (await queryIfAllowed(connection, text)) ?? [];
   return tables.map(({ name }) => {
     const file = new RegExp(`^${filePattern(schema)}/${filePattern(name)}(#[pP]#|$)`);
     return rows.filter(([each]) => file.test(String(each))).map(([, id]) => `i${id}`);

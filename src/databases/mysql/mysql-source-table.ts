@@ -1,10 +1,11 @@
 // Reads from the catalog of MariaDB and MySQL what a table of the source looks like, and whether it
 // can be followed.
+
 import type { ColumnValue, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import { filterCondition } from '../shared/row-filter.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { conditionSuffix } from '../shared/table-traits.ts';
@@ -17,7 +18,7 @@ import {
   quoteMysqlName,
   readMysqlColumn,
 } from './mysql-catalog.ts';
-import { type ForeignKey, type MysqlTableName, readCascadesInto } from './mysql-foreign-keys.ts';
+import { type CascadingKey, type MysqlTableName, readCascadesInto } from './mysql-foreign-keys.ts';
 import { spellMysqlKey } from './mysql-keys.ts';
 import { readAccount } from './mysql-server.ts';
 
@@ -32,15 +33,13 @@ export interface MysqlTable extends MysqlTableName {
   readonly columns: readonly MysqlColumn[];
   readonly key: readonly MysqlColumn[];
   /** The foreign keys whose actions may reach this table, directly or through others. */
-  readonly cascades: readonly ForeignKey[];
+  readonly cascades: readonly CascadingKey[];
   readonly engine: string;
   /** Those of the generated columns that are replicated. */
   readonly expressions: readonly string[];
   /** It differs once the table has other columns, cascades, or another condition. */
   readonly layout: string;
 }
-
-type Rows = readonly (readonly ColumnValue[])[];
 
 const OF_TABLE = 'where table_schema = database() and table_name = ?';
 const FIND = `
@@ -128,14 +127,14 @@ function shapeOf(
 }
 
 /** The primary key, or else the unique index that the server uses in its place, or another one. */
-function chooseIndex(uniques: Rows, columns: Rows): Rows {
+function chooseIndex(uniques: SqlRows, columns: SqlRows): SqlRows {
   const partsOf = (index: ColumnValue | undefined) => uniques.filter(([name]) => name === index);
   if (partsOf('PRIMARY').length > 0) return partsOf('PRIMARY');
   const usable = [...new Set(uniques.map(([index]) => index))]
     .map(partsOf)
     .filter((parts) => parts.every(([, , isLoose]) => isLoose !== '1'));
   const primary = columns.filter((row) => row[IS_PRIMARY] === '1').map(([name]) => name);
-  const isPrimary = (parts: Rows) =>
+  const isPrimary = (parts: SqlRows) =>
     parts.length === primary.length && parts.every(([, name]) => primary.includes(name));
   return usable.find(isPrimary) ?? usable[0] ?? [];
 }

@@ -89,7 +89,7 @@ export class MysqlSource implements ChangeSource {
   #isReplica = false;
   #cursor: MysqlCursor | undefined;
   /** The records of the last batch, and its number. The sink has their rows at the next call. */
-  #taken: { readonly ids: readonly string[]; readonly done: number } | undefined;
+  #delivered: { readonly ids: readonly string[]; readonly done: number } | undefined;
 
   constructor(options: MysqlSourceOptions) {
     this.#options = options;
@@ -178,7 +178,7 @@ export class MysqlSource implements ChangeSource {
     try {
       const { incomplete, layouts, traits } = await this.#install(reader, known, options, signal);
       this.#cursor = { mysqlReader: reader, done, layouts, traits };
-      this.#taken = undefined;
+      this.#delivered = undefined;
       this.#size.reset();
       const complete = Object.keys(layouts).filter((name) => !incomplete.includes(name));
       this.#unreadable.restore(known?.unreadable, complete);
@@ -240,7 +240,7 @@ export class MysqlSource implements ChangeSource {
   async read(signal: AbortSignal): Promise<ChangedRows> {
     const { database } = this.#options;
     return withConnection(database, signal, async (connection) => {
-      const cursor = await this.#deleteTaken(connection);
+      const cursor = await this.#deleteDelivered(connection);
       // All queries see the same state, so a transaction arrives whole if it fits into a batch.
       await connection.query('set transaction isolation level repeatable read');
       await connection.query('start transaction read only');
@@ -255,7 +255,7 @@ export class MysqlSource implements ChangeSource {
       this.#cursor = { ...cursor, layouts: Object.fromEntries(layouts) };
       // A batch without changes is not always stored by the sink, and so is not counted.
       const done = cursor.done + (changes.length > 0 ? 1 : 0);
-      if (rows.length > 0) this.#taken = { ids: rows.map(([id]) => String(id)), done };
+      if (rows.length > 0) this.#delivered = { ids: rows.map(([id]) => String(id)), done };
       return {
         changes,
         to: this.#write({ ...this.#cursor, done }),
@@ -293,13 +293,13 @@ export class MysqlSource implements ChangeSource {
     return { changes: parts.flat(), rows, isComplete };
   }
 
-  async #deleteTaken(connection: SqlConnection): Promise<MysqlCursor> {
+  async #deleteDelivered(connection: SqlConnection): Promise<MysqlCursor> {
     const cursor = this.#opened();
     // A server that was restored between two polls has broken no connection that was in use.
     const stored = await readDone(connection, cursor.mysqlReader);
     if (stored !== cursor.done) throw this.#stale('the database is not as this reader has left it');
-    if (this.#taken === undefined) return cursor;
-    const { done, ids } = this.#taken;
+    if (this.#delivered === undefined) return cursor;
+    const { done, ids } = this.#delivered;
     // Otherwise gap locks could block the application's triggers from adding records.
     await connection.query('set transaction isolation level read committed');
     await connection.query('start transaction');
@@ -311,7 +311,7 @@ export class MysqlSource implements ChangeSource {
     await connection.query(`update coxswain_reader set done = greatest(done, ${done}),
       seen_at = now() where id = '${cursor.mysqlReader}'`);
     await connection.query('commit');
-    this.#taken = undefined;
+    this.#delivered = undefined;
     this.#cursor = { ...cursor, done };
     return this.#cursor;
   }
@@ -379,7 +379,7 @@ export class MysqlSource implements ChangeSource {
     const { database } = this.#options;
     const { mysqlReader } = this.#opened();
     const others = await withConnection(database, signal, async (connection) => {
-      await this.#deleteTaken(connection);
+      await this.#deleteDelivered(connection);
       await this.#checkLayout(connection);
       const [objection] = await this.#checkServer(connection);
       if (objection !== undefined && !this.#isReplica) this.#options.logger.warn({}, objection);

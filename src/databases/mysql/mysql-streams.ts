@@ -5,7 +5,7 @@ import { hashText } from '../shared/sql-text.ts';
 import { splitBySize } from '../shared/steps.ts';
 import type { StoredCursor, StoredRejection, StreamStore } from '../sink/dialect.ts';
 import type { CursorRows } from '../sink/schema.ts';
-import { askIfAllowed } from './mysql-server.ts';
+import { queryIfAllowed } from './mysql-server.ts';
 
 /** The names of streams and the keys of rows may be longer than those of an index. */
 export const STREAM_TABLES: readonly string[] = [
@@ -102,7 +102,7 @@ export class MysqlStreams implements StreamStore {
   }
 
   async uninstall(): Promise<void> {
-    await askIfAllowed(this.#connection, 'drop table coxswain_cursor, coxswain_rejected');
+    await queryIfAllowed(this.#connection, 'drop table coxswain_cursor, coxswain_rejected');
   }
 
   async countRejected(stream: string): Promise<SqlResult['rows']> {

@@ -1,19 +1,19 @@
 // The catalog of a target in MariaDB or MySQL: its tables, and what this role may do with them.
+
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
-import type { SourceColumn, SourceTable, StoredTable, TargetTable } from '../sink/schema.ts';
+import type { SourceColumn, SourceTable, StoredTable } from '../sink/schema.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName, quoteMysqlText, sizesOf } from './mysql-catalog.ts';
 import { defineColumn, exactText, type ProposalTarget, proposeTable } from './mysql-proposals.ts';
+import type { MysqlTargetTable } from './mysql-rows.ts';
 import {
   type MysqlStoredColumn,
   readIdentity,
   readLimits,
   readMysqlTables,
 } from './mysql-schema.ts';
-
-type Table = TargetTable<MysqlStoredColumn>;
 
 const TRIGGERS = `
   select concat_ws('/', @@max_allowed_packet, sum(crc32(trigger_name)))
@@ -39,7 +39,7 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
     return readMysqlTables(this.#connection, this.#label, names);
   }
 
-  async readLayouts(tables: readonly Table[]): Promise<readonly string[]> {
+  async readLayouts(tables: readonly MysqlTargetTable[]): Promise<readonly string[]> {
     const layouts: string[] = [];
     for (const { sql, stored } of tables) {
       // Both take a fraction of the time that a prepared query of the catalog would.
@@ -51,7 +51,7 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
     return layouts;
   }
 
-  async findObstacle(table: Table): Promise<string | undefined> {
+  async findObstacle(table: MysqlTargetTable): Promise<string | undefined> {
     if (await this.#isWritable(table)) return findLooseKey(table);
     const text = 'select database(), current_user()';
     const [database, account] = (await this.#connection.query(text)).rows[0] ?? [];
@@ -63,7 +63,7 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
   }
 
   /** The catalog does not show the rights that come from roles, so this tries without any rows. */
-  async #isWritable({ columns, sql }: Table): Promise<boolean> {
+  async #isWritable({ columns, sql }: MysqlTargetTable): Promise<boolean> {
     const names = columns
       .filter((each) => !each.isGenerated)
       .map(({ name }) => quoteMysqlName(name));
@@ -126,7 +126,7 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
  * To other databases, 'a' and 'A' are two keys, and such pairs are common. Keys that collide in a
  * rarer way, as by a space at the end, are rejected one by one.
  */
-function findLooseKey({ key, sql }: Table): string | undefined {
+function findLooseKey({ key, sql }: MysqlTargetTable): string | undefined {
   const loose = key.find(({ from, text }) => {
     const isExact = from.dialect !== 'mysql' && from.native?.looseCollation === undefined;
     const isText = /^(text|character|varchar|"char")/.test(from.type);

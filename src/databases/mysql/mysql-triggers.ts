@@ -6,7 +6,7 @@
 import { hashText, list } from '../shared/sql-text.ts';
 import { type CascadePath, cascadePaths } from './mysql-cascade-paths.ts';
 import { asTextInTrigger, quoteMysqlName, quoteMysqlText } from './mysql-catalog.ts';
-import { type ForeignKey, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
+import { type CascadingKey, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 
 export const MYSQL_TABLES: readonly string[] = [
@@ -91,7 +91,10 @@ class TriggerWriter {
   }
 
   /** An update may change the keys of the children, so they are recorded before and after it. */
-  forCascades(keys: readonly ForeignKey[], tables: readonly MysqlTable[]): readonly MysqlTrigger[] {
+  forCascades(
+    keys: readonly CascadingKey[],
+    tables: readonly MysqlTable[],
+  ): readonly MysqlTrigger[] {
     const events = [
       ['before', 'delete', 'old'],
       ['before', 'update', 'old'],
@@ -119,7 +122,7 @@ class TriggerWriter {
    * while it waits for a row, and so cause deadlocks: hence the loop.
    */
   #follow({ keys, next, skipped, tables }: CascadePath, row: string): string {
-    const refers = ({ columns, parentColumns }: ForeignKey, at: number) => {
+    const refers = ({ columns, parentColumns }: CascadingKey, at: number) => {
       const parent = at === 0 ? row : `c${at - 1}`;
       const pair = (name: string, n: number) =>
         `c${at}.${quoteMysqlName(name)} = ${parent}.${quoteMysqlName(parentColumns[n] ?? '')}`;

@@ -15,7 +15,7 @@ export interface CascadeVictims {
 }
 
 /** Keys of rows, by their table. */
-type Keys = Map<string, Row[]>;
+type KeysByTable = Map<string, Row[]>;
 
 const MAX_ROWS = 50_000;
 const READ_AT_ONCE = 1000;
@@ -76,8 +76,8 @@ function idOf({ key, table }: RowKey): string {
   return JSON.stringify([table, key]);
 }
 
-function byTable(rows: readonly RowKey[]): Keys {
-  const keys: Keys = new Map();
+function byTable(rows: readonly RowKey[]): KeysByTable {
+  const keys: KeysByTable = new Map();
   for (const { key, table } of rows) {
     const own = keys.get(table) ?? [];
     own.push(key);

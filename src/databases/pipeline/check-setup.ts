@@ -22,7 +22,7 @@ export interface Setup {
 export interface CheckedSetup {
   readonly stream: string;
   readonly prepared: PreparedTables;
-  /** False if the sink cannot tell. */
+  /** False if the sink has no `hasCursor`. */
   readonly hasCursor: boolean;
   readonly objections: Objections;
 }

@@ -15,7 +15,7 @@ export class RetrySchedule {
   #hasChanges = false;
 
   /** Rows were written, which may be what a rejected row waits for. */
-  noteChanges(): void {
+  recordChanges(): void {
     this.#hasChanges = true;
   }
 
@@ -31,7 +31,7 @@ export class RetrySchedule {
   }
 
   /** New rows were rejected. */
-  noteRejections(): void {
+  recordRejections(): void {
     this.#dueAt = Math.min(this.#dueAt, this.#restUntil);
   }
 

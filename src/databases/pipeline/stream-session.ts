@@ -93,7 +93,7 @@ const COPY_MS = 500;
 
 type RowsToWrite = Pick<Batch, 'changes'> & PackedBatch;
 
-interface Page {
+interface CopyPage {
   readonly rows: RowsToWrite;
   /** How many rows were looked at. */
   readonly count: number;
@@ -277,13 +277,13 @@ export class StreamSession {
       throw new CoxswainError('ERR_DATABASE', refused[0].message);
     }
     const progress = beginCopies(planned, victims.tables, firstPhase);
-    const place = { from: this.#cursor, to, progress: writeProgress(progress) };
+    const position = { from: this.#cursor, to, progress: writeProgress(progress) };
     // Only a sink that knows them is given packed rows.
-    const batch: Batch & PackedBatch = { ...place, changes, copied, packed };
+    const batch: Batch & PackedBatch = { ...position, changes, copied, packed };
     const before = this.#rejected;
     this.#rejected = await sink.apply(refused.length > 0 ? { ...batch, refused } : batch, signal);
-    if (this.#rejected > before) this.#retries.noteRejections();
-    if (changes.length + countPacked(rows) > 0) this.#retries.noteChanges();
+    if (this.#rejected > before) this.#retries.recordRejections();
+    if (changes.length + countPacked(rows) > 0) this.#retries.recordChanges();
     this.#cursor = to;
     this.#progress = progress;
     status.apply(changes.length + countPacked(rows), this.#rejected);
@@ -350,7 +350,7 @@ export class StreamSession {
     }
   }
 
-  async #readPage({ after, phase, table }: CopyStep, signal: AbortSignal): Promise<Page> {
+  async #readPage({ after, phase, table }: CopyStep, signal: AbortSignal): Promise<CopyPage> {
     const { copies, pace, sink, source } = this.#parts;
     if (phase !== 'rows') {
       const limit = Math.min(SWEPT_AT_ONCE, pace.maxRows);

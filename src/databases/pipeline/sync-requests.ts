@@ -87,12 +87,12 @@ export class SyncRequests {
 
   /** Runs one step, and settles the requests that preceded it. Returns the step's result. */
   async serve(session: StreamSession, signal: AbortSignal): Promise<boolean> {
-    const asked = [...this.#open];
-    for (const request of asked) {
+    const pending = [...this.#open];
+    for (const request of pending) {
       if (request.work === undefined || !this.#open.has(request)) continue;
       request.resolve(await request.work(session, signal));
     }
-    const waiting = asked.filter(({ work }) => work === undefined);
+    const waiting = pending.filter(({ work }) => work === undefined);
     const isComplete = await session.step(waiting.length > 0, signal);
     if (isComplete) for (const { resolve } of waiting) resolve();
     return isComplete;

@@ -2,7 +2,7 @@
 import type { Clock, SuspendedTable } from '../../contracts/index.ts';
 
 /** The state of a stream. `TableSyncStatus.state` explains each one. */
-export type SyncState =
+export type TableSyncState =
   | 'idle'
   | 'starting'
   | 'copying'
@@ -12,14 +12,14 @@ export type SyncState =
   | 'stopped';
 
 /** A failed attempt, as `status().recentErrors` lists it. */
-export interface SyncError {
+export interface TableSyncError {
   readonly time: Date;
   readonly code: string;
   readonly message: string;
 }
 
 /** The result of `TableSync.status`. */
-export interface SyncStatus {
+export interface TableSyncStatus {
   /**
    * - `idle`: this process does not run the stream, because another one leads or it is closed.
    * - `starting`: it is connecting to both databases.
@@ -30,7 +30,7 @@ export interface SyncStatus {
    * stream resumes automatically.
    * - `stopped`: the stream cannot continue. `reason` says why.
    */
-  readonly state: SyncState;
+  readonly state: TableSyncState;
   readonly reason: string | undefined;
   /** Tables that wait until they are corrected, while the others are replicated. */
   readonly suspended: readonly SuspendedTable[];
@@ -41,7 +41,7 @@ export interface SyncStatus {
   /** How many attempts have failed. */
   readonly errorCount: number;
   /** The last ten, the newest last. */
-  readonly recentErrors: readonly SyncError[];
+  readonly recentErrors: readonly TableSyncError[];
   /** The number of rows that the target refuses. `rejected()` lists them. */
   readonly rejected: number;
   /** How long the oldest unapplied change has waited, in ms, as far as is known. */
@@ -53,28 +53,28 @@ export interface SyncStatus {
   readonly retainedBytes: number | undefined;
 }
 
-const WAITS: Readonly<Partial<Record<SyncState, string>>> = {
+const WAITS: Readonly<Partial<Record<TableSyncState, string>>> = {
   idle: 'this process does not run the stream',
   paused: 'the stream is paused',
   copying: 'tables are still being copied',
 };
 
 /** Explains why a call that waits for the stream has not ended, if the status shows a reason. */
-export function explainWait({ reason, state }: SyncStatus): string | undefined {
+export function explainWait({ reason, state }: TableSyncStatus): string | undefined {
   return reason ?? WAITS[state];
 }
 
 const MAX_ERRORS = 10;
-const ACTIVE: readonly SyncState[] = ['starting', 'copying', 'running'];
+const ACTIVE: readonly TableSyncState[] = ['starting', 'copying', 'running'];
 
 export class StatusKeeper {
   readonly #clock: Clock;
-  #state: SyncState = 'idle';
+  #state: TableSyncState = 'idle';
   #reason: string | undefined;
   #lastSyncTime: Date | undefined;
   #recordsSynced = 0;
   #errorCount = 0;
-  #recentErrors: readonly SyncError[] = [];
+  #recentErrors: readonly TableSyncError[] = [];
   #rejected = 0;
   #refused = 0;
   /** Since when the target has lacked a change, by the clock. */
@@ -87,7 +87,7 @@ export class StatusKeeper {
     this.#clock = clock;
   }
 
-  enter(state: SyncState): void {
+  enter(state: TableSyncState): void {
     this.#state = state;
     this.#reason = undefined;
     if (state === 'paused') this.receive(0);
@@ -146,7 +146,7 @@ export class StatusKeeper {
     this.#recentErrors = [...this.#recentErrors, error].slice(-MAX_ERRORS);
   }
 
-  read(): SyncStatus {
+  read(): TableSyncStatus {
     const since = this.#suspendedSince ?? this.#behindSince;
     const suspended = this.#suspended;
     const isSuspended = suspended.length > 0 && ACTIVE.includes(this.#state);

@@ -5,7 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { invalidOption, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf } from '../shared/database-error.ts';
-import { Pause } from '../shared/pause.ts';
+import { WakeableSleep } from '../shared/pause.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import {
   CUT_OVER_RULES,
@@ -15,8 +15,8 @@ import {
 } from '../verify/cut-over.ts';
 import type { Probes, StreamAccess } from '../verify/stream-access.ts';
 import {
+  TableVerification,
   VERIFY_RULES,
-  Verification,
   type VerifyOptions,
   type VerifyReport,
 } from '../verify/verify.ts';
@@ -25,7 +25,7 @@ import { type OpenParts, openStream } from './open-stream.ts';
 import { isAboutSchema, type PreparedTables, suspensionError } from './prepare-tables.ts';
 import type { ChangeObserver, StreamSession } from './stream-session.ts';
 import { type SessionWork, SyncRequests, type SyncWaitOptions } from './sync-requests.ts';
-import { explainWait, StatusKeeper, type SyncStatus } from './sync-status.ts';
+import { explainWait, StatusKeeper, type TableSyncStatus } from './sync-status.ts';
 import { Watchdog } from './watchdog.ts';
 
 /** The leadership that `whileLeader` passes to its work. */
@@ -48,7 +48,7 @@ export interface TableSyncParts extends Omit<OpenParts, 'observers' | 'status'> 
 }
 
 /** A warning is logged when the change records in the source reach this size. */
-const MUCH_BYTES = 1024 ** 3;
+const WARN_RETAINED_BYTES = 1024 ** 3;
 const RETRY = { firstMs: 200, maxMs: 30_000 };
 /** Any long time would do: `resume` ends the wait. */
 const PAUSED_MS = 3_600_000;
@@ -64,7 +64,7 @@ const FINAL: readonly string[] = [
 export class TableSync implements AsyncDisposable {
   readonly #parts: TableSyncParts;
   readonly #status: StatusKeeper;
-  readonly #pause: Pause;
+  readonly #pause: WakeableSleep;
   readonly #requests: SyncRequests;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
@@ -75,7 +75,7 @@ export class TableSync implements AsyncDisposable {
   #failures = 0;
   #isPaused = false;
   /** Ends a pause, and the wait after an error. */
-  readonly #resumed: Pause;
+  readonly #resumed: WakeableSleep;
   /** Resolves when the step that is under way has ended, in whichever way. */
   #step: Promise<unknown> = Promise.resolve();
   readonly #observers = new Set<ChangeObserver>();
@@ -88,8 +88,8 @@ export class TableSync implements AsyncDisposable {
   constructor(parts: TableSyncParts) {
     this.#parts = parts;
     this.#status = new StatusKeeper(parts.clock);
-    this.#pause = new Pause(parts.clock);
-    this.#resumed = new Pause(parts.clock);
+    this.#pause = new WakeableSleep(parts.clock);
+    this.#resumed = new WakeableSleep(parts.clock);
     this.#requests = new SyncRequests(
       parts.clock,
       () => this.#pause.wake(),
@@ -104,7 +104,7 @@ export class TableSync implements AsyncDisposable {
   async run(leadership: SyncLeadership): Promise<void> {
     const { fencingToken } = leadership;
     const signal = AbortSignal.any([leadership.signal, this.#closing.signal]);
-    await this.#begin(() => this.#goOn(signal, fencingToken, undefined), signal);
+    await this.#begin(() => this.#runLoop(signal, fencingToken, undefined), signal);
     if (!signal.aborted && this.#stopped !== undefined) throw this.#stopped;
   }
 
@@ -117,7 +117,7 @@ export class TableSync implements AsyncDisposable {
       return this.#open(signal, undefined);
     });
     // The error is in `status`, and `caughtUp` rejects with it.
-    void this.#begin(() => this.#goOn(signal, undefined, session), signal);
+    void this.#begin(() => this.#runLoop(signal, undefined, session), signal);
   }
 
   #begin(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
@@ -153,7 +153,7 @@ export class TableSync implements AsyncDisposable {
     }
   }
 
-  async #goOn(
+  async #runLoop(
     signal: AbortSignal,
     token: number | undefined,
     first: StreamSession | undefined,
@@ -185,7 +185,7 @@ export class TableSync implements AsyncDisposable {
       }
       try {
         watchdog.start();
-        const step = takeStep().finally(() => this.#noteRetained());
+        const step = takeStep().finally(() => this.#reportRetained());
         this.#step = step.catch(() => undefined);
         const isIdle = await step;
         watchdog.stop();
@@ -209,12 +209,12 @@ export class TableSync implements AsyncDisposable {
     if (this.#stopped === undefined) this.#status.enter('idle');
   }
 
-  #noteRetained(): void {
+  #reportRetained(): void {
     const { logger, source, stream } = this.#parts;
     const before = this.#status.read().retainedBytes ?? 0;
     const bytes = source.retainedBytes;
     this.#status.retain(bytes);
-    if (bytes === undefined || bytes < MUCH_BYTES || before >= MUCH_BYTES) return;
+    if (bytes === undefined || bytes < WARN_RETAINED_BYTES || before >= WARN_RETAINED_BYTES) return;
     const advice = 'check whether a stream lags, or was abandoned without uninstall()';
     logger.warn({ stream, bytes }, `change records take over 1 GiB in the source; ${advice}`);
   }
@@ -273,7 +273,7 @@ export class TableSync implements AsyncDisposable {
    * Rows that the target refuses are not waited for.
    */
   caughtUp(options: SyncWaitOptions = {}): Promise<void> {
-    return this.#ask('caughtUp', options, undefined);
+    return this.#limitedRequest('caughtUp', options, undefined);
   }
 
   /**
@@ -297,7 +297,9 @@ export class TableSync implements AsyncDisposable {
   /** Copies tables again, all of them by default, while changes continue to be applied. */
   async copy(tables?: readonly string[], options: SyncWaitOptions = {}): Promise<void> {
     this.#checkTables('sync.copy', tables);
-    return this.#ask('copy', options, (session, signal) => session.beginCopies(tables, signal));
+    return this.#limitedRequest('copy', options, (session, signal) =>
+      session.beginCopies(tables, signal),
+    );
   }
 
   /**
@@ -305,7 +307,7 @@ export class TableSync implements AsyncDisposable {
    * still rejects. This also happens automatically twice a minute.
    */
   async retry(options: SyncWaitOptions = {}): Promise<number> {
-    await this.#ask('retry', options, (session, signal) => session.retry(signal));
+    await this.#limitedRequest('retry', options, (session, signal) => session.retry(signal));
     return this.#status.read().rejected;
   }
 
@@ -320,7 +322,7 @@ export class TableSync implements AsyncDisposable {
   verify(options: VerifyOptions = {}): Promise<VerifyReport> {
     const work = async (signal: AbortSignal) => {
       this.#checkTables('sync.verify', options.tables);
-      return new Verification(this.#access('sync.verify', signal), options).run();
+      return new TableVerification(this.#access('sync.verify', signal), options).run();
     };
     return this.#requests.limit('sync.verify', options, work, VERIFY_RULES);
   }
@@ -385,7 +387,11 @@ export class TableSync implements AsyncDisposable {
     }
   }
 
-  #ask(call: string, options: SyncWaitOptions, work: SessionWork<void> | undefined): Promise<void> {
+  #limitedRequest(
+    call: string,
+    options: SyncWaitOptions,
+    work: SessionWork<void> | undefined,
+  ): Promise<void> {
     return this.#requests.limit(`sync.${call}`, options, (each) => this.#request(work, each));
   }
 
@@ -398,7 +404,7 @@ export class TableSync implements AsyncDisposable {
     return [...(source.refused ?? []), ...rejected];
   }
 
-  status(): SyncStatus {
+  status(): TableSyncStatus {
     return this.#status.read();
   }
 

@@ -5,7 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
 
 /** No batch takes this long, and deleting all rows of a large table rarely does. */
-const ANSWER_MS = 600_000;
+const STEP_TIMEOUT_MS = 600_000;
 
 export class Watchdog {
   readonly #clock: Clock;
@@ -25,8 +25,8 @@ export class Watchdog {
 
   start(): void {
     this.stop();
-    this.#cancel = this.#clock.after(ANSWER_MS, () => {
-      const message = `a database has not responded for ${ANSWER_MS / 60_000} minutes`;
+    this.#cancel = this.#clock.after(STEP_TIMEOUT_MS, () => {
+      const message = `a database has not responded for ${STEP_TIMEOUT_MS / 60_000} minutes`;
       this.#controller.abort(new CoxswainError('ERR_TIMEOUT', message, { retryable: true }));
     });
   }

@@ -4,11 +4,11 @@ import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
-import { Pause } from '../shared/pause.ts';
+import { WakeableSleep } from '../shared/pause.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { list, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
-import type { SourceTable } from './source-table.ts';
+import type { PostgresSourceTable } from './source-table.ts';
 import {
   CREATE_SCHEMA,
   CREATE_WAKE_TRIGGER,
@@ -101,7 +101,7 @@ async function readWakeTrigger(connection: SqlConnection): Promise<'safe' | 'har
 /** One for each table. */
 export async function readCaptures(
   connection: SqlConnection,
-  tables: readonly SourceTable[],
+  tables: readonly PostgresSourceTable[],
 ): Promise<readonly Capture[]> {
   const all = tables.map(({ catalog }) => catalog);
   const values = [all.map(({ oid }) => oid), all.map(captureBody), all.map(legacyCaptureBody)];
@@ -135,7 +135,7 @@ export class CaptureInstaller {
   }
 
   /** Why the changes of a table cannot be captured, if it has no triggers. */
-  refusalFor({ catalog, role, shape }: SourceTable): CoxswainError | undefined {
+  refusalFor({ catalog, role, shape }: PostgresSourceTable): CoxswainError | undefined {
     const { database, install } = this.#options;
     if (install && catalog.canTrigger) return undefined;
     const statement = `grant trigger on ${catalog.sql} to ${role}`;
@@ -146,7 +146,7 @@ export class CaptureInstaller {
   }
 
   /** Creates what is missing and upgrades what is old, if it may. Warns of what remains to do. */
-  async install(tables: readonly SourceTable[], signal: AbortSignal): Promise<void> {
+  async install(tables: readonly PostgresSourceTable[], signal: AbortSignal): Promise<void> {
     const { database, install, notify } = this.#options;
     const found = await inTransaction(database, 'begin', signal, async (connection) => {
       if (install) await this.#createTables(connection);
@@ -196,7 +196,7 @@ export class CaptureInstaller {
    * Only the owner of a table may drop its triggers, but they also go with their function. So do
    * those that a renamed table has taken along.
    */
-  async #createTriggers(table: SourceTable, signal: AbortSignal): Promise<void> {
+  async #createTriggers(table: PostgresSourceTable, signal: AbortSignal): Promise<void> {
     const refusal = this.refusalFor(table);
     if (refusal !== undefined) throw refusal;
     const { catalog } = table;
@@ -217,7 +217,11 @@ export class CaptureInstaller {
    * takes its turn, which it can only do as the owner of the table: for other roles, the function
    * stays.
    */
-  async #upgrade(table: SourceTable, { isOwned }: Capture, signal: AbortSignal): Promise<void> {
+  async #upgrade(
+    table: PostgresSourceTable,
+    { isOwned }: Capture,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { catalog, shape } = table;
     if (this.#options.install && isOwned && catalog.isOwned && !this.#upgraded.has(catalog.oid)) {
       await this.#runLocked(signal, (each) => each.query(createFunction(catalog)));
@@ -249,7 +253,7 @@ export class CaptureInstaller {
       } catch (error) {
         if (!isLockTimeout(error) || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
-        await new Pause(clock).wait(delayMs, signal);
+        await new WakeableSleep(clock).wait(delayMs, signal);
       }
     }
   }

@@ -1,6 +1,6 @@
 // Reads the keys that triggers have recorded in PostgreSQL, and the rows with these keys.
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
-import type { KeyValues } from '../shared/key-spellings.ts';
+import type { KeyTuple } from '../shared/key-spellings.ts';
 import { type PackedRows, parseTexts } from '../shared/packed-rows.ts';
 import { PageSize } from '../shared/page-size.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
@@ -8,7 +8,7 @@ import { list, quoteName, SCHEMA } from '../shared/sql-text.ts';
 import type { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { MAX_PACKED_COLUMNS, packChanges, readPacked } from './packed-reader.ts';
 import { readAround } from './row-reader.ts';
-import type { SourceTable } from './source-table.ts';
+import type { PostgresSourceTable } from './source-table.ts';
 import type { CursorPage } from './trigger-cursor.ts';
 
 /** How many recorded keys one batch has at most, and how many bytes it has before it ends. */
@@ -74,13 +74,13 @@ const NEWEST = `
 
 export interface RecordsQuery {
   readonly connection: SqlConnection;
-  readonly tables: readonly SourceTable[];
+  readonly tables: readonly PostgresSourceTable[];
   /** The changes that this snapshot shows have been read before. */
   readonly snapshot: string;
   /** Whether to look for the keys or rows that have made a query fail. */
   readonly isCareful: boolean;
   /** Collects the tables whose rows are read. */
-  readonly read: Set<SourceTable>;
+  readonly read: Set<PostgresSourceTable>;
 }
 
 export interface RecordedRows {
@@ -143,8 +143,8 @@ export class ChangeRecords {
     let bytes = 0;
     for (let total = 0; total < MAX_KEYS && bytes < MAX_BYTES; ) {
       const limit = Math.min(this.#size.rows, MAX_KEYS - total);
-      const place = [next.until, next.xid, next.id, String(limit)];
-      const { rows } = await connection.query(text, [snapshot, names, ...place]);
+      const position = [next.until, next.xid, next.id, String(limit)];
+      const { rows } = await connection.query(text, [snapshot, names, ...position]);
       const read = await this.#readKeys(query, rows);
       if (read === undefined) {
         this.#size.shrink();
@@ -184,7 +184,7 @@ export class ChangeRecords {
   /** `lists` has an array of texts for each column of the key. */
   async #readTable(
     { connection, isCareful }: RecordsQuery,
-    table: SourceTable,
+    table: PostgresSourceTable,
     lists: readonly string[],
   ): Promise<ReadRows> {
     const isPlain =
@@ -203,8 +203,8 @@ export class ChangeRecords {
 
   async #readEach(
     connection: SqlConnection,
-    table: SourceTable,
-    keys: readonly KeyValues[],
+    table: PostgresSourceTable,
+    keys: readonly KeyTuple[],
   ): Promise<NonNullable<ReadRows>> {
     const unreadable = this.#unreadable;
     const changes = await readAround({ connection, table, unreadable, isRecorded: true }, keys);
@@ -230,7 +230,7 @@ export async function readTruncated({
  */
 export async function hasUnrecordedRows(
   connection: SqlConnection,
-  { catalog, key }: SourceTable,
+  { catalog, key }: PostgresSourceTable,
   condition: string,
   partition: string,
 ): Promise<boolean> {

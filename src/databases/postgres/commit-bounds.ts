@@ -26,14 +26,14 @@ const BOUND = `
 
 const PREPARED = 'select transaction from pg_prepared_xacts where database = current_database()';
 
-interface Times {
+interface Watermarks {
   readonly withZone: string;
   readonly withoutZone: string;
 }
 
 export interface Bounds {
   /** Undefined while a transaction is open that was prepared before this process first looked. */
-  readonly times: Times | undefined;
+  readonly times: Watermarks | undefined;
   /** Whether this role sees when the transactions of others began. */
   readonly canSeeAll: boolean;
 }
@@ -42,12 +42,12 @@ export class CommitBounds {
   readonly #database: SqlDatabase;
   readonly #overlapMs: number;
   /** The last bound for the transactions that belong to a session. */
-  #last: Times | undefined;
+  #last: Watermarks | undefined;
   /**
    * A prepared transaction has left its session, and the server no longer reports when it began. So
    * it keeps the bound from before it was first seen. The oldest one comes first.
    */
-  readonly #prepared = new Map<string, Times | undefined>();
+  readonly #prepared = new Map<string, Watermarks | undefined>();
 
   constructor(database: SqlDatabase, overlapMs: number) {
     this.#database = database;

@@ -125,8 +125,8 @@ class PgConnection implements SqlConnection {
   async query(text: string, parameters?: readonly SqlParameter[]): Promise<SqlResult> {
     const values = parameters === undefined ? {} : { values: [...parameters] };
     const query: PgQuery = { text, rowMode: 'array', types: AS_TEXT, ...values };
-    const answer: PgResult | readonly PgResult[] = await this.#client.query(query);
-    const result = Array.isArray(answer) ? answer.at(-1) : answer;
+    const response: PgResult | readonly PgResult[] = await this.#client.query(query);
+    const result = Array.isArray(response) ? response.at(-1) : response;
     return {
       rows: result.rows as readonly (readonly ColumnValue[])[],
       count: result.rowCount ?? 0,

@@ -6,7 +6,7 @@ import type { SqlConnection, SqlCopy, SqlParameter } from '../shared/sql-databas
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { parseLine } from './copied-rows.ts';
 import { columnValue } from './row-reader.ts';
-import type { SourceTable } from './source-table.ts';
+import type { PostgresSourceTable } from './source-table.ts';
 
 /**
  * The number of rows that the server aggregates into one list. With more, a query needs so much
@@ -25,7 +25,7 @@ const SAME_AS_TEXT =
  */
 export async function readPacked(
   connection: SqlConnection,
-  table: SourceTable,
+  table: PostgresSourceTable,
   keys: readonly SqlParameter[],
 ): Promise<{ readonly rows: readonly PackedRows[]; readonly bytes: number } | undefined> {
   const { columns, key, shape } = table;
@@ -59,7 +59,7 @@ export const MAX_PACKED_COLUMNS = 64;
 
 /** As `readPacked` returns them, for rows that were read one by one. */
 export function packChanges(
-  { shape }: SourceTable,
+  { shape }: PostgresSourceTable,
   changes: readonly Change[],
 ): { readonly rows: readonly PackedRows[]; readonly bytes: number } {
   const deletes = changes.flatMap((change) => (change.type === 'delete' ? [change.key] : []));
@@ -78,7 +78,7 @@ export function packChanges(
 /** The index of the first list in a row of the result. */
 const FIRST_LIST = 4;
 
-function packedText({ columns, key, rows }: SourceTable): string {
+function packedText({ columns, key, rows }: PostgresSourceTable): string {
   const names = list(key, (_, at) => `c${at}`);
   // A key may be captured several times, and in several spellings: 1.0 and 1.00.
   const typed = list(key, ({ type }, at) => `x.c${at}::${type} as c${at}`);
@@ -110,7 +110,7 @@ function packedText({ columns, key, rows }: SourceTable): string {
 export async function readCopiedPage(
   connection: SqlConnection,
   copy: SqlCopy,
-  { columns, key, rows, shape }: SourceTable,
+  { columns, key, rows, shape }: PostgresSourceTable,
   { after, limit }: PageQuery,
 ): Promise<CopiedPage> {
   const names = list(key, ({ name }) => `t.${quoteName(name)}`);

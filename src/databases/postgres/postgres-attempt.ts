@@ -1,6 +1,6 @@
 // Tries a statement that may fail, without losing the transaction.
 import type { SqlConnection, SqlParameter, SqlResult } from '../shared/sql-database.ts';
-import type { Fault } from '../sink/dialect.ts';
+import type { WriteFault } from '../sink/dialect.ts';
 import { blamePostgres } from './postgres-faults.ts';
 
 /** Returns the fault if a row or a table is to blame. With `isUndone`, even a success is undone. */
@@ -9,7 +9,7 @@ export async function tryQuery(
   text: string,
   parameters?: readonly SqlParameter[],
   isUndone = false,
-): Promise<SqlResult | Fault> {
+): Promise<SqlResult | WriteFault> {
   const undo = 'rollback to savepoint attempt; release savepoint attempt';
   await connection.query('savepoint attempt');
   try {

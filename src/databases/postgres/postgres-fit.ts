@@ -7,7 +7,7 @@ import { plainNumbers, toBits, toSourceNumber } from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
 
-export type Column = TargetColumn<PostgresColumn>;
+export type PostgresTargetColumn = TargetColumn<PostgresColumn>;
 
 /** Types whose values are equal only if their texts are, and that are compared faster. */
 export const EXACT: RegExp =
@@ -27,28 +27,28 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/, /, ','],
 ];
 
-function hasSourceType({ from, native }: Column): boolean {
+function hasSourceType({ from, native }: PostgresTargetColumn): boolean {
   const type = SPELLINGS.reduce((text, [a, b]) => text.replace(a, b), baseTypeOf(from));
   return from.isTyped && type === native.type;
 }
 
 /** Two strings such as '7' and '007' would become one key. */
-function isNumberForText({ from, type }: Column): boolean {
+function isNumberForText({ from, type }: PostgresTargetColumn): boolean {
   return from.isKey && NUMBER.test(type) && TEXT.test(baseTypeOf(from));
 }
 
-function isRounded(column: Column): boolean {
+function isRounded(column: PostgresTargetColumn): boolean {
   return column.from.mayRound && ROUNDED.test(column.type) && !hasSourceType(column);
 }
 
 /** Whether the column may store another value than it is given, and must not. */
-export function mayChange(column: Column): boolean {
+export function mayChange(column: PostgresTargetColumn): boolean {
   if (isRounded(column)) return false;
   return !hasSourceType(column) && (LOSSY.test(column.native.type) || isNumberForText(column));
 }
 
 /** Whether the column treats two keys as equal that the source distinguishes. */
-export function isLooseKey({ from, native }: Column): boolean {
+export function isLooseKey({ from, native }: PostgresTargetColumn): boolean {
   const { looseCollation } = native;
   return (
     from.isKey && looseCollation !== undefined && looseCollation !== from.native?.looseCollation
@@ -56,7 +56,7 @@ export function isLooseKey({ from, native }: Column): boolean {
 }
 
 /** `stored` is an expression of the column's type, and `text` one of the type text. */
-export function holds(column: Column, stored: string, text: string): string {
+export function holds(column: PostgresTargetColumn, stored: string, text: string): string {
   const { native, type } = column;
   if (isRounded(column)) {
     return `${stored}::text is not distinct from ${text}::${type}::${native.type}::text`;
@@ -74,7 +74,7 @@ function sameText(type: string, stored: string, text: string): string {
 }
 
 /** Compares both in a type that is wide enough to show what the column has lost. */
-function keeps(column: Column, stored: string, text: string): string {
+function keeps(column: PostgresTargetColumn, stored: string, text: string): string {
   const { from, native, type } = column;
   if (isNumberForText(column)) return 'false';
   const array = type.endsWith('[]') ? '[]' : '';
@@ -117,7 +117,7 @@ function keeps(column: Column, stored: string, text: string): string {
 }
 
 /** MariaDB and MySQL write a bit string as a decimal number, which would be read as bits. */
-function bitsFor({ from, native, type }: Column): number | undefined {
+function bitsFor({ from, native, type }: PostgresTargetColumn): number | undefined {
   const isNumber = from.dialect === 'mysql' && from.native?.text === undefined;
   if (!isNumber || !/^"?bit\b/.test(type)) return undefined;
   const lengthOf = (declared = '') => /^bit\((\d+)\)/.exec(declared)?.[1];
@@ -125,21 +125,24 @@ function bitsFor({ from, native, type }: Column): number | undefined {
 }
 
 /** Returns the function that respells the values of the source, if the column needs one. */
-export function respeller(column: Column): ((text: string) => string) | undefined {
+export function respeller(column: PostgresTargetColumn): ((text: string) => string) | undefined {
   if (NUMBER.test(column.type)) return plainNumbers(column.from);
   const length = bitsFor(column);
   return length === undefined ? undefined : (text) => toBits(text, length);
 }
 
 /** The values that the rows have for a column. */
-export function columnValues(column: Column, rows: readonly Row[]): readonly ColumnValue[] {
+export function columnValues(
+  column: PostgresTargetColumn,
+  rows: readonly Row[],
+): readonly ColumnValue[] {
   const values = rows.map((row) => row[column.source] ?? null);
   const respell = respeller(column);
   return respell ? values.map((value) => (value === null ? null : respell(value))) : values;
 }
 
 /** The opposite of `respeller`, for keys. */
-export function spellForSource(column: Column, value: ColumnValue): ColumnValue {
+export function spellForSource(column: PostgresTargetColumn, value: ColumnValue): ColumnValue {
   if (value === null) return null;
   if (bitsFor(column) !== undefined) return String(BigInt(`0b0${value}`));
   return NUMBER.test(column.type) ? toSourceNumber(column.from, value) : value;

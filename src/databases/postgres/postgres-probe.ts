@@ -7,7 +7,7 @@ import type {
   ProbedTable,
   SequenceValues,
 } from '../shared/database-probe.ts';
-import type { KeyValues } from '../shared/key-spellings.ts';
+import type { KeyTuple } from '../shared/key-spellings.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
@@ -105,7 +105,7 @@ function queriesOf(
       const values = list(key, ({ type }, at) => `$${bound * key.length + at + 1}::text::${type}`);
       return ` and (${names}) ${operator} (${values})`;
     });
-    const parameters: KeyValues = bounds.flatMap(([, values]) => values ?? []);
+    const parameters: KeyTuple = bounds.flatMap(([, values]) => values ?? []);
     return inTransaction(database, BEGIN_READING, signal, async (connection) => {
       return (await connection.query(text(rows + conditions.join('')), parameters)).rows;
     });

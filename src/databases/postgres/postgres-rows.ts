@@ -7,25 +7,25 @@ import type { SqlConnection, SqlParameter } from '../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { splitBySize } from '../shared/steps.ts';
 import { divide } from '../sink/attempts.ts';
-import type { Link, RefusedRow, RowWriter, TableStep } from '../sink/dialect.ts';
+import type { RefusedRow, RowWriter, TableLink, TableStep } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
 import type { TargetTable } from '../sink/schema.ts';
-import type { Work } from '../sink/work.ts';
+import type { SinkWork } from '../sink/work.ts';
 import { tryQuery } from './postgres-attempt.ts';
 import { blamePostgres, faultOf } from './postgres-faults.ts';
 import {
-  type Column,
   columnValues,
   EXACT,
   holds,
   isLooseKey,
   mayChange,
+  type PostgresTargetColumn,
   spellForSource,
 } from './postgres-fit.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
 
-type Table = TargetTable<PostgresColumn>;
-type Step = TableStep<PostgresColumn>;
+type PostgresTargetTable = TargetTable<PostgresColumn>;
+type PostgresStep = TableStep<PostgresColumn>;
 
 /** Keys whose values are equal only if their texts are. */
 const ONE_TEXT = new RegExp(`${EXACT.source}|^(text|character varying)$`);
@@ -55,7 +55,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
       });
   }
 
-  atomically(work: Work<boolean>): Work<boolean> {
+  atomically(work: SinkWork<boolean>): SinkWork<boolean> {
     return this.#savepoints.atomically(work);
   }
 
@@ -63,7 +63,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     await this.#connection.query('set constraints all immediate');
   }
 
-  async write(step: Step): Promise<void> {
+  async write(step: PostgresStep): Promise<void> {
     if (step.type === 'truncate') {
       // `truncate` would fail if other tables reference this one, and would not wait for readers.
       await this.#connection.query(`delete from ${step.table.sql}`);
@@ -76,7 +76,10 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     }
   }
 
-  async writePacked(table: Table, { columns: values, names, type }: PackedRows): Promise<void> {
+  async writePacked(
+    table: PostgresTargetTable,
+    { columns: values, names, type }: PackedRows,
+  ): Promise<void> {
     const columns = columnsOf({ table, type });
     const byName = new Map(names.map((name, at) => [name, values[at]]));
     const text = statementOf({ table, type }, unnest(columns.length));
@@ -87,7 +90,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
   }
 
   /** Foreign keys are checked at the end of a statement, however many tables it writes. */
-  async writeTogether(steps: readonly Step[]): Promise<void> {
+  async writeTogether(steps: readonly PostgresStep[]): Promise<void> {
     const parameters: SqlParameter[] = [];
     const parts = list(steps, (step, at) => {
       const columns = columnsOf(step);
@@ -98,7 +101,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     await this.#connection.query(`with ${parts} select`, parameters);
   }
 
-  writeEach(step: Step): Promise<readonly RefusedRow[] | undefined> {
+  writeEach(step: PostgresStep): Promise<readonly RefusedRow[] | undefined> {
     return this.#tryEach(columnsOf(step), step.rows, (from) => statementOf(step, from));
   }
 
@@ -107,7 +110,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
    * undefined if there are too many, or if the list is refused as a whole, as for its encoding.
    */
   async #tryEach(
-    columns: readonly Column[],
+    columns: readonly PostgresTargetColumn[],
     rows: readonly Row[],
     statement: (from: string) => string,
   ): Promise<readonly RefusedRow[] | undefined> {
@@ -132,7 +135,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
 
   /** Runs a query for rows, and leaves out those whose values make it fail. */
   async #select(
-    columns: readonly Column[],
+    columns: readonly PostgresTargetColumn[],
     all: readonly Row[],
     query: (from: string) => string,
     found: (values: readonly ColumnValue[], rows: readonly Row[]) => void,
@@ -168,10 +171,10 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     return failed;
   }
 
-  async findUnfit(step: Step): Promise<readonly RefusedRow[]> {
+  async findUnfit(step: PostgresStep): Promise<readonly RefusedRow[]> {
     const columns = columnsOf(step).filter(mayChange);
     if (columns.length === 0) return [];
-    const stored = (column: Column, at: number) =>
+    const stored = (column: PostgresTargetColumn, at: number) =>
       `x.c${at}::${column.type}::${column.native.type}`;
     const cases = list(
       columns,
@@ -188,10 +191,10 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     return changed.concat(failed);
   }
 
-  async findDifferent(step: Step): Promise<readonly Row[]> {
+  async findDifferent(step: PostgresStep): Promise<readonly Row[]> {
     const { table, type } = step;
     const columns = columnsOf(step);
-    const isHeld = (column: Column, at: number) =>
+    const isHeld = (column: PostgresTargetColumn, at: number) =>
       holds(column, `t.${quoteName(column.name)}`, `x.c${at}`);
     const isEqual =
       type === 'delete'
@@ -208,7 +211,11 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     return type === 'delete' ? different : different.concat(failed.map(({ row }) => row));
   }
 
-  async readKeys(table: Table, after: Row | undefined, limit: number): Promise<readonly Row[]> {
+  async readKeys(
+    table: PostgresTargetTable,
+    after: Row | undefined,
+    limit: number,
+  ): Promise<readonly Row[]> {
     const { key, sql } = table;
     // Without the t, `order by` would mean the column of the result, and sort numbers as texts.
     const names = list(key, ({ name }) => `t.${quoteName(name)}`);
@@ -222,7 +229,7 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
   }
 
   async readChildren(
-    { child, foreignKey, parent }: Link<PostgresColumn>,
+    { child, foreignKey, parent }: TableLink<PostgresColumn>,
     parents: readonly Row[],
     limit: number,
   ): Promise<readonly Row[]> {
@@ -244,7 +251,10 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
   }
 }
 
-function explainUnfit({ name, native, source }: Column, row: Row): RefusedRow['fault'] {
+function explainUnfit(
+  { name, native, source }: PostgresTargetColumn,
+  row: Row,
+): RefusedRow['fault'] {
   const value = row[source] ?? '';
   const length = Number(/^character(?: varying)?\((\d+)\)$/.exec(native.type)?.[1]);
   if (value.length > length) {
@@ -254,40 +264,43 @@ function explainUnfit({ name, native, source }: Column, row: Row): RefusedRow['f
   return faultOf('22000', `${problem} ${value.slice(0, 80)}; widen the type`);
 }
 
-function selectKey({ key }: Table, alias: string): string {
+function selectKey({ key }: PostgresTargetTable, alias: string): string {
   return list(key, ({ name }) => `${alias}.${quoteName(name)}::text`);
 }
 
-function columnsOf({ table, type }: Omit<Step, 'rows'>): readonly Column[] {
+function columnsOf({ table, type }: Omit<PostgresStep, 'rows'>): readonly PostgresTargetColumn[] {
   return type === 'delete' ? table.key : table.columns;
 }
 
 function valuesOf(
-  columns: readonly Column[],
+  columns: readonly PostgresTargetColumn[],
   rows: readonly Row[],
 ): readonly (readonly ColumnValue[])[] {
   return columns.map((column) => columnValues(column, rows));
 }
 
-function keyOf({ key }: Table, values: readonly ColumnValue[]): Row {
+function keyOf({ key }: PostgresTargetTable, values: readonly ColumnValue[]): Row {
   return Object.fromEntries(
     key.map((column, at) => [column.source, spellForSource(column, values[at] ?? null)]),
   );
 }
 
-function split(columns: readonly Column[], rows: readonly Row[]): readonly (readonly Row[])[] {
+function split(
+  columns: readonly PostgresTargetColumn[],
+  rows: readonly Row[],
+): readonly (readonly Row[])[] {
   const sizeOf = (row: Row) =>
     columns.reduce((sum, { source }) => sum + 3 + (row[source]?.length ?? 0), 0);
   return splitBySize(rows, sizeOf, MAX_CHARACTERS);
 }
 
-function cast({ type }: Column, at: number): string {
+function cast({ type }: PostgresTargetColumn, at: number): string {
   return `x.c${at}::${type}`;
 }
 
 /** The condition for the row `t` that has the key of the row `x`. */
-function isSameKey({ key }: Table): string {
-  const isSame = (column: Column, at: number) => {
+function isSameKey({ key }: PostgresTargetTable): string {
+  const isSame = (column: PostgresTargetColumn, at: number) => {
     const stored = `t.${quoteName(column.name)}`;
     const isEqual = `${stored} = ${cast(column, at)}`;
     const isStrict = isLooseKey(column) || mayChange(column);
@@ -296,11 +309,11 @@ function isSameKey({ key }: Table): string {
   return list(key, isSame, ' and ');
 }
 
-function statementOf({ table, type }: Omit<Step, 'rows'>, from: string): string {
+function statementOf({ table, type }: Omit<PostgresStep, 'rows'>, from: string): string {
   const { columns, key, sql } = table;
   if (type === 'delete') return `delete from ${sql} t using ${from} where ${isSameKey(table)}`;
   if (type === 'update') {
-    const set = (column: Column, at: number) =>
+    const set = (column: PostgresTargetColumn, at: number) =>
       `${quoteName(column.name)} = ${cast(column, key.length + at)}`;
     return `update ${sql} t set ${list(columns.slice(key.length), set)}
       from ${from} where ${isSameKey(table)}`;
@@ -310,7 +323,7 @@ function statementOf({ table, type }: Omit<Step, 'rows'>, from: string): string 
     overriding system value select ${list(written, ({ at, column }) => cast(column, at))}
     from ${from} order by x.n on conflict (${list(key, ({ name }) => quoteName(name))})`;
   // A key may be equal, and be written in another way: 1.0 and 1.00, or a and A as `citext`.
-  const isFixed = ({ from: { isKey }, native, type: own }: Column) =>
+  const isFixed = ({ from: { isKey }, native, type: own }: PostgresTargetColumn) =>
     isKey && ONE_TEXT.test(own) && native.looseCollation === undefined;
   const rest = columns.filter(
     (each) => !(isFixed(each) || each.isAlwaysIdentity || each.isGenerated),
@@ -323,7 +336,7 @@ function statementOf({ table, type }: Omit<Step, 'rows'>, from: string): string 
   return `${insert} do update set ${set} where ${isWritten}`;
 }
 
-function isChanged({ name, type }: Column): string {
+function isChanged({ name, type }: PostgresTargetColumn): string {
   const form = EXACT.test(type) ? '' : '::text collate "C"';
   return `(t.${quoteName(name)}${form} is distinct from excluded.${quoteName(name)}${form})`;
 }

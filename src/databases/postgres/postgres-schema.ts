@@ -1,7 +1,8 @@
 // Reads from PostgreSQL's catalog what a sink has to know about the tables on either side: their
 // triggers, foreign keys, indexes and types.
+
 import type { ColumnValue } from '../../contracts/index.ts';
-import type { SqlConnection } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
 import { quoteName } from '../shared/sql-text.ts';
 import type {
   ForeignKey,
@@ -98,8 +99,6 @@ const COLUMNS = `
         and (select relkind from pg_class where oid = p.refobjid) = 'S' offset 0)
   from pg_attribute a where a.attrelid = any ($1::oid[]) and a.attnum > 0 and not a.attisdropped`;
 
-type Rows = readonly (readonly ColumnValue[])[];
-
 /** Returns undefined for each table that does not exist. Must run in a transaction. */
 export async function readPostgresTables(
   connection: SqlConnection,
@@ -116,7 +115,7 @@ export async function readPostgresTables(
     for (const [oid, ...rest] of (await connection.query(text, [oids])).rows) {
       byTable.get(oid)?.push(rest);
     }
-    return (oid: string): Rows => byTable.get(oid) ?? [];
+    return (oid: string): SqlRows => byTable.get(oid) ?? [];
   };
   return withoutSearchPath(connection, async () => {
     const catalogs: (CatalogTable | undefined)[] = [];
@@ -158,7 +157,7 @@ function pathOf(sql: string): PostgresTable['path'] {
   return [table, schema];
 }
 
-function columnsWithTypes({ columns }: CatalogTable, rows: Rows): readonly PostgresColumn[] {
+function columnsWithTypes({ columns }: CatalogTable, rows: SqlRows): readonly PostgresColumn[] {
   const byName = new Map(rows.map((row) => [row[0], row]));
   return columns.map((column) => {
     const [, typeOid, type, collation, isIdentity] = byName.get(column.name) ?? [];
@@ -185,7 +184,13 @@ function triggerOf(row: readonly ColumnValue[]): Trigger {
   return { name, body, remedy, runsAs: RUNS_AS[enabled] ?? [] };
 }
 
-function foreignKeyOf([child, columns, parent, parentColumns, action]: Rows[number]): ForeignKey {
+function foreignKeyOf([
+  child,
+  columns,
+  parent,
+  parentColumns,
+  action,
+]: SqlRows[number]): ForeignKey {
   const changes = action === 'n' || action === 'd' ? 'change' : 'refuse';
   return {
     child: String(child),
@@ -196,7 +201,7 @@ function foreignKeyOf([child, columns, parent, parentColumns, action]: Rows[numb
   };
 }
 
-function uncheckedOf([name, kind, alter, definition]: Rows[number]): UncheckedConstraint {
+function uncheckedOf([name, kind, alter, definition]: SqlRows[number]): UncheckedConstraint {
   const quoted = quoteName(String(name));
   const later = `add it again as ${definition} once the rows are copied`;
   return {

@@ -3,7 +3,7 @@ import type { Change, PageQuery } from '../../contracts/index.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import {
   deleteOf,
-  type KeyValues,
+  type KeyTuple,
   numberIn,
   putOf,
   textSpellings,
@@ -16,7 +16,7 @@ import {
   type UnreadableRows,
 } from '../shared/unreadable-rows.ts';
 import type { CatalogColumn } from './catalog.ts';
-import type { SourceTable } from './source-table.ts';
+import type { PostgresSourceTable } from './source-table.ts';
 
 const TOO_LONG = /"(a value of \d+ bytes is too long for a string)"/;
 
@@ -40,7 +40,7 @@ function select(columns: readonly CatalogColumn[]): string {
 /** The rows after a key, in the order of their keys. */
 export async function readPage(
   connection: SqlConnection,
-  table: SourceTable,
+  table: PostgresSourceTable,
   query: PageQuery,
 ): Promise<readonly Change[]> {
   const rows = await selectPage(connection, table, table.columns, table.rows, query);
@@ -49,11 +49,11 @@ export async function readPage(
 
 async function selectPage(
   connection: SqlConnection,
-  { key }: SourceTable,
+  { key }: PostgresSourceTable,
   columns: readonly CatalogColumn[],
   from: string,
   { after, limit }: PageQuery,
-): Promise<readonly KeyValues[]> {
+): Promise<readonly KeyTuple[]> {
   const names = list(key, ({ name }) => `t.${quoteName(name)}`);
   const values = key.map(({ name }) => after?.[name] ?? null);
   const bounds = list(key, ({ type }, at) => `$${at + 1}::text::${type}`);
@@ -81,7 +81,7 @@ export async function readPageAround(
 
 export interface KeyReading {
   readonly connection: SqlConnection;
-  readonly table: SourceTable;
+  readonly table: PostgresSourceTable;
   readonly unreadable: UnreadableRows;
   /** Whether only deletes are wanted. */
   readonly isMissing?: boolean;
@@ -95,7 +95,7 @@ export interface KeyReading {
 /** The rows with these keys. If the query fails, it finds the keys or rows that are to blame. */
 export async function readAround(
   reading: KeyReading,
-  keys: readonly KeyValues[],
+  keys: readonly KeyTuple[],
 ): Promise<readonly Change[]> {
   const { connection, isRecorded = false, table, unreadable } = reading;
   const [first] = keys;
@@ -136,7 +136,7 @@ async function attempt<T>(
 /** Each row is returned once, although a key may be written in several ways: 1.0 and 1.00. */
 async function readByKeys(
   { connection, isMissing = false, table }: KeyReading,
-  keys: readonly KeyValues[],
+  keys: readonly KeyTuple[],
 ): Promise<readonly Change[]> {
   const { columns, key, shape } = table;
   const names = key.map(({ name }) => `t.${quoteName(name)}`);

@@ -10,7 +10,7 @@ import { conditionSuffix } from '../shared/table-traits.ts';
 import { type CatalogColumn, type CatalogTable, layoutOf, readTable } from './catalog.ts';
 import { DEFINITION } from './table-state.ts';
 
-export interface SourceTable {
+export interface PostgresSourceTable {
   readonly shape: TableShape;
   readonly mapping: TableMapping;
   /** Its `key` is a unique index if the table has no primary key. */
@@ -43,7 +43,7 @@ export async function readSourceTable(
   connection: SqlConnection,
   database: string,
   mapping: TableMapping,
-): Promise<SourceTable> {
+): Promise<PostgresSourceTable> {
   const { deletedColumn, name, where } = mapping;
   const refuse: Refuse = (reason) =>
     new CoxswainError('ERR_SCHEMA', `${database}: table ${name} ${reason}`);

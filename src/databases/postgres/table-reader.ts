@@ -10,7 +10,7 @@ import type {
   SourceDescription,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { findInAnySpelling, type KeyValues } from '../shared/key-spellings.ts';
+import { findInAnySpelling, type KeyTuple } from '../shared/key-spellings.ts';
 import type { CopiedPage } from '../shared/packed-rows.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, quoteName } from '../shared/sql-text.ts';
@@ -23,7 +23,7 @@ import { isLockTimeout, LOCK_TIMEOUT } from './capture-installer.ts';
 import { findTable } from './catalog.ts';
 import { readCopiedPage } from './packed-reader.ts';
 import { readAround, readPage, readPageAround, spellPostgresKey } from './row-reader.ts';
-import { readSourceTable, type SourceTable } from './source-table.ts';
+import { type PostgresSourceTable, readSourceTable } from './source-table.ts';
 import { readTableName } from './table-name.ts';
 import { IS_REWRITTEN, newPartitions, readStates } from './table-state.ts';
 
@@ -45,7 +45,7 @@ export abstract class TableReader {
   protected readonly database: SqlDatabase;
   protected readonly unreadable: UnreadableRows;
   readonly #mappings: readonly TableMapping[];
-  protected tables: readonly SourceTable[] = [];
+  protected tables: readonly PostgresSourceTable[] = [];
   protected isStandby = false;
   /** Whether the server reports positions in its write-ahead log. */
   protected hasWal = true;
@@ -65,14 +65,14 @@ export abstract class TableReader {
   /** Rejects with ERR_SCHEMA if this kind of source cannot follow the table. */
   protected abstract checkTable(
     connection: SqlConnection,
-    table: SourceTable,
+    table: PostgresSourceTable,
     options: DescribeOptions,
   ): Promise<void>;
 
   /** Whether a partition that is new has rows that this source is not going to find. */
   protected abstract hasUncapturedRows(
     connection: SqlConnection,
-    table: SourceTable,
+    table: PostgresSourceTable,
     condition: string,
     partition: string,
   ): Promise<boolean>;
@@ -122,7 +122,7 @@ export abstract class TableReader {
     connection: SqlConnection,
     options: DescribeOptions,
     mappings: readonly TableMapping[] = this.#mappings,
-  ): Promise<DescribedTables<SourceTable>> {
+  ): Promise<DescribedTables<PostgresSourceTable>> {
     return describeEach(mappings, options, async (mapping) => {
       const table = await readSourceTable(connection, this.database.label, mapping);
       await this.checkTable(connection, table, options);
@@ -133,7 +133,7 @@ export abstract class TableReader {
   /** Must run in a transaction. A table without known traits counts as unchanged. */
   protected async compareTables(
     connection: SqlConnection,
-    tables: readonly SourceTable[],
+    tables: readonly PostgresSourceTable[],
     known: TableTraits | undefined,
   ): Promise<ComparedTables> {
     const states = await readStates(connection, tables, this.trigger);
@@ -157,7 +157,7 @@ export abstract class TableReader {
   /** Whether one of these partitions came with rows. They are read through their table. */
   async #isLoaded(
     connection: SqlConnection,
-    table: SourceTable,
+    table: PostgresSourceTable,
     partitions: readonly string[],
   ): Promise<boolean> {
     for (const oid of partitions) {
@@ -173,7 +173,7 @@ export abstract class TableReader {
   /** Rejects unless the stream can continue with these tables. Returns their present traits. */
   protected async checkTables(
     connection: SqlConnection,
-    tables: readonly SourceTable[],
+    tables: readonly PostgresSourceTable[],
     known: TableTraits | undefined,
   ): Promise<TableTraits> {
     const { altered, changed, traits } = await this.compareTables(connection, tables, known);
@@ -195,11 +195,11 @@ export abstract class TableReader {
   /** Runs `work` in one snapshot. `work` adds each table whose rows it queries to `read`. */
   protected async inSnapshot<T>(
     signal: AbortSignal,
-    work: (connection: SqlConnection, read: Set<SourceTable>) => Promise<T>,
+    work: (connection: SqlConnection, read: Set<PostgresSourceTable>) => Promise<T>,
   ): Promise<T> {
     const begin = `${BEGIN_READING}; ${LOCK_TIMEOUT}`;
     const done = await inTransaction(this.database, begin, signal, async (connection) => {
-      const read = new Set<SourceTable>();
+      const read = new Set<PostgresSourceTable>();
       const result = await work(connection, read);
       const catalogs = [...read].map(({ catalog }) => catalog);
       const values = [catalogs.map(({ oid }) => oid), catalogs.map(({ sql }) => sql)];
@@ -273,7 +273,7 @@ export abstract class TableReader {
           const column = table.key[at];
           return column === undefined ? [] : spellPostgresKey(column, text);
         };
-        const find = (values: readonly KeyValues[]) =>
+        const find = (values: readonly KeyTuple[]) =>
           readAround({ connection, table, unreadable: this.unreadable, isMissing }, values);
         changes.push(await findInAnySpelling({ shape, spell, find }, own));
       }

@@ -25,11 +25,11 @@ import type { TableTraits } from '../shared/table-traits.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
 import { type Bounds, CommitBounds } from './commit-bounds.ts';
 import { readAround } from './row-reader.ts';
-import type { SourceTable } from './source-table.ts';
+import type { PostgresSourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
 import { READ_STATE, readState } from './wal-position.ts';
 
-export interface IncrementalSourceOptions {
+export interface TimestampSourceOptions {
   readonly database: SqlDatabase;
   readonly tables: readonly TableMapping[];
   /** How long transactions may take if this role cannot see when they began, in ms. */
@@ -38,18 +38,18 @@ export interface IncrementalSourceOptions {
   readonly logger: Logger;
 }
 
-interface Place {
+interface TablePosition {
   /** Everything that was written before has been read. */
   readonly at: string;
   /** The columns that are read. */
   readonly columns: string;
 }
 
-interface IncrementalCursor {
+interface TimestampCursor {
   readonly history: string;
   /** It changes when a standby becomes the primary, and after a restore from an archive. */
   readonly timeline: number;
-  readonly places: Readonly<Record<string, Place>>;
+  readonly places: Readonly<Record<string, TablePosition>>;
   readonly traits?: TableTraits | undefined;
   readonly unreadable?: readonly RejectedRow[] | undefined;
 }
@@ -70,10 +70,10 @@ interface Round {
 }
 
 export class PostgresTimestampSource extends TableReader implements ChangeSource {
-  readonly #options: IncrementalSourceOptions;
+  readonly #options: TimestampSourceOptions;
   #history = '';
   #timeline = 0;
-  #cursor: IncrementalCursor = { history: '', timeline: 0, places: {} };
+  #cursor: TimestampCursor = { history: '', timeline: 0, places: {} };
   /** By the name of the table. */
   #rounds = new Map<string, Round>();
   readonly #sizes = new Map<string, PageSize>();
@@ -81,10 +81,10 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
 
   readonly #bounds: CommitBounds;
   /** The tables as they were described when the stream was opened. */
-  #followed: readonly SourceTable[] = [];
+  #followed: readonly PostgresSourceTable[] = [];
   protected readonly trigger = null;
 
-  constructor(options: IncrementalSourceOptions) {
+  constructor(options: TimestampSourceOptions) {
     super(options.database, options.tables, options.clock ?? systemClock);
     this.#options = options;
     this.#bounds = new CommitBounds(options.database, options.overlapMs);
@@ -107,14 +107,14 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     return readState((await connection.query(READ_STATE)).rows[0] ?? []).timeline;
   }
 
-  protected async checkTable(_: SqlConnection, table: SourceTable): Promise<void> {
+  protected async checkTable(_: SqlConnection, table: PostgresSourceTable): Promise<void> {
     this.#timeOf(table);
   }
 
   /** The rows of a partition that was attached may have any time. */
   protected async hasUncapturedRows(
     connection: SqlConnection,
-    { catalog }: SourceTable,
+    { catalog }: PostgresSourceTable,
     condition: string,
   ): Promise<boolean> {
     const text = `select from ${catalog.sql} where ${condition} limit 1`;
@@ -131,7 +131,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
   }
 
   /** The column with the time of the last write, quoted, and its type. */
-  #timeOf({ catalog, mapping, shape }: SourceTable): readonly [name: string, type: string] {
+  #timeOf({ catalog, mapping, shape }: PostgresSourceTable): readonly [name: string, type: string] {
     const { updatedColumn } = mapping;
     const column = catalog.columns.find(({ name }) => name === updatedColumn);
     if (column?.type.startsWith('timestamp')) return [quoteName(column.name), column.type];
@@ -147,7 +147,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     stream: string,
     signal: AbortSignal,
   ): Promise<OpenedSource> {
-    const known: Partial<IncrementalCursor> = cursor === undefined ? {} : JSON.parse(cursor);
+    const known: Partial<TimestampCursor> = cursor === undefined ? {} : JSON.parse(cursor);
     if (cursor !== undefined && known.history !== this.#history) {
       const message = `${this.database.label}: the last batch came from another database`;
       throw new CoxswainError('ERR_COMPACTED', message);
@@ -167,7 +167,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
       (each) => this.compareTables(each, tables, known.traits),
     );
     if (altered !== undefined) throw this.stale(`table ${altered} has been altered`);
-    const places = tables.map((table): readonly [string, Place] => {
+    const places = tables.map((table): readonly [string, TablePosition] => {
       const at = known.places?.[table.shape.name]?.at ?? this.#boundOf(table, bounds, '-infinity');
       return [table.shape.name, { at, columns: table.layout }];
     });
@@ -189,7 +189,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     return { cursor: this.#write(this.#cursor), incomplete };
   }
 
-  #write(cursor: Partial<IncrementalCursor>): string {
+  #write(cursor: Partial<TimestampCursor>): string {
     const { traits } = this.#cursor;
     return JSON.stringify({ ...cursor, traits, unreadable: this.unreadable.stored });
   }
@@ -210,11 +210,11 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     }
   }
 
-  #hasZone(table: SourceTable): boolean {
+  #hasZone(table: PostgresSourceTable): boolean {
     return this.#timeOf(table)[1].endsWith('with time zone');
   }
 
-  #boundOf(table: SourceTable, { times }: Bounds, unknown: string): string {
+  #boundOf(table: PostgresSourceTable, { times }: Bounds, unknown: string): string {
     if (times === undefined) return unknown;
     return this.#hasZone(table) ? times.withZone : times.withoutZone;
   }
@@ -247,14 +247,14 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
   /** Advances the position of the table only after its last query has succeeded. */
   async #readTable(
     connection: SqlConnection,
-    table: SourceTable,
+    table: PostgresSourceTable,
     now: string,
   ): Promise<Pick<ChangedRows, 'changes' | 'isComplete'>> {
     const { name } = table.shape;
     const size = this.#sizes.get(name) ?? new PageSize();
     this.#sizes.set(name, size);
     const limit = size.rows;
-    const place = this.#cursor.places[name] ?? { at: now, columns: '' };
+    const position = this.#cursor.places[name] ?? { at: now, columns: '' };
     const round = this.#rounds.get(name) ?? { bound: now, last: undefined, seen: new Map() };
     const { bound, last, seen } = round;
     const [time, type] = this.#timeOf(table);
@@ -273,7 +273,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
         $1::text::${type}), ${version},
         ${list(table.key, (column) => `t.${quoteName(column.name)}::text`)}
       from ${table.catalog.sql} t where ${start} order by t.${time}, ${key} limit ${limit}`;
-    const { rows } = await connection.query(text, [bound, ...(last ?? [place.at])]);
+    const { rows } = await connection.query(text, [bound, ...(last ?? [position.at])]);
     const known = this.#known.get(name);
     const changed: (readonly (string | null)[])[] = [];
     const recent: (readonly [id: string, version: string])[] = [];
@@ -294,7 +294,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     } else {
       this.#rounds.set(name, { bound, seen, last: [end?.[0] ?? null, ...(end ?? []).slice(4)] });
     }
-    const places = { ...this.#cursor.places, [name]: { ...place, at: reached } };
+    const places = { ...this.#cursor.places, [name]: { ...position, at: reached } };
     this.#cursor = { ...this.#cursor, places };
     // Keys that are known already cost little.
     if (changes.length > 0) size.learn(changes);

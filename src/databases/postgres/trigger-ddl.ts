@@ -136,7 +136,7 @@ end `;
 /** The body before 0.2. It captures the same changes, but fails once a key column is renamed. */
 export function legacyCaptureBody({ key, sql }: CatalogTable): string {
   const keyOf = (row: string) => `array[${list(key, (name) => `${row}.${quoteName(name)}::text`)}]`;
-  const note = (columns: string, values: string) =>
+  const record = (columns: string, values: string) =>
     `insert into ${SCHEMA}.change (${columns}) values (${quoteText(sql)}${values});`;
   return `
 declare
@@ -144,17 +144,17 @@ declare
   new_key text[];
 begin
   if tg_op = 'TRUNCATE' then
-    ${note('tab', '')}
+    ${record('tab', '')}
     return null;
   end if;
   if tg_op <> 'DELETE' then
     new_key := ${keyOf('new')};
-    ${note('tab, key', ', new_key')}
+    ${record('tab, key', ', new_key')}
   end if;
   if tg_op <> 'INSERT' then
     old_key := ${keyOf('old')};
     if old_key is distinct from new_key then
-      ${note('tab, key', ', old_key')}
+      ${record('tab, key', ', old_key')}
     end if;
   end if;
   return null;

@@ -36,7 +36,7 @@ import {
   type RecordsQuery,
   readTruncated,
 } from './change-records.ts';
-import type { SourceTable } from './source-table.ts';
+import type { PostgresSourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
 import { readCursor, type TriggerCursor, writeCursor } from './trigger-cursor.ts';
 import {
@@ -47,7 +47,7 @@ import {
   SOURCE_TABLES,
 } from './trigger-ddl.ts';
 
-export interface TriggerTableSourceOptions extends CaptureInstallerOptions {
+export interface TriggerSourceOptions extends CaptureInstallerOptions {
   readonly tables: readonly TableMapping[];
   /** Whether the rows go to PostgreSQL, and need not be unpacked. */
   readonly isPacked: boolean;
@@ -95,7 +95,7 @@ const OTHER_READERS = `
   where id <> $1::uuid`;
 
 export class PostgresTriggerSource extends TableReader implements ChangeSource {
-  readonly #options: TriggerTableSourceOptions;
+  readonly #options: TriggerSourceOptions;
   readonly #installer: CaptureInstaller;
   readonly #listener: ChangeListener | undefined;
   readonly #idleReaders: IdleReaders;
@@ -104,7 +104,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   /** The cursor holds all the state that the next read needs. */
   readonly readsAhead = true;
   /** The tables as they were described when the stream was opened. */
-  #followed: readonly SourceTable[] = [];
+  #followed: readonly PostgresSourceTable[] = [];
   #cursor: TriggerCursor | undefined;
   /** How far the other tables have been read while one is locked. */
   #passing: TriggerCursor | undefined;
@@ -114,7 +114,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   #server: string | undefined;
   #idleFlushAt = 0;
 
-  constructor(options: TriggerTableSourceOptions) {
+  constructor(options: TriggerSourceOptions) {
     const { clock, database, logger } = options;
     super(database, options.tables, clock);
     this.#options = options;
@@ -143,7 +143,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   /** Without `isPartial`, `open` refuses such a table, so that `ddl` works before. */
   protected async checkTable(
     connection: SqlConnection,
-    table: SourceTable,
+    table: PostgresSourceTable,
     { isPartial = false }: DescribeOptions,
   ): Promise<void> {
     const refusal = isPartial ? this.#installer.refusalFor(table) : undefined;
@@ -153,7 +153,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
 
   protected hasUncapturedRows(
     connection: SqlConnection,
-    table: SourceTable,
+    table: PostgresSourceTable,
     condition: string,
     partition: string,
   ): Promise<boolean> {
@@ -260,7 +260,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const { reader, released, snapshot } = known;
     const [row = []] = (await connection.query(CHECK, [snapshot, reader])).rows;
     const [stored, isPruned, isAhead, isReleased] = row;
-    // What was read after the last release may not have reached the standby.
+    // Changes that were read after the last release may not have reached the standby.
     const isUncertain = known.timeline !== fixed.timeline && isReleased !== 't';
     const reason = [
       [known.history !== fixed.history, 'this is another database'],
@@ -308,22 +308,22 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
    * stored, so their rows are sent again afterwards.
    */
   async #readUnlocked(
-    tables: readonly SourceTable[],
+    tables: readonly PostgresSourceTable[],
     isCareful: boolean,
     signal: AbortSignal,
-  ): Promise<ReadBatch & { readonly isPassing: boolean }> {
+  ): Promise<CapturedBatch & { readonly isPassing: boolean }> {
     const isPassing = tables !== this.#followed;
     const from = (isPassing ? this.#passing : undefined) ?? this.#opened();
-    let asked: ReadonlySet<SourceTable> = new Set();
+    let queried: ReadonlySet<PostgresSourceTable> = new Set();
     try {
       const batch = await this.inSnapshot(signal, (connection, read) => {
-        asked = read;
+        queried = read;
         return this.#read({ connection, tables, snapshot: from.snapshot, isCareful, read }, from);
       });
       return { ...batch, isPassing };
     } catch (error) {
       if (!isCareful && isAboutValues(error)) return this.#readUnlocked(tables, true, signal);
-      const locked = [...asked].at(-1);
+      const locked = [...queried].at(-1);
       if (locked === undefined || !isLockTimeout(error)) throw error;
       const others = tables.filter((table) => table !== locked);
       return this.#readUnlocked(others, isCareful, signal);
@@ -352,7 +352,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   }
 
   /** All queries see the same snapshot, so a transaction arrives whole if it fits into a batch. */
-  async #read(query: RecordsQuery, { page, ...rest }: TriggerCursor): Promise<ReadBatch> {
+  async #read(query: RecordsQuery, { page, ...rest }: TriggerCursor): Promise<CapturedBatch> {
     const now = await query.connection.query('select pg_current_snapshot()');
     const until = page?.until ?? String(now.rows[0]?.[0]);
     const read = await this.#records.read(query, page ?? { until, xid: '0', id: '0' });
@@ -463,4 +463,4 @@ interface Registered {
   readonly left: readonly string[];
 }
 
-type ReadBatch = Omit<ChangedRows, 'to'> & PackedBatch & { readonly cursor: TriggerCursor };
+type CapturedBatch = Omit<ChangedRows, 'to'> & PackedBatch & { readonly cursor: TriggerCursor };

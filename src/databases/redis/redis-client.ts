@@ -9,7 +9,7 @@ export interface RedisClient {
   readonly isCluster?: boolean;
 }
 
-const ANSWER_MS = 30_000;
+const REPLY_TIMEOUT_MS = 30_000;
 
 /** The hash with the stream's fencing token and cursor. In a cluster, it is in the same slot. */
 export function stateKey(stream: string): string {
@@ -41,10 +41,10 @@ export function callRedis(
   values: readonly string[],
 ): Promise<unknown> {
   const late = () => {
-    const message = `Redis has not responded to ${command} for ${ANSWER_MS / 1000} seconds`;
+    const message = `Redis has not responded to ${command} for ${REPLY_TIMEOUT_MS / 1000} seconds`;
     return new CoxswainError('ERR_DATABASE', message, { retryable: true });
   };
-  return withDeadline({ clock: systemClock, ms: ANSWER_MS, late, signal }, async () => {
+  return withDeadline({ clock: systemClock, ms: REPLY_TIMEOUT_MS, late, signal }, async () => {
     try {
       return await redis.call(command, ...values);
     } catch (error) {

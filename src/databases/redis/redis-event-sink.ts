@@ -111,8 +111,8 @@ export class RedisEventSink implements ChangeSink {
     const keys = ['1', stateKey(stream)];
     const values = [token, epoch, name, String(takeOver)];
     this.#streamKey = await findStreamKey(redis, stream, signal);
-    const answer = await callRedis(redis, signal, 'EVAL', [CLAIM, ...keys, ...values]);
-    const [state, fence, cursor, progress] = answer as readonly (string | null)[];
+    const reply = await callRedis(redis, signal, 'EVAL', [CLAIM, ...keys, ...values]);
+    const [state, fence, cursor, progress] = reply as readonly (string | null)[];
     if (state === 'taken') {
       const message = `Redis: the stream ${stream} belongs to another replication: ${fence}`;
       throw new CoxswainError('ERR_REJECTED', message);
@@ -146,8 +146,8 @@ export class RedisEventSink implements ChangeSink {
     const entries = [...emptied, ...changes].map((change) => JSON.stringify(change));
     const keys = ['2', stateKey(stream), this.#streamKey];
     const values = [this.#fence, from ?? '', to, progress, String(maxEntries), ...entries];
-    const answer = await callRedis(redis, signal, 'EVAL', [APPEND, ...keys, ...values]);
-    const [state, stored] = answer as readonly (string | null)[];
+    const reply = await callRedis(redis, signal, 'EVAL', [APPEND, ...keys, ...values]);
+    const [state, stored] = reply as readonly (string | null)[];
     if (state === 'fenced') throw this.#fenced(String(stored));
     if (state === 'moved') {
       // An earlier batch was appended but the reply was lost, or Redis has lost its data.

@@ -60,7 +60,7 @@ const PARTS = /^(\d+-\d+) (\d+) ([0-9a-f]*)$/;
 const READ: Rules = { after: POSITION, signal: SIGNAL };
 const AT_ONCE = '500';
 
-type Entry = readonly [id: string, fields: readonly string[]];
+type RedisEntry = readonly [id: string, fields: readonly string[]];
 
 /**
  * Reads the changes that a `RedisEventSink` has appended to a Redis stream.
@@ -86,16 +86,16 @@ export class RedisEventSource {
     const key = await findStreamKey(redis, stream, undefined);
     // The count is read first, so it includes no event that is appended between the two reads.
     const { count, epoch } = await this.#readState(undefined);
-    const answer = await callRedis(redis, undefined, 'XREVRANGE', [key, '+', '-', 'COUNT', '1']);
-    const [last] = answer as readonly Entry[];
+    const reply = await callRedis(redis, undefined, 'XREVRANGE', [key, '+', '-', 'COUNT', '1']);
+    const [last] = reply as readonly RedisEntry[];
     return last === undefined ? `0-0 ${count} ${epoch}` : positionOf(last);
   }
 
   /** Reads how many events the sink has appended. The count survives the eviction of the stream. */
   async #readState(signal: AbortSignal | undefined): Promise<{ count: number; epoch: string }> {
     const { redis, stream } = this.#options;
-    const answer = await callRedis(redis, signal, 'HMGET', [stateKey(stream), 'count', 'epoch']);
-    const [count, epoch] = answer as readonly (string | null)[];
+    const reply = await callRedis(redis, signal, 'HMGET', [stateKey(stream), 'count', 'epoch']);
+    const [count, epoch] = reply as readonly (string | null)[];
     return { count: Number(count ?? 0), epoch: epoch ?? '' };
   }
 
@@ -126,12 +126,16 @@ export class RedisEventSource {
     }
   }
 
-  async #readAfter(key: string, position: string, signal: AbortSignal): Promise<readonly Entry[]> {
+  async #readAfter(
+    key: string,
+    position: string,
+    signal: AbortSignal,
+  ): Promise<readonly RedisEntry[]> {
     const { redis, stream } = this.#options;
     const [, id = '', number, epoch] = PARTS.exec(position) ?? [];
     const state = await this.#readState(signal);
     const range = [key, `(${id}`, '+', 'COUNT', AT_ONCE];
-    const entries = (await callRedis(redis, signal, 'XRANGE', range)) as readonly Entry[];
+    const entries = (await callRedis(redis, signal, 'XRANGE', range)) as readonly RedisEntry[];
     const [first] = entries;
     // Without a state, the sink has not reconnected yet. It begins a new epoch when it does.
     if (first === undefined && state.epoch === '') return entries;
@@ -145,7 +149,7 @@ export class RedisEventSource {
   }
 }
 
-function positionOf([id, fields]: Entry): string {
+function positionOf([id, fields]: RedisEntry): string {
   return `${id} ${fieldOf(fields, 'number')} ${fieldOf(fields, 'epoch')}`;
 }
 

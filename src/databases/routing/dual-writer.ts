@@ -91,8 +91,8 @@ const ATTEMPTS = 3;
 /** Each comparison keeps a result in memory for as long as a slow secondary takes. */
 const MAX_COMPARISONS = 1000;
 
-type Answer = { readonly value: unknown } | { readonly error: Error };
-type Verdict = keyof ShadowReads;
+type ReadOutcome = { readonly value: unknown } | { readonly error: Error };
+type ShadowVerdict = keyof ShadowReads;
 
 /**
  * Writes to a primary database while `syncTables` carries each write to a secondary, and can
@@ -156,28 +156,28 @@ export class DualWriter<Client extends PgClient> {
    */
   async read<T>(work: HostWork<Client, T>): Promise<T> {
     checkArgument('read: work', work, FUNCTION);
-    const answer = await readFrom(this.#primary, work);
-    if ('error' in answer) throw answer.error;
+    const outcome = await readFrom(this.#primary, work);
+    if ('error' in outcome) throw outcome.error;
     const secondary = this.#secondary;
     if (this.#options.mode === 'shadow' && secondary !== undefined) {
-      this.#beginComparison(secondary, work, answer);
+      this.#beginComparison(secondary, work, outcome);
     }
-    return answer.value as T;
+    return outcome.value as T;
   }
 
   #beginComparison(
     secondary: ServerLink<Client>,
     work: HostWork<Client, unknown>,
-    answer: Answer,
+    outcome: ReadOutcome,
   ): void {
-    const count = (verdict: Verdict) => {
+    const count = (verdict: ShadowVerdict) => {
       this.#reads = { ...this.#reads, [verdict]: this.#reads[verdict] + 1 };
     };
     if (this.#comparisons.size >= MAX_COMPARISONS) {
       count('undecided');
       return;
     }
-    const comparison = this.#compare(secondary, work, answer).then((verdict) => {
+    const comparison = this.#compare(secondary, work, outcome).then((verdict) => {
       count(verdict);
       this.#comparisons.delete(comparison);
     });
@@ -187,8 +187,8 @@ export class DualWriter<Client extends PgClient> {
   async #compare(
     secondary: ServerLink<Client>,
     work: HostWork<Client, unknown>,
-    first: Answer,
-  ): Promise<Verdict> {
+    first: ReadOutcome,
+  ): Promise<ShadowVerdict> {
     let before = first;
     for (let attempts = 0; attempts < ATTEMPTS; attempts++) {
       if (!(await this.#isCopied())) return 'undecided';
@@ -206,7 +206,7 @@ export class DualWriter<Client extends PgClient> {
     return 'undecided';
   }
 
-  #report(primary: Answer, secondary: Answer): void {
+  #report(primary: ReadOutcome, secondary: ReadOutcome): void {
     try {
       this.#options.onDifference?.({
         primary: 'value' in primary ? primary.value : undefined,
@@ -228,7 +228,7 @@ export class DualWriter<Client extends PgClient> {
 async function readFrom<Client extends PgClient, T>(
   server: ServerLink<Client>,
   work: HostWork<Client, T>,
-): Promise<Answer> {
+): Promise<ReadOutcome> {
   try {
     const { client } = await server.beginReading(true).catch(refuse);
     try {
@@ -244,7 +244,7 @@ async function readFrom<Client extends PgClient, T>(
 /**
  * Compares rows only: a result also describes its columns, by oids that differ between databases.
  */
-function isSame(one: Answer, other: Answer): boolean {
+function isSame(one: ReadOutcome, other: ReadOutcome): boolean {
   if ('error' in one || 'error' in other) return false;
   return isDeepStrictEqual(rowsOf(one.value), rowsOf(other.value));
 }

@@ -27,9 +27,9 @@ import {
   writeToken,
 } from '../postgres/wal-position.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
-import { FreshnessMarks } from './wal-samples.ts';
 import type { HostPool, HostWork } from './host-transaction.ts';
 import { type FoundServer, ServerLink } from './server-link.ts';
+import { WalSamples } from './wal-samples.ts';
 
 /** Options for `ReadWriteRouter`. */
 export interface ReadWriteRouterOptions<Client extends PgClient> {
@@ -114,7 +114,7 @@ export class ReadWriteRouter<Client extends PgClient> {
   readonly #servers: readonly ServerLink<Client>[];
   readonly #clock: Clock;
   readonly #maxStalenessMs: number | undefined;
-  readonly #marks = new FreshnessMarks();
+  readonly #samples = new WalSamples();
   #primary: ServerLink<Client> | undefined;
   /** The latest timeline of a primary. A former primary that is started again has an older one. */
   #timeline = 0;
@@ -182,17 +182,17 @@ export class ReadWriteRouter<Client extends PgClient> {
     const needs = await this.#needsOf(options);
     const reasons: string[] = [];
     for (const server of this.#order()) {
-      const answer = await this.#readFrom(server, needs, work);
-      if (typeof answer === 'string') {
-        reasons.push(answer);
+      const result = await this.#readFrom(server, needs, work);
+      if (typeof result === 'string') {
+        reasons.push(result);
         continue;
       }
       // After a failover, no standby can prove that it has a write from the earlier timeline.
-      const { timeline } = parseToken(options.session?.databaseToken ?? '') ?? answer.state;
-      if (answer.state.isPrimary && timeline < answer.state.timeline) {
-        keepToken(options.session, answer.state);
+      const { timeline } = parseToken(options.session?.databaseToken ?? '') ?? result.state;
+      if (result.state.isPrimary && timeline < result.state.timeline) {
+        keepToken(options.session, result.state);
       }
-      return answer.value;
+      return result.value;
     }
     throw unavailable(`no server can serve the read: ${reasons.join('; ')}`);
   }
@@ -209,17 +209,20 @@ export class ReadWriteRouter<Client extends PgClient> {
       if (!this.#hasSearched) await search;
     }
     if (maxStalenessMs === undefined) return needs;
-    const fresh = await this.#findMark(this.#clock.now() - maxStalenessMs, maxStalenessMs / 2);
+    const fresh = await this.#findPositionAt(
+      this.#clock.now() - maxStalenessMs,
+      maxStalenessMs / 2,
+    );
     return fresh === undefined ? undefined : [...needs, fresh];
   }
 
   /** Returns the primary's WAL position at this time or later. */
-  async #findMark(timeMs: number, renewMs: number): Promise<WalPosition | undefined> {
-    const mark = this.#marks.since(timeMs);
-    const isCurrent = this.#marks.since(timeMs + renewMs) !== undefined;
-    if (mark !== undefined && isCurrent) return mark;
-    const asked = this.#findPrimary(timeMs).catch(() => undefined);
-    return mark ?? asked;
+  async #findPositionAt(timeMs: number, renewMs: number): Promise<WalPosition | undefined> {
+    const sampled = this.#samples.since(timeMs);
+    const isCurrent = this.#samples.since(timeMs + renewMs) !== undefined;
+    if (sampled !== undefined && isCurrent) return sampled;
+    const queried = this.#findPrimary(timeMs).catch(() => undefined);
+    return sampled ?? queried;
   }
 
   /**
@@ -244,7 +247,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     const opened = await server.beginReading(server === this.#primary).catch(messageOf);
     if (typeof opened === 'string') return opened;
     const { client, state } = opened;
-    if (!this.#canAnswer(state, needs)) {
+    if (!this.#canServe(state, needs)) {
       await server.undo(client);
       return `${server.label}: ${state.isPrimary ? FORMER : 'it is a standby and too old'}`;
     }
@@ -262,7 +265,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     }
   }
 
-  #canAnswer(state: ServerState, needs: readonly WalPosition[] | undefined): boolean {
+  #canServe(state: ServerState, needs: readonly WalPosition[] | undefined): boolean {
     if (!state.isPrimary) return needs?.every((need) => includes(state, need)) === true;
     const timelines = (needs ?? []).map(({ timeline }) => timeline);
     return state.timeline >= Math.max(this.#timeline, ...timelines);
@@ -272,7 +275,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     if (!state.isPrimary || state.timeline < this.#timeline) return;
     this.#primary = server;
     this.#timeline = state.timeline;
-    this.#marks.add(askedAt, state);
+    this.#samples.add(askedAt, state);
   }
 
   /** Queries all servers for their roles, or joins a round that began at `timeMs` or later. */
@@ -280,7 +283,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     const current = this.#search;
     if (current !== undefined && current.askedAt >= timeMs) return current.found;
     const askedAt = this.#clock.now();
-    const found = this.#askAll(askedAt).finally(() => {
+    const found = this.#queryRoles(askedAt).finally(() => {
       this.#hasSearched = true;
       if (this.#search?.found === found) this.#search = undefined;
     });
@@ -288,19 +291,19 @@ export class ReadWriteRouter<Client extends PgClient> {
     return found;
   }
 
-  async #askAll(askedAt: number): Promise<ServerState> {
+  async #queryRoles(askedAt: number): Promise<ServerState> {
     const reasons: string[] = [];
     const found: (FoundServer & { readonly server: ServerLink<Client> })[] = [];
-    const ask = async (server: ServerLink<Client>) => {
-      const answer = await server.find().catch(messageOf);
-      if (typeof answer === 'string') reasons.push(answer);
-      else found.push({ ...answer, server });
+    const query = async (server: ServerLink<Client>) => {
+      const result = await server.find().catch(messageOf);
+      if (typeof result === 'string') reasons.push(result);
+      else found.push({ ...result, server });
     };
-    await Promise.all(this.#servers.map(ask));
+    await Promise.all(this.#servers.map(query));
     const [first] = found;
-    const stranger = found.find(({ system }) => system !== first?.system);
-    if (first !== undefined && stranger !== undefined) {
-      const labels = `${first.server.label} and ${stranger.server.label}`;
+    const unrelated = found.find(({ system }) => system !== first?.system);
+    if (first !== undefined && unrelated !== undefined) {
+      const labels = `${first.server.label} and ${unrelated.server.label}`;
       throw refused(`${labels} are not copies of the same server`);
     }
     const primaries = found

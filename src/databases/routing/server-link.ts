@@ -22,7 +22,7 @@ export interface FoundServer {
   readonly startedAt: string;
 }
 
-export interface Committed<T> {
+export interface CommittedWork<T> {
   readonly value: T;
   readonly askedAt: number;
   readonly state: ServerState;
@@ -58,7 +58,7 @@ export class ServerLink<Client extends PgClient> {
     isPatient: boolean,
   ): Promise<{ readonly client: Client; readonly state: ServerState }> {
     const begin = `begin isolation level read committed read only; ${READ_STATE}`;
-    const { client, rows } = await this.#ask(begin, isPatient);
+    const { client, rows } = await this.#query(begin, isPatient);
     return { client, state: readState(rows[1] ?? []) };
   }
 
@@ -67,14 +67,14 @@ export class ServerLink<Client extends PgClient> {
    * undefined if the server refuses writes.
    */
   async beginWriting(): Promise<Client | undefined> {
-    const { client, rows } = await this.#ask('begin; show transaction_read_only', true);
+    const { client, rows } = await this.#query('begin; show transaction_read_only', true);
     if (rows[1]?.[0] === 'off') return client;
     await this.undo(client);
     return undefined;
   }
 
   async find(): Promise<FoundServer> {
-    const { client, rows } = await this.#ask(`${READ_STATE}; ${READ_IDENTITY}`, false);
+    const { client, rows } = await this.#query(`${READ_STATE}; ${READ_IDENTITY}`, false);
     this.release(client);
     const [state = [], [system, startedAt] = []] = rows;
     return { state: readState(state), system: String(system), startedAt: String(startedAt) };
@@ -84,7 +84,7 @@ export class ServerLink<Client extends PgClient> {
    * Runs `work` in the open transaction, and commits. `askedAt` is the time just before the commit.
    * If `work` rejects, nothing is written, and its error is passed on.
    */
-  async commit<T>(client: Client, work: HostWork<Client, T>): Promise<Committed<T>> {
+  async commit<T>(client: Client, work: HostWork<Client, T>): Promise<CommittedWork<T>> {
     let value: T;
     try {
       value = await work(client);
@@ -118,7 +118,7 @@ export class ServerLink<Client extends PgClient> {
   }
 
   /** Returns the first row of each statement. */
-  async #ask(
+  async #query(
     text: string,
     isPatient: boolean,
   ): Promise<{ readonly client: Client; readonly rows: readonly (readonly unknown[])[] }> {
@@ -128,8 +128,8 @@ export class ServerLink<Client extends PgClient> {
       // Without a listener, a connection that breaks between two queries would end the process.
       client.on('error', ignore);
       try {
-        const answer = this.#within(runStatements(client, text), () => true);
-        return { client, rows: (await answer).map(({ rows }) => rows[0] as readonly unknown[]) };
+        const response = this.#within(runStatements(client, text), () => true);
+        return { client, rows: (await response).map(({ rows }) => rows[0] as readonly unknown[]) };
       } catch (error) {
         this.release(client, toError(error));
         throw error;
@@ -151,7 +151,7 @@ export class ServerLink<Client extends PgClient> {
   }
 
   /** `giveUp` is called each time the timeout expires, and decides whether to reject. */
-  #within<T>(answer: Promise<T>, giveUp: () => boolean): Promise<T> {
+  #within<T>(response: Promise<T>, giveUp: () => boolean): Promise<T> {
     return new Promise((resolve, reject) => {
       let cancel: Cancel = ignore;
       const begin = () => {
@@ -161,7 +161,7 @@ export class ServerLink<Client extends PgClient> {
         });
       };
       begin();
-      answer.finally(() => cancel()).then(resolve, reject);
+      response.finally(() => cancel()).then(resolve, reject);
     });
   }
 }

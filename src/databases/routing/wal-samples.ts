@@ -4,30 +4,30 @@
 // while the standby's connection is lost.
 import { isLater, type WalPosition } from '../postgres/wal-position.ts';
 
-interface Mark {
+interface WalSample {
   readonly timeMs: number;
   readonly position: WalPosition;
 }
 
 const SPACING_MS = 50;
-const MAX_MARKS = 200;
+const MAX_SAMPLES = 200;
 
-export class FreshnessMarks {
-  #marks: readonly Mark[] = [];
+export class WalSamples {
+  #samples: readonly WalSample[] = [];
 
   /** `timeMs` is when the query was sent to the primary, not when the response arrived. */
   add(timeMs: number, position: WalPosition): void {
-    const last = this.#marks.at(-1);
+    const last = this.#samples.at(-1);
     if (last !== undefined) {
       // After a failover, the samples from the former primary are void.
-      if (position.timeline > last.position.timeline) this.#marks = [];
+      if (position.timeline > last.position.timeline) this.#samples = [];
       else if (timeMs < last.timeMs + SPACING_MS || isLater(last.position, position)) return;
     }
-    this.#marks = [...this.#marks, { timeMs, position }].slice(-MAX_MARKS);
+    this.#samples = [...this.#samples, { timeMs, position }].slice(-MAX_SAMPLES);
   }
 
   /** Returns the earliest position that a server must have replayed to be as fresh as `timeMs`. */
   since(timeMs: number): WalPosition | undefined {
-    return this.#marks.find((mark) => mark.timeMs >= timeMs)?.position;
+    return this.#samples.find((sample) => sample.timeMs >= timeMs)?.position;
   }
 }

@@ -1,5 +1,5 @@
 // The queries of `verify` and `cutOver` that differ between dialects. Each side has a probe.
-import type { KeyValues } from './key-spellings.ts';
+import type { KeyTuple } from './key-spellings.ts';
 import type { TableMapping } from './table-options.ts';
 
 /** A replicated table, with the names that it has on one side. */
@@ -13,8 +13,8 @@ export interface ProbedTable {
 
 /** The keys after `after`, up to and including `last`. An undefined end is open. */
 export interface KeyRange {
-  readonly after: KeyValues | undefined;
-  readonly last: KeyValues | undefined;
+  readonly after: KeyTuple | undefined;
+  readonly last: KeyTuple | undefined;
 }
 
 export interface RangeChecksum {
@@ -28,12 +28,12 @@ export interface KeyRanges {
   readonly signature: string;
   /** The key that is `rows` rows after `after`; undefined if there are fewer. */
   findEnd(
-    after: KeyValues | undefined,
+    after: KeyTuple | undefined,
     rows: number,
     signal: AbortSignal,
-  ): Promise<KeyValues | undefined>;
+  ): Promise<KeyTuple | undefined>;
   checksum(range: KeyRange, signal: AbortSignal): Promise<RangeChecksum>;
-  readKeys(range: KeyRange, limit: number, signal: AbortSignal): Promise<readonly KeyValues[]>;
+  readKeys(range: KeyRange, limit: number, signal: AbortSignal): Promise<readonly KeyTuple[]>;
 }
 
 /** The last number that was given out, by column. */

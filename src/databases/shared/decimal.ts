@@ -3,8 +3,8 @@
 const DECIMAL = /^\s*([+-]?)(\d*)\.?(\d*)(?:e([+-]?\d+))?\s*$/i;
 
 /**
- * The significant digits and the power of ten: equal for 1.50 and 15e-1. Undefined for a text that
- * is no number.
+ * The significant digits and the power of ten: equal for 1.50 and 15e-1. Undefined for a string
+ * that is not a number.
  */
 export function decimalOf(text: string): string | undefined {
   const [, sign, whole = '', fraction = '', exponent = '0'] = DECIMAL.exec(text) ?? [];

@@ -7,7 +7,7 @@ import type { Change, ColumnValue, Row, TableShape } from '../../contracts/index
 import { plainDecimal } from './decimal.ts';
 
 /** The values of a key, in the order of its columns. */
-export type KeyValues = readonly ColumnValue[];
+export type KeyTuple = readonly ColumnValue[];
 
 const BOOLEANS = new Map([
   ['t', '1'],
@@ -21,7 +21,7 @@ export function numberIn(text: string): string | undefined {
   return BOOLEANS.get(text) ?? plainDecimal(text);
 }
 
-export interface Moment {
+export interface DateTimeParts {
   readonly date: string;
   readonly time: string;
   /** The digits after the point, without zeros at their end. */
@@ -32,7 +32,7 @@ const MOMENT =
   /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/;
 
 /** Reads a date with or without a time. One that has a zone is converted to UTC. */
-export function momentIn(text: string): Moment | undefined {
+export function momentIn(text: string): DateTimeParts | undefined {
   const [, date, time = '00:00:00', digits = '', hours = '+00', minutes = '00'] =
     MOMENT.exec(text) ?? [];
   if (date === undefined) return undefined;
@@ -67,10 +67,10 @@ function momentSpellings(text: string): readonly string[] {
 
 export interface KeyLookup {
   readonly shape: TableShape;
-  /** What a text may stand for in a column of the key, most likely first; none if it cannot fit. */
+  /** The values that a string may stand for in a key column, most likely first; none if unfit. */
   spell(text: string, column: number): readonly string[];
   /** Returns a `delete` for each key without a row, with the values that it was given. */
-  find(keys: readonly KeyValues[]): Promise<readonly Change[]>;
+  find(keys: readonly KeyTuple[]): Promise<readonly Change[]>;
 }
 
 const MAX_SPELLINGS = 1000;
@@ -83,37 +83,37 @@ export async function findInAnySpelling(
   const valuesOf = (key: Row) => shape.key.map((name) => key[name] ?? null);
   const gone = new Set<string>();
   const puts = new Map<string, Change>();
-  const ask = async (asked: readonly KeyValues[]) => {
-    for (const change of asked.length === 0 ? [] : await find(asked)) {
+  const lookUp = async (wanted: readonly KeyTuple[]) => {
+    for (const change of wanted.length === 0 ? [] : await find(wanted)) {
       if (change.type === 'delete') gone.add(JSON.stringify(valuesOf(change.key)));
       if (change.type === 'put') puts.set(JSON.stringify(valuesOf(change.key)), change);
     }
   };
-  const isGone = (values: KeyValues) => gone.has(JSON.stringify(values));
+  const isGone = (values: KeyTuple) => gone.has(JSON.stringify(values));
   const all = keys.map((key) => {
     const columns = valuesOf(key).map((text, at) => (text === null ? [] : spell(text, at)));
     return { key, columns, likely: combine(columns.map((texts) => texts.slice(0, 1))) };
   });
-  await ask(all.flatMap(({ likely }) => likely));
+  await lookUp(all.flatMap(({ likely }) => likely));
   const open = all
     .filter(({ likely }) => likely.every(isGone))
     .map(({ columns, key }) => ({ key, others: combine(columns).slice(1) }));
-  await ask(open.flatMap(({ others }) => others));
+  await lookUp(open.flatMap(({ others }) => others));
   const deletes = open
     .filter(({ others }) => others.every(isGone))
     .map(({ key }): Change => ({ type: 'delete', table: shape.name, key }));
   return [...deletes, ...puts.values()];
 }
 
-function combine(columns: readonly (readonly string[])[]): readonly KeyValues[] {
-  return columns.reduce<readonly KeyValues[]>(
+function combine(columns: readonly (readonly string[])[]): readonly KeyTuple[] {
+  return columns.reduce<readonly KeyTuple[]>(
     (keys, texts) =>
       keys.flatMap((key) => texts.map((text) => [...key, text])).slice(0, MAX_SPELLINGS),
     [[]],
   );
 }
 
-export function deleteOf(shape: TableShape, values: KeyValues): Change & { type: 'delete' } {
+export function deleteOf(shape: TableShape, values: KeyTuple): Change & { type: 'delete' } {
   const key: Row = Object.fromEntries(shape.key.map((name, at) => [name, values[at] ?? null]));
   return { type: 'delete', table: shape.name, key };
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../contracts/index.ts';
 import { pause, whenAborted } from '../../host/index.ts';
 
 /** A wait that can be ended. */
-export class Pause {
+export class WakeableSleep {
   readonly #clock: Clock;
   #end: (() => void) | undefined;
   #isWoken = false;

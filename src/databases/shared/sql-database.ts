@@ -59,6 +59,8 @@ export interface SqlResult {
   readonly count: number;
 }
 
+export type SqlRows = SqlResult['rows'];
+
 export function isMysqlDatabase(database: object): boolean {
   return 'dialect' in database && database.dialect === 'mysql';
 }

@@ -8,7 +8,7 @@ export interface KeyedTable {
 }
 
 /** Rows that one statement writes. */
-export interface Step<Table extends KeyedTable> {
+export interface WriteStep<Table extends KeyedTable> {
   readonly table: Table;
   /** `insert` leaves existing rows alone, and `update` ignores missing ones. */
   readonly type: Change['type'] | 'insert' | 'update';
@@ -23,7 +23,7 @@ export interface Step<Table extends KeyedTable> {
 export function planSteps<Table extends KeyedTable>(
   tables: readonly Table[],
   changes: readonly Change[],
-): readonly Step<Table>[] {
+): readonly WriteStep<Table>[] {
   const plans = new Map(
     tables.map((table) => [table.name, { table, last: new Map<string, Change>() }]),
   );
@@ -38,8 +38,8 @@ export function planSteps<Table extends KeyedTable>(
       plan.last.set(keyText(plan.table, change.key), change);
     }
   }
-  const puts: Step<Table>[] = [];
-  const deletes: Step<Table>[] = [];
+  const puts: WriteStep<Table>[] = [];
+  const deletes: WriteStep<Table>[] = [];
   for (const { last, table } of plans.values()) {
     const all = [...last.values()];
     const put = all.flatMap((change) => (change.type === 'put' ? [change.row] : []));

@@ -4,13 +4,13 @@ import { whenAborted } from '../../host/index.ts';
 import { databaseError, sqlStateOf } from './database-error.ts';
 import type { SqlConnection, SqlDatabase } from './sql-database.ts';
 
-type Work<T> = (connection: SqlConnection) => Promise<T>;
+type ConnectionWork<T> = (connection: SqlConnection) => Promise<T>;
 
 /** When `signal` is aborted, the connection is closed, which ends the query that is running. */
 export async function withConnection<T>(
   database: SqlDatabase,
   signal: AbortSignal,
-  work: Work<T>,
+  work: ConnectionWork<T>,
 ): Promise<T> {
   signal.throwIfAborted();
   let connection: SqlConnection | undefined;
@@ -52,7 +52,7 @@ export function inTransaction<T>(
   database: SqlDatabase,
   begin: string,
   signal: AbortSignal,
-  work: Work<T>,
+  work: ConnectionWork<T>,
 ): Promise<T> {
   return withConnection(database, signal, async (connection) => {
     try {

@@ -1,12 +1,12 @@
 // Finds the rows that are to blame when a statement fails, and writes all others.
 import type { Row } from '../../contracts/index.ts';
-import type { Fault, RowWriter, TableStep } from './dialect.ts';
+import type { RowWriter, TableStep, WriteFault } from './dialect.ts';
 import type { StoredColumn } from './schema.ts';
-import { type Answer, type Work, wait } from './work.ts';
+import { type DialectResult, type SinkWork, wait } from './work.ts';
 
-export interface Refusal<Column extends StoredColumn> extends Omit<TableStep<Column>, 'rows'> {
+export interface RowRefusal<Column extends StoredColumn> extends Omit<TableStep<Column>, 'rows'> {
   readonly row: Row;
-  readonly fault: Fault;
+  readonly fault: WriteFault;
 }
 
 /** With halves, a step whose rows are all refused would take twice as many statements as rows. */
@@ -19,13 +19,13 @@ export function divide<T>(items: readonly T[]): readonly (readonly T[])[] {
 }
 
 /** Whether the row may fit once other rows have been written. */
-export function isWaiting({ fault }: { readonly fault: Fault }): boolean {
+export function isWaiting({ fault }: { readonly fault: WriteFault }): boolean {
   return fault.kind === 'unique' || fault.kind === 'reference';
 }
 
 /** Steps for refused rows. Neighbours of the same table and type share a step. */
 export function regroup<Column extends StoredColumn>(
-  refusals: readonly Omit<Refusal<Column>, 'fault'>[],
+  refusals: readonly Omit<RowRefusal<Column>, 'fault'>[],
 ): readonly TableStep<Column>[] {
   const steps: (TableStep<Column> & { rows: Row[] })[] = [];
   for (const { row, table, type } of refusals) {
@@ -41,13 +41,13 @@ export class Attempts<Column extends StoredColumn> {
   readonly writer: RowWriter<Column>;
   /** Whether all rows of a step that fails count as refused, without a search. */
   readonly isCoarse: boolean;
-  readonly #blame: (error: unknown) => Fault | undefined;
+  readonly #blame: (error: unknown) => WriteFault | undefined;
   /** How many more rows may be tried again. */
   #budget: number;
 
   constructor(
     writer: RowWriter<Column>,
-    blame: (error: unknown) => Fault | undefined,
+    blame: (error: unknown) => WriteFault | undefined,
     budget: number,
     isCoarse = false,
   ) {
@@ -70,8 +70,8 @@ export class Attempts<Column extends StoredColumn> {
   }
 
   /** Returns the fault if `write` fails. Nothing of it remains then. */
-  *attempt(write: () => Answer<void>): Work<Fault | undefined> {
-    function* work(): Work<boolean> {
+  *attempt(write: () => DialectResult<void>): SinkWork<WriteFault | undefined> {
+    function* work(): SinkWork<boolean> {
       yield* wait(write());
       return true;
     }
@@ -86,13 +86,13 @@ export class Attempts<Column extends StoredColumn> {
   }
 
   /** Tries each row once, in the order of the steps. */
-  *writeOnce(steps: readonly TableStep<Column>[]): Work<readonly Refusal<Column>[]> {
-    const refusals: Refusal<Column>[] = [];
+  *writeOnce(steps: readonly TableStep<Column>[]): SinkWork<readonly RowRefusal<Column>[]> {
+    const refusals: RowRefusal<Column>[] = [];
     for (const step of steps) yield* this.#writeStep(step, refusals);
     return refusals;
   }
 
-  *#writeStep(step: TableStep<Column>, refusals: Refusal<Column>[]): Work<void> {
+  *#writeStep(step: TableStep<Column>, refusals: RowRefusal<Column>[]): SinkWork<void> {
     const { rows, table, type } = step;
     if (rows.length === 0) return;
     const fault = yield* this.attempt(() => this.writer.write(step));
@@ -112,7 +112,7 @@ export class Attempts<Column extends StoredColumn> {
    * Tries rows that wait for others again, as long as some of them succeed. The direction
    * alternates, because each row of a shifted list waits for the next one.
    */
-  *settle(first: readonly Refusal<Column>[]): Work<readonly Refusal<Column>[]> {
+  *settle(first: readonly RowRefusal<Column>[]): SinkWork<readonly RowRefusal<Column>[]> {
     let refusals = first;
     for (let round = 1, isStalled = false; !isStalled; round++) {
       const waiting = refusals.filter(isWaiting);

@@ -2,10 +2,10 @@
 // is equal to that of the source, or is listed as rejected.
 import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
-import { Attempts, type Refusal, regroup } from './attempts.ts';
-import type { Fault, Link, SinkDialect, SinkSession, TableStep } from './dialect.ts';
+import { Attempts, type RowRefusal, regroup } from './attempts.ts';
+import type { SinkDialect, SinkSession, TableLink, TableStep, WriteFault } from './dialect.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
-import { type Work, wait } from './work.ts';
+import { type SinkWork, wait } from './work.ts';
 import { runningTriggers } from './write-mode.ts';
 import { writePossible } from './write-possible.ts';
 
@@ -15,7 +15,7 @@ export type RejectedCounts = ReadonlyMap<string, number>;
 export interface BatchPlan<Column extends StoredColumn> {
   readonly dialect: SinkDialect<Column>;
   readonly mode: WriteMode;
-  readonly links: readonly Link<Column>[];
+  readonly links: readonly TableLink<Column>[];
   readonly steps: readonly TableStep<Column>[];
   /** Whether to look for the rows that are to blame if a statement fails, instead of throwing. */
   readonly isCareful: boolean;
@@ -39,13 +39,13 @@ export function needsReadBack<Column extends StoredColumn>(
 export function* writeSteps<Column extends StoredColumn>(
   { rows: writer }: SinkSession<Column>,
   { dialect, isCareful, links, mode, steps }: BatchPlan<Column>,
-): Work<readonly Refusal<Column>[]> {
-  let refusals: readonly Refusal<Column>[] = [];
+): SinkWork<readonly RowRefusal<Column>[]> {
+  let refusals: readonly RowRefusal<Column>[] = [];
   const fitting: TableStep<Column>[] = [];
   for (const step of steps) {
     const { table, type } = step;
     const keyless = step.rows.filter((row) => table.key.some(({ source }) => row[source] == null));
-    const fault: Fault = { kind: 'value', code: dialect.nullKeyCode, message: NULL_KEY };
+    const fault: WriteFault = { kind: 'value', code: dialect.nullKeyCode, message: NULL_KEY };
     const keyed = without(step, keyless);
     const unfit = type === 'truncate' ? [] : yield* wait(writer.findUnfit(keyed));
     // No row has a key that does not fit, so there is nothing to delete.
@@ -99,7 +99,7 @@ function without<Column extends StoredColumn>(
 }
 
 /** The work of a trigger is kept, so the row is listed although it may have been written. */
-function explainChange(table: TargetTable, mode: WriteMode): Fault {
+function explainChange(table: TargetTable, mode: WriteMode): WriteFault {
   const names = runningTriggers(table, mode).map(({ name }) => name);
   if (names.length > 0) {
     const message = `a trigger has changed or skipped the row; see ${names.join(', ')}`;
@@ -115,8 +115,8 @@ export function* updateRejected<Column extends StoredColumn>(
   stream: string,
   counts: RejectedCounts,
   steps: readonly TableStep<Column>[],
-  refusals: readonly Refusal<Column>[],
-): Work<RejectedCounts> {
+  refusals: readonly RowRefusal<Column>[],
+): SinkWork<RejectedCounts> {
   const next = new Map(counts);
   const add = (name: string, count: number) => next.set(name, (next.get(name) ?? 0) + count);
   const refused = new Set(rowsOf(refusals));

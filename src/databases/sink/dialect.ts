@@ -3,7 +3,7 @@
 // same for all.
 import type { Batch, ColumnValue, Row } from '../../contracts/index.ts';
 import type { CopiedRows, PackedRows } from '../shared/packed-rows.ts';
-import type { Step } from '../shared/steps.ts';
+import type { WriteStep } from '../shared/steps.ts';
 import type {
   CursorRows,
   ForeignKey,
@@ -15,10 +15,10 @@ import type {
   TargetTable,
   WriteMode,
 } from './schema.ts';
-import type { Answer, Work } from './work.ts';
+import type { DialectResult, SinkWork } from './work.ts';
 
 /** Why the database has refused a statement. */
-export interface Fault {
+export interface WriteFault {
   /**
    * `value`: the row itself does not fit. `unique` and `reference`: it may fit once other rows have
    * been written. `table`: something is wrong with the table, such as a right or a trigger.
@@ -30,10 +30,10 @@ export interface Fault {
 
 export interface RefusedRow {
   readonly row: Row;
-  readonly fault: Fault;
+  readonly fault: WriteFault;
 }
 
-export type TableStep<Column extends StoredColumn> = Step<TargetTable<Column>>;
+export type TableStep<Column extends StoredColumn> = WriteStep<TargetTable<Column>>;
 
 export interface StoredCursor {
   readonly fence: number;
@@ -50,53 +50,57 @@ export interface StoredRejection {
 
 /** The tables in which the target keeps cursors and rejected rows. */
 export interface StreamStore {
-  isInstalled(): Answer<boolean>;
+  isInstalled(): DialectResult<boolean>;
   /** Reads the `progress` of every row. */
-  readCursors(): Answer<CursorRows>;
+  readCursors(): DialectResult<CursorRows>;
   /** With `isLocked`, the row stays locked until the transaction ends. */
-  readCursor(stream: string, isLocked: boolean): Answer<StoredCursor | undefined>;
+  readCursor(stream: string, isLocked: boolean): DialectResult<StoredCursor | undefined>;
   /** Adds a row with the fence 0, unless the stream has one. */
-  addCursor(stream: string): Answer<void>;
-  setFence(stream: string, fence: number): Answer<void>;
-  setProgress(stream: string, progress: string): Answer<void>;
+  addCursor(stream: string): DialectResult<void>;
+  setFence(stream: string, fence: number): DialectResult<void>;
+  setProgress(stream: string, progress: string): DialectResult<void>;
   /** Returns false, and changes nothing, unless the row has this fence and `batch.from`. */
-  moveCursor(stream: string, fence: number, batch: Batch): Answer<boolean>;
+  moveCursor(stream: string, fence: number, batch: Batch): DialectResult<boolean>;
   /** Removes the cursor and the rejected rows. */
-  removeStream(stream: string): Answer<void>;
+  removeStream(stream: string): DialectResult<void>;
   /** Drops the tables, if the role may. */
-  uninstall(): Answer<void>;
+  uninstall(): DialectResult<void>;
 
   /** Returns each table that has rejected rows, and their number. */
-  countRejected(stream: string): Answer<readonly (readonly ColumnValue[])[]>;
+  countRejected(stream: string): DialectResult<readonly (readonly ColumnValue[])[]>;
   /** Returns rows in the form that `rejectedRows` takes. */
-  readRejected(stream: string): Answer<readonly (readonly ColumnValue[])[]>;
+  readRejected(stream: string): DialectResult<readonly (readonly ColumnValue[])[]>;
   /** Returns the number of rows that were listed. Without `keys`, it removes all of the table. */
-  removeRejected(stream: string, table: string, keys?: readonly string[]): Answer<number>;
+  removeRejected(stream: string, table: string, keys?: readonly string[]): DialectResult<number>;
   /** A row that is listed already keeps its time. Returns the number of new rows. */
-  addRejected(stream: string, table: string, rows: readonly StoredRejection[]): Answer<number>;
+  addRejected(
+    stream: string,
+    table: string,
+    rows: readonly StoredRejection[],
+  ): DialectResult<number>;
 }
 
 /** The catalog of the target, and the statements that correct it. */
 export interface TargetCatalog<Column extends StoredColumn> {
   /** See `SourceCatalog.identity`. */
-  readIdentity(): Answer<string>;
+  readIdentity(): DialectResult<string>;
   /** Returns undefined for each table that does not exist. */
-  readTables(names: readonly string[]): Answer<readonly (StoredTable<Column> | undefined)[]>;
+  readTables(names: readonly string[]): DialectResult<readonly (StoredTable<Column> | undefined)[]>;
   /** A string that changes with the columns and triggers of a table. It is read for each batch. */
-  readLayouts(tables: readonly TargetTable<Column>[]): Answer<readonly string[]>;
+  readLayouts(tables: readonly TargetTable<Column>[]): DialectResult<readonly string[]>;
   /** Says why the role cannot write the table, with the remedy. */
-  findObstacle(table: TargetTable<Column>): Answer<string | undefined>;
+  findObstacle(table: TargetTable<Column>): DialectResult<string | undefined>;
   /** Returns undefined if the role may write as a replica, and otherwise the remedy. */
-  checkReplica(): Answer<string | undefined>;
-  proposeTables(tables: readonly SourceTable[]): Answer<readonly string[]>;
+  checkReplica(): DialectResult<string | undefined>;
+  proposeTables(tables: readonly SourceTable[]): DialectResult<readonly string[]>;
   proposeColumns(
     table: StoredTable<Column>,
     columns: readonly SourceColumn[],
-  ): Answer<readonly string[]>;
+  ): DialectResult<readonly string[]>;
   /** Keeps other processes from creating tables until the transaction ends. */
-  lock?(): Answer<void>;
+  lock?(): DialectResult<void>;
   /** Runs a proposed statement. */
-  execute(statement: string): Answer<void>;
+  execute(statement: string): DialectResult<void>;
 }
 
 /** Rows are given by the columns of the source; those of a `delete` have only the key. */
@@ -105,36 +109,40 @@ export interface RowWriter<Column extends StoredColumn> {
    * Writes all rows of the step, or throws. Rows that are equal already must not be written, so
    * that no trigger runs.
    */
-  write(step: TableStep<Column>): Answer<void>;
+  write(step: TableStep<Column>): DialectResult<void>;
   /** Returns the rows that the table would store with other values, without an error. */
-  findUnfit(step: TableStep<Column>): Answer<readonly RefusedRow[]>;
+  findUnfit(step: TableStep<Column>): DialectResult<readonly RefusedRow[]>;
   /** Returns the rows of a `put` or a `delete` that are not as the step would leave them. */
-  findDifferent(step: TableStep<Column>): Answer<readonly Row[]>;
+  findDifferent(step: TableStep<Column>): DialectResult<readonly Row[]>;
   readKeys(
     table: TargetTable<Column>,
     after: Row | undefined,
     limit: number,
-  ): Answer<readonly Row[]>;
+  ): DialectResult<readonly Row[]>;
   /** Returns the keys of rows that refer to these parents. Needed where foreign keys cascade. */
-  readChildren?(link: Link<Column>, parents: readonly Row[], limit: number): Answer<readonly Row[]>;
+  readChildren?(
+    link: TableLink<Column>,
+    parents: readonly Row[],
+    limit: number,
+  ): DialectResult<readonly Row[]>;
 
   /** Undoes everything that `work` has written if it throws or returns false. */
-  atomically(work: Work<boolean>): Work<boolean>;
+  atomically(work: SinkWork<boolean>): SinkWork<boolean>;
   /** Makes deferred constraints refuse the statement that breaks them, instead of the commit. */
-  checkImmediately?(): Answer<void>;
+  checkImmediately?(): DialectResult<void>;
   /** Writes the rows one by one, without a round trip for each. Undefined: not for these rows. */
-  writeEach?(step: TableStep<Column>): Answer<readonly RefusedRow[] | undefined>;
+  writeEach?(step: TableStep<Column>): DialectResult<readonly RefusedRow[] | undefined>;
   /** Writes steps so that foreign keys are checked only after the last one, or throws. */
-  writeTogether?(steps: readonly TableStep<Column>[]): Answer<void>;
-  writePacked?(table: TargetTable<Column>, rows: PackedRows): Answer<void>;
+  writeTogether?(steps: readonly TableStep<Column>[]): DialectResult<void>;
+  writePacked?(table: TargetTable<Column>, rows: PackedRows): DialectResult<void>;
   /** Writes rows that the table lacks, and throws if one exists. */
   readonly writeCopied?:
-    | ((table: TargetTable<Column>, rows: CopiedRows) => Answer<void>)
+    | ((table: TargetTable<Column>, rows: CopiedRows) => DialectResult<void>)
     | undefined;
 }
 
 /** A foreign key between two replicated tables. */
-export interface Link<Column extends StoredColumn> {
+export interface TableLink<Column extends StoredColumn> {
   readonly child: TargetTable<Column>;
   readonly parent: TargetTable<Column>;
   readonly foreignKey: ForeignKey;
@@ -166,12 +174,12 @@ export interface SinkDialect<Column extends StoredColumn> {
   transact<T>(
     access: Access,
     signal: AbortSignal,
-    work: (session: SinkSession<Column>) => Work<T>,
+    work: (session: SinkSession<Column>) => SinkWork<T>,
   ): Promise<T>;
   /** Creates the tables of the `StreamStore`. */
   install(signal: AbortSignal): Promise<void>;
   /** Returns undefined if neither a row nor a table is to blame, as for a lost connection. */
-  blame(error: unknown): Fault | undefined;
+  blame(error: unknown): WriteFault | undefined;
 
   /** Two names with the same result are those of the same column. */
   foldName(name: string): string;

@@ -5,11 +5,11 @@ import type { SourceInspector, StoredColumn } from './schema.ts';
 import type { Survey } from './survey.ts';
 import { chooseMode, type ModeFacts } from './write-mode.ts';
 
-type Target = Pick<SinkDialect<StoredColumn>, 'label' | 'proposeForget'>;
+type ObjectingDialect = Pick<SinkDialect<StoredColumn>, 'label' | 'proposeForget'>;
 
 /** A table with two sources cannot be swept: nothing says from which source a row has come. */
 export function objectToRivals(
-  { label, proposeForget }: Target,
+  { label, proposeForget }: ObjectingDialect,
   { feeds }: Pick<Survey<StoredColumn>, 'feeds'>,
   register: Register,
   stream: string | undefined,
@@ -26,7 +26,7 @@ export function objectToRivals(
 
 /** Returns the objections that the dialect has found in the catalog of the target. */
 export function objectToTables(
-  { label }: Target,
+  { label }: ObjectingDialect,
   { tables }: Pick<Survey<StoredColumn>, 'tables'>,
 ): readonly string[] {
   return tables.flatMap(({ stored: { id, objection } }) =>
@@ -36,7 +36,7 @@ export function objectToTables(
 
 /** A constraint that is `not valid` spares the old rows of the source, but not their copies. */
 export async function objectToBrokenConstraints(
-  { label }: Target,
+  { label }: ObjectingDialect,
   facts: ModeFacts,
   source: SourceInspector | undefined,
   signal: AbortSignal,

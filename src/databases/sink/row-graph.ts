@@ -2,7 +2,7 @@
 // may be missed. That costs another attempt, and never a wrong row.
 import type { Row } from '../../contracts/index.ts';
 import { orderTables, type Reference } from '../shared/order-tables.ts';
-import type { Link } from './dialect.ts';
+import type { TableLink } from './dialect.ts';
 import type { StoredColumn, TargetColumn, TargetTable } from './schema.ts';
 
 interface TableRow {
@@ -10,7 +10,7 @@ interface TableRow {
   readonly row: Row;
 }
 
-type Links = readonly Link<StoredColumn>[];
+type Links = readonly TableLink<StoredColumn>[];
 
 function findReferences<T extends TableRow>(
   items: readonly T[],

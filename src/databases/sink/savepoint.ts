@@ -1,23 +1,23 @@
 // Savepoints, whose statements are the same in all three databases.
-import { type Answer, type Work, wait } from './work.ts';
+import { type DialectResult, type SinkWork, wait } from './work.ts';
 
 /** Implements `RowWriter.atomically`. `execute` runs a statement without parameters. */
 export class Savepoints {
-  readonly #execute: (statement: string) => Answer<unknown>;
+  readonly #execute: (statement: string) => DialectResult<unknown>;
   readonly #canContinue: (error: unknown) => boolean;
   /** MySQL replaces a savepoint of the same name, so each level has its own. */
   #depth = 0;
 
   /** `canContinue` says whether the transaction is still open after an error. */
   constructor(
-    execute: (statement: string) => Answer<unknown>,
+    execute: (statement: string) => DialectResult<unknown>,
     canContinue: (error: unknown) => boolean,
   ) {
     this.#execute = execute;
     this.#canContinue = canContinue;
   }
 
-  *atomically(work: Work<boolean>): Work<boolean> {
+  *atomically(work: SinkWork<boolean>): SinkWork<boolean> {
     const name = `coxswain_${this.#depth++}`;
     try {
       yield* wait(this.#execute(`savepoint ${name}`));
@@ -32,7 +32,7 @@ export class Savepoints {
     }
   }
 
-  *#end(name: string, isKept: boolean): Work<void> {
+  *#end(name: string, isKept: boolean): SinkWork<void> {
     if (!isKept) yield* wait(this.#execute(`rollback to savepoint ${name}`));
     yield* wait(this.#execute(`release savepoint ${name}`));
   }

@@ -51,7 +51,7 @@ export interface TypeDefinition {
   readonly statement: string;
 }
 
-/** What the catalog of the source says about a column, beyond its `ColumnShape`. */
+/** The details of a column in the source's catalog, beyond its `ColumnShape`. */
 export interface NativeColumn {
   /** The type in the dialect of the source. For a domain, it is the underlying type. */
   readonly type: string;
@@ -74,7 +74,7 @@ export interface NativeTable extends TableRules {
 /** The `progress` in each row of the table of cursors, by the name of its stream. */
 export type CursorRows = ReadonlyMap<string, string | undefined>;
 
-/** What the catalog of a source says. A source that is no SQL database has none. */
+/** The catalog of a source. A source that is not an SQL database has none. */
 export interface SourceCatalog {
   readonly dialect: DialectName;
   /** The same for every connection to this database, and different for any other database. */

@@ -50,7 +50,7 @@ import {
   surveyTarget,
   targetName,
 } from './survey.ts';
-import { type Work, wait } from './work.ts';
+import { type SinkWork, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
 export interface SqlSinkOptions {
@@ -68,7 +68,7 @@ export interface SqlSinkOptions {
   readonly logger: Logger;
 }
 
-/** What the target has stored about the stream, once its name is known. */
+/** The stream's stored settings in the target, once its name is known. */
 interface KnownStream {
   readonly name: string;
   /** Undefined for a new stream. */
@@ -274,7 +274,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     survey: Survey<Column>,
     stream: string,
     token: number | undefined,
-  ): Work<{ readonly position: StreamPosition; readonly writer: StreamWriter<Column> }> {
+  ): SinkWork<{ readonly position: StreamPosition; readonly writer: StreamWriter<Column> }> {
     const { streams } = session;
     const { keepsRows = false, logger, takeOver, writeAs } = this.#options;
     yield* wait(streams.addCursor(stream));
@@ -393,7 +393,7 @@ function* copyEmptyTables<Column extends StoredColumn>(
   { rows }: SinkSession<Column>,
   { tables }: Survey<Column>,
   progress: string | undefined,
-): Work<string | undefined> {
+): SinkWork<string | undefined> {
   const empty: string[] = [];
   for (const table of tables) {
     if ((yield* wait(rows.readKeys(table, undefined, 1))).length === 0) empty.push(table.name);

@@ -3,7 +3,7 @@
 import { CoxswainError } from '../../errors.ts';
 import type { StoredCursor } from './dialect.ts';
 
-export interface Claim {
+export interface SinkClaim {
   /** How messages name the target. */
   readonly database: string;
   readonly stream: string;
@@ -12,26 +12,29 @@ export interface Claim {
 
 /** Without a token, the next one is taken, so the last process to start wins. */
 export function decideClaim(
-  { database, stream }: Omit<Claim, 'fencingToken'>,
+  { database, stream }: Omit<SinkClaim, 'fencingToken'>,
   storedFence: number,
   { takeOver, token }: { readonly token: number | undefined; readonly takeOver: boolean },
-): Claim {
+): SinkClaim {
   const claim = { database, stream, fencingToken: token ?? storedFence + 1 };
   if (claim.fencingToken < storedFence && !takeOver) throw fenced(claim, storedFence);
   return claim;
 }
 
 /** Explains why the cursor could not be moved. */
-export function explainRefusedMove(claim: Claim, stored: StoredCursor | undefined): CoxswainError {
+export function explainRefusedMove(
+  claim: SinkClaim,
+  stored: StoredCursor | undefined,
+): CoxswainError {
   if (stored !== undefined && stored.fence !== claim.fencingToken) {
     return fenced(claim, stored.fence);
   }
-  // An earlier batch was committed, but the answer was lost.
+  // An earlier batch was committed, but the response was lost.
   const message = `${claim.database}: the cursor of ${claim.stream} has moved`;
   return new CoxswainError('ERR_DATABASE', message, { retryable: true });
 }
 
-function fenced({ database, fencingToken, stream }: Claim, stored: number): CoxswainError {
+function fenced({ database, fencingToken, stream }: SinkClaim, stored: number): CoxswainError {
   const relation = stored > fencingToken ? 'which is larger than' : 'which has replaced';
   const message = `${database}: stream ${stream} was claimed with the token ${stored}`;
   return new CoxswainError('ERR_FENCED', `${message}, ${relation} ${fencingToken}`);

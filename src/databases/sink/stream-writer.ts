@@ -12,18 +12,18 @@ import {
   unpackChanges,
 } from '../shared/packed-rows.ts';
 import { planSteps } from '../shared/steps.ts';
-import type { Refusal } from './attempts.ts';
+import type { RowRefusal } from './attempts.ts';
 import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from './batch-writer.ts';
-import type { Fault, SinkDialect, SinkSession } from './dialect.ts';
+import type { SinkDialect, SinkSession, WriteFault } from './dialect.ts';
 import { NewRows } from './new-rows.ts';
 import { findRivals, guessRivals } from './register.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
-import { type Claim, explainRefusedMove } from './stream-rules.ts';
+import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
 import { loadRegister, type Survey, surveyTarget } from './survey.ts';
-import { type Work, wait } from './work.ts';
+import { type SinkWork, wait } from './work.ts';
 
 export interface StreamWriterOptions {
-  readonly claim: Claim;
+  readonly claim: SinkClaim;
   readonly mode: WriteMode;
   readonly keepsRows: boolean;
   readonly logger: Logger;
@@ -58,7 +58,7 @@ export class StreamWriter<Column extends StoredColumn> {
     this.#survey = survey;
   }
 
-  *countRejected({ streams }: SinkSession<Column>): Work<number> {
+  *countRejected({ streams }: SinkSession<Column>): SinkWork<number> {
     const rows = yield* wait(streams.countRejected(this.#options.claim.stream));
     this.#rejected = new Map(rows.map(([table, count]) => [String(table), Number(count)]));
     return this.#total();
@@ -89,7 +89,7 @@ export class StreamWriter<Column extends StoredColumn> {
     copied: CopiedRows,
     signal: AbortSignal,
   ): Promise<boolean> {
-    // The target computes its generated columns by itself.
+    // The target computes its generated columns itself.
     const isWhole =
       table.columns.filter(({ isGenerated }) => !isGenerated).length === copied.names.length;
     const isAlone = batch.changes.length + (batch.refused?.length ?? 0) === 0;
@@ -113,7 +113,7 @@ export class StreamWriter<Column extends StoredColumn> {
     batch: Batch,
     table: TargetTable<Column>,
     copied: CopiedRows,
-  ): Work<boolean> {
+  ): SinkWork<boolean> {
     const { rows } = session;
     if (rows.writeCopied === undefined || (yield* this.#isStale(session, [table]))) return false;
     yield* this.#move(session, batch);
@@ -150,7 +150,7 @@ export class StreamWriter<Column extends StoredColumn> {
   }
 
   /** Throws the error again unless a row or a table is to blame. */
-  #blame(error: unknown): Fault {
+  #blame(error: unknown): WriteFault {
     const isFromDatabase = error instanceof CoxswainError && error.code === 'ERR_DATABASE';
     const fault = isFromDatabase ? this.#dialect.blame(error.cause) : undefined;
     if (fault === undefined) throw error;
@@ -161,7 +161,7 @@ export class StreamWriter<Column extends StoredColumn> {
     session: SinkSession<Column>,
     batch: AnyBatch,
     isCareful: boolean,
-  ): Work<{ readonly rejected: RejectedCounts; readonly survey: Survey<Column> }> {
+  ): SinkWork<{ readonly rejected: RejectedCounts; readonly survey: Survey<Column> }> {
     const dialect = this.#dialect;
     const { claim, mode } = this.#options;
     yield* this.#move(session, batch);
@@ -184,7 +184,7 @@ export class StreamWriter<Column extends StoredColumn> {
     return { rejected, survey };
   }
 
-  *#move({ streams }: SinkSession<Column>, batch: Batch): Work<void> {
+  *#move({ streams }: SinkSession<Column>, batch: Batch): SinkWork<void> {
     const { claim } = this.#options;
     if (yield* wait(streams.moveCursor(claim.stream, claim.fencingToken, batch))) return;
     throw explainRefusedMove(claim, yield* wait(streams.readCursor(claim.stream, true)));
@@ -194,7 +194,7 @@ export class StreamWriter<Column extends StoredColumn> {
   *#isStale(
     { catalog }: SinkSession<Column>,
     tables: readonly TargetTable<Column>[],
-  ): Work<boolean> {
+  ): SinkWork<boolean> {
     if (tables.length === 0) return false;
     const layouts = yield* wait(catalog.readLayouts(tables));
     return tables.some(({ name }, at) => layouts[at] !== this.#survey.layouts.get(name));
@@ -222,7 +222,7 @@ export class StreamWriter<Column extends StoredColumn> {
   *#withoutSharedTruncates(
     { streams }: SinkSession<Column>,
     changes: readonly Change[],
-  ): Work<readonly Change[]> {
+  ): SinkWork<readonly Change[]> {
     if (!changes.some(({ type }) => type === 'truncate')) return changes;
     const { claim, keepsRows } = this.#options;
     const { byName, feeds, source } = this.#survey;
@@ -257,8 +257,8 @@ export class StreamWriter<Column extends StoredColumn> {
 function refusedEarlier<Column extends StoredColumn>(
   { byName }: Survey<Column>,
   { refused = [] }: Batch,
-): readonly Refusal<Column>[] {
-  return refused.flatMap(({ code, key, message, table: name }): Refusal<Column>[] => {
+): readonly RowRefusal<Column>[] {
+  return refused.flatMap(({ code, key, message, table: name }): RowRefusal<Column>[] => {
     const table = byName.get(name);
     return table ? [{ table, type: 'put', row: key, fault: { kind: 'value', code, message } }] : [];
   });
@@ -269,7 +269,7 @@ function* writePacked<Column extends StoredColumn>(
   { rows: writer }: SinkSession<Column>,
   tables: readonly TargetTable<Column>[],
   packed: readonly PackedRows[],
-): Work<void> {
+): SinkWork<void> {
   if (packed.length === 0) return;
   for (const type of ['delete', 'put'] as const) {
     for (const table of type === 'delete' ? tables.toReversed() : tables) {

@@ -4,7 +4,7 @@ import type { SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { orderTables } from '../shared/order-tables.ts';
 import { hashText } from '../shared/sql-text.ts';
-import type { Link, SinkDialect, SinkSession, StreamStore } from './dialect.ts';
+import type { SinkDialect, SinkSession, StreamStore, TableLink } from './dialect.ts';
 import {
   matchTable,
   missingTables,
@@ -27,7 +27,7 @@ import type {
   StoredTable,
   TargetTable,
 } from './schema.ts';
-import { type Work, wait } from './work.ts';
+import { type SinkWork, wait } from './work.ts';
 
 export interface SurveyedSource {
   readonly description: SourceDescription;
@@ -42,7 +42,7 @@ export interface Survey<Column extends StoredColumn> {
   /** Parents come before their children. */
   readonly tables: readonly TargetTable<Column>[];
   readonly byName: ReadonlyMap<string, TargetTable<Column>>;
-  readonly links: readonly Link<Column>[];
+  readonly links: readonly TableLink<Column>[];
   /** The results of `readLayouts`, and the origin of the rows, by the names of the tables. */
   readonly layouts: ReadonlyMap<string, string | undefined>;
   readonly feeds: ReadonlyMap<string, Feed>;
@@ -59,7 +59,7 @@ export function* surveyTarget<Column extends StoredColumn>(
   session: SinkSession<Column>,
   source: SurveyedSource,
   known?: readonly (StoredTable<Column> | undefined)[],
-): Work<Survey<Column>> {
+): SinkWork<Survey<Column>> {
   const { catalog } = session;
   const found = known ?? (yield* wait(catalog.readTables(source.tables.map(targetName))));
   const missing = source.tables.filter((_, at) => found[at] === undefined);
@@ -99,7 +99,7 @@ function* match<Column extends StoredColumn>(
   { catalog }: SinkSession<Column>,
   from: SourceTable,
   stored: StoredTable<Column>,
-): Work<TargetTable<Column>> {
+): SinkWork<TargetTable<Column>> {
   const { missing, paired } = pairColumns(dialect, from, stored);
   if (missing.length > 0) {
     const statements = yield* wait(catalog.proposeColumns(stored, missing));
@@ -117,7 +117,7 @@ export function* createTables<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
   { catalog }: SinkSession<Column>,
   tables: readonly SourceTable[],
-): Work<void> {
+): SinkWork<void> {
   yield* wait(catalog.lock?.());
   const found = yield* wait(catalog.readTables(tables.map(targetName)));
   const missing = tables.filter((_, at) => found[at] === undefined);
@@ -137,7 +137,7 @@ export function* createTables<Column extends StoredColumn>(
 
 function linksOf<Column extends StoredColumn>(
   tables: readonly TargetTable<Column>[],
-): readonly Link<Column>[] {
+): readonly TableLink<Column>[] {
   const byId = new Map(tables.map((table) => [table.stored.id, table]));
   return tables.flatMap((child) =>
     child.stored.foreignKeys.flatMap((foreignKey) => {
@@ -186,11 +186,11 @@ export function refuseLoops(
   }
 }
 
-export function* loadRegister(streams: StreamStore): Work<Register> {
+export function* loadRegister(streams: StreamStore): SinkWork<Register> {
   return (yield* wait(streams.isInstalled())) ? yield* loadInstalledRegister(streams) : NO_STREAMS;
 }
 
 /** The same, for a caller that knows that the table of cursors exists. */
-export function* loadInstalledRegister(streams: StreamStore): Work<Register> {
+export function* loadInstalledRegister(streams: StreamStore): SinkWork<Register> {
   return readRegister(yield* wait(streams.readCursors()));
 }

@@ -3,16 +3,16 @@
 // result of each call, and its runner awaits that result or passes it straight back.
 
 /** The result of a call to a dialect. */
-export type Answer<T> = T | Promise<T>;
+export type DialectResult<T> = T | Promise<T>;
 
-export type Work<T> = Generator<unknown, T, unknown>;
+export type SinkWork<T> = Generator<unknown, T, unknown>;
 
 /** `yield* wait(result)` stands for `await result`. */
-export function* wait<T>(answer: Answer<T>): Work<T> {
-  return (yield answer) as T;
+export function* wait<T>(result: DialectResult<T>): SinkWork<T> {
+  return (yield result) as T;
 }
 
-export async function runAsync<T>(work: Work<T>): Promise<T> {
+export async function runAsync<T>(work: SinkWork<T>): Promise<T> {
   let next = work.next();
   while (next.done !== true) {
     next = await Promise.resolve(next.value).then(
@@ -24,7 +24,7 @@ export async function runAsync<T>(work: Work<T>): Promise<T> {
 }
 
 /** Runs work whose calls never return promises. */
-export function runSync<T>(work: Work<T>): T {
+export function runSync<T>(work: SinkWork<T>): T {
   let next = work.next();
   while (next.done !== true) next = work.next(next.value);
   return next.value;

@@ -9,30 +9,30 @@
 //   first without their references.
 import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
-import { type Attempts, divide, isWaiting, type Refusal, regroup } from './attempts.ts';
-import type { Link, TableStep } from './dialect.ts';
+import { type Attempts, divide, isWaiting, type RowRefusal, regroup } from './attempts.ts';
+import type { TableLink, TableStep } from './dialect.ts';
 import { hasReferencedValues, PARKING_ATTEMPTS, type Parking, parkRows } from './parked-values.ts';
 import { connectedRows, cyclicColumns, parentsFirst } from './row-graph.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
-import { type Work, wait } from './work.ts';
+import { type SinkWork, wait } from './work.ts';
 import { runningTriggers } from './write-mode.ts';
 
-type Refusals<Column extends StoredColumn> = readonly Refusal<Column>[];
+type Refusals<Column extends StoredColumn> = readonly RowRefusal<Column>[];
 
-export interface WriteContext<Column extends StoredColumn> {
+export interface CarefulWriteContext<Column extends StoredColumn> {
   readonly attempts: Attempts<Column>;
   readonly mode: WriteMode;
   /** The foreign keys that are checked. */
-  readonly links: readonly Link<Column>[];
+  readonly links: readonly TableLink<Column>[];
 }
 
 const KEYS_AT_ONCE = 10_000;
 
 /** Returns the rows that were not written. */
 export function* writePossible<Column extends StoredColumn>(
-  context: WriteContext<Column>,
+  context: CarefulWriteContext<Column>,
   steps: readonly TableStep<Column>[],
-): Work<Refusals<Column>> {
+): SinkWork<Refusals<Column>> {
   const { attempts, links } = context;
   const planned: TableStep<Column>[] = [];
   for (const step of steps) {
@@ -41,8 +41,8 @@ export function* writePossible<Column extends StoredColumn>(
     else planned.push({ ...step, rows: parentsFirst(step.table, step.rows, links) });
   }
   // Looking for single rows takes a statement for each, so the remedies are first tried on whole
-  // steps. That also moves rows that are in nobody's way, which a trigger would notice.
-  function* wholeSteps(): Work<boolean> {
+  // steps. That also moves rows that block no other row, which a trigger would notice.
+  function* wholeSteps(): SinkWork<boolean> {
     return (yield* untangle({ ...context, attempts: attempts.coarse() }, planned)).length === 0;
   }
   const hasTriggers = planned.some(({ table }) => runningTriggers(table, context.mode).length > 0);
@@ -51,9 +51,9 @@ export function* writePossible<Column extends StoredColumn>(
 }
 
 function* untangle<Column extends StoredColumn>(
-  context: WriteContext<Column>,
+  context: CarefulWriteContext<Column>,
   steps: readonly TableStep<Column>[],
-): Work<Refusals<Column>> {
+): SinkWork<Refusals<Column>> {
   const { attempts, mode } = context;
   let refusals = yield* attempts.writeOnce(steps);
   if (attempts.isCoarse && !refusals.every(isWaiting)) return refusals;
@@ -78,7 +78,7 @@ function* truncate<Column extends StoredColumn>(
   attempts: Attempts<Column>,
   step: TableStep<Column>,
   steps: readonly TableStep<Column>[],
-): Work<readonly TableStep<Column>[]> {
+): SinkWork<readonly TableStep<Column>[]> {
   const { table } = step;
   if ((yield* attempts.attempt(() => attempts.writer.write(step))) === undefined) return [];
   const puts = steps.find((each) => each.table === table && each.type === 'put')?.rows ?? [];
@@ -98,9 +98,9 @@ function* truncate<Column extends StoredColumn>(
  * would take one pass for each level of a tree, and never finish a cycle of two tables.
  */
 function* insertWithoutReferences<Column extends StoredColumn>(
-  { attempts, links }: WriteContext<Column>,
+  { attempts, links }: CarefulWriteContext<Column>,
   refusals: Refusals<Column>,
-): Work<boolean> {
+): SinkWork<boolean> {
   const orphans = refusals.filter(
     ({ fault, type }) => type === 'put' && fault.kind === 'reference',
   );
@@ -117,17 +117,17 @@ function* insertWithoutReferences<Column extends StoredColumn>(
 
 /** Writes each group of rows that refer to each other in one statement. */
 function* writeCycles<Column extends StoredColumn>(
-  { attempts, links }: WriteContext<Column>,
+  { attempts, links }: CarefulWriteContext<Column>,
   refusals: Refusals<Column>,
-): Work<Refusals<Column>> {
+): SinkWork<Refusals<Column>> {
   const { writer } = attempts;
   if (writer.writeTogether === undefined) return refusals;
   const waiting = refusals.filter(({ fault }) => fault.kind === 'reference');
   const puts = waiting.filter(({ type }) => type === 'put');
   // A deleted row is known only by its key, so its references are unknown.
   const deletes = waiting.filter(({ type }) => type === 'delete');
-  const written = new Set<Refusal<Column>>();
-  function* write(groups: readonly Refusals<Column>[]): Work<void> {
+  const written = new Set<RowRefusal<Column>>();
+  function* write(groups: readonly Refusals<Column>[]): SinkWork<void> {
     const all = groups.flat();
     if (all.length < 2) return;
     const steps = regroup(all.toSorted((one, other) => compare(one.table.name, other.table.name)));
@@ -152,15 +152,15 @@ function compare(one: string, other: string): number {
  * everything is undone and repeated without moving that row, so no row is left deleted or parked.
  */
 function* makeRoom<Column extends StoredColumn>(
-  context: WriteContext<Column>,
+  context: CarefulWriteContext<Column>,
   refusals: Refusals<Column>,
   mayParkAll: boolean,
-): Work<Refusals<Column>> {
+): SinkWork<Refusals<Column>> {
   const { attempts } = context;
   const waiting = refusals.filter(isWaiting);
   let movable = waiting.filter(({ fault, type }) => type === 'delete' || fault.kind === 'unique');
   let result = refusals;
-  function* once(): Work<boolean> {
+  function* once(): SinkWork<boolean> {
     const moved = yield* moveAside(context, movable, mayParkAll);
     if (moved.size === 0) return true;
     const left = yield* attempts.settle(yield* attempts.writeOnce(regroup(waiting)));
@@ -180,10 +180,10 @@ function* makeRoom<Column extends StoredColumn>(
 
 /** Returns the rows that it has moved. */
 function* moveAside<Column extends StoredColumn>(
-  context: WriteContext<Column>,
+  context: CarefulWriteContext<Column>,
   refusals: Refusals<Column>,
   mayParkAll: boolean,
-): Work<ReadonlySet<Row>> {
+): SinkWork<ReadonlySet<Row>> {
   const moved = new Set<Row>();
   for (const step of regroup(refusals)) {
     const { table } = step;
@@ -206,7 +206,7 @@ function* moveAside<Column extends StoredColumn>(
 
 /** The rows of the result are in the order of those of the step. */
 function planMove<Column extends StoredColumn>(
-  { links, mode }: WriteContext<Column>,
+  { links, mode }: CarefulWriteContext<Column>,
   { rows, table, type }: TableStep<Column>,
   parking: Parking,
 ): TableStep<Column> | undefined {

@@ -38,7 +38,7 @@ export interface KeyedRows {
 }
 
 /** A part of a statement, and its parameters. */
-export interface Fragment {
+export interface SqlFragment {
   readonly text: string;
   readonly values: readonly SqliteValue[];
 }
@@ -69,7 +69,10 @@ export function readKey({ key }: KeyedRows, texts: Texts): readonly (readonly Ex
 }
 
 /** The condition for the rows t that have one of these values in each column of the key. */
-export function hasKey({ key }: KeyedRows, wanted: readonly (readonly ExactValue[])[]): Fragment {
+export function hasKey(
+  { key }: KeyedRows,
+  wanted: readonly (readonly ExactValue[])[],
+): SqlFragment {
   const compare = (values: readonly ExactValue[], at: number) => {
     const parameters = list(values, parameterFor);
     return `t.${key[at]?.sql} ${values.length === 1 ? `is ${parameters}` : `in (${parameters})`}`;
@@ -78,7 +81,7 @@ export function hasKey({ key }: KeyedRows, wanted: readonly (readonly ExactValue
 }
 
 /** The condition for the rows t after this key, in the order of the key. */
-export function isAfter(connection: SqliteConnection, table: KeyedRows, texts: Texts): Fragment {
+export function isAfter(connection: SqliteConnection, table: KeyedRows, texts: Texts): SqlFragment {
   const start = findStart(connection, table, texts);
   const names = table.key.map(({ sql }) => `t.${sql}`);
   if (!start.includes(null)) {

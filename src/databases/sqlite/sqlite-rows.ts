@@ -29,7 +29,7 @@ import {
 import { CHANGE, quoteSqliteText } from './sqlite-triggers.ts';
 import { type ExactValue, numberOf, possibleValues, readExact } from './sqlite-values.ts';
 
-export interface SourceTable extends KeyedRows {
+export interface SqliteSourceTable extends KeyedRows {
   readonly name: string;
   readonly shape: TableShape;
   readonly mapping: TableMapping;
@@ -47,7 +47,7 @@ export function readSourceTable(
   database: string,
   mapping: TableMapping,
   isExact: boolean,
-): SourceTable {
+): SqliteSourceTable {
   const { columns: chosen, name } = mapping;
   const refuse = (reason: string) =>
     new CoxswainError('ERR_SCHEMA', `${database}: table ${name} ${reason}`);
@@ -160,7 +160,7 @@ function postgresType({ affinity, type }: SqliteColumn): string {
 /** The present rows whose keys were recorded after `from`, up to `until`. */
 export function readRecorded(
   connection: SqliteConnection,
-  table: SourceTable,
+  table: SqliteSourceTable,
   from: number,
   until: number,
   unreadable: UnreadableRows,
@@ -178,7 +178,7 @@ export function readRecorded(
  */
 function readAround(
   connection: SqliteConnection,
-  table: SourceTable,
+  table: SqliteSourceTable,
   keys: readonly (readonly SqliteValue[])[],
   unreadable: UnreadableRows,
 ): readonly Change[] {
@@ -207,7 +207,7 @@ function codeOfUnreadable(error: unknown): string | undefined {
 /** The rows after a key, in the order of their keys. */
 export function readSqlitePage(
   connection: SqliteConnection,
-  table: SourceTable,
+  table: SqliteSourceTable,
   { after, limit }: PageQuery,
   unreadable: UnreadableRows,
 ): readonly Change[] {
@@ -237,7 +237,7 @@ export function readSqlitePage(
 /** The present row with this key, or a `delete`. Nothing if the row cannot be read. */
 export function readByKey(
   connection: SqliteConnection,
-  table: SourceTable,
+  table: SqliteSourceTable,
   key: Row,
 ): readonly Change[] {
   try {
@@ -250,7 +250,7 @@ export function readByKey(
 
 function readInAnySpelling(
   connection: SqliteConnection,
-  table: SourceTable,
+  table: SqliteSourceTable,
   key: Row,
 ): readonly Change[] {
   const texts = table.key.map(({ source }) => key[source] ?? null);
@@ -276,7 +276,7 @@ function spellingsOf({ affinity, isBytes }: SqliteField, text: string): readonly
 
 function readByValues(
   connection: SqliteConnection,
-  table: SourceTable,
+  table: SqliteSourceTable,
   texts: readonly ColumnValue[],
   wanted: readonly (readonly ExactValue[])[],
 ): readonly Change[] {
@@ -296,7 +296,7 @@ function readByValues(
   return [{ type: 'delete', table: shape.name, key: gone }, ...puts];
 }
 
-function rowOf({ fields, key, shape }: SourceTable, values: readonly SqliteValue[]): Change {
+function rowOf({ fields, key, shape }: SqliteSourceTable, values: readonly SqliteValue[]): Change {
   const row: Row = Object.fromEntries(
     fields.map((field, at) => [field.source, textOf(field, readExact(values[at]))]),
   );

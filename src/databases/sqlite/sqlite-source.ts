@@ -34,7 +34,7 @@ import {
   readRecorded,
   readSourceTable,
   readSqlitePage,
-  type SourceTable,
+  type SqliteSourceTable,
 } from './sqlite-rows.ts';
 import {
   CHANGE,
@@ -87,7 +87,7 @@ const OTHER_READERS = `select id as c0, stream as c1, (julianday('now') - seen_a
 
 export class SqliteSource implements ChangeSource {
   readonly #options: SqliteSourceOptions;
-  #tables: readonly SourceTable[] = [];
+  #tables: readonly SqliteSourceTable[] = [];
   #cursor: SqliteCursor | undefined;
   /** SQLite's own number for the state of all tables and triggers. */
   #schemaVersion: unknown;
@@ -130,9 +130,9 @@ export class SqliteSource implements ChangeSource {
   #readTables(
     connection: SqliteConnection,
     options: DescribeOptions,
-  ): DescribedTables<SourceTable> {
+  ): DescribedTables<SqliteSourceTable> {
     const { database, install, isExact } = this.#options;
-    const tables: SourceTable[] = [];
+    const tables: SqliteSourceTable[] = [];
     const suspended: SuspendedTable[] = [];
     for (const mapping of this.#options.tables) {
       try {
@@ -201,7 +201,7 @@ export class SqliteSource implements ChangeSource {
     );
   }
 
-  #captureOf(connection: SqliteConnection, table: SourceTable): string {
+  #captureOf(connection: SqliteConnection, table: SqliteSourceTable): string {
     const capture = readCapture(connection, table.catalog);
     if (capture !== undefined) return `${capture.id}/${table.layout}`;
     const message = `${this.#options.database.label}: changes of ${table.name} are not captured`;
@@ -293,13 +293,13 @@ export class SqliteSource implements ChangeSource {
     const newest = this.#readNewest(connection);
     const text = `select id as c0, tab as c1, (julianday('now') - at) * 86400000 as c2
       from ${CHANGE} where id > ? order by id limit ${MAX_RECORDS}`;
-    const notes = connection.select(text, [BigInt(cursor.note)]);
-    const first = notes.find(([, tab]) => this.#tables.some(({ name }) => name === tab));
+    const records = connection.select(text, [BigInt(cursor.note)]);
+    const first = records.find(([, tab]) => this.#tables.some(({ name }) => name === tab));
     const changes: Change[] = [];
     const size = new PageSize();
     let note = cursor.note;
-    for (let done = 0; done < notes.length; ) {
-      const part = notes.slice(done, done + size.rows);
+    for (let done = 0; done < records.length; ) {
+      const part = records.slice(done, done + size.rows);
       const until = Number(part.at(-1)?.[0]);
       const before = changes.length;
       for (const table of this.#tables) {
@@ -313,7 +313,7 @@ export class SqliteSource implements ChangeSource {
       if (size.rows < part.length) break;
     }
     if (this.#backlog.isLongAfter(note === newest.newest)) {
-      changes.push(...this.#readOvertaking(connection, new Set(notes.map(([, tab]) => tab))));
+      changes.push(...this.#readOvertaking(connection, new Set(records.map(([, tab]) => tab))));
     }
     return {
       changes,
@@ -326,7 +326,7 @@ export class SqliteSource implements ChangeSource {
 
   #readRecorded(
     connection: SqliteConnection,
-    table: SourceTable,
+    table: SqliteSourceTable,
     from: number,
     until: number,
   ): readonly Change[] {

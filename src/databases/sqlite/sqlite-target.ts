@@ -16,7 +16,7 @@ import type { SqliteIndex } from './sqlite-catalog.ts';
 import { sqliteCodeOf } from './sqlite-error.ts';
 import { keyIndexes, readStoredTable, type SqliteStoredColumn } from './sqlite-schema.ts';
 
-type Table = TargetTable<SqliteStoredColumn>;
+export type SqliteTargetTable = TargetTable<SqliteStoredColumn>;
 
 export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
   readonly #connection: SqliteConnection;
@@ -35,12 +35,12 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
     return names.map((name) => readStoredTable(this.#connection, this.#label, name));
   }
 
-  readLayouts(tables: readonly Table[]): readonly string[] {
+  readLayouts(tables: readonly SqliteTargetTable[]): readonly string[] {
     const version = String(this.#connection.select('pragma schema_version')[0]);
     return tables.map(() => version);
   }
 
-  findObstacle(table: Table): string | undefined {
+  findObstacle(table: SqliteTargetTable): string | undefined {
     try {
       this.#connection.execute(`delete from ${table.sql} where false`);
     } catch (error) {
@@ -81,7 +81,7 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
 }
 
 /** The unique index on the columns of the key. It compares them exactly if one does. */
-export function keyIndexOf({ key }: Table): SqliteIndex['columns'] {
+export function keyIndexOf({ key }: SqliteTargetTable): SqliteIndex['columns'] {
   const indexes = key[0] === undefined ? [] : keyIndexes(key[0].table);
   const fitting = indexes.filter(
     (columns) =>

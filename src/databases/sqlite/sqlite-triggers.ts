@@ -40,7 +40,7 @@ export interface SqliteTrigger {
 }
 
 /**
- * `capture` is part of the names. It tells new triggers from those that were there before.
+ * `capture` is part of the names. It distinguishes new triggers from earlier ones.
  * `isLegacy` returns those from before 0.2, which keep unique columns from being dropped.
  */
 export function sqliteTriggers(

@@ -87,7 +87,7 @@ export function numberOf(text: string): bigint | number {
   return BigInt.asIntN(64, whole) === whole ? whole : Number(text);
 }
 
-/** What a text most likely stands for in a column. */
+/** Returns the value that a string most likely stands for in a column. */
 function naturalValue(affinity: Affinity, text: string): SqliteValue {
   if (affinity === 'text') return text;
   if (/^-?Infinity$/.test(text)) return Number(text);

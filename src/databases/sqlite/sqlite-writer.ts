@@ -1,12 +1,12 @@
 // The statements that write and compare rows in SQLite, one row at a time.
+
 import type { Row } from '../../contracts/index.ts';
 import { messageOf } from '../shared/database-error.ts';
 import { list } from '../shared/sql-text.ts';
 import { keyText } from '../shared/steps.ts';
-import type { Fault, RefusedRow, RowWriter, TableStep } from '../sink/dialect.ts';
+import type { RefusedRow, RowWriter, TableStep, WriteFault } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
-import type { TargetTable } from '../sink/schema.ts';
-import type { Work } from '../sink/work.ts';
+import type { SinkWork } from '../sink/work.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import { sqliteCodeOf } from './sqlite-error.ts';
 import { fieldOf, fitValue, type TargetField } from './sqlite-fit.ts';
@@ -19,13 +19,13 @@ import {
   textOf,
 } from './sqlite-keys.ts';
 import type { SqliteStoredColumn } from './sqlite-schema.ts';
+import type { SqliteTargetTable } from './sqlite-target.ts';
 import { keyIndexOf } from './sqlite-target.ts';
 import { type ExactValue, RawText, readExact } from './sqlite-values.ts';
 
-type Table = TargetTable<SqliteStoredColumn>;
-type Step = TableStep<SqliteStoredColumn>;
+type SqliteStep = TableStep<SqliteStoredColumn>;
 
-export function blameSqlite(error: unknown): Fault | undefined {
+export function blameSqlite(error: unknown): WriteFault | undefined {
   const [code = '', message] = [sqliteCodeOf(error), messageOf(error)];
   if (/^SQLITE_CONSTRAINT_(UNIQUE|PRIMARYKEY)/.test(code)) return { kind: 'unique', code, message };
   if (/^SQLITE_(CONSTRAINT|MISMATCH|TOOBIG)/.test(code)) return { kind: 'value', code, message };
@@ -47,21 +47,21 @@ export class SqliteWriter implements RowWriter<SqliteStoredColumn> {
     );
   }
 
-  atomically(work: Work<boolean>): Work<boolean> {
+  atomically(work: SinkWork<boolean>): SinkWork<boolean> {
     return this.#savepoints.atomically(work);
   }
 
-  write(step: Step): void {
+  write(step: SqliteStep): void {
     const write = this.#writerFor(step);
     for (const row of step.type === 'truncate' ? [{}] : step.rows) write(row);
   }
 
   /** A statement that fails leaves nothing behind, and the transaction continues. */
-  writeEach(step: Step): readonly RefusedRow[] {
+  writeEach(step: SqliteStep): readonly RefusedRow[] {
     return refusedBy(step.rows, this.#writerFor(step));
   }
 
-  #writerFor(step: Step): (row: Row) => void {
+  #writerFor(step: SqliteStep): (row: Row) => void {
     const { table, type } = step;
     const fields = fieldsOf(step);
     const idOf = (row: Row) => `${type} ${table.name} ${keyText(table, row)}`;
@@ -80,12 +80,12 @@ export class SqliteWriter implements RowWriter<SqliteStoredColumn> {
     };
   }
 
-  findUnfit(step: Step): readonly RefusedRow[] {
+  findUnfit(step: SqliteStep): readonly RefusedRow[] {
     const fields = fieldsOf(step);
     return refusedBy(step.rows, (row) => fitAll(fields, row));
   }
 
-  findDifferent(step: Step): readonly Row[] {
+  findDifferent(step: SqliteStep): readonly Row[] {
     const { table, type } = step;
     const fields = fieldsOf(step);
     const select = `select ${selectFields(keyedRows(table), fields)} from ${table.sql} t`;
@@ -106,7 +106,7 @@ export class SqliteWriter implements RowWriter<SqliteStoredColumn> {
     return type === 'delete' ? different : different.concat(unfit.map(({ row }) => row));
   }
 
-  readKeys(table: Table, after: Row | undefined, limit: number): readonly Row[] {
+  readKeys(table: SqliteTargetTable, after: Row | undefined, limit: number): readonly Row[] {
     const keyed = keyedRows(table);
     const { key, sql } = keyed;
     const texts = after && key.map(({ source }) => after[source] ?? null);
@@ -137,11 +137,11 @@ function refusedBy(rows: readonly Row[], work: (row: Row) => unknown): readonly 
   });
 }
 
-function keyedRows({ key, sql }: Table): KeyedRows {
+function keyedRows({ key, sql }: SqliteTargetTable): KeyedRows {
   return { sql, key: key.map(fieldOf), isUtf8: key[0]?.table.isUtf8 ?? true };
 }
 
-function fieldsOf({ table, type }: Step): readonly TargetField[] {
+function fieldsOf({ table, type }: SqliteStep): readonly TargetField[] {
   if (type === 'truncate') return [];
   return (type === 'delete' ? table.key : table.columns).map(fieldOf);
 }
@@ -166,7 +166,7 @@ function isSameValue(one: ExactValue, other: ExactValue): boolean {
 }
 
 /** The condition for the row `t` with a key, by the collation of the unique index. */
-function keyCondition(table: Table): (values: readonly ExactValue[]) => string {
+function keyCondition(table: SqliteTargetTable): (values: readonly ExactValue[]) => string {
   const index = keyIndexOf(table);
   const parts = table.key.map((column) => {
     const collation = index.find(({ name }) => name === column.name)?.collation ?? 'BINARY';
@@ -183,7 +183,7 @@ function anyOf(conditions: readonly string[]): string {
 }
 
 /** The statement depends on the values, because text that is no UTF-8 needs a cast. */
-function statementOf({ table, type }: Step): (values: readonly ExactValue[]) => string {
+function statementOf({ table, type }: SqliteStep): (values: readonly ExactValue[]) => string {
   const { sql } = table;
   if (type === 'truncate') return () => `delete from ${sql}`;
   if (type === 'delete') {

@@ -6,7 +6,7 @@ import { FUNCTION, MAX_TIMER_MS, type Rules, wholeNumber } from '../../lib/check
 import type { ChangeObserver } from '../pipeline/stream-session.ts';
 import { SYNC_WAIT, type SyncWaitOptions } from '../pipeline/sync-requests.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
-import { Verification, type VerifyOptions, type VerifyReport } from './verify.ts';
+import { TableVerification, type VerifyOptions, type VerifyReport } from './verify.ts';
 
 /** Options for `TableSync.cutOver`. */
 export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'onProgress'> {
@@ -66,7 +66,7 @@ export async function cutOver(
   return access.observe(watch, async () => {
     const quietUntil = clock.now() + quietMs;
     await refuseOpenWrites(access, shapes);
-    const report = await new Verification(access, {
+    const report = await new TableVerification(access, {
       onProgress: (progress) => {
         refuseWritten();
         return onProgress?.(progress);

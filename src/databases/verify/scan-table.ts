@@ -9,7 +9,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { StreamSession } from '../pipeline/stream-session.ts';
 import { sqlStateOf } from '../shared/database-error.ts';
 import type { KeyRange, KeyRanges } from '../shared/database-probe.ts';
-import type { KeyValues } from '../shared/key-spellings.ts';
+import type { KeyTuple } from '../shared/key-spellings.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
 
@@ -167,11 +167,11 @@ export class TableScan {
     });
   }
 
-  #valuesOf(key: Row): KeyValues {
+  #valuesOf(key: Row): KeyTuple {
     return this.#shape.key.map((name) => key[name] ?? null);
   }
 
-  #rowOf(values: KeyValues): Row {
+  #rowOf(values: KeyTuple): Row {
     return Object.fromEntries(this.#shape.key.map((name, at) => [name, values[at] ?? null]));
   }
 }

@@ -67,7 +67,7 @@ export const VERIFY_RULES: Rules = {
 /** Each confirmation waits for the stream, so suspects are collected first. */
 const SUSPECTS_PER_ROUND = 1000;
 
-export class Verification {
+export class TableVerification {
   readonly #access: StreamAccess;
   readonly #options: VerifyOptions;
   readonly #maxRows: number;

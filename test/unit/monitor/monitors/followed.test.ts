@@ -1,6 +1,6 @@
 // What a monitor learns from a running sync engine, and from the replication of tables.
 import type { MetricsSnapshot } from 'coxswain';
-import type { SyncStatus } from 'coxswain/databases';
+import type { TableSyncStatus } from 'coxswain/databases';
 import {
   AlertManager,
   alertRules,
@@ -186,7 +186,7 @@ describe('a monitor that follows a SyncEngine', () => {
 });
 
 describe('a monitor that follows a TableSync', () => {
-  const idle: SyncStatus = {
+  const idle: TableSyncStatus = {
     state: 'idle',
     reason: undefined,
     lastSyncTime: undefined,
@@ -226,7 +226,7 @@ describe('a monitor that follows a TableSync', () => {
 
   test('counts nothing twice when this process takes over the replication again', () => {
     const monitor = new SyncMonitor({ clock: new ManualClock() });
-    let status: SyncStatus = { ...idle, state: 'running', recordsSynced: 9, errorCount: 1 };
+    let status: TableSyncStatus = { ...idle, state: 'running', recordsSynced: 9, errorCount: 1 };
     followTables(monitor, 'orders', { status: () => status });
     for (const state of ['running', 'idle', 'running'] as const) {
       status = { ...status, state };
@@ -236,7 +236,7 @@ describe('a monitor that follows a TableSync', () => {
 
   test('knows which rows are refused, and that a stopped replication is not retried', () => {
     const monitor = new SyncMonitor({ clock: new ManualClock() });
-    let status: SyncStatus = { ...idle, state: 'copying', recordsSynced: 9, rejected: 2 };
+    let status: TableSyncStatus = { ...idle, state: 'copying', recordsSynced: 9, rejected: 2 };
     followTables(monitor, 'orders', { status: () => status });
     expect(monitor.streams()).toMatchObject([
       { peer: 'orders', kind: 'database', state: 'copying', records: 9, refused: 2 },
