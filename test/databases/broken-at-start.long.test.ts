@@ -60,7 +60,10 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
     }
   });
 
-  test.runIf(kind !== 'sqlite')('suspends a table whose trigger is not allowed', async () => {
+  // SQLite has no roles.
+  if (kind === 'sqlite') return;
+
+  test('suspends a table whose trigger is not allowed', async () => {
     const { bad, good, ids, restart } = await twoTables();
     const role = await from.addRole();
     const grant = (rights: string, on: string) =>
@@ -84,7 +87,9 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
     await sync.close();
   });
 
-  test.runIf(kind === 'mysql').each(['MyISAM', 'MEMORY'])(
+  if (kind !== 'mysql') return;
+
+  test.each(['MyISAM', 'MEMORY'])(
     'a target table in %s is refused for a new stream, and logged for an existing one',
     async (engine) => {
       const { bad, restart, tables } = await twoTables();

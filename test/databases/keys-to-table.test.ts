@@ -160,7 +160,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
       '4 {"n":4}',
     ]);
     expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 3 });
-    const expected = ['no row has the key: "01"', 'no JSON object', 'invalid input syntax'];
+    const expected = ['no row has the key: "01"', 'not a JSON object', 'invalid input syntax'];
     const messages = (await sync.rejected()).map(({ message }) => message);
     expect(messages).toEqual(expected.map((text) => expect.stringContaining(text)));
     await sync.close();

@@ -278,6 +278,8 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     const misspelt = await refusal(['id'], { id: 'numeric', n: 'interger' });
     expect(misspelt).toContain('the column n is integer, not interger; write that, or text');
     expect(await refusal(['id'], { id: 'numeric' }, 'other')).toContain('it is missing');
-    expect(() => new KvSink({ proposer: keys.proposer, tables: [] })).toThrow('tableMap returns');
+    expect(() => new KvSink({ proposer: keys.proposer, tables: [] })).toThrow(
+      'results of tableMap',
+    );
   });
 });

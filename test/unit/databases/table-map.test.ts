@@ -193,8 +193,8 @@ describe('the value of a row', () => {
 
   test('is refused, with the name of the column, if it does not fit', () => {
     const refused = (value: unknown) => expect(() => map.rowOf('7', bytes(value)));
-    refused(5).toThrow('no JSON object');
-    refused([]).toThrow('no JSON object');
+    refused(5).toThrow('not a JSON object');
+    refused([]).toThrow('not a JSON object');
     refused({ photo: 'AP8' }).toThrow('t: the value of photo is refused: it is not base64');
     refused({ photo: 5 }).toThrow('it is not base64');
     refused({ tags: ['a'] }).toThrow('the value of tags is refused: it is not a value of the type');
