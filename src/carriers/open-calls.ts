@@ -2,8 +2,8 @@
 // closes.
 import type { AskOptions, Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { checkInteger, checkObject, systemClock, withDeadline } from '../host/index.ts';
-import { checkArgument, MAX_TIMER_MS, SIGNAL } from '../lib/check-arguments.ts';
+import { checkObject, systemClock, withDeadline } from '../host/index.ts';
+import { checkArgument, MILLISECONDS, SIGNAL } from '../lib/check-arguments.ts';
 
 type AbortableCall<T> = (signal: AbortSignal) => Promise<T>;
 
@@ -31,7 +31,7 @@ export class OpenCalls {
   async outgoing<T>(who: string, options: AskOptions, call: AbortableCall<T>): Promise<T> {
     checkObject('options', options);
     const { signal, timeoutMs: ms } = options;
-    checkInteger('timeoutMs', ms, 1, MAX_TIMER_MS);
+    checkArgument('timeoutMs', ms, MILLISECONDS);
     if (signal !== undefined) checkArgument('signal', signal, SIGNAL);
     const [clock, closing] = [this.#clock, this.#closing.signal];
     const late = () => {
