@@ -13,7 +13,7 @@
  * createServer(carrier.handler).listen(8080);
  * ```
  *
- * @module
+ * @module coxswain/carriers
  */
 export type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 export { HttpCarrier } from './http-carrier.ts';

@@ -12,7 +12,7 @@
  * }
  * ```
  *
- * @module
+ * @module coxswain/inspector
  */
 export { createInspector, type Inspector } from './create-inspector.ts';
 export type {

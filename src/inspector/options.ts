@@ -16,7 +16,9 @@ import type { ConflictStore } from '../sync/index.ts';
 /** The part of a `RaftNode` that the inspector reads. It changes nothing. */
 export interface InspectedNode extends Pick<EventEmitter<NodeEvents>, 'on' | 'off'> {
   readonly id: string;
+  /** Returns the node's status. */
   status(): NodeStatus;
+  /** Returns a snapshot of the node's metrics. */
   metrics(): MetricsSnapshot;
 }
 

@@ -16,7 +16,7 @@
  * }
  * ```
  *
- * @module
+ * @module coxswain/monitor
  */
 
 // Alerts

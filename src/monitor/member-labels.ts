@@ -3,6 +3,7 @@ import type { MetricsSnapshot } from '../node/index.ts';
 
 /** The part of a `RaftNode` that monitors read. */
 export interface MonitoredNode {
+  /** Returns a snapshot of the node's metrics. */
   metrics(): MetricsSnapshot;
 }
 

@@ -22,6 +22,7 @@ export interface Sample {
 
 /** A source of metrics for the exporters, such as `nodeMetrics(node)` or a monitor. */
 export interface MetricSource {
+  /** Returns the current metrics. */
   collect(): readonly Metric[];
 }
 

@@ -19,7 +19,9 @@ type Time = [seconds: number, nanoseconds: number];
 /** A `Resource` without attributes. A reader uses its own provider's resource instead. */
 export interface EmptyResource {
   readonly attributes: Readonly<Record<string, string>>;
+  /** Required by the SDK's `Resource` interface. */
   merge<Other>(other: Other | null): Other | EmptyResource;
+  /** Returns no attributes. */
   getRawAttributes(): [];
 }
 
@@ -75,6 +77,7 @@ export interface CollectedMetrics {
 
 /** The SDK's `MetricProducer`. */
 export interface OpenTelemetryProducer {
+  /** Collects the current metrics from all sources. */
   collect(): Promise<CollectedMetrics>;
 }
 

@@ -15,7 +15,7 @@
  * await cluster.close();
  * ```
  *
- * @module
+ * @module coxswain/services
  */
 
 // Load balancing

@@ -35,7 +35,9 @@ import {
 
 /** The events of `AlertManager`. */
 export interface AlertEvents {
+  /** An alert has fired. */
   alert: (alert: Alert) => void;
+  /** An alert that was emitted has resolved. */
   resolved: (alert: Alert) => void;
 }
 
@@ -156,6 +158,7 @@ export class AlertManager
     for (const change of changes) this.#announce(change);
   }
 
+  /** Returns the metrics about alerts, for the exporters. */
   collect(): readonly Metric[] {
     const labels = memberLabels(this.#node);
     const rules = this.#watches.map((watch) => {
@@ -174,6 +177,7 @@ export class AlertManager
     await this.#notifier?.close();
   }
 
+  /** Calls `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

@@ -52,6 +52,7 @@ export interface AlertWindow {
 
 /** A source of readings for an `AlertManager`. */
 export interface Readings {
+  /** Returns the current readings. */
   read(): Iterable<Reading>;
 }
 

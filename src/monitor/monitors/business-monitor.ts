@@ -124,6 +124,7 @@ export class BusinessMonitor implements MetricSource, Readings {
     }
   }
 
+  /** Returns the current request metrics. */
   metrics(): BusinessMetrics {
     const [total, recent] = this.#requests.size === 0 ? this.#ofNode() : this.#measured();
     const { count, durations, errors } = recent;
@@ -150,6 +151,7 @@ export class BusinessMonitor implements MetricSource, Readings {
     ];
   }
 
+  /** Returns the readings for an `AlertManager`. */
   read(): readonly Reading[] {
     const labels = memberLabels(this.#options.node);
     const part: MonitorPart = { of: labels['member'], labels, values: { ...this.metrics() } };

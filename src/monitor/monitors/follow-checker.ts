@@ -7,9 +7,13 @@ import type { SyncMonitor } from './sync-monitor.ts';
 
 /** The part of a `ConsistencyChecker` that a monitor listens to. */
 export interface FollowedChecker {
+  /** Subscribes to an event of the checker. */
   on(event: 'report', listener: (report: FollowedCheck) => void): unknown;
+  /** Subscribes to an event of the checker. */
   on(event: 'failed', listener: (site: string, error: unknown) => void): unknown;
+  /** Removes a listener. */
   off(event: 'report', listener: (report: FollowedCheck) => void): unknown;
+  /** Removes a listener. */
   off(event: 'failed', listener: (site: string, error: unknown) => void): unknown;
 }
 

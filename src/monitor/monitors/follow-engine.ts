@@ -20,10 +20,17 @@ export interface FollowedPeer {
 
 /** The part of a `SyncEngine` that a monitor reads. */
 export interface FollowedEngine {
-  readonly tasks?: { list(): readonly FollowedTask[] };
+  readonly tasks?: {
+    /** Returns the engine's tasks. */
+    list(): readonly FollowedTask[];
+  };
+  /** Returns the status of each peer. */
   peers(): readonly FollowedPeer[];
+  /** Returns the number of open conflicts with each site. */
   openConflicts?(): ReadonlyMap<string, number>;
+  /** Subscribes to changes of a peer's status. */
   on(event: 'peer', listener: () => void): unknown;
+  /** Removes a listener. */
   off(event: 'peer', listener: () => void): unknown;
 }
 

@@ -129,6 +129,7 @@ export class SyncMonitor implements MetricSource, Readings {
     else stream.begin(run);
   }
 
+  /** Records the progress of a running task. */
   recordProgress(task: string, at: SyncProgress): void {
     checkProgress('SyncMonitor.recordProgress: at', at);
     this.#running('recordProgress', task).move(at, momentOf(this.#clock));
@@ -267,6 +268,7 @@ export class SyncMonitor implements MetricSource, Readings {
     });
   }
 
+  /** Returns a summary of all peers, with the last errors. */
   status(): SyncMonitorStatus {
     this.#update();
     const moment = momentOf(this.#clock);
@@ -292,10 +294,12 @@ export class SyncMonitor implements MetricSource, Readings {
     return [...this.#streams.values()].map((stream) => stream.report(this.#stallMs, moment));
   }
 
+  /** Returns the metrics for the exporters. */
   collect(): readonly Metric[] {
     return metricsOf(SYNC, this.#parts('metrics'));
   }
 
+  /** Returns the readings for an `AlertManager`. */
   read(): readonly Reading[] {
     return readingsOf(this.#parts('readings'));
   }

@@ -68,6 +68,7 @@ export class SystemMonitor implements MetricSource, Readings {
     this.#readDisk();
   }
 
+  /** Returns the current resource usage. */
   metrics(): SystemMetrics {
     this.#readDisk();
     const nowMs = this.#clock.now();
@@ -95,10 +96,12 @@ export class SystemMonitor implements MetricSource, Readings {
     };
   }
 
+  /** Returns the metrics for the exporters. */
   collect(): readonly Metric[] {
     return metricsOf(SYSTEM, this.#parts());
   }
 
+  /** Returns the readings for an `AlertManager`. */
   read(): readonly Reading[] {
     return readingsOf(this.#parts());
   }

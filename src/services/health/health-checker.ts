@@ -159,6 +159,7 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
     for (const checked of this.#waiting.clear()) checked.isWaiting = false;
   }
 
+  /** Returns the current health status of a node. */
   statusOf(node: NodeInfo): HealthStatus {
     if (node.state === 'draining') return 'shuttingDown';
     const checked = this.#checked.get(node.id);

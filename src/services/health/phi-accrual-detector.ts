@@ -126,6 +126,7 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
     this.#tracked.delete(id);
   }
 
+  /** Returns the current health status of a node. */
   statusOf(node: NodeInfo): HealthStatus {
     if (node.state === 'draining') return 'shuttingDown';
     return this.#tracked.get(node.id)?.status ?? 'unknown';

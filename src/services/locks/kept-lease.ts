@@ -78,6 +78,7 @@ export class KeptLease implements AsyncDisposable {
     return this.#revoked;
   }
 
+  /** Calls `revoke`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.revoke();
   }

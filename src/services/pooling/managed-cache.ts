@@ -135,6 +135,7 @@ export class ManagedCache<V> {
     this.#cache.delete(key);
   }
 
+  /** Invalidates all keys. */
   clear(): void {
     this.#loads.outdateAll();
     this.#cache.clear();
@@ -165,6 +166,7 @@ export class ManagedCache<V> {
     }
   }
 
+  /** Returns the hit counts and the size of the cache. */
   stats(): CacheStats {
     const [hits, misses] = [this.#hits, this.#misses];
     const { calculatedSize, size: entries } = this.#cache;

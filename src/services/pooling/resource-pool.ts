@@ -25,7 +25,9 @@ import { missingPeer } from './missing-peer.ts';
 
 /** The options of `ResourcePool.create`. */
 export interface ResourcePoolOptions<R> {
+  /** Creates a resource, such as a connection. */
   readonly create: () => R | PromiseLike<R>;
+  /** Destroys a resource that the pool no longer uses. */
   readonly destroy: (resource: R) => unknown;
   /**
    * Checks that a resource still works, before each use but the first. A resource is destroyed if
@@ -170,6 +172,7 @@ export class ResourcePool<R> implements AsyncDisposable {
     return this.#closed;
   }
 
+  /** Calls `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

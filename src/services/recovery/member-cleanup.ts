@@ -35,6 +35,7 @@ export interface MemberCleanupOptions {
 export interface CleanupEvents {
   /** A voter will be removed now, or would be without `dryRun`. Emitted once for each silence. */
   silent: (event: { readonly member: Member; readonly silentMs: number }) => void;
+  /** A voter was removed. */
   removed: (event: { readonly member: Member; readonly membership: Membership }) => void;
   /** The removal failed. It is tried again. */
   failed: (event: { readonly member: Member; readonly error: unknown }) => void;

@@ -17,6 +17,7 @@ export type RecoveryStep<T = void> = (node: NodeInfo, signal: AbortSignal) => Pr
 
 /** The part of `Locks` that a recovery needs. */
 export interface RecoveryLocks {
+  /** Runs the work while holding the named lock. */
   run<T>(
     name: string,
     work: (held: { readonly signal: AbortSignal }) => PromiseLike<T>,

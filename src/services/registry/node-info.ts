@@ -39,6 +39,8 @@ export interface StatusChange {
 
 /** A source of health statuses, such as a `HealthChecker` or a `PhiAccrualDetector`. */
 export interface Judge {
+  /** Returns the current health status of a node. */
   statusOf(node: NodeInfo): HealthStatus;
+  /** Subscribes to status changes. */
   on(event: 'status', listener: (change: StatusChange) => void): unknown;
 }

@@ -152,6 +152,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     return this.#revoked;
   }
 
+  /** Calls `deregister`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.deregister();
   }

@@ -120,6 +120,7 @@ export class ServiceRegistry implements AsyncDisposable {
     await Promise.all([...this.#parts.open].map((each) => each.deregister()));
   }
 
+  /** Calls `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

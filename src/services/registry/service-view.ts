@@ -87,6 +87,7 @@ export class ServiceView {
     return this.#revision;
   }
 
+  /** Returns the node with this id, if it is in the view. */
   getNode(id: string): NodeInfo | undefined {
     return this.#members.get(id);
   }

@@ -48,6 +48,7 @@ export type CircuitState = 'closed' | 'open' | 'halfOpen';
 
 /** The events of a `CircuitBreaker`. */
 export interface CircuitEvents {
+  /** The state has changed. */
   state: (change: { readonly from: CircuitState; readonly to: CircuitState }) => void;
 }
 
