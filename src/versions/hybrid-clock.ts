@@ -26,8 +26,8 @@ export function isHybridTime(text: string): boolean {
  */
 export class HybridClock {
   #ms: number;
-  /** `#ms` as hex digits. */
-  #digits: string;
+  /** `#ms` as hex digits, once they are needed. */
+  #digits: string | undefined;
   #counter: number;
 
   constructor(last: HybridTime = FIRST_HYBRID_TIME) {
@@ -36,7 +36,18 @@ export class HybridClock {
     this.#counter = Number.parseInt(last.slice(MS_DIGITS), 16);
   }
 
+  /** The wall-clock part of the last time. @internal */
+  get ms(): number {
+    return this.#ms;
+  }
+
+  /** The logical part of the last time. @internal */
+  get counter(): number {
+    return this.#counter;
+  }
+
   get last(): HybridTime {
+    this.#digits ??= this.#ms.toString(16).padStart(MS_DIGITS, '0');
     return this.#digits + this.#counter.toString(16).padStart(4, '0');
   }
 
@@ -45,10 +56,15 @@ export class HybridClock {
    * that a version is later than every version that it must be later than.
    */
   follow(proposedMs: number): HybridTime {
-    const proposed = Math.floor(proposedMs);
-    if (proposed < this.#ms) this.#begin(proposed);
-    else return this.next(proposedMs);
+    this.advance(proposedMs);
     return this.last;
+  }
+
+  /** Like `follow`, without creating a string. @internal */
+  advance(proposedMs: number): void {
+    const proposed = Math.floor(proposedMs);
+    if (proposed !== this.#ms) this.#begin(proposed);
+    else if (++this.#counter === COUNTER_END) this.#begin(this.#ms + 1);
   }
 
   /**
@@ -64,7 +80,7 @@ export class HybridClock {
   #begin(ms: number): void {
     assert(ms < MS_END, 'the time fits into 48 bits');
     this.#ms = ms;
-    this.#digits = ms.toString(16).padStart(MS_DIGITS, '0');
+    this.#digits = undefined;
     this.#counter = 0;
   }
 }

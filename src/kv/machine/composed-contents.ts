@@ -16,7 +16,9 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
-import { type KvState, nameOf } from '../state/kv-state.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
+import { ownContent } from '../state/rows/row.ts';
 
 const MAX_PARTS = 16;
 /** A short command must not be able to fill the memory of all members. */
@@ -104,13 +106,14 @@ class PartFinder {
     const version = this.#state.versionOf(nameOf(part), part.version);
     const content = version?.revision === part.revision ? version.content : undefined;
     if (content === undefined) {
-      const revision = this.#state.currentOf(nameOf(part))?.revision ?? 0;
+      const revision = this.#state.revisionOf(nameOf(part));
       return { reason: 'missing', namespace, key, revision };
     }
     if (from > to || to > content.length) return invalid('a part lies outside of its content');
     this.#referredBytes += content.length;
-    // A piece is copied, so that it does not keep the whole in memory.
-    return to - from === content.length ? content : new Uint8Array(content.subarray(from, to));
+    // A slice is copied, so that it does not retain the whole content or a slab of rows.
+    if (to - from < content.length) return new Uint8Array(content.subarray(from, to));
+    return ownContent({ content }) ?? content;
   }
 }
 

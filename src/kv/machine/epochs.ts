@@ -12,7 +12,8 @@ import {
 import type { KvCommand } from '../commands/commands.ts';
 import { DEFAULT_SITE } from '../commands/settings.ts';
 import type { KeyHistory } from '../state/history.ts';
-import { type KvState, nameOf } from '../state/kv-state.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
 
 type EpochCommand = KvCommand & { readonly type: 'epoch' };
 
@@ -66,12 +67,12 @@ function changeDots({ hash, histories, log, pins }: KvState, change: EpochChange
   for (const history of histories.values()) {
     if (history.revision <= since) continue;
     const known = knownAt(history, change);
-    for (const version of history.cutAfter(since)) {
+    history.replaceAfter(since, (version) => {
       const changed = withNewDots(version, change, known);
       hash.version(-1, version);
       hash.version(1, changed);
-      history.push(changed);
-    }
+      return changed;
+    });
   }
   for (const { tag, version } of pins.all()) {
     const name = nameOf(version);
@@ -87,7 +88,7 @@ function knownAt(history: KeyHistory, { from, since }: EpochChange): number {
   const then = history.at(since);
   if (then !== undefined) return Math.min(then.stamp.ctx[from] ?? 0, since);
   // Versions that were compacted away count as known.
-  return (history.oldest?.version ?? 1) > 1 ? since : 0;
+  return history.oldest.version > 1 ? since : 0;
 }
 
 /**

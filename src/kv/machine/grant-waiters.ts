@@ -21,7 +21,7 @@ export class GrantWaiters {
     };
   }
 
-  tell(lease: number, token: number): void {
+  notify(lease: number, token: number): void {
     const some = this.#waiting.get(lease);
     if (some === undefined) return;
     this.#waiting.delete(lease);

@@ -25,10 +25,11 @@ import type {
 import { checkSettings, defined, type KvSettings } from '../commands/settings.ts';
 import { expandCommand } from '../commands/version-blocks.ts';
 import { compacted, type Transaction } from '../state/change-log.ts';
+import { nameOf } from '../state/key-name.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
-import { KvState, nameOf } from '../state/kv-state.ts';
+import { KvState } from '../state/kv-state.ts';
 import type { WriteOrigin } from '../state/new-version.ts';
-import { ownContent } from '../state/packed-version.ts';
+import { ownContent } from '../state/rows/row.ts';
 import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
 import { composeContents } from './composed-contents.ts';
 import { copyVersion } from './copy-version.ts';
@@ -155,7 +156,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         this.#configure(command);
         return this.#done();
       case 'compact':
-        this.#state.compact(command.revision);
+        this.#state.retention.compact(command.revision);
         return this.#done();
       case 'pin':
         this.#pin(command);
@@ -172,7 +173,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         restamp(this.#state, command);
         return this.#done();
       case 'forget':
-        return { ...this.#done(), removed: this.#state.forget(command) };
+        return { ...this.#done(), removed: this.#state.retention.forget(command) };
     }
   }
 
@@ -218,7 +219,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#watchers.notifyAll(seen);
     for (const lease of this.#grants.leases) {
       const token = this.#state.locks.ofLease(lease)?.token ?? 0;
-      if (token > 0) this.#grants.tell(lease, token);
+      if (token > 0) this.#grants.notify(lease, token);
     }
   }
 
@@ -333,7 +334,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     checkGrantArguments(lease, wake);
     const cancel = this.#grants.wait(lease, wake);
     const token = this.#state.locks.ofLease(lease)?.token ?? 0;
-    if (token > 0) this.#grants.tell(lease, token);
+    if (token > 0) this.#grants.notify(lease, token);
     return cancel;
   }
 
@@ -353,8 +354,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   #write(command: WriteCommand, timeMs: number, checked: CheckedWrites): KvResult {
     const { by = '', labels, reason, writes } = command;
     const versions = this.#commit(writes, { timeMs, by, reason, labels }, checked);
-    const numbers = versions.map(({ version }) => version);
-    return { ok: true, revision: this.revision, versions: numbers };
+    return { ok: true, revision: this.revision, versions };
   }
 
   #chunk(command: KvCommand & { readonly type: 'chunk' }, context: ApplyContext): KvResult {
@@ -374,10 +374,10 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     writes: readonly Write[],
     origin: WriteOrigin,
     checked: CheckedWrites,
-  ): readonly Version[] {
+  ): readonly number[] {
     const seen = this.revision;
     this.#watchers.ended = undefined;
-    const versions = this.#state.write(writes, origin, checked);
+    const versions = this.#state.writer.write(writes, origin, checked);
     if (this.#watchers.hasAny) this.#watchers.notify(checked.names, seen);
     return versions;
   }
@@ -431,7 +431,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
       for (let next = table.next(lock); next !== undefined; next = table.next(lock)) {
         const { lease } = next;
         if ((leases.get(lease)?.expiresMs ?? 0) <= timeMs) this.#endLease(lease, dateMs, 'over');
-        else this.#grants.tell(lease, table.grant(next, timeMs).token);
+        else this.#grants.notify(lease, table.grant(next, timeMs).token);
       }
     }
   }

@@ -37,7 +37,7 @@ export function prune(state: KvState, command: PruneCommand, timeMs: number): Pr
     if (isMore) break;
     last = name.slice(beginning.length);
     const count = countRetained(sized(history.newestFirst()), policy, timeMs);
-    const first = history.get((history.latest?.version ?? 0) - count + 1);
+    const first = history.get(history.latest.version - count + 1);
     if (count === history.length || first === undefined) continue;
     cuts.push({ name, revision: first.revision });
     floor = Math.max(floor, state.log.endOf(first.revision));
@@ -45,10 +45,10 @@ export function prune(state: KvState, command: PruneCommand, timeMs: number): Pr
   const countAll = () =>
     cuts.reduce((sum, { name }) => sum + (state.histories.get(name)?.length ?? 0), 0);
   const before = countAll();
-  state.compact(floor);
+  state.retention.compact(floor);
   for (const { name, revision } of cuts) {
     const history = state.histories.get(name);
-    if (history !== undefined) state.cut(history, revision, 1);
+    if (history !== undefined) state.retention.cut(history, revision, 1);
   }
   const removed = before - countAll();
   return isMore && last !== undefined ? { removed, after: last } : { removed };

@@ -4,7 +4,8 @@ import { checkQuery } from '../commands/check-query.ts';
 import type { KvAnswer, KvQuery } from '../commands/commands.ts';
 import { compacted } from '../state/change-log.ts';
 import type { KeyHistory } from '../state/history.ts';
-import { type KvState, nameOf } from '../state/kv-state.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
 import { copyVersion } from './copy-version.ts';
 
 const MAX_LIMIT = 10_000;
@@ -88,7 +89,7 @@ function* history(
   const name = nameOf(query);
   const { after, before = Number.POSITIVE_INFINITY } = query;
   const history = state.histories.get(name);
-  const oldest = history?.oldest?.version ?? before;
+  const oldest = history?.oldest.version ?? before;
   const pinned = state.pins.of(name).filter(({ version }) => version < Math.min(oldest, before));
   if (after === undefined) {
     yield* history?.newestFirst(before) ?? [];

@@ -7,7 +7,8 @@ import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Condition, KvCommand, KvRefusal, Write, WriteCommand } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import { isLockCondition } from '../commands/fields.ts';
-import { type KvState, nameOf } from '../state/kv-state.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
 import { checkReceived } from '../state/new-version.ts';
 
 /** The inputs of the check, besides the state. */
@@ -44,7 +45,7 @@ export function findRefusal(
       const { key, namespace, version } = command;
       const name = nameOf(command);
       if (state.versionOf(name, version) === undefined) {
-        const revision = state.currentOf(name)?.revision ?? 0;
+        const revision = state.revisionOf(name);
         return { reason: 'missing', namespace, key, revision };
       }
       const isNew = pins.get(name, version) === undefined;
@@ -109,11 +110,11 @@ function refuseCondition(
   }
   if ('fewerThan' in condition) {
     const { fewerThan, namespace } = condition;
-    if (state.sizeOf(namespace) < fewerThan) return undefined;
+    if (state.writer.sizeOf(namespace) < fewerThan) return undefined;
     return { reason: 'full', what: `keys in ${namespace}` };
   }
   const { key, namespace, revision: wanted } = condition;
-  const revision = state.currentOf(nameOf(condition))?.revision ?? 0;
+  const revision = state.revisionOf(nameOf(condition));
   if (wanted === 'any' ? revision > 0 : revision === wanted) return undefined;
   return { reason: 'condition', namespace, key, revision };
 }
@@ -121,10 +122,10 @@ function refuseCondition(
 function refuseWrite(state: KvState, write: Write, name: string): KvRefusal | undefined {
   const { content, key, namespace, rollbackTo } = write;
   if (content !== undefined) return undefined;
-  const current = state.currentOf(name);
-  const needed = rollbackTo === undefined ? current : state.versionOf(name, rollbackTo);
-  if (needed?.content !== undefined) return undefined;
-  return { reason: 'missing', namespace, key, revision: current?.revision ?? 0 };
+  const revision = state.revisionOf(name);
+  const exists =
+    rollbackTo === undefined ? revision > 0 : state.versionOf(name, rollbackTo)?.deleted === false;
+  return exists ? undefined : { reason: 'missing', namespace, key, revision };
 }
 
 function refuseReceived(

@@ -10,7 +10,8 @@ import {
 } from '../../versions/index.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import { DEFAULT_SITE } from '../commands/settings.ts';
-import { type KvState, nameOf } from '../state/kv-state.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
 import { beginEpoch } from './epochs.ts';
 
 /** The history hashes change, so a new epoch begins: peers do not compare those of a closed one. */
@@ -29,14 +30,13 @@ export function restamp(state: KvState, { epoch, from }: KvCommand & { type: 're
     pins.put(name, { tag, version: withSite(version, site) });
   }
   for (const history of histories.values()) {
-    const { latest } = history;
-    if (latest === undefined || !isUnsent(latest)) continue;
-    for (const version of history.cutAfter(0)) {
+    if (!isUnsent(history.latest)) continue;
+    history.replaceAfter(0, (version) => {
       const changed = withSite(version, site);
       hash.version(-1, version);
       hash.version(1, changed);
-      history.push(changed);
-    }
+      return changed;
+    });
   }
   log.rehashAfter(0);
 }

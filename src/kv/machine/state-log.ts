@@ -2,7 +2,8 @@
 // the sync engine replicates.
 import type { ClosedEpoch, SiteId, SiteLog, Version } from '../../versions/index.ts';
 import type { Transaction } from '../state/change-log.ts';
-import { type KvState, nameOf } from '../state/kv-state.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
 
 export class StateLog implements SiteLog {
   /** A getter, because a restore replaces the state. */
@@ -46,17 +47,9 @@ export class StateLog implements SiteLog {
   }
 
   *behind(namespace: string, key: string): Generator<Version, void, undefined> {
-    const beginning = `${namespace}/`;
-    for (const { first, keys, values } of this.#present().histories.runsFrom(
-      `${beginning}${key}\0`,
-    )) {
-      // The keys are sorted, so checking the last one is usually enough.
-      const areInside = keys.at(-1)?.startsWith(beginning) === true;
-      for (let place = first; place < keys.length; place++) {
-        if (!areInside && keys[place]?.startsWith(beginning) !== true) return;
-        const latest = values[place]?.latest;
-        if (latest !== undefined) yield latest;
-      }
+    for (const { latest } of this.#present().histories.values(`${namespace}/${key}\0`)) {
+      if (latest.namespace !== namespace) return;
+      yield latest;
     }
   }
 }

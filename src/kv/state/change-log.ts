@@ -3,8 +3,10 @@
 import { CoxswainError } from '../../errors.ts';
 import { Deque } from '../../lib/deque.ts';
 import type { Version } from '../../versions/index.ts';
-import type { KeyHistory } from './history.ts';
+import { KeyHistory } from './history.ts';
 import { type FirstHistoryHash, HistoryHashes } from './history-hashes.ts';
+import type { Row } from './rows/row.ts';
+import type { RowStore } from './rows/row-store.ts';
 import type { StateHash } from './state-hash.ts';
 
 /** Writes that happened together: a contiguous range of revisions, which is never split. */
@@ -15,20 +17,19 @@ export interface Transaction {
 }
 
 export class ChangeLog {
-  /**
-   * For each revision after the floor, the history of the key that was written. It holds the
-   * version.
-   */
-  readonly #written = new Deque<KeyHistory>();
+  /** For each revision after the floor, the id of the key that was written. */
+  readonly #written = new Deque<number>();
   /** For each of these revisions, the last one of its transaction. */
   readonly #ends = new Deque<number>();
   /** Caches the transaction that was read last. Watchers and peers mostly read the same one. */
   #read: Transaction | undefined;
   readonly #hash: StateHash;
+  readonly #rows: RowStore;
   #floor: number;
   #hashes: HistoryHashes | undefined;
 
-  constructor(hash: StateHash, floor: number = 0) {
+  constructor(hash: StateHash, rows: RowStore, floor: number = 0) {
+    this.#rows = rows;
     this.#hash = hash;
     this.#floor = floor;
   }
@@ -56,36 +57,38 @@ export class ChangeLog {
     if (hashes === undefined) return;
     hashes.cutAfter(revision);
     const first = Math.max(revision, hashes.first.revision) + 1;
-    for (let at = first; at <= this.#floor + this.#written.length; at++) {
-      const version = this.#versionAt(at);
-      if (version !== undefined) hashes.push(version);
+    for (let at = first; at <= this.#last; at++) {
+      hashes.push(this.#rowAt(at));
     }
   }
 
   /**
-   * Records that the next revision wrote this version of a key, in a transaction that ends at
+   * Records that the next revision wrote this row of a key, in a transaction that ends at
    * `end`.
    */
-  push(history: KeyHistory, version: Version, end: number): void {
-    this.#written.push(history);
-    this.#hashes?.push(version);
-    const revision = this.#floor + this.#written.length;
+  push(id: number, row: Row, end: number): void {
+    this.#written.push(id);
+    this.#hashes?.push(row);
+    const revision = this.#last;
     this.#ends.push(end);
     if (end !== revision) this.#hash.end(1, revision, end);
   }
 
-  /** Drops the first revision, if its whole transaction is at or before `revision`. */
-  shiftUpTo(revision: number): KeyHistory | undefined {
+  /**
+   * Drops the first revision, if its whole transaction is at or before `revision`. Returns the id
+   * of its key.
+   */
+  shiftUpTo(revision: number): number | undefined {
     const first = this.#floor + 1;
     if (first > revision || this.endOf(first) > revision) return undefined;
-    const history = this.#written.shift();
-    if (history === undefined) return undefined;
+    const id = this.#written.shift();
+    if (id === undefined) return undefined;
     const end = this.#ends.shift() ?? first;
     if (end !== first) this.#hash.end(-1, first, end);
     this.#read = undefined;
     this.#floor = first;
     this.#hashes?.shiftUpTo(first);
-    return history;
+    return id;
   }
 
   /** The last revision of the transaction that wrote `revision`. */
@@ -95,30 +98,34 @@ export class ChangeLog {
 
   /** Lists each revision that is not the last of its transaction, with that last revision. */
   ends(): readonly (readonly [revision: number, end: number])[] {
-    const ends = this.#ends.slice(0, this.#ends.length);
-    const all = ends.map((end, at) => [this.#floor + at + 1, end] as const);
-    return all.filter(([revision, end]) => revision !== end);
+    const ends: [number, number][] = [];
+    for (let revision = this.#floor + 1; revision <= this.#last; revision++) {
+      if (this.endOf(revision) !== revision) ends.push([revision, this.endOf(revision)]);
+    }
+    return ends;
   }
 
   /** The first transaction that ends after `revision`. Throws ERR_COMPACTED if it was compacted. */
   after(revision: number): Transaction | undefined {
     if (revision < this.#floor) throw compacted(revision, this.#floor);
+    if (!Number.isInteger(revision) || revision >= this.#last) return undefined;
     const end = this.endOf(revision + 1);
     if (this.#read?.revision === end) return this.#read;
     let first = revision + 1;
     while (this.endOf(first - 1) === end) first--;
     const versions: Version[] = [];
-    for (let at = first; at <= end; at++) {
-      const version = this.#versionAt(at);
-      if (version !== undefined) versions.push(version);
-    }
-    if (versions.length === 0) return undefined;
+    for (let at = first; at <= end; at++) versions.push(this.#rowAt(at).version());
     this.#read = { revision: end, versions };
     return this.#read;
   }
 
-  #versionAt(revision: number): Version | undefined {
-    return this.#written.at(revision - this.#floor - 1)?.after(revision - 1);
+  get #last(): number {
+    return this.#floor + this.#written.length;
+  }
+
+  #rowAt(revision: number): Row {
+    const id = this.#written.at(revision - this.#floor - 1) as number;
+    return new KeyHistory(this.#rows, id).rowOf(revision);
   }
 }
 

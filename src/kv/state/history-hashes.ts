@@ -2,6 +2,8 @@
 // reveals a site that was restored from a backup, because its history diverges from the one that
 // other sites remember. Snapshots and messages call a history hash a `mark`.
 import type { SiteId, Version } from '../../versions/index.ts';
+import { hexDigitAt } from './mixer.ts';
+import type { Row } from './rows/row.ts';
 
 const [HIGH, LOW] = [0x9e3779b1, 0x5f356495];
 /** A power of two. */
@@ -41,10 +43,11 @@ export class HistoryHashes {
     return isKnown && revision <= this.#to ? this.#get(revision) : undefined;
   }
 
-  push(version: Version): void {
-    const { site } = version.stamp.dot;
+  push(row: Row): void {
+    const version = row.isPlain ? undefined : row.version();
+    const site = version?.stamp.dot.site ?? row.traits.site;
     if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
-    const mark = nextHash(this.last, this.#hash, version);
+    const mark = nextHash(this.last, this.#hash, row, version);
     if (this.#to - this.#from + 1 === this.#ring.length) this.#grow();
     this.#set(++this.#to, mark);
   }
@@ -78,17 +81,21 @@ export class HistoryHashes {
 
 /**
  * Returns 52 bits. Other sites store history hashes and compare them with those of later releases,
- * so this function and `hashOf` must never change.
+ * so this function and `hashOf` must never change. `version` is undefined for a plain row.
  */
-function nextHash(last: number, site: number, { checksum, stamp }: Version): number {
-  const { dot, hlc } = stamp;
+function nextHash(last: number, site: number, row: Row, version: Version | undefined): number {
+  const dot = version?.stamp.dot.revision ?? row.dot;
+  const { checksumAt, slab, timeAt } = row;
   let high = mixed(Math.floor(last / 0x1_0000_0000), site, HIGH);
   let low = mixed(last, site, LOW);
-  high = mixed(high, Math.floor(dot.revision / 0x1_0000_0000), HIGH);
-  low = mixed(low, dot.revision, LOW);
+  high = mixed(high, Math.floor(dot / 0x1_0000_0000), HIGH);
+  low = mixed(low, dot, LOW);
   // A time has 16 digits, and a checksum has at least as many.
-  for (let at = 0; at < checksum.length; at++) {
-    const digits = checksum.charCodeAt(at) | (hlc.charCodeAt(at) << 16);
+  for (let at = 0; at < (version?.checksum.length ?? 16); at++) {
+    const digits =
+      version === undefined
+        ? hexDigitAt(slab.bytes, checksumAt, at) | (hexDigitAt(slab.bytes, timeAt, at) << 16)
+        : version.checksum.charCodeAt(at) | (version.stamp.hlc.charCodeAt(at) << 16);
     high = mixed(high, digits, HIGH);
     low = mixed(low, digits, LOW);
   }

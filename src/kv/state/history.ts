@@ -1,50 +1,67 @@
-// The stored versions of one key. Their numbers have no gaps, so a lookup by number takes constant
-// time.
-import { Deque } from '../../lib/deque.ts';
+// The stored versions of each key, as objects. Version numbers have no gaps, so a lookup by number
+// takes constant time.
 import type { Version } from '../../versions/index.ts';
-import { type KeptVersion, PackedVersion, unpacked } from './packed-version.ts';
+import { NO_KEY } from './rows/hash-index.ts';
+import type { Row } from './rows/row.ts';
+import type { RowStore } from './rows/row-store.ts';
 
+export class Histories {
+  readonly #rows: RowStore;
+
+  constructor(rows: RowStore) {
+    this.#rows = rows;
+  }
+
+  get(name: string): KeyHistory | undefined {
+    const id = this.#rows.findName(name);
+    return id === NO_KEY ? undefined : new KeyHistory(this.#rows, id);
+  }
+
+  /** The histories from a name on, in ascending order. No key may be added or removed meanwhile. */
+  *values(from: string = ''): Generator<KeyHistory, void, undefined> {
+    for (const id of this.#rows.idsFrom(from)) yield new KeyHistory(this.#rows, id);
+  }
+
+  /** Like `values`, with their names. */
+  *entriesFrom(from: string): Generator<readonly [string, KeyHistory], void, undefined> {
+    for (const history of this.values(from)) yield [this.#rows.latest(history.id).name, history];
+  }
+}
+
+/** A handle, valid until its key is removed. Compare histories by `id`, never by identity. */
 export class KeyHistory {
-  #latest: KeptVersion | undefined;
-  /** Created with the second version: most keys have only one, and a deque for each is costly. */
-  #versions: Deque<KeptVersion> | undefined;
+  readonly #rows: RowStore;
+  readonly id: number;
+
+  constructor(rows: RowStore, id: number) {
+    this.#rows = rows;
+    this.id = id;
+  }
 
   get length(): number {
-    return this.#versions?.length ?? (this.#latest === undefined ? 0 : 1);
+    return this.#rows.table.count(this.id);
   }
 
-  get latest(): Version | undefined {
-    return this.#latest && unpacked(this.#latest);
+  get latest(): Version {
+    return this.#rows.latest(this.id).version();
   }
 
-  /** The revision of the latest version. 0 if there is none. */
+  /** The revision of the latest version. */
   get revision(): number {
-    return this.#latest?.revision ?? 0;
+    return this.#rows.latest(this.id).revision;
   }
 
-  /** The latest version, if it has deleted the key. */
-  get deletion(): Version | undefined {
-    const latest = this.#latest;
-    return latest instanceof PackedVersion || latest?.deleted !== true ? undefined : latest;
-  }
-
-  get oldest(): Version | undefined {
-    return this.#at(0);
-  }
-
-  push(version: KeptVersion): void {
-    if (this.#latest !== undefined) this.#several().push(version);
-    else this.#versions?.push(version);
-    this.#latest = version;
+  get oldest(): Version {
+    return this.#rows.row(this.id, 0).version();
   }
 
   get(number: number): Version | undefined {
-    return this.#at(this.length - 1 - (this.latest?.version ?? 0) + number);
+    return this.#at(this.length - 1 - this.#rows.latest(this.id).number + number);
   }
 
   /** The versions with lower numbers than `before`, the newest first. */
   *newestFirst(before: number = Number.POSITIVE_INFINITY): Generator<Version, void, undefined> {
-    const last = Math.min(this.latest?.version ?? 0, before - 1);
+    const last = Math.min(this.#rows.latest(this.id).number, before - 1);
     for (let number = last; ; number--) {
       const version = this.get(number);
       if (version === undefined) return;
@@ -59,69 +76,34 @@ export class KeyHistory {
 
   /** The first version that was written after `revision`. */
   after(revision: number): Version | undefined {
-    // Readers of the change log mostly want the latest one. A search would visit older ones.
-    if (this.revision === revision + 1) return this.latest;
     return this.#at(this.#countUpTo(revision));
   }
 
-  /** Removes and returns the oldest version, if it had been replaced by the time of `revision`. */
-  shiftUpTo(revision: number): Version | undefined {
-    const next = this.#keptAt(1);
-    if (next === undefined || next.revision > revision) return undefined;
-    const { oldest } = this;
-    this.#versions?.drop(1);
-    return oldest;
+  /** The row that `revision` wrote, which must be stored. */
+  rowOf(revision: number): Row {
+    return this.#rows.row(this.id, this.#countUpTo(revision - 1));
   }
 
-  /** Removes and returns the versions that were written after `revision`. */
-  cutAfter(revision: number): readonly Version[] {
-    const versions = this.#several();
-    const later = versions.cut(this.#countUpTo(revision));
-    this.#latest = versions.at(versions.length - 1);
-    return later.map(unpacked);
-  }
-
-  /**
-   * The versions that were superseded at or before `revision`, each with the revision of its
-   * successor.
-   */
-  *replacedUpTo(revision: number): Generator<readonly [Version, number], void, undefined> {
-    for (let place = 0; place + 1 < this.length; place++) {
-      const [version, next] = [this.#at(place), this.#keptAt(place + 1)];
-      if (version === undefined || next === undefined || next.revision > revision) return;
-      yield [version, next.revision];
+  /** Replaces each version that was written after `revision`. */
+  replaceAfter(revision: number, replace: (version: Version) => Version): void {
+    for (let at = this.#countUpTo(revision); at < this.length; at++) {
+      this.#rows.replace(this.id, at, replace(this.#rows.row(this.id, at).version()));
     }
   }
 
-  /** Appends all versions to `list`, the latest one last. */
-  appendTo(list: KeptVersion[]): void {
-    for (let place = 0; place < this.length; place++) list.push(this.#keptAt(place) as KeptVersion);
-  }
-
-  #at(place: number): Version | undefined {
-    const kept = this.#keptAt(place);
-    return kept && unpacked(kept);
-  }
-
-  #keptAt(place: number): KeptVersion | undefined {
-    if (this.#versions !== undefined) return this.#versions.at(place);
-    return place === 0 ? this.#latest : undefined;
-  }
-
-  #several(): Deque<KeptVersion> {
-    if (this.#versions !== undefined) return this.#versions;
-    const versions = new Deque<KeptVersion>(2);
-    if (this.#latest !== undefined) versions.push(this.#latest);
-    this.#versions = versions;
-    return versions;
+  #at(position: number): Version | undefined {
+    const exists = Number.isInteger(position) && position >= 0 && position < this.length;
+    return exists ? this.#rows.row(this.id, position).version() : undefined;
   }
 
   #countUpTo(revision: number): number {
     let low = 0;
     let high = this.length;
+    // Readers of the change log usually want the latest version. A search would visit older ones.
+    if (this.revision === revision + 1) return high - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#keptAt(middle)?.revision ?? 0) <= revision) low = middle + 1;
+      if (this.#rows.row(this.id, middle).revision <= revision) low = middle + 1;
       else high = middle;
     }
     return low;

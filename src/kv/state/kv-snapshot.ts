@@ -9,14 +9,12 @@ import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
 import type { Upload } from './chunks.ts';
 import type { Expiry } from './expiries.ts';
-import type { KeyHistory } from './history.ts';
 import type { FirstHistoryHash } from './history-hashes.ts';
-import { type KvState, nameOf } from './kv-state.ts';
+import { nameOf } from './key-name.ts';
+import type { KvState } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
-import { type KeptVersion, unpacked } from './packed-version.ts';
 import { lengthOf } from './parted-version.ts';
 import type { Epochs, Lease, Pin } from './records.ts';
-import type { StateHash } from './state-hash.ts';
 import type { Forgotten } from './tombstones.ts';
 
 /** Machine versions 1 to 4 and 7 each have a new format, which older releases cannot read. */
@@ -79,9 +77,7 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
     dueMs: state.leases.nextMs,
     ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
   };
-  const versions: KeptVersion[] = [];
-  for (const history of state.histories.values()) history.appendTo(versions);
-  return blocks(head, pins, state.expiries.all(), versions);
+  return blocks(head, pins, state.expiries.all(), state.rows.capture());
 }
 
 function moreOf(state: KvState): HeaderOfFormat2 {
@@ -105,18 +101,14 @@ function* blocks(
   head: KvSnapshotHeader,
   pins: readonly Pin[],
   expiries: readonly Expiry[],
-  versions: readonly KeptVersion[],
+  versions: Iterable<Version>,
 ): Generator<Uint8Array, void, undefined> {
   yield block(head);
   yield* inBlocks(pins, ({ version }) => version);
   for (let at = 0; at < expiries.length; at += EXPIRIES_PER_BLOCK) {
     yield block(expiries.slice(at, at + EXPIRIES_PER_BLOCK));
   }
-  yield* inBlocks(allUnpacked(versions), (version) => version);
-}
-
-function* allUnpacked(versions: readonly KeptVersion[]): Generator<Version, void, undefined> {
-  for (const version of versions) yield unpacked(version);
+  yield* inBlocks(versions, (version) => version);
 }
 
 function* inBlocks<T>(items: Iterable<T>, versionOf: (item: T) => Version): Generator<Uint8Array> {
@@ -162,19 +154,12 @@ export async function readState(
   while (state.expiries.size < (head.more?.expiries ?? 0)) {
     for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
   }
-  const recent: [version: Version, KeyHistory][] = [];
-  for await (const versions of values) {
-    for (const version of versions as readonly Version[]) {
-      const history = state.historyOf(nameOf(version));
-      state.add(history, version, checksumOf(state, version));
-      if (version.revision > head.floor) recent.push([version, history]);
-    }
-  }
+  const sites = head.format > 2 ? head.more?.sites : undefined;
+  const restored = await readVersions(state, head, values as AsyncIterable<readonly Version[]>);
   state.revision = head.revision;
   state.clock = new HybridClock(head.clock);
-  state.log = logOf(head, recent, state.hash);
-  const sites = head.format > 2 ? head.more?.sites : undefined;
-  if (sites !== undefined) readSites(state, sites);
+  state.log = logOf(state, head, restored, sites?.mark);
+  if (sites !== undefined) readSites(state, sites, restored);
   for (const [lease, names] of head.leases) {
     state.leases.put(lease);
     for (const name of names) state.leases.attach(name, lease.id);
@@ -185,27 +170,61 @@ export async function readState(
   return state;
 }
 
-function readSites(state: KvState, { epochs, forgotten, mark }: HeaderOfFormat3): void {
-  const { histories, log, tombstones } = state;
-  state.epochs = epochs;
-  tombstones.forgotten = forgotten;
-  if (mark !== undefined) log.hashFrom(mark);
-  for (const history of histories.values()) {
-    if (history.deletion !== undefined && history.revision <= log.floor) tombstones.hold(history);
+/** Collected while versions are read, so that no pass over all keys is needed at the end. */
+interface RestoredKeys {
+  /** For each revision after the floor, its key and its row. No row moves during a restore. */
+  readonly ids: Uint32Array;
+  readonly addresses: Uint32Array;
+  /** The keys that have a deletion among their versions. */
+  readonly deleted: readonly number[];
+}
+
+async function readVersions(
+  state: KvState,
+  { floor, revision }: KvSnapshotHeader,
+  blocks: AsyncIterable<readonly Version[]>,
+): Promise<RestoredKeys> {
+  const ids = new Uint32Array(revision - floor);
+  const addresses = new Uint32Array(revision - floor);
+  const deleted: number[] = [];
+  let recent = 0;
+  for await (const versions of blocks) {
+    for (const version of versions) {
+      const id = state.writer.restore(version, checksumOf(state, version));
+      if (version.deleted) deleted.push(id);
+      if (version.revision <= floor) continue;
+      ids[version.revision - floor - 1] = id;
+      addresses[version.revision - floor - 1] = state.rows.table.latest(id);
+      recent++;
+    }
+  }
+  if (recent === ids.length) return { ids, addresses, deleted };
+  const message = `the key snapshot has ${recent} of its ${ids.length} latest versions`;
+  throw new CoxswainError('ERR_STORE_CORRUPT', message);
+}
+
+function readSites(state: KvState, sites: HeaderOfFormat3, { deleted }: RestoredKeys): void {
+  const { log, rows, tombstones } = state;
+  state.epochs = sites.epochs;
+  tombstones.forgotten = sites.forgotten;
+  for (const id of deleted) {
+    if (rows.table.isDeleted(id) && rows.latest(id).revision <= log.floor) tombstones.hold(id);
   }
 }
 
 function logOf(
+  { hash, rows }: KvState,
   { ends, floor }: KvSnapshotHeader,
-  recent: readonly (readonly [version: Version, KeyHistory])[],
-  hash: StateHash,
+  { addresses, ids }: RestoredKeys,
+  firstHash: FirstHistoryHash | undefined,
 ): ChangeLog {
-  const log = new ChangeLog(hash, floor);
+  const log = new ChangeLog(hash, rows, floor);
   const endOf = new Map(ends);
-  const inOrder = [...recent].sort(([a], [b]) => a.revision - b.revision);
-  for (const [version, history] of inOrder) {
-    const { revision } = version;
-    log.push(history, version, endOf.get(revision) ?? revision);
+  if (firstHash?.revision === floor) log.hashFrom(firstHash);
+  for (const [at, id] of ids.entries()) {
+    const revision = floor + at + 1;
+    log.push(id, rows.rowAt(addresses[at] as number), endOf.get(revision) ?? revision);
+    if (firstHash?.revision === revision) log.hashFrom(firstHash);
   }
   return log;
 }
@@ -222,19 +241,28 @@ function block(value: unknown): Uint8Array {
   return joinBytes([length, packed]);
 }
 
-/** The bytes may be split into chunks anywhere. */
+/** The bytes may be split into chunks anywhere. A long block is only joined when it is complete. */
 async function* readBlocks(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<unknown, void, undefined> {
-  let held: Uint8Array = new Uint8Array(0);
+  let pending: Uint8Array[] = [];
+  let missingBytes = LENGTH_BYTES;
   for await (const chunk of chunks) {
-    held = held.length === 0 ? chunk : joinBytes([held, chunk]);
-    for (;;) {
-      if (held.length < LENGTH_BYTES) break;
-      const end = LENGTH_BYTES + new DataView(held.buffer, held.byteOffset).getUint32(0);
-      if (held.length < end) break;
-      yield reader.read(held.subarray(LENGTH_BYTES, end));
-      held = held.subarray(end);
+    pending.push(chunk);
+    missingBytes -= chunk.length;
+    if (missingBytes > 0) continue;
+    let bytes = pending.length === 1 ? chunk : joinBytes(pending);
+    for (let end = blockEnd(bytes); end <= bytes.length; end = blockEnd(bytes)) {
+      yield reader.read(bytes.subarray(LENGTH_BYTES, end));
+      bytes = bytes.subarray(end);
     }
+    pending = bytes.length === 0 ? [] : [bytes];
+    missingBytes = blockEnd(bytes) - bytes.length;
   }
+}
+
+/** The end of the first block, or of its length if that is incomplete. */
+function blockEnd(bytes: Uint8Array): number {
+  if (bytes.length < LENGTH_BYTES) return LENGTH_BYTES;
+  return LENGTH_BYTES + new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
 }

@@ -1,60 +1,51 @@
 // The replicated state of a KvMachine: keys with their versions, the latest transactions, leases
 // and pins. It depends only on the commands and their times.
+//
+// As objects, a version would take 600 bytes besides its content, and the garbage collector would
+// visit a dozen of them. So a version is a row of bytes (`rows/`), outside the heap:
+//
+//   0       4        6             8        12         18       24    30       36        40     48
+//   ┌───────┬────────┬─────────────┬────────┬──────────┬────────┬─────┬────────┬─────────┬──────┬──
+//   │ owner │ length │ name length │ traits │ revision │ number │ dot │ parent │ created │ time │
+//   └───────┴────────┴─────────────┴────────┴──────────┴────────┴─────┴────────┴─────────┴──────┴──
+//   48         56
+//   ┬──────────┬───────────────┬─────────┬────────────────────────────────────┐
+//   │ checksum │ namespace/key │ content │ extras, such as labels, if any     │
+//   ┴──────────┴───────────────┴─────────┴────────────────────────────────────┘
+//
+// `traits` is the number of the fields that many versions share, such as author and content type.
+// Rows are appended to slabs of up to 256 KiB. The indexes hold only numbers:
+//
+//   name ─ hash index ─┐                        slab 7 ┌────────┬──────┬────────┬────────┬╌╌╌╌╌┐
+//                      ├─ id ─ key table ─ addresses ─▶│ a, v 1 │ free │ b, v 1 │ a, v 2 │     ╎
+//   order ─ B+ tree ───┘                               └────────┴──────┴────────┴────────┴╌╌╌╌╌┘
+//
+// Versions with long contents, and sync metadata, stay objects. Their rows only point to them.
 import type { ApplyContext } from '../../contracts/index.ts';
 import type { Checksum } from '../../lib/checksum.ts';
-import {
-  HybridClock,
-  type HybridTime,
-  hybridTimeMs,
-  nextHybridTime,
-  type Version,
-} from '../../versions/index.ts';
-import { SYNC_NAMESPACE } from '../commands/check-command.ts';
-import type { CheckedWrites } from '../commands/checked-writes.ts';
-import type { KeyName, Write } from '../commands/commands.ts';
-import { contentChecksum } from '../commands/content-checksum.ts';
+import { HybridClock, type Version } from '../../versions/index.ts';
 import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
 import { ChunkedTransactions } from './chunks.ts';
 import { Expiries } from './expiries.ts';
-import { KeyHistory } from './history.ts';
+import { Histories } from './history.ts';
 import { Leases } from './leases.ts';
 import { LockTable } from './lock-table.ts';
-import {
-  createVersion,
-  mergeReceived,
-  originOf,
-  type VersionPosition,
-  type WriteOrigin,
-} from './new-version.ts';
-import { VersionPacker } from './packed-version.ts';
-import { lengthOf, withParts } from './parted-version.ts';
 import { Pins } from './pins.ts';
 import type { Epochs } from './records.ts';
-import { SortedMap } from './sorted-map.ts';
+import { Retention } from './retention.ts';
+import { NO_KEY } from './rows/hash-index.ts';
+import { RowStore } from './rows/row-store.ts';
 import { StateHash } from './state-hash.ts';
-import { type Forgotten, Tombstones } from './tombstones.ts';
+import type { StateParts } from './state-parts.ts';
+import { Tombstones } from './tombstones.ts';
+import { VersionWriter } from './version-writer.ts';
 
-const VERSION_BYTES = 256;
 /**
  * An outage is measured from the last entry before it. An idle cluster with long leases logs a tick
  * this often, so that its idle time does not count as an outage.
  */
 const IDLE_TICK_MS = 10_000;
-/** After this many tombstones, `forget` leaves the rest for the next command. */
-const MAX_PURGED = 4096;
-
-/** The inputs that `KvState.write` needs for each write, besides the write itself. */
-interface WriteContext {
-  readonly name: string;
-  /** A checked copy of the received version. It becomes part of the state. */
-  readonly received: Version | undefined;
-  /** The parts of the content, if it was composed. */
-  readonly parts: readonly Uint8Array[] | undefined;
-  readonly clock: HybridTime;
-  /** The revision of the last write of the transaction. */
-  readonly end: number;
-}
 
 /** The settings that members have proposed from their start options. */
 export interface Adopted {
@@ -64,7 +55,7 @@ export interface Adopted {
   readonly settings: Partial<KvSettings>;
 }
 
-export class KvState {
+export class KvState implements StateParts {
   /** The settings in force. */
   settings: KvSettings;
   adopted: Adopted = { count: 0, settings: {} };
@@ -82,24 +73,21 @@ export class KvState {
   readonly expiries: Expiries = new Expiries(this.hash);
   readonly chunks: ChunkedTransactions = new ChunkedTransactions();
   readonly pins: Pins;
-  readonly tombstones: Tombstones = new Tombstones();
-  /** The histories of all keys, by name. */
-  readonly histories: SortedMap<KeyHistory> = new SortedMap();
-  /** The number of existing keys, by namespace. */
-  readonly #sizes = new Map<string, number>();
-  readonly #packer = new VersionPacker();
+  readonly rows: RowStore = new RowStore();
+  readonly histories: Histories = new Histories(this.rows);
+  readonly tombstones: Tombstones = new Tombstones(this.rows);
+  readonly retention: Retention = new Retention(this);
+  readonly writer: VersionWriter = new VersionWriter(this, this.retention);
   revision = 0;
   clock: HybridClock = new HybridClock();
   log: ChangeLog;
-  /** The bytes of all versions that are not current. */
-  #oldBytes = 0;
 
   constructor(settings: KvSettings, checksum: Checksum) {
     this.settings = settings;
     this.checksum = checksum;
     this.leases = new Leases(this.hash);
     this.pins = new Pins(this.hash);
-    this.log = new ChangeLog(this.hash);
+    this.log = new ChangeLog(this.hash, this.rows);
   }
 
   /**
@@ -107,6 +95,7 @@ export class KvState {
    * outage. Before machine version 7 its length is unknown, and they get their whole time again.
    */
   begin({ machineVersion, term, timeMs }: Omit<ApplyContext, 'random'>): void {
+    this.rows.compact();
     if (machineVersion < 2) return;
     this.machineVersion = machineVersion;
     this.hash.loose = undefined;
@@ -145,8 +134,8 @@ export class KvState {
       adopted.count,
     ];
     const fields = [settings, adopted.settings].map((each) => Object.entries(each).sort());
-    const { hashes: marks } = log;
-    const hashRange = marks && [marks.first.revision, marks.last];
+    const { hashes } = log;
+    const hashRange = hashes && [hashes.first.revision, hashes.last];
     const more: unknown[] =
       hashRange === undefined ? [] : [hashRange, epochs, tombstones.forgotten];
     if (machineVersion >= 4) more.push(this.locks.lastToken);
@@ -161,36 +150,15 @@ export class KvState {
     return `${start}-${hash.text}-${digestOf(text, this.checksum)}`;
   }
 
-  /** The current version of a key. Undefined if the key does not exist. */
-  currentOf(name: string): Version | undefined {
-    const latest = this.histories.get(name)?.latest;
-    return latest?.deleted === false ? latest : undefined;
+  /** The revision of a key's current version. 0 if the key does not exist. */
+  revisionOf(name: string): number {
+    const id = this.rows.findName(name);
+    return id === NO_KEY || this.rows.table.isDeleted(id) ? 0 : this.rows.latest(id).revision;
   }
 
   /** A version by its number, if it is still stored. */
   versionOf(name: string, number: number): Version | undefined {
     return this.histories.get(name)?.get(number) ?? this.pins.get(name, number);
-  }
-
-  /** The number of existing keys. */
-  sizeOf(namespace: string): number {
-    return this.#sizes.get(namespace) ?? 0;
-  }
-
-  /** Applies a transaction that was validated before. Returns the new versions. */
-  write(writes: readonly Write[], origin: WriteOrigin, checked: CheckedWrites): readonly Version[] {
-    const clock = this.#clock(writes, origin.timeMs);
-    const seen = this.revision;
-    const end = seen + writes.length;
-    const { names, received } = checked;
-    const versions = writes.map((write, at) => {
-      const parts = write.content && checked.parts?.get(write.content);
-      const about = { name: names[at] ?? nameOf(write), received: received[at], parts, clock, end };
-      return this.#write(write, origin, about);
-    });
-    this.compact(end - this.settings.keepRevisions);
-    if (this.#oldBytes > this.settings.keepBytes) this.#shrink(seen);
-    return versions;
   }
 
   /**
@@ -199,216 +167,16 @@ export class KvState {
    */
   configure(settings: KvSettings): void {
     this.settings = settings;
-    this.compact(this.revision - settings.keepRevisions);
-    for (const history of [...this.histories.values()]) this.#prune(history);
-    if (this.#oldBytes > settings.keepBytes) this.#shrink(this.revision - 1);
+    this.retention.afterConfigure();
   }
 
-  /** The history of a key. Creates one if there is none. */
-  historyOf(name: string): KeyHistory {
-    return this.histories.getOrAdd(name, () => new KeyHistory());
+  unpin(name: string, number: number): void {
+    this.pins.delete(name, number);
+    const id = this.rows.findName(name);
+    if (id !== NO_KEY) this.retention.prune(id);
   }
-
-  /** Adds the next version of a key. `checksum` is explained at `StateHash.version`. */
-  add(history: KeyHistory, version: Version, checksum?: string): void {
-    const { latest } = history;
-    const wasThere = latest?.deleted === false;
-    if (wasThere === version.deleted) this.#resize(version.namespace, wasThere ? -1 : 1);
-    if (latest !== undefined) this.#oldBytes += bytesOf(latest);
-    if (latest?.deleted === true) this.tombstones.release(history);
-    // Packing does not pay for a key that changes, nor for sync metadata, which is read all the
-    // time.
-    const isPacked = latest === undefined && version.namespace !== SYNC_NAMESPACE;
-    history.push(isPacked ? this.#packer.pack(version) : version);
-    this.hash.version(1, version, checksum);
-  }
-
-  /** Returns whether the version was pinned. */
-  unpin(name: string, number: number): boolean {
-    const wasPinned = this.pins.delete(name, number);
-    const history = this.histories.get(name);
-    if (history !== undefined) this.#prune(history);
-    return wasPinned;
-  }
-
-  /** Removes the history before `revision`, except for the versions that `keepVersions` keeps. */
-  compact(revision: number): void {
-    for (;;) {
-      const history = this.log.shiftUpTo(revision);
-      if (history === undefined) return;
-      this.#prune(history);
-    }
-  }
-
-  /**
-   * Purges the tombstones that other sites have seen, and returns their number. One command removes
-   * a few thousand at most, so that it does not delay others.
-   */
-  forget({ known, revision }: Forgotten): number {
-    this.tombstones.forgotten = { revision, known };
-    let removed = 0;
-    for (const group of this.tombstones.due()) {
-      if (removed >= MAX_PURGED) break;
-      for (const history of group) {
-        const { latest } = history;
-        if (latest === undefined || this.pins.has(nameOf(latest))) continue;
-        this.#prune(history);
-        removed++;
-      }
-    }
-    return removed;
-  }
-
-  /** Removes versions that were superseded at or before `revision`, but keeps the last `least`. */
-  cut(history: KeyHistory, revision: number, least: number): void {
-    while (history.length > least) {
-      const old = history.shiftUpTo(revision);
-      if (old === undefined) return;
-      this.#oldBytes -= bytesOf(old);
-      this.hash.version(-1, old);
-    }
-  }
-
-  #resize(namespace: string, change: 1 | -1): void {
-    const before = this.sizeOf(namespace);
-    const size = before + change;
-    if (before > 0) this.hash.size(-1, namespace, before);
-    if (size > 0) this.hash.size(1, namespace, size);
-    if (size === 0) this.#sizes.delete(namespace);
-    else this.#sizes.set(namespace, size);
-  }
-
-  /**
-   * The time of a transaction. Under machine version 1 it never goes back, and is later than every
-   * received version.
-   */
-  #clock(writes: readonly Write[], timeMs: number): HybridTime {
-    if (this.machineVersion >= 2) return this.clock.follow(timeMs);
-    for (const { received } of writes) {
-      const theirs = received?.version.stamp.hlc;
-      if (theirs !== undefined && theirs > this.clock.last) this.clock = new HybridClock(theirs);
-    }
-    return this.clock.next(timeMs);
-  }
-
-  /**
-   * Returns a time that is later than `seen`, because other sites prefer the later of two versions.
-   * The exception is a time from a clock that was far ahead: no other site has accepted that
-   * version.
-   */
-  #laterThan(clock: HybridTime, seen: HybridTime | undefined, timeMs: number): HybridTime {
-    if (seen === undefined || seen < clock || this.machineVersion < 2) return clock;
-    const isRight = hybridTimeMs(seen) <= timeMs + this.settings.maxClockAheadMs;
-    return isRight ? nextHybridTime(seen, timeMs) : clock;
-  }
-
-  #write(write: Write, origin: WriteOrigin, about: WriteContext): Version {
-    const { clock, end, name, parts, received: copy } = about;
-    const { received, rollbackTo } = write;
-    const history = this.historyOf(name);
-    const previous = history.latest;
-    const known = this.#laterThan(clock, previous?.stamp.hlc, origin.timeMs);
-    const place: VersionPosition = {
-      site: this.settings.site,
-      clock: this.#laterThan(known, received?.version?.stamp.hlc, origin.timeMs),
-      previous,
-      revision: ++this.revision,
-    };
-    let version: Version;
-    if (received !== undefined && copy !== undefined && received.take !== 'merged') {
-      version = mergeReceived(received.take, copy, place, this.machineVersion);
-    } else {
-      const old = rollbackTo === undefined ? undefined : this.versionOf(name, rollbackTo);
-      const { checksumAlgorithm } = this.settings;
-      const content = old === undefined ? write.content : old.content;
-      const checksum = contentChecksum(content, checksumAlgorithm, this.checksum);
-      const own = this.machineVersion < 3 ? origin : originOf(write, origin);
-      version = createVersion(write, old, place, own, { checksum, checksumAlgorithm });
-      if (parts !== undefined) version = withParts(version, parts);
-    }
-    this.add(history, version);
-    this.log.push(history, version, end);
-    // If the local version wins, it keeps its lease and its expiry.
-    if (received?.take !== 'target') {
-      this.leases.attach(name, version.deleted ? undefined : write.lease);
-      this.#expire(name, version.deleted ? undefined : write.keepMs);
-    }
-    return version;
-  }
-
-  #expire(name: string, keepMs: number | undefined): void {
-    if (this.timeMs === undefined) return;
-    this.expiries.set(name, keepMs === undefined ? undefined : Math.ceil(this.timeMs + keepMs));
-  }
-
-  /**
-   * Removes old versions when they exceed `keepBytes`. Half of the space is reserved for those that
-   * `keepVersions` keeps, so that neither they nor the change log lose everything. A quarter is
-   * freed at once, so that the scan of all keys is rare.
-   */
-  #shrink(upTo: number): void {
-    const { keepBytes } = this.settings;
-    this.#forgetOldest((kept) => kept <= keepBytes / 2);
-    while (this.#oldBytes > (keepBytes * 3) / 4) {
-      const history = this.log.shiftUpTo(upTo);
-      if (history === undefined) break;
-      this.#prune(history);
-    }
-    this.#forgetOldest(() => this.#oldBytes <= (keepBytes * 3) / 4);
-  }
-
-  /**
-   * Removes versions that no readable state needs, beginning with those that were replaced first.
-   */
-  #forgetOldest(isEnough: (keptBytes: number) => boolean): void {
-    const { floor } = this.log;
-    const kept: [replacedAt: number, history: KeyHistory, bytes: number][] = [];
-    let bytes = 0;
-    for (const history of this.histories.values()) {
-      for (const [version, replacedAt] of history.replacedUpTo(floor)) {
-        kept.push([replacedAt, history, bytesOf(version)]);
-        bytes += bytesOf(version);
-      }
-    }
-    if (isEnough(bytes)) return;
-    kept.sort(([a], [b]) => a - b);
-    for (const [replacedAt, history, size] of kept) {
-      if (isEnough(bytes)) return;
-      this.cut(history, replacedAt, 1);
-      bytes -= size;
-    }
-  }
-
-  /**
-   * Removes the versions of a key that no readable state needs, except for the last `keepVersions`.
-   */
-  #prune(history: KeyHistory): void {
-    const { floor } = this.log;
-    const latest = history.deletion;
-    // While a version is pinned, the history stays, so that version numbers are not used twice.
-    const isGone =
-      latest !== undefined && latest.revision <= floor && !this.pins.has(nameOf(latest));
-    this.cut(history, floor, isGone ? 1 : this.settings.keepVersions);
-    if (!isGone) return;
-    if (this.epochs.cluster !== undefined && !this.tombstones.isForgotten(latest)) {
-      this.tombstones.hold(history);
-      return;
-    }
-    this.tombstones.release(history);
-    this.hash.version(-1, latest);
-    this.histories.delete(nameOf(latest));
-  }
-}
-
-/** Estimates the memory of a version: its content, its fields and its slot in the history. */
-function bytesOf(version: Version): number {
-  return (lengthOf(version) ?? 0) + VERSION_BYTES;
 }
 
 function digestOf(text: string, checksum: Checksum): string {
   return checksum(Buffer.from(text), 0n).toString(16).padStart(16, '0');
-}
-
-export function nameOf({ key, namespace }: KeyName): string {
-  return `${namespace}/${key}`;
 }

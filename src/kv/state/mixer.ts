@@ -27,6 +27,32 @@ export class Mixer {
     this.#word(text.length);
   }
 
+  /** Like `text`, for ASCII characters that are given as bytes. */
+  ascii(bytes: Uint8Array, from: number, end: number): void {
+    let { high, low } = this;
+    for (let at = from; at < end; at++) {
+      const unit = bytes[at] as number;
+      high = Math.imul(high ^ unit, HIGH);
+      low = Math.imul(low ^ unit, LOW);
+    }
+    this.high = high;
+    this.low = low;
+    this.#word(end - from);
+  }
+
+  /** Like `text`, for the 16 hex digits of eight bytes. */
+  digits(bytes: Uint8Array, from: number): void {
+    let { high, low } = this;
+    for (let at = 0; at < 16; at++) {
+      const unit = hexDigitAt(bytes, from, at);
+      high = Math.imul(high ^ unit, HIGH);
+      low = Math.imul(low ^ unit, LOW);
+    }
+    this.high = high;
+    this.low = low;
+    this.#word(16);
+  }
+
   /** Accepts whole numbers, negative ones too. */
   number(number: number): void {
     this.#word(number | 0);
@@ -52,6 +78,12 @@ export class Mixer {
     this.high = Math.imul((high << 13) | (high >>> 19), HIGH);
     this.low = Math.imul((low << 15) | (low >>> 17), LOW);
   }
+}
+
+/** The character code of a hex digit of the bytes at `from`. A branch would be mispredicted. */
+export function hexDigitAt(bytes: Uint8Array, from: number, digit: number): number {
+  const value = ((bytes[from + (digit >> 1)] as number) >> ((~digit & 1) << 2)) & 15;
+  return value + 48 + (((9 - value) >> 31) & 39);
 }
 
 function mix(half: number): number {

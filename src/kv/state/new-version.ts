@@ -8,7 +8,7 @@ import {
   type Version,
 } from '../../versions/index.ts';
 import type { Received, Write } from '../commands/commands.ts';
-import { ownContent } from './packed-version.ts';
+import { ownContent } from './rows/row.ts';
 
 /** The author, time and reason of a write, for the history. */
 export interface WriteOrigin {

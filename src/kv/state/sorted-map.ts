@@ -9,12 +9,6 @@ interface SortedBlock<V> {
   readonly values: V[];
 }
 
-export interface SortedRun<V> {
-  readonly keys: readonly string[];
-  readonly values: readonly V[];
-  readonly first: number;
-}
-
 export class SortedMap<V extends NonNullable<unknown>> {
   /**
    * A hash index, which is faster than searching the blocks. Keys in a long ascending run, such as
@@ -73,19 +67,11 @@ export class SortedMap<V extends NonNullable<unknown>> {
    * The entries with keys from `from` on, in ascending order. The map must not change meanwhile.
    */
   *entriesFrom(from: string): Generator<readonly [string, V], void, undefined> {
-    for (const { first, keys, values } of this.runsFrom(from)) {
-      for (let place = first; place < keys.length; place++) {
-        yield [keys[place] ?? '', values[place] as V];
-      }
-    }
-  }
-
-  /** Like `entriesFrom`, for callers that read many: a few hundred at a time, from `first` on. */
-  *runsFrom(from: string): Generator<SortedRun<V>, void, undefined> {
     const start = this.#blockOf(from);
-    for (let at = start; at < this.#blocks.length; at++) {
-      const { keys, values } = this.#blocks[at] as SortedBlock<V>;
-      yield { keys, values, first: at === start ? insertionIndex(keys, from) : 0 };
+    for (let number = start; number < this.#blocks.length; number++) {
+      const { keys, values } = this.#blocks[number] as SortedBlock<V>;
+      const first = number === start ? insertionIndex(keys, from) : 0;
+      for (let at = first; at < keys.length; at++) yield [keys[at] ?? '', values[at] as V];
     }
   }
 

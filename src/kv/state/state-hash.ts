@@ -5,6 +5,7 @@ import { LooseHash } from './loose-hash.ts';
 import { Mixer } from './mixer.ts';
 import { lengthOf } from './parted-version.ts';
 import type { Claim, Lease, Pin } from './records.ts';
+import type { Row } from './rows/row.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
 const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -30,6 +31,36 @@ export class StateHash {
     if (checksum !== version.checksum) this.#mixer.text(checksum);
     this.#change(sign);
     this.loose?.change(sign, version.checksum, version.revision);
+  }
+
+  /** Has the same effect as `version`, but creates no objects for a plain row. */
+  row(sign: Sign, row: Row): void {
+    if (!row.isPlain || this.loose !== undefined) return this.version(sign, row.version());
+    const mixer = this.#mixer;
+    const { dot, nameAt, parent, traits } = row;
+    const { bytes } = row.slab;
+    mixer.begin(VERSION);
+    if (!row.isAscii) mixer.text(row.key);
+    else mixer.ascii(bytes, nameAt + traits.namespace.length + 1, nameAt + row.nameBytes);
+    mixer.text(traits.namespace);
+    mixer.number(row.number);
+    mixer.number(row.revision);
+    mixer.number(traits.deleted ? -1 : row.contentBytes);
+    mixer.number(traits.deleted ? 1 : 0);
+    mixer.digits(bytes, row.checksumAt);
+    mixer.text(traits.checksumAlgorithm);
+    mixer.text(traits.contentType);
+    mixer.text(traits.kind);
+    mixer.number(row.createdAt);
+    mixer.text(traits.createdBy);
+    mixer.text(traits.reason);
+    mixer.number(0);
+    mixer.number(parent === 0 ? 0 : 1);
+    if (parent !== 0) this.#mixDot(traits.site, parent);
+    this.#mixDot(traits.site, dot);
+    mixer.digits(bytes, row.timeAt);
+    this.#mixDot(traits.site, dot);
+    this.#change(sign);
   }
 
   pin(sign: Sign, name: string, { tag, version }: Pin, checksum: string = version.checksum): void {
@@ -118,22 +149,20 @@ export class StateHash {
     mixer.text(version.reason);
     mixer.number(version.rolledBackTo ?? 0);
     mixer.number(parents.length);
-    for (const { revision, site } of parents) {
-      mixer.text(site);
-      mixer.number(revision);
-    }
-    mixer.text(stamp.dot.site);
-    mixer.number(stamp.dot.revision);
+    for (const { revision, site } of parents) this.#mixDot(site, revision);
+    this.#mixDot(stamp.dot.site, stamp.dot.revision);
     mixer.text(stamp.hlc);
-    for (const site of sorted(stamp.ctx)) {
-      mixer.text(site);
-      mixer.number(stamp.ctx[site] ?? 0);
-    }
+    for (const site of sorted(stamp.ctx)) this.#mixDot(site, stamp.ctx[site] ?? 0);
     if (labels === undefined) return;
     for (const label of sorted(labels)) {
       mixer.text(label);
       mixer.text(labels[label]);
     }
+  }
+
+  #mixDot(site: string, revision: number): void {
+    this.#mixer.text(site);
+    this.#mixer.number(revision);
   }
 
   #change(sign: Sign): void {

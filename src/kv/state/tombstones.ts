@@ -1,7 +1,7 @@
 // Tombstones: deletions that have left the change log. They stay until every other site has seen
 // them, because a site that missed a deletion would resurrect the key.
 import { includes, type Vector, type Version } from '../../versions/index.ts';
-import type { KeyHistory } from './history.ts';
+import type { RowStore } from './rows/row-store.ts';
 
 /** Tombstones are grouped by this many revisions. */
 const GROUP_REVISIONS = 1024;
@@ -15,20 +15,25 @@ export interface Forgotten {
 export class Tombstones {
   /** A deletion that this covers is purged as soon as it leaves the change log. */
   forgotten: Forgotten = { revision: 0, known: {} };
-  /** By their revision, so that later ones need not be searched. */
-  readonly #groups = new Map<number, Set<KeyHistory>>();
+  readonly #rows: RowStore;
+  /** The ids of the deleted keys, grouped by revision, so that later ones need not be searched. */
+  readonly #groups = new Map<number, Set<number>>();
 
-  hold(history: KeyHistory): void {
-    const number = groupOf(history);
+  constructor(rows: RowStore) {
+    this.#rows = rows;
+  }
+
+  hold(id: number): void {
+    const number = this.#groupOf(id);
     const group = this.#groups.get(number) ?? new Set();
-    this.#groups.set(number, group.add(history));
+    this.#groups.set(number, group.add(id));
   }
 
   /** Must be called before the key is written again, or removed. */
-  release(history: KeyHistory): void {
-    const number = groupOf(history);
+  release(id: number): void {
+    const number = this.#groupOf(id);
     const group = this.#groups.get(number);
-    group?.delete(history);
+    group?.delete(id);
     if (group?.size === 0) this.#groups.delete(number);
   }
 
@@ -37,7 +42,8 @@ export class Tombstones {
     let left = count;
     for (const [, group] of [...this.#groups].sort(([a], [b]) => b - a)) {
       if (group.size > left) {
-        return Array.from(group, ({ revision }) => revision).sort((a, b) => b - a)[left] ?? 0;
+        const revisions = Array.from(group, (id) => this.#rows.latest(id).revision);
+        return revisions.sort((a, b) => b - a)[left] ?? 0;
       }
       left -= group.size;
     }
@@ -53,17 +59,16 @@ export class Tombstones {
    * The tombstones that the last `forget` command covers, in groups. The order of the groups is the
    * same on every member; the order within a group is not.
    */
-  *due(): Generator<readonly KeyHistory[], void, undefined> {
+  *due(): Generator<readonly number[], void, undefined> {
     const last = Math.floor(this.forgotten.revision / GROUP_REVISIONS);
     const numbers = [...this.#groups.keys()].filter((number) => number <= last);
     for (const number of numbers.sort((a, b) => a - b)) {
-      yield [...(this.#groups.get(number) ?? [])].filter(({ latest }) => {
-        return latest !== undefined && this.isForgotten(latest);
-      });
+      const ids = [...(this.#groups.get(number) ?? [])];
+      yield ids.filter((id) => this.isForgotten(this.#rows.latest(id).version()));
     }
   }
-}
 
-function groupOf({ latest }: KeyHistory): number {
-  return Math.floor((latest?.revision ?? 0) / GROUP_REVISIONS);
+  #groupOf(id: number): number {
+    return Math.floor(this.#rows.latest(id).revision / GROUP_REVISIONS);
+  }
 }

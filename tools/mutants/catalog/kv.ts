@@ -72,9 +72,9 @@ export const KV: readonly Mutant[] = [
     source: 'etcd#18089',
     edits: [
       {
-        file: 'src/kv/state/kv-state.ts',
-        find: '!== undefined && latest.revision <= floor &&',
-        replace: '!== undefined &&',
+        file: 'src/kv/state/retention.ts',
+        find: ' && rows.latest(id).revision <= floor;',
+        replace: ';',
       },
     ],
   },

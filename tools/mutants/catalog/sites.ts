@@ -45,9 +45,9 @@ export const SITES: readonly Mutant[] = [
     source: 'Parker et al. 1983: detection of mutual inconsistency',
     edits: [
       {
-        file: 'src/kv/state/kv-state.ts',
-        find: 'this.epochs.cluster !== undefined && !this.tombstones.isForgotten(latest)',
-        replace: "this.epochs.cluster === '' && !this.tombstones.isForgotten(latest)",
+        file: 'src/kv/state/retention.ts',
+        find: 'epochs.cluster !== undefined && !tombstones.isForgotten(latest)',
+        replace: "epochs.cluster === '' && !tombstones.isForgotten(latest)",
       },
     ],
   },

@@ -1,0 +1,214 @@
+// Stores the versions of all keys as rows, and finds them by name or in order. A key is known by
+// its id, and a version by its position among those of its key, the oldest being 0.
+import { assert } from '../../../lib/assert.ts';
+import type { Version } from '../../../versions/index.ts';
+import { SYNC_NAMESPACE } from '../../commands/check-command.ts';
+import type { KeyName } from '../../commands/commands.ts';
+import { encodeExtras, parentOf } from './extras.ts';
+import { HashIndex, NO_KEY } from './hash-index.ts';
+import { KeyTable } from './key-table.ts';
+import { MAX_NAME_BYTES, NameBytes } from './name-bytes.ts';
+import {
+  EXTRAS_LENGTH_BYTES,
+  HAS_EXTRAS,
+  HEAD_BYTES,
+  IS_OBJECT,
+  MAX_ROW_CONTENT_BYTES,
+  ownContent,
+  Row,
+  type RowMemory,
+} from './row.ts';
+import { Slabs } from './slabs.ts';
+import { SortedIndex } from './sorted-index.ts';
+import { type Traits, TraitsTable, traitsOf } from './traits.ts';
+
+const MAX_EXTRAS_BYTES = 4 * 1024;
+
+export class RowStore {
+  readonly table: KeyTable = new KeyTable();
+  readonly #slabs = new Slabs();
+  readonly #traits = new TraitsTable();
+  readonly #objects = new Map<number, Version>();
+  readonly #memory: RowMemory = {
+    slabs: this.#slabs.all,
+    traits: this.#traits.all,
+    objects: this.#objects,
+  };
+  readonly #row = new Row(this.#memory);
+  /** The indexes have their own cursor, so that a lookup does not move that of the caller. */
+  readonly #probe = new Row(this.#memory);
+  readonly #name = new NameBytes();
+  readonly #compare = (id: number, name: NameBytes) => this.#probeKey(id).compare(name);
+  readonly #byHash = new HashIndex(this.#compare);
+  readonly #inOrder = new SortedIndex(this.#compare, (id) => {
+    const { nameAt, nameBytes, slab } = this.#probeKey(id);
+    return new DataView(slab.memory.slice(nameAt, nameAt + nameBytes));
+  });
+
+  /** The id of a key, or NO_KEY. */
+  find({ key, namespace }: KeyName): number {
+    return this.#byHash.find(this.#name.setKey(namespace, key));
+  }
+
+  /** Like `find`, for a full name. */
+  findName(name: string): number {
+    return this.#byHash.find(this.#name.set(name));
+  }
+
+  /** The keys from a full name on, in ascending order. None may be added or removed meanwhile. */
+  idsFrom(name: string): Iterable<number> {
+    return this.#inOrder.from(this.#name.set(name));
+  }
+
+  /** The latest row of a key. There is one cursor, so it is only valid until the next call. */
+  latest(id: number): Row {
+    return this.#row.moveTo(this.table.latest(id));
+  }
+
+  /** Like `latest`, for any position. */
+  row(id: number, position: number): Row {
+    return this.#row.moveTo(this.table.at(id, position));
+  }
+
+  /** Like `latest`, for an address. Compaction changes addresses. */
+  rowAt(address: number): Row {
+    return this.#row.moveTo(address);
+  }
+
+  /** Appends a version to its key, which is NO_KEY if it is new. Returns the id. */
+  push(id: number, version: Version): number {
+    return this.#link(id, this.#store(this.#ownerOf(id), version), version.deleted);
+  }
+
+  /** Like `push`, for a plain row of which the caller writes everything but the name. */
+  pushBlank(id: number, key: string, traits: Traits, contentBytes: number): number {
+    this.#name.setKey(traits.namespace, key);
+    const number = this.#traits.acquire(traits);
+    const address = this.#allocate(this.#ownerOf(id), 0, number, contentBytes);
+    return this.#link(id, address, traits.deleted);
+  }
+
+  /** Replaces a version by one with the same name, revision and number. */
+  replace(id: number, position: number, version: Version): void {
+    this.#free(this.table.at(id, position));
+    this.table.set(id, position, this.#store(id, version));
+  }
+
+  /** Removes the oldest of several versions. */
+  shift(id: number): void {
+    this.#free(this.table.at(id, 0));
+    this.table.shift(id);
+  }
+
+  /** Removes a key that has one version. */
+  remove(id: number): void {
+    const name = this.#name.set(this.latest(id).name);
+    this.#byHash.remove(id, name);
+    this.#inOrder.remove(name);
+    this.#free(this.table.latest(id));
+    this.table.remove(id);
+  }
+
+  /** Reclaims some of the memory of removed rows, if there is enough of it. */
+  compact(): void {
+    if (!this.#slabs.needsCompaction) return;
+    this.#slabs.compact((id, address) => {
+      // Version numbers have no gaps, so they reveal the position.
+      const later = this.latest(id).number - this.rowAt(address).number;
+      this.table.set(id, this.table.count(id) - 1 - later, address);
+    });
+  }
+
+  /** All versions as they are at the call, by key and then by age. Later changes do not show. */
+  capture(): Iterable<Version> {
+    const { objects, slabs, traits } = this.#memory;
+    const row = new Row({ slabs: [...slabs], traits: [...traits], objects: new Map(objects) });
+    return versionsOf(this.#inOrder.all(), this.table.copy(), row);
+  }
+
+  #probeKey(id: number): Row {
+    return this.#probe.moveTo(this.table.latest(id));
+  }
+
+  #ownerOf(id: number): number {
+    return id === NO_KEY ? this.table.nextId : id;
+  }
+
+  /** Writes a version into a new row, and returns its address. */
+  #store(owner: number, version: Version): number {
+    this.#name.setKey(version.namespace, version.key);
+    const extras = fitsRow(version) ? tryEncodeExtras(version) : false;
+    if (extras === false) return this.#storeObject(owner, version);
+    const { content, stamp } = version;
+    const extrasBytes = extras === undefined ? 0 : extras.length + EXTRAS_LENGTH_BYTES;
+    const flags = extras === undefined ? 0 : HAS_EXTRAS;
+    const traits = this.#traits.acquire(traitsOf(version));
+    const address = this.#allocate(owner, flags, traits, (content?.length ?? 0) + extrasBytes);
+    const row = this.#row;
+    row.writeCounts(version.revision, version.version, stamp.dot.revision, parentOf(version));
+    row.writeDigits(row.timeAt, stamp.hlc);
+    row.writeCreatedAt(version.createdAt);
+    row.writeDigits(row.checksumAt, version.checksum);
+    if (content !== undefined) row.writeContent(content);
+    if (extras !== undefined) row.writeExtras(extras);
+    return address;
+  }
+
+  #storeObject(owner: number, version: Version): number {
+    const own = fitsRow(version) ? { ...version, content: ownContent(version) } : version;
+    this.#objects.set(version.revision, own);
+    const address = this.#allocate(owner, IS_OBJECT, 0, 0);
+    this.#row.writeCounts(version.revision, version.version, 0, 0);
+    return address;
+  }
+
+  /** Allocates a row for the name in `#name`, and moves the cursor to it. */
+  #allocate(owner: number, flags: number, traits: number, bytes: number): number {
+    const name = this.#name;
+    assert(name.length <= MAX_NAME_BYTES, 'the name of a key fits into a row');
+    const address = this.#slabs.allocate(owner, HEAD_BYTES + name.length + bytes);
+    this.#row.moveTo(address).writeName(name, flags, traits);
+    return address;
+  }
+
+  #link(known: number, address: number, isDeletion: boolean): number {
+    const id = known === NO_KEY ? this.table.add() : known;
+    this.table.push(id, address, isDeletion);
+    if (known !== NO_KEY) return id;
+    this.#byHash.insert(id, this.#name);
+    this.#inOrder.insert(id, this.#name);
+    return id;
+  }
+
+  #free(address: number): void {
+    const row = this.rowAt(address);
+    if (row.isObject) this.#objects.delete(row.revision);
+    else this.#traits.release(row.traitsNumber);
+    this.#slabs.free(address);
+  }
+}
+
+/** Sync metadata stays in objects: it is small, and read at every exchange with a peer. */
+export function fitsRow(
+  write: Pick<Version, 'namespace'> & { content?: Version['content'] },
+): boolean {
+  if (write.namespace === SYNC_NAMESPACE || 'contentLength' in write) return false;
+  return (write.content?.length ?? 0) <= MAX_ROW_CONTENT_BYTES;
+}
+
+/** False if a row cannot hold the extras. */
+function tryEncodeExtras(version: Version): Uint8Array | undefined | false {
+  try {
+    const extras = encodeExtras(version);
+    return (extras?.length ?? 0) <= MAX_EXTRAS_BYTES && extras;
+  } catch {
+    // A host's own codec can bring a label that MessagePack refuses.
+    return false;
+  }
+}
+
+function* versionsOf(ids: Int32Array, table: KeyTable, row: Row): Generator<Version> {
+  for (const id of ids) {
+    for (let at = 0; at < table.count(id); at++) yield row.moveTo(table.at(id, at)).version();
+  }
+}

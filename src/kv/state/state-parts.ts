@@ -1,0 +1,30 @@
+// The parts of a KvState on which its writer and its retention work.
+import type { Checksum } from '../../lib/checksum.ts';
+import type { HybridClock, Version } from '../../versions/index.ts';
+import type { KvSettings } from '../commands/settings.ts';
+import type { ChangeLog } from './change-log.ts';
+import type { Expiries } from './expiries.ts';
+import type { Leases } from './leases.ts';
+import type { Pins } from './pins.ts';
+import type { Epochs } from './records.ts';
+import type { RowStore } from './rows/row-store.ts';
+import type { StateHash } from './state-hash.ts';
+import type { Tombstones } from './tombstones.ts';
+
+export interface StateParts {
+  revision: number;
+  clock: HybridClock;
+  readonly settings: KvSettings;
+  readonly machineVersion: number;
+  readonly timeMs: number | undefined;
+  readonly epochs: Epochs;
+  readonly checksum: Checksum;
+  readonly rows: RowStore;
+  readonly log: ChangeLog;
+  readonly hash: StateHash;
+  readonly leases: Leases;
+  readonly expiries: Expiries;
+  readonly pins: Pins;
+  readonly tombstones: Tombstones;
+  versionOf(name: string, number: number): Version | undefined;
+}

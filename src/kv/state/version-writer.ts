@@ -1,0 +1,208 @@
+// Adds the versions of a validated transaction to the state. The usual write goes straight into a
+// row. Any other one is first built as an object, and both ways give the same state.
+import {
+  HybridClock,
+  type HybridTime,
+  hybridTimeMs,
+  nextHybridTime,
+  type Version,
+} from '../../versions/index.ts';
+import type { CheckedWrites } from '../commands/checked-writes.ts';
+import type { Write } from '../commands/commands.ts';
+import { contentChecksum } from '../commands/content-checksum.ts';
+import { nameOf } from './key-name.ts';
+import {
+  createVersion,
+  mergeReceived,
+  originOf,
+  type VersionPosition,
+  type WriteOrigin,
+} from './new-version.ts';
+import { withParts } from './parted-version.ts';
+import type { Retention } from './retention.ts';
+import { fitsCreatedAt } from './rows/extras.ts';
+import { NO_KEY } from './rows/hash-index.ts';
+import { fitsRow } from './rows/row-store.ts';
+import type { Traits } from './rows/traits.ts';
+import type { StateParts } from './state-parts.ts';
+
+const NO_CONTENT = new Uint8Array(0);
+
+export class VersionWriter {
+  readonly #state: StateParts;
+  readonly #retention: Retention;
+  /** The number of existing keys, by namespace. */
+  readonly #sizes = new Map<string, number>();
+
+  constructor(state: StateParts, retention: Retention) {
+    this.#state = state;
+    this.#retention = retention;
+  }
+
+  /** The number of existing keys. */
+  sizeOf(namespace: string): number {
+    return this.#sizes.get(namespace) ?? 0;
+  }
+
+  /** Applies a transaction. Returns the new version numbers. */
+  write(writes: readonly Write[], origin: WriteOrigin, checked: CheckedWrites): readonly number[] {
+    const { log, revision: before, rows } = this.#state;
+    this.#advanceClock(writes, origin.timeMs);
+    const numbers: number[] = [];
+    for (let at = 0; at < writes.length; at++) {
+      const write = writes[at] as Write;
+      const parts = write.content && checked.parts?.get(write.content);
+      const known = rows.find(write);
+      const id =
+        parts === undefined && this.#isPlain(known, write, origin)
+          ? this.#addPlain(known, write, origin)
+          : this.#add(known, this.#create(known, write, origin, checked.received[at], parts));
+      const row = rows.latest(id);
+      numbers.push(row.number);
+      log.push(id, row, before + writes.length);
+      // If the local version wins, it keeps its lease and its expiry.
+      if (write.received?.take !== 'target') this.#setLifetime(write, rows.table.isDeleted(id));
+    }
+    this.#retention.afterWrite(before);
+    return numbers;
+  }
+
+  /**
+   * Adds a version from a snapshot, and returns its key. See `StateHash.version` for `checksum`.
+   */
+  restore(version: Version, checksum: string): number {
+    return this.#add(this.#state.rows.find(version), version, checksum);
+  }
+
+  /** True if the new version fits into the head of a row, and the clock needs no correction. */
+  #isPlain(id: number, write: Write, origin: WriteOrigin): boolean {
+    const { clock, machineVersion, rows, settings } = this.#state;
+    const rare = write.received ?? write.rollbackTo ?? write.labels ?? origin.labels;
+    if (rare !== undefined || machineVersion < 3 || !fitsRow(write)) return false;
+    if (settings.checksumAlgorithm !== 'xxh64') return false;
+    if (!fitsCreatedAt(origin.timeMs, clock.ms)) return false;
+    if (id === NO_KEY) return true;
+    const previous = rows.latest(id);
+    const isOwn = previous.isPlain && previous.traits.site === settings.site;
+    return isOwn && previous.isBefore(clock.ms, clock.counter);
+  }
+
+  #addPlain(known: number, write: Write, origin: WriteOrigin): number {
+    const { checksum, clock, hash, rows, settings } = this.#state;
+    const { content, namespace } = write;
+    const deleted = content === undefined;
+    const traits: Traits = {
+      namespace,
+      site: settings.site,
+      createdBy: write.by ?? origin.by,
+      reason: write.reason ?? origin.reason,
+      contentType: write.contentType,
+      kind: deleted ? 'delete' : 'write',
+      checksumAlgorithm: 'xxh64',
+      deleted,
+      isBuffer: Buffer.isBuffer(content),
+    };
+    const previous = known === NO_KEY ? undefined : rows.latest(known);
+    const number = (previous?.number ?? 0) + 1;
+    const parent = previous?.dot ?? 0;
+    const revision = ++this.#state.revision;
+    this.#count(known, namespace, deleted);
+    const id = rows.pushBlank(known, write.key, traits, content?.length ?? 0);
+    const row = rows.latest(id);
+    row.writeCounts(revision, number, revision, parent);
+    row.writeTime(clock.ms, clock.counter);
+    row.writeCreatedAt(origin.timeMs);
+    row.slab.view.setBigUint64(row.checksumAt, checksum(content ?? NO_CONTENT, 0n));
+    if (content !== undefined) row.writeContent(content);
+    hash.row(1, row);
+    return id;
+  }
+
+  #add(known: number, version: Version, checksum?: string): number {
+    this.#count(known, version.namespace, version.deleted);
+    this.#state.hash.version(1, version, checksum);
+    return this.#state.rows.push(known, version);
+  }
+
+  /** `received` is a checked copy of the write's received version, and may be modified. */
+  #create(
+    id: number,
+    write: Write,
+    origin: WriteOrigin,
+    received: Version | undefined,
+    parts: readonly Uint8Array[] | undefined,
+  ): Version {
+    const state = this.#state;
+    const { checksumAlgorithm, site } = state.settings;
+    const previous = id === NO_KEY ? undefined : state.rows.latest(id).version();
+    const known = this.#laterThan(state.clock.last, previous?.stamp.hlc, origin.timeMs);
+    const position: VersionPosition = {
+      site,
+      clock: this.#laterThan(known, write.received?.version?.stamp.hlc, origin.timeMs),
+      previous,
+      revision: ++state.revision,
+    };
+    if (
+      write.received !== undefined &&
+      received !== undefined &&
+      write.received.take !== 'merged'
+    ) {
+      return mergeReceived(write.received.take, received, position, state.machineVersion);
+    }
+    const { rollbackTo } = write;
+    const old = rollbackTo === undefined ? undefined : state.versionOf(nameOf(write), rollbackTo);
+    const content = old === undefined ? write.content : old.content;
+    const checksum = contentChecksum(content, checksumAlgorithm, state.checksum);
+    const own = state.machineVersion < 3 ? origin : originOf(write, origin);
+    const version = createVersion(write, old, position, own, { checksum, checksumAlgorithm });
+    return parts === undefined ? version : withParts(version, parts);
+  }
+
+  /** Updates the counts of keys and of old bytes, before a key gets its next version. */
+  #count(id: number, namespace: string, isDeletion: boolean): void {
+    const { hash, rows } = this.#state;
+    const existed = id !== NO_KEY && !rows.table.isDeleted(id);
+    if (id !== NO_KEY) this.#retention.supersede(id, rows.latest(id));
+    if (existed !== isDeletion) return;
+    const before = this.sizeOf(namespace);
+    const size = before + (existed ? -1 : 1);
+    if (before > 0) hash.size(-1, namespace, before);
+    if (size > 0) hash.size(1, namespace, size);
+    if (size === 0) this.#sizes.delete(namespace);
+    else this.#sizes.set(namespace, size);
+  }
+
+  #setLifetime(write: Write, isDeletion: boolean): void {
+    const { expiries, leases, timeMs } = this.#state;
+    if (leases.size > 0) leases.attach(nameOf(write), isDeletion ? undefined : write.lease);
+    const keepMs = isDeletion ? undefined : write.keepMs;
+    if (timeMs === undefined || (keepMs === undefined && expiries.size === 0)) return;
+    expiries.set(nameOf(write), keepMs === undefined ? undefined : Math.ceil(timeMs + keepMs));
+  }
+
+  /**
+   * Sets the time of a transaction. Under machine version 1 it never goes back, and is later than
+   * every received version.
+   */
+  #advanceClock(writes: readonly Write[], timeMs: number): void {
+    const state = this.#state;
+    if (state.machineVersion >= 2) return state.clock.advance(timeMs);
+    for (const { received } of writes) {
+      const theirs = received?.version.stamp.hlc;
+      if (theirs !== undefined && theirs > state.clock.last) state.clock = new HybridClock(theirs);
+    }
+    state.clock.next(timeMs);
+  }
+
+  /**
+   * Returns a time that is later than `seen`, because other sites prefer the later of two versions.
+   * The exception is a time from a clock that was far ahead: no other site has accepted that
+   * version.
+   */
+  #laterThan(clock: HybridTime, seen: HybridTime | undefined, timeMs: number): HybridTime {
+    const { machineVersion, settings } = this.#state;
+    if (seen === undefined || seen < clock || machineVersion < 2) return clock;
+    const isPlausible = hybridTimeMs(seen) <= timeMs + settings.maxClockAheadMs;
+    return isPlausible ? nextHybridTime(seen, timeMs) : clock;
+  }
+}

@@ -1,0 +1,110 @@
+// The history hashes: a hash chain over all writes, with one number for each stored revision. It
+// reveals a site that was restored from a backup, because its history diverges from the one that
+// other sites remember. Snapshots and messages call a history hash a `mark`.
+import type { SiteId, Version } from '../../../../src/versions/index.ts';
+
+const [HIGH, LOW] = [0x9e3779b1, 0x5f356495];
+/** A power of two. */
+const INITIAL_CAPACITY = 64;
+
+/** The first known history hash and its revision. All later ones follow from the writes. */
+export interface FirstHistoryHash {
+  readonly revision: number;
+  readonly mark: number;
+}
+
+export class HistoryHashes {
+  /** A ring buffer, indexed by revision modulo its length. */
+  #ring = new Float64Array(INITIAL_CAPACITY);
+  #from: number;
+  #to: number;
+  /** Caches the hash of the last write's site. The next write is usually from the same one. */
+  #site: SiteId = '';
+  #hash = 0;
+
+  constructor({ mark, revision }: FirstHistoryHash) {
+    this.#from = revision;
+    this.#to = revision;
+    this.#set(revision, mark);
+  }
+
+  get first(): FirstHistoryHash {
+    return { revision: this.#from, mark: this.#get(this.#from) };
+  }
+
+  get last(): number {
+    return this.#get(this.#to);
+  }
+
+  at(revision: number): number | undefined {
+    const isKnown = Number.isSafeInteger(revision) && revision >= this.#from;
+    return isKnown && revision <= this.#to ? this.#get(revision) : undefined;
+  }
+
+  push(version: Version): void {
+    const { site } = version.stamp.dot;
+    if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
+    const mark = nextHash(this.last, this.#hash, version);
+    if (this.#to - this.#from + 1 === this.#ring.length) this.#grow();
+    this.#set(++this.#to, mark);
+  }
+
+  /** Drops the hashes before `revision`. */
+  shiftUpTo(revision: number): void {
+    this.#from = Math.max(this.#from, Math.min(revision, this.#to));
+  }
+
+  /** Drops the hashes after `revision`, except for the first one. */
+  cutAfter(revision: number): void {
+    this.#to = Math.max(this.#from, Math.min(revision, this.#to));
+  }
+
+  #get(revision: number): number {
+    return this.#ring[revision & (this.#ring.length - 1)] ?? 0;
+  }
+
+  #set(revision: number, mark: number): void {
+    this.#ring[revision & (this.#ring.length - 1)] = mark;
+  }
+
+  #grow(): void {
+    const before = this.#ring;
+    this.#ring = new Float64Array(before.length * 2);
+    for (let at = this.#from; at <= this.#to; at++) {
+      this.#set(at, before[at & (before.length - 1)] ?? 0);
+    }
+  }
+}
+
+/**
+ * Returns 52 bits. Other sites store history hashes and compare them with those of later releases,
+ * so this function and `hashOf` must never change.
+ */
+function nextHash(last: number, site: number, { checksum, stamp }: Version): number {
+  const { dot, hlc } = stamp;
+  let high = mixed(Math.floor(last / 0x1_0000_0000), site, HIGH);
+  let low = mixed(last, site, LOW);
+  high = mixed(high, Math.floor(dot.revision / 0x1_0000_0000), HIGH);
+  low = mixed(low, dot.revision, LOW);
+  // A time has 16 digits, and a checksum has at least as many.
+  for (let at = 0; at < checksum.length; at++) {
+    const digits = checksum.charCodeAt(at) | (hlc.charCodeAt(at) << 16);
+    high = mixed(high, digits, HIGH);
+    low = mixed(low, digits, LOW);
+  }
+  high ^= low >>> 15;
+  low = mixed(low, high, LOW);
+  return (high & 0xf_ffff) * 0x1_0000_0000 + (low >>> 0);
+}
+
+function hashOf(site: SiteId): number {
+  let hash = site.length;
+  for (let at = 0; at < site.length; at++) hash = mixed(hash, site.charCodeAt(at), HIGH);
+  return hash;
+}
+
+/** Rotates the bits. Otherwise high bits would never reach the low ones. */
+function mixed(half: number, word: number, factor: number): number {
+  const product = Math.imul(half ^ word, factor);
+  return (product << 13) | (product >>> 19);
+}

@@ -1,0 +1,69 @@
+// Tombstones: deletions that have left the change log. They stay until every other site has seen
+// them, because a site that missed a deletion would resurrect the key.
+import { includes, type Vector, type Version } from '../../../../src/versions/index.ts';
+import type { KeyHistory } from './history.ts';
+
+/** Tombstones are grouped by this many revisions. */
+const GROUP_REVISIONS = 1024;
+
+/** The last `forget` command. */
+export interface Forgotten {
+  readonly revision: number;
+  readonly known: Vector;
+}
+
+export class Tombstones {
+  /** A deletion that this covers is purged as soon as it leaves the change log. */
+  forgotten: Forgotten = { revision: 0, known: {} };
+  /** By their revision, so that later ones need not be searched. */
+  readonly #groups = new Map<number, Set<KeyHistory>>();
+
+  hold(history: KeyHistory): void {
+    const number = groupOf(history);
+    const group = this.#groups.get(number) ?? new Set();
+    this.#groups.set(number, group.add(history));
+  }
+
+  /** Must be called before the key is written again, or removed. */
+  release(history: KeyHistory): void {
+    const number = groupOf(history);
+    const group = this.#groups.get(number);
+    group?.delete(history);
+    if (group?.size === 0) this.#groups.delete(number);
+  }
+
+  /** The revision of the newest tombstone beyond the newest `count`. 0 if there is none. */
+  lastBeyond(count: number): number {
+    let left = count;
+    for (const [, group] of [...this.#groups].sort(([a], [b]) => b - a)) {
+      if (group.size > left) {
+        return Array.from(group, ({ revision }) => revision).sort((a, b) => b - a)[left] ?? 0;
+      }
+      left -= group.size;
+    }
+    return 0;
+  }
+
+  isForgotten({ revision, stamp }: Version): boolean {
+    const { known, revision: last } = this.forgotten;
+    return revision <= last && includes(known, stamp.ctx);
+  }
+
+  /**
+   * The tombstones that the last `forget` command covers, in groups. The order of the groups is the
+   * same on every member; the order within a group is not.
+   */
+  *due(): Generator<readonly KeyHistory[], void, undefined> {
+    const last = Math.floor(this.forgotten.revision / GROUP_REVISIONS);
+    const numbers = [...this.#groups.keys()].filter((number) => number <= last);
+    for (const number of numbers.sort((a, b) => a - b)) {
+      yield [...(this.#groups.get(number) ?? [])].filter(({ latest }) => {
+        return latest !== undefined && this.isForgotten(latest);
+      });
+    }
+  }
+}
+
+function groupOf({ latest }: KeyHistory): number {
+  return Math.floor((latest?.revision ?? 0) / GROUP_REVISIONS);
+}

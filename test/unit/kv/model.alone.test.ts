@@ -1,0 +1,106 @@
+// Gives the same random commands to a KvMachine and to one on the model, whose versions are plain
+// objects. Results, answers, history hashes and digests must be equal under every machine version.
+import { Readable } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
+import { Random } from 'coxswain/testkit';
+import { expect, test, vi } from 'vitest';
+import { KvMachine } from '../../../src/kv/machine/kv-machine.ts';
+import { howMany } from '../../support/how-many.ts';
+import { TestMachine } from '../../support/kv/machine.ts';
+import { RandomCommands } from '../../support/kv/random-commands.ts';
+
+const STATE = '../../../src/kv/state';
+vi.resetModules();
+vi.doMock(`${STATE}/kv-state.ts`, () => import('../../support/kv/model/kv-state.ts'));
+vi.doMock(`${STATE}/kv-snapshot.ts`, () => import('../../support/kv/model/kv-snapshot.ts'));
+const { KvMachine: ModelMachine } = await import('../../../src/kv/machine/kv-machine.ts');
+
+/** Leaves out undefined fields and the class of bytes, which a snapshot does not keep. */
+function plain(value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
+  if (Array.isArray(value)) return value.map(plain);
+  if (typeof value !== 'object' || value === null) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]));
+}
+
+function expectSame(sites: readonly TestMachine[], what: string, call) {
+  const [real, model] = sites.map((site) => {
+    try {
+      return plain(call(site));
+    } catch (error) {
+      if (error.code !== 'ERR_COMPACTED') throw error;
+      return error.message;
+    }
+  });
+  if (!isDeepStrictEqual(real, model)) expect(real, what).toEqual(model);
+  return real;
+}
+
+function expectSameReads(sites, draw, name, what: string): void {
+  const revision = Math.max(0, sites[0].machine.revision - draw.integer(0, 110));
+  const list = { type: 'list', namespace: name.namespace, prefix: '', limit: 8 };
+  for (const read of [
+    ({ machine }) => machine.query({ type: 'history', ...name, limit: 20 }),
+    ({ machine }) => machine.query({ type: 'get', ...name, revision }),
+    ({ machine }) => machine.query({ ...list, after: name.key, revision }),
+    ({ machine }) => machine.changeAfter(revision, { name: 'app/k', isPrefix: true }),
+    ({ machine }) => machine.changeAfter(revision, { name: `app/${name.key}`, isPrefix: false }),
+    ({ machine }) => [machine.siteLog.markAt(revision), machine.lastDeletionBeyond(2)],
+    ({ machine }) => [...machine.siteLog.behind(name.namespace, name.key)],
+  ]) {
+    expectSame(sites, what, read);
+  }
+}
+
+test('the model is another state than the real one', async () => {
+  const [real, model] = [await KvMachine.create(), await ModelMachine.create()];
+  const isCached = (machine) => {
+    new TestMachine(machine).set('a', '1');
+    return machine.siteLog.latest('n', 'a') === machine.siteLog.latest('n', 'a');
+  };
+  expect([isCached(real), isCached(model)]).toEqual([false, true]);
+});
+
+const VERSIONS = [7, 1, 6, 2, 3, 4, 5];
+const STEPS = howMany(800, 2400);
+const runs = Array.from({ length: howMany(3, 14) }, (_, seed) => [VERSIONS[seed % 7], seed]);
+
+test.each(runs)('machine version %i agrees with the model: seed %i', async (version, seed) => {
+  const draw = new Random(seed, 'model');
+  const site = draw.pick(['eu@1', 'local@1']);
+  const settings = { site, keepRevisions: 100, keepVersions: 3, keepBytes: 300_000 };
+  const machines = [await KvMachine.create(settings), await ModelMachine.create(settings)];
+  const sites = machines.map((machine) => new TestMachine(machine, version));
+  const commands = await RandomCommands.create(draw, sites[0]);
+  let snapshots: Iterable<Uint8Array>[] = [];
+  let accepted = 0;
+  for (let step = 1; step <= STEPS; step++) {
+    const what = `step ${step}`;
+    const timeMs = 1_000_000 + (step >> 1);
+    const wallMs = timeMs + (draw.chance(0.01) ? draw.pick([-50, 0.5]) : 0);
+    for (const each of sites) Object.assign(each, { timeMs, wallMs, term: 1 + (step >> 9) });
+    const command = commands.next();
+    const result = expectSame(sites, what, (each) => each.apply(structuredCopy(command)));
+    if (result.ok) accepted++;
+    if (result.ok && result.lease !== undefined) commands.noteLease(result.lease);
+    if (step % 20 === 0) for (const each of sites) each.tick();
+    expectSame(sites, what, ({ machine }) => [machine.digest(), machine.nextDeadlineMs()]);
+    if (step % 15 === 0) expectSameReads(sites, draw, commands.name(), what);
+    // Each machine goes back to the other one's snapshot, which is only read long after it was
+    // taken.
+    if (step % 800 === 400) snapshots = machines.map((machine) => machine.snapshot()).reverse();
+    if (step % 800 !== 700) continue;
+    for (const [at, machine] of machines.entries()) {
+      await machine.restore(Readable.from(snapshots[at]));
+    }
+  }
+  expect(accepted).toBeGreaterThan(STEPS / 2);
+});
+
+/** A machine may keep or change parts of a command, so each gets its own. Bytes are shared. */
+function structuredCopy(value) {
+  if (Array.isArray(value)) return value.map(structuredCopy);
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, at]) => [key, structuredCopy(at)]));
+}
