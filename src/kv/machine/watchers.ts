@@ -27,7 +27,13 @@ const WAKE_ALL_REVISIONS = 10_000;
 export class Watchers {
   readonly #byName = new Map<string, Set<Wake>>();
   readonly #byPrefix = new Map<string, Set<Wake>>();
-  #marked = 0;
+  /**
+   * The number of watched prefixes of each length. A write looks up its own prefixes of these
+   * lengths, so its cost does not grow with the number of watchers.
+   */
+  readonly #prefixLengths = new Map<number, number>();
+  /** The revision at which all watchers were last woken. */
+  #wokenAt = 0;
   /** Is set once the member has ended. */
   ended: Ended | undefined;
 
@@ -38,15 +44,16 @@ export class Watchers {
   /** Calls `wake` once, at the next change of a watched key. Returns a function that cancels it. */
   wait({ isPrefix, name }: WatchedNames, wake: Wake): () => void {
     if (this.ended !== undefined) {
-      wake(this.#marked, this.ended);
+      wake(this.#wokenAt, this.ended);
       return () => undefined;
     }
     const waiting = isPrefix ? this.#byPrefix : this.#byName;
     const some = waiting.get(name) ?? new Set();
+    if (isPrefix && !waiting.has(name)) this.#countPrefix(name, 1);
     waiting.set(name, some.add(wake));
     return () => {
       some.delete(wake);
-      if (some.size === 0 && waiting.get(name) === some) waiting.delete(name);
+      if (some.size === 0 && waiting.get(name) === some) this.#remove(waiting, name);
     };
   }
 
@@ -55,17 +62,17 @@ export class Watchers {
     // A lookup would take longer than the rest if only prefixes are watched.
     const areNamed = this.#byName.size > 0;
     for (const name of names) {
-      if (areNamed && this.#byName.has(name)) this.#wake(this.#byName, name, seen);
-      for (const prefix of this.#byPrefix.keys()) {
-        if (name.startsWith(prefix)) this.#wake(this.#byPrefix, prefix, seen);
+      if (areNamed) this.#wake(this.#byName, name, seen);
+      for (const length of this.#prefixLengths.keys()) {
+        if (length <= name.length) this.#wake(this.#byPrefix, name.slice(0, length), seen);
       }
     }
-    if (seen - this.#marked >= WAKE_ALL_REVISIONS) this.notifyAll(seen);
+    if (seen - this.#wokenAt >= WAKE_ALL_REVISIONS) this.notifyAll(seen);
   }
 
   /** Wakes all watchers, whatever has changed. */
   notifyAll(seen: number): void {
-    this.#marked = seen;
+    this.#wokenAt = seen;
     for (const waiting of [this.#byName, this.#byPrefix]) {
       for (const name of waiting.keys()) this.#wake(waiting, name, seen);
     }
@@ -77,9 +84,21 @@ export class Watchers {
     this.notifyAll(seen);
   }
 
-  #wake(waiting: Map<string, Set<Wake>>, name: string, seen: number): void {
-    const some = waiting.get(name) ?? [];
+  #remove(waiting: Map<string, Set<Wake>>, name: string): void {
     waiting.delete(name);
+    if (waiting === this.#byPrefix) this.#countPrefix(name, -1);
+  }
+
+  #countPrefix({ length }: string, change: 1 | -1): void {
+    const count = (this.#prefixLengths.get(length) ?? 0) + change;
+    if (count === 0) this.#prefixLengths.delete(length);
+    else this.#prefixLengths.set(length, count);
+  }
+
+  #wake(waiting: Map<string, Set<Wake>>, name: string, seen: number): void {
+    const some = waiting.get(name);
+    if (some === undefined) return;
+    this.#remove(waiting, name);
     for (const wake of some) {
       try {
         wake(seen, this.ended);
