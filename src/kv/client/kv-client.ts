@@ -9,22 +9,25 @@ import {
   TEXT,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import type { Mutable } from '../../lib/short-lived.ts';
 import type { Version } from '../../versions/index.ts';
 import { checkCommand } from '../commands/check-command.ts';
 import {
   checkMethods,
   checkOptions,
   checkText,
+  GET_OPTIONS,
   invalid,
   READ_OPTIONS,
   refused,
   WAIT_OPTIONS,
+  WRITE_OPTIONS,
 } from '../commands/check-options.ts';
-import type { Condition, Write } from '../commands/commands.ts';
+import type { Condition, KvQuery, Write, WriteCommand } from '../commands/commands.ts';
 import type { WatchedNames } from '../machine/watchers.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
 import { Pages } from './pages.ts';
-import { isBytes, type KvProposer, proposeWrites, refusalError } from './propose-writes.ts';
+import { isBytes, type KvProposer, ownBytes, refusalError } from './propose-writes.ts';
 import {
   decodeAmongOthers,
   decodeVersion,
@@ -123,6 +126,9 @@ export interface KvList<V> extends AsyncGenerator<KvVersion<V>, void, undefined>
   revision(): Promise<number>;
 }
 
+type WriteCall = 'set' | 'update' | 'delete' | 'rollback';
+type GetQuery = KvQuery & { readonly type: 'get' };
+
 const OPTIONS: Rules = {
   proposer: withMethods('propose', 'read'),
   namespace: TEXT,
@@ -181,33 +187,33 @@ export class KvClient<V> {
    */
   async get(key: string, options: GetOptions = {}): Promise<Version<V> | undefined> {
     checkText('get: key', key);
-    checkOptions('get', options, ['revision', 'version', ...READ_OPTIONS]);
+    checkOptions('get', options, GET_OPTIONS);
     const { revision, version, ...wait } = options;
-    const query = { type: 'get', ...this.#name(key), ...given({ revision, version }) } as const;
+    const query: Mutable<GetQuery> = { type: 'get', namespace: this.#options.namespace, key };
+    if (revision !== undefined) query.revision = revision;
+    if (version !== undefined) query.version = version;
     const { versions } = await this.#options.proposer.read(query, wait);
     return versions[0] === undefined ? undefined : decodeVersion(versions[0], this.#codec);
   }
 
   /** Writes the key. Rejects with ERR_CONDITION when the key is not at `ifRevision`. */
-  async set(key: string, value: V, options: WriteOptions = {}): Promise<Written> {
-    return this.#write('set', key, this.#content(value), options);
+  set(key: string, value: V, options?: WriteOptions): Promise<Written> {
+    return this.#write('set', key, value, options);
   }
 
   /** Like `set`, but rejects with ERR_CONDITION when the key does not exist. */
-  async update(key: string, value: V, options: WriteOptions = {}): Promise<Written> {
-    const exists: Condition = { ...this.#name(key), revision: 'any' };
-    return this.#write('update', key, this.#content(value), options, [exists]);
+  update(key: string, value: V, options?: WriteOptions): Promise<Written> {
+    return this.#write('update', key, value, options);
   }
 
   /** Deletes the key, and keeps its history. Rejects with ERR_CONDITION when it does not exist. */
-  async delete(key: string, options: WriteOptions = {}): Promise<Written> {
-    return this.#write('delete', key, { delete: true }, options);
+  delete(key: string, options?: WriteOptions): Promise<Written> {
+    return this.#write('delete', key, undefined, options);
   }
 
   /** Writes the content of an earlier version again, as a new version. */
-  async rollback(key: string, version: number, options: WriteOptions = {}): Promise<Written> {
-    if (version === undefined) throw refused('rollback: version', version, 'a number');
-    return this.#write('rollback', key, { rollbackTo: version }, options);
+  rollback(key: string, version: number, options?: WriteOptions): Promise<Written> {
+    return this.#write('rollback', key, version, options);
   }
 
   /**
@@ -331,36 +337,53 @@ export class KvClient<V> {
     };
   }
 
+  /** `value` is the version number for a rollback. */
   async #write(
-    call: string,
+    call: WriteCall,
     key: string,
-    what: Partial<Write>,
-    options: WriteOptions,
-    conditions: Condition[] = [],
+    value: unknown,
+    options: WriteOptions | undefined,
   ): Promise<Written> {
-    checkText(`${call}: key`, key);
-    checkOptions(call, options, ['ifRevision', 'labels', 'lease', 'reason', ...WAIT_OPTIONS]);
-    const { ifRevision, labels, lease, reason, ...wait } = options;
-    const { by, proposer } = this.#options;
-    const name = this.#name(key);
-    if (ifRevision !== undefined) conditions.push({ ...name, revision: ifRevision });
-    const writes = [{ ...name, ...what, ...given({ lease }) }];
-    const origin = given({ by, labels, reason });
-    const written = await proposeWrites(proposer, { writes, conditions, ...origin }, wait);
-    const { index, revision, versions } = written;
-    return { index, revision, version: versions[0] ?? 0 };
+    const { by, namespace, proposer } = this.#options;
+    const write = this.#writeOf(call, key, value);
+    if (typeof key !== 'string') checkText(`${call}: key`, key);
+    if (options !== undefined) checkOptions(call, options, WRITE_OPTIONS);
+    // Each field is assigned: spreading optional ones would take longer than all the rest.
+    const { ifRevision, labels, lease, reason, signal, timeoutMs } = options ?? {};
+    if (lease !== undefined) write.lease = lease;
+    const command: Mutable<WriteCommand> = { type: 'write', writes: [write] };
+    const conditions: Condition[] = call === 'update' ? [{ namespace, key, revision: 'any' }] : [];
+    if (ifRevision !== undefined) conditions.push({ namespace, key, revision: ifRevision });
+    if (conditions.length > 0) command.conditions = conditions;
+    if (by !== undefined) command.by = by;
+    if (labels !== undefined) command.labels = labels;
+    if (reason !== undefined) command.reason = reason;
+    checkCommand(command);
+    const wait = (signal ?? timeoutMs) === undefined ? {} : given({ signal, timeoutMs });
+    const { index, result } = await proposer.propose(command, wait);
+    if (!result.ok) throw refusalError(result);
+    return { index, revision: result.revision, version: result.versions?.[0] ?? 0 };
+  }
+
+  #writeOf(call: WriteCall, key: string, value: unknown): Mutable<Write> {
+    const { namespace } = this.#options;
+    if (call === 'delete') return { namespace, key, delete: true };
+    if (call === 'rollback') {
+      if (value === undefined) throw refused('rollback: version', value, 'a number');
+      return { namespace, key, rollbackTo: value as number };
+    }
+    const { contentType } = this.#codec;
+    const encoded: unknown = this.#codec.encode(value as V);
+    // A write without content would delete the key.
+    if (!isBytes(encoded)) throw refused('the encoded value', encoded, 'bytes from the codec');
+    const content = ownBytes(encoded);
+    return contentType === undefined
+      ? { namespace, key, content }
+      : { namespace, key, content, contentType };
   }
 
   #name(key: string) {
     return { namespace: this.#options.namespace, key };
-  }
-
-  #content(value: V): Partial<Write> {
-    const { contentType } = this.#codec;
-    const content: unknown = this.#codec.encode(value);
-    // A write without content would delete the key.
-    if (!isBytes(content)) throw refused('the encoded value', content, 'bytes from the codec');
-    return { content, ...given({ contentType }) };
   }
 }
 

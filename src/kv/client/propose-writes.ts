@@ -87,7 +87,8 @@ export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === BYTES;
 }
 
-function ownBytes(bytes: Uint8Array): Uint8Array {
+/** Returns a view of the bytes that is a `Uint8Array` of this realm. */
+export function ownBytes(bytes: Uint8Array): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
   const { buffer, byteLength, byteOffset }: Uint8Array = bytes;
   return new Uint8Array(buffer, byteOffset, byteLength);

@@ -1,7 +1,10 @@
 // Converts values to bytes and back.
 import { CoxswainError } from '../../errors.ts';
-import { canonicalBytes, type JsonValue, type Version } from '../../versions/index.ts';
+import type { JsonValue, Version } from '../../versions/index.ts';
 import { refused } from '../commands/check-options.ts';
+import { JsonWriter } from './json-writer.ts';
+
+const writer = new JsonWriter();
 
 /** Converts the values of a `KvClient` to bytes and back. */
 export interface ValueCodec<V> {
@@ -30,7 +33,7 @@ export function jsonValues<V>(): ValueCodec<V> {
     encode: (value) => {
       // A version whose content is undefined deletes the key.
       if (value === undefined) throw refused('value', value, 'values that JSON can hold');
-      return canonicalBytes(value as JsonValue);
+      return writer.write(value as JsonValue);
     },
     decode: ({ buffer, byteLength, byteOffset }) => {
       return JSON.parse(Buffer.from(buffer, byteOffset, byteLength).toString()) as V;

@@ -10,6 +10,7 @@ import {
   isPlainObject,
   MILLISECONDS,
   type Rule,
+  type Rules,
   SIGNAL,
   TEXT,
   wholeNumber,
@@ -60,10 +61,26 @@ const RULES: Readonly<Record<OptionName, Rule>> = {
 
 export const WAIT_OPTIONS: readonly OptionName[] = ['signal', 'timeoutMs'];
 export const READ_OPTIONS: readonly OptionName[] = ['consistency', ...WAIT_OPTIONS];
+export const GET_OPTIONS: readonly OptionName[] = ['revision', 'version', ...READ_OPTIONS];
+export const WRITE_OPTIONS: readonly OptionName[] = [
+  'ifRevision',
+  'labels',
+  'lease',
+  'reason',
+  ...WAIT_OPTIONS,
+];
+
+/** The rules for each list of names. Calls that are frequent pass the same list each time. */
+const rulesByNames = new WeakMap<readonly OptionName[], Rules>();
 
 /** Throws ERR_INVALID_OPTION, which names the call and the option. */
 export function checkOptions(call: string, options: object, names: readonly OptionName[]): void {
-  checkRules(call, options, Object.fromEntries(names.map((name) => [name, RULES[name]])));
+  let rules = rulesByNames.get(names);
+  if (rules === undefined) {
+    rules = Object.fromEntries(names.map((name) => [name, RULES[name]]));
+    rulesByNames.set(names, rules);
+  }
+  checkRules(call, options, rules);
 }
 
 export function checkText(name: string, value: unknown): void {

@@ -57,7 +57,8 @@ test('the model is another state than the real one', async () => {
   const [real, model] = [await KvMachine.create(), await ModelMachine.create()];
   const isCached = (machine) => {
     new TestMachine(machine).set('a', '1');
-    return machine.siteLog.latest('n', 'a') === machine.siteLog.latest('n', 'a');
+    const first = machine.siteLog.latest('n', 'a');
+    return machine.siteLog.latest('n', 'a') === first;
   };
   expect([isCached(real), isCached(model)]).toEqual([false, true]);
 });
