@@ -23,7 +23,7 @@
  * await engine.waitFor('eu');
  * ```
  *
- * @module
+ * @module coxswain/sync
  */
 
 // Consistency checks between sites (anti-entropy).

@@ -9,6 +9,7 @@ import { checkLengths } from './lengths.ts';
 import { checkPurity } from './purity.ts';
 import { checkSpreads } from './spreads.ts';
 import type { Tree } from './tree.ts';
+import { checkTypeNames } from './type-names.ts';
 import { checkWords } from './words.ts';
 
 export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
@@ -20,6 +21,7 @@ export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
     ...checkPurity(tree),
     ...checkLengths(tree),
     ...checkSpreads(tree),
+    ...checkTypeNames(tree),
     ...checkWords(tree),
     ...checkDocs(tree),
   ]);
