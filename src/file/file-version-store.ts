@@ -3,7 +3,7 @@ import { diskSystem } from '../disk/index.ts';
 import type { KvSettings } from '../kv/index.ts';
 import { FileStorage, type FileStorageOptions } from './file-storage.ts';
 import {
-  type OpenedStore,
+  type OpenedVersionStore,
   openVersionStore,
   VersionStore,
   type VersionStoreOptions,
@@ -37,7 +37,7 @@ export class FileVersionStore extends VersionStore {
     return new FileVersionStore(await openVersionStore(folder, settings, options, kind));
   }
 
-  private constructor(opened: OpenedStore) {
+  private constructor(opened: OpenedVersionStore) {
     super(opened);
   }
 }

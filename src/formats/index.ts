@@ -72,5 +72,5 @@ export { decodeSnapshotHeader, encodeSnapshotHeader, headOf } from './snapshot-h
 export { nameMembers, readMembers, type StoredMembers } from './stored-members.ts';
 export { readSection, summarizeSection } from './stored-section.ts';
 export { loadState, type StoredState } from './stored-state.ts';
-export { type Comparison, DIGEST_BYTES, decodeVerify, encodeVerify } from './verify-entry.ts';
+export { DIGEST_BYTES, type DigestComparison, decodeVerify, encodeVerify } from './verify-entry.ts';
 export { decodeVersion, encodeVersion, type VersionEntry } from './version-entry.ts';

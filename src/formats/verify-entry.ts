@@ -9,7 +9,7 @@ import { readText, textBytes, writeText } from '../lib/text.ts';
 export const DIGEST_BYTES = 16;
 
 /** The result of comparing the members' digests at one entry. */
-export interface Comparison {
+export interface DigestComparison {
   /** The `verify` entry before which the digests were taken. */
   readonly index: number;
   /** The last entry at which all voters had the same digest; 0 if none is known. */
@@ -26,7 +26,7 @@ const MAJORITY = 1;
 const NO_MAJORITY = 2;
 
 /** format u8 · what u8 · index u53 · lastEqual u53 · digest · odd u32, and their ids. */
-export function encodeVerify(compared: Comparison | undefined): Uint8Array {
+export function encodeVerify(compared: DigestComparison | undefined): Uint8Array {
   if (compared === undefined) return Uint8Array.of(FORMAT, NOTHING);
   const { digest, index, lastEqual, odd } = compared;
   let bytes = 1 + 1 + 8 + 8 + DIGEST_BYTES + 4;
@@ -43,7 +43,7 @@ export function encodeVerify(compared: Comparison | undefined): Uint8Array {
 }
 
 /** Throws ERR_FRAME for bytes that `encodeVerify` did not make. */
-export function decodeVerify(body: Uint8Array): Comparison | undefined {
+export function decodeVerify(body: Uint8Array): DigestComparison | undefined {
   const reader = new ByteReader(body);
   const format = reader.u8();
   if (format !== FORMAT) throw frameError(`a comparison of format ${format}`);

@@ -1,6 +1,6 @@
 // Stores keys with their versions on disk, for one process without a cluster.
 import {
-  type OpenedStore,
+  type OpenedVersionStore,
   openVersionStore,
   VersionStore,
   type VersionStoreOptions,
@@ -34,7 +34,7 @@ export class LevelVersionStore extends VersionStore {
     return new LevelVersionStore(await openVersionStore(folder, settings, options, kind));
   }
 
-  private constructor(opened: OpenedStore) {
+  private constructor(opened: OpenedVersionStore) {
     super(opened);
   }
 }

@@ -1,5 +1,5 @@
 export {
-  type OpenedStore,
+  type OpenedVersionStore,
   openVersionStore,
   VersionStore,
   type VersionStoreOptions,

@@ -86,7 +86,7 @@ export interface StorageKind<System extends DiskSystem> {
   readonly open: (folder: string, options: { readonly system?: System }) => Promise<Storage>;
 }
 
-export interface OpenedStore {
+export interface OpenedVersionStore {
   readonly machine: KvMachine;
   readonly node: KvNode;
 }
@@ -96,7 +96,7 @@ export async function openVersionStore<System extends DiskSystem>(
   settings: Partial<KvSettings>,
   options: VersionStoreOptions & { readonly system?: System },
   kind: StorageKind<System>,
-): Promise<OpenedStore> {
+): Promise<OpenedVersionStore> {
   checkObject('options', options);
   checkKnown('', options, OPTIONS);
   const { cluster = CLUSTER, snapshot = {}, system, ...limits } = options;
@@ -148,7 +148,7 @@ export class VersionStore
   /** Resolves when the given settings are in force. */
   readonly #begun: Promise<void>;
 
-  protected constructor({ machine, node }: OpenedStore) {
+  protected constructor({ machine, node }: OpenedVersionStore) {
     this.machine = machine;
     this.#node = node;
     this.#begun = this.#adoptSettings();

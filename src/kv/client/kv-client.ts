@@ -126,7 +126,7 @@ export interface KvList<V> extends AsyncGenerator<KvVersion<V>, void, undefined>
   revision(): Promise<number>;
 }
 
-type WriteCall = 'set' | 'update' | 'delete' | 'rollback';
+type WriteMethod = 'set' | 'update' | 'delete' | 'rollback';
 type GetQuery = KvQuery & { readonly type: 'get' };
 
 const OPTIONS: Rules = {
@@ -339,7 +339,7 @@ export class KvClient<V> {
 
   /** `value` is the version number for a rollback. */
   async #write(
-    call: WriteCall,
+    call: WriteMethod,
     key: string,
     value: unknown,
     options: WriteOptions | undefined,
@@ -365,7 +365,7 @@ export class KvClient<V> {
     return { index, revision: result.revision, version: result.versions?.[0] ?? 0 };
   }
 
-  #writeOf(call: WriteCall, key: string, value: unknown): Mutable<Write> {
+  #writeOf(call: WriteMethod, key: string, value: unknown): Mutable<Write> {
     const { namespace } = this.#options;
     if (call === 'delete') return { namespace, key, delete: true };
     if (call === 'rollback') {

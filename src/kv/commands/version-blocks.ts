@@ -52,7 +52,7 @@ export function expandCommand(
   if (versions.some((version, at) => seen[at] !== LEFT_OUT && !isStorable(version))) {
     return 'a taken version has a label that cannot be stored';
   }
-  const slabs = new Slabs();
+  const slabs = new ContentCopier();
   const writes: Write[] = [];
   for (const [at, version] of versions.entries()) {
     if (seen[at] === LEFT_OUT) continue;
@@ -128,7 +128,7 @@ function isStorable({ labels }: Version): boolean {
 }
 
 /** Copies contents, so that a version does not keep the whole block in memory. */
-class Slabs {
+class ContentCopier {
   #slab = new Uint8Array(0);
   #used = 0;
 

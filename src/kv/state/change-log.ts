@@ -5,7 +5,7 @@ import { Deque } from '../../lib/deque.ts';
 import type { Version } from '../../versions/index.ts';
 import { KeyHistory } from './history.ts';
 import { type FirstHistoryHash, HistoryHashes } from './history-hashes.ts';
-import type { Row } from './rows/row.ts';
+import type { RowCursor } from './rows/row.ts';
 import type { RowStore } from './rows/row-store.ts';
 import type { StateHash } from './state-hash.ts';
 
@@ -66,7 +66,7 @@ export class ChangeLog {
    * Records that the next revision wrote this row of a key, in a transaction that ends at
    * `end`.
    */
-  push(id: number, row: Row, end: number): void {
+  push(id: number, row: RowCursor, end: number): void {
     this.#written.push(id);
     this.#hashes?.push(row);
     const revision = this.#last;
@@ -123,7 +123,7 @@ export class ChangeLog {
     return this.#floor + this.#written.length;
   }
 
-  #rowAt(revision: number): Row {
+  #rowAt(revision: number): RowCursor {
     const id = this.#written.at(revision - this.#floor - 1) as number;
     return new KeyHistory(this.#rows, id).rowOf(revision);
   }

@@ -3,7 +3,7 @@
 // other sites remember. Snapshots and messages call a history hash a `mark`.
 import type { SiteId, Version } from '../../versions/index.ts';
 import { hexDigitAt } from './mixer.ts';
-import type { Row } from './rows/row.ts';
+import type { RowCursor } from './rows/row.ts';
 
 const [HIGH, LOW] = [0x9e3779b1, 0x5f356495];
 /** A power of two. */
@@ -43,7 +43,7 @@ export class HistoryHashes {
     return isKnown && revision <= this.#to ? this.#get(revision) : undefined;
   }
 
-  push(row: Row): void {
+  push(row: RowCursor): void {
     const version = row.isPlain ? undefined : row.version();
     const site = version?.stamp.dot.site ?? row.traits.site;
     if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
@@ -83,7 +83,12 @@ export class HistoryHashes {
  * Returns 52 bits. Other sites store history hashes and compare them with those of later releases,
  * so this function and `hashOf` must never change. `version` is undefined for a plain row.
  */
-function nextHash(last: number, site: number, row: Row, version: Version | undefined): number {
+function nextHash(
+  last: number,
+  site: number,
+  row: RowCursor,
+  version: Version | undefined,
+): number {
   const dot = version?.stamp.dot.revision ?? row.dot;
   const { checksumAt, slab, timeAt } = row;
   let high = mixed(Math.floor(last / 0x1_0000_0000), site, HIGH);

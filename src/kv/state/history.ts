@@ -2,7 +2,7 @@
 // takes constant time.
 import type { Version } from '../../versions/index.ts';
 import { NO_KEY } from './rows/hash-index.ts';
-import type { Row } from './rows/row.ts';
+import type { RowCursor } from './rows/row.ts';
 import type { RowStore } from './rows/row-store.ts';
 
 export class Histories {
@@ -80,7 +80,7 @@ export class KeyHistory {
   }
 
   /** The row that `revision` wrote, which must be stored. */
-  rowOf(revision: number): Row {
+  rowOf(revision: number): RowCursor {
     return this.#rows.row(this.id, this.#countUpTo(revision - 1));
   }
 

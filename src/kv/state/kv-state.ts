@@ -17,7 +17,7 @@
 // Rows are appended to slabs of up to 256 KiB. The indexes hold only numbers:
 //
 //   name ─ hash index ─┐                        slab 7 ┌────────┬──────┬────────┬────────┬╌╌╌╌╌┐
-//                      ├─ id ─ key table ─ addresses ─▶│ a, v 1 │ free │ b, v 1 │ a, v 2 │     ╎
+//                      ├─ id ───── address table ─────▶│ a, v 1 │ free │ b, v 1 │ a, v 2 │     ╎
 //   order ─ B+ tree ───┘                               └────────┴──────┴────────┴────────┴╌╌╌╌╌┘
 //
 // Versions with long contents, and sync metadata, stay objects. Their rows only point to them.

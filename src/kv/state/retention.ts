@@ -2,7 +2,7 @@
 // `forget` demand. All members must remove the same ones at the same entry.
 import type { KeyHistory } from './history.ts';
 import { nameOf } from './key-name.ts';
-import type { Row } from './rows/row.ts';
+import type { RowCursor } from './rows/row.ts';
 import type { StateParts } from './state-parts.ts';
 import type { Forgotten } from './tombstones.ts';
 
@@ -24,7 +24,7 @@ export class Retention {
   }
 
   /** Must be called before a key gets its next version, with the row that this supersedes. */
-  supersede(id: number, latest: Row): void {
+  supersede(id: number, latest: RowCursor): void {
     this.#oldBytes += bytesOf(latest);
     if (latest.isDeletion) this.#state.tombstones.release(id);
   }
@@ -143,6 +143,6 @@ export class Retention {
   }
 }
 
-function bytesOf(row: Row): number {
+function bytesOf(row: RowCursor): number {
   return row.contentBytes + VERSION_BYTES;
 }

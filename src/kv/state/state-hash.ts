@@ -5,7 +5,7 @@ import { LooseHash } from './loose-hash.ts';
 import { Mixer } from './mixer.ts';
 import { lengthOf } from './parted-version.ts';
 import type { Claim, Lease, Pin } from './records.ts';
-import type { Row } from './rows/row.ts';
+import type { RowCursor } from './rows/row.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
 const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -34,7 +34,7 @@ export class StateHash {
   }
 
   /** Has the same effect as `version`, but creates no objects for a plain row. */
-  row(sign: Sign, row: Row): void {
+  row(sign: Sign, row: RowCursor): void {
     if (!row.isPlain || this.loose !== undefined) return this.version(sign, row.version());
     const mixer = this.#mixer;
     const { dot, nameAt, parent, traits } = row;

@@ -14,7 +14,7 @@
 // all members stop.
 import type { Clock, Logger, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type Comparison, type DigestAt, MAX_DIGESTS } from '../../formats/index.ts';
+import { type DigestAt, type DigestComparison, MAX_DIGESTS } from '../../formats/index.ts';
 import { isThenable } from '../../host/index.ts';
 import { membersOf, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
@@ -104,7 +104,7 @@ export class Divergence {
   /** See `MachineUpkeep.verify`. */
   apply(
     index: number,
-    compared: Comparison | undefined,
+    compared: DigestComparison | undefined,
     at: AppliedAt | undefined,
   ): PromiseLike<void> | undefined {
     const ending = compared && this.#judge(index, compared);
@@ -170,7 +170,7 @@ export class Divergence {
   }
 
   /** Judges this member by a comparison. Returns a promise that rejects if the node has to stop. */
-  #judge(at: number, compared: Comparison): PromiseLike<void> | undefined {
+  #judge(at: number, compared: DigestComparison): PromiseLike<void> | undefined {
     const { announcer, state, verifier } = this.#parts;
     const { digest: expected, index, odd } = compared;
     const digest = this.#digests.get(index);
@@ -238,7 +238,7 @@ export class Divergence {
     return new Promise((resolve) => void options.clock.after(options.electionMinMs, resolve));
   }
 
-  #eventOf(compared: Comparison, digest: string | undefined): DivergenceEvent {
+  #eventOf(compared: DigestComparison, digest: string | undefined): DivergenceEvent {
     const { digest: expected, index: firstUnequal, odd: members } = compared;
     const lastEqual = Math.max(compared.lastEqual, this.#lastEqual);
     const digests = this.#parts.verifier.digestsAt(firstUnequal);
@@ -252,7 +252,7 @@ function untrusted(): CoxswainError {
   return new CoxswainError('ERR_DIVERGED', message, { outcome: 'not-applied', retryable: true });
 }
 
-function disagreement({ index, lastEqual }: Comparison): CoxswainError {
+function disagreement({ index, lastEqual }: DigestComparison): CoxswainError {
   const message =
     `no majority of members has the same state before entry ${index}; ` +
     `the last one at which all were equal is ${lastEqual}`;

@@ -1,7 +1,7 @@
 // The leader's part in finding state machines that have diverged: it decides when a `verify` entry
 // is logged, and what that entry says. divergence.ts is the part of each member.
 import type { MemberId } from '../../contracts/index.ts';
-import { type Comparison, type DigestAt, encodeVerify } from '../../formats/index.ts';
+import { type DigestAt, type DigestComparison, encodeVerify } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import { DigestReports } from './digest-reports.ts';
@@ -29,7 +29,7 @@ export class Verifier {
   #settled = 0;
   #lastEqual = 0;
   /** The latest digest of a majority. Members that were away compare themselves with it. */
-  #known: Comparison | undefined;
+  #known: DigestComparison | undefined;
   /** When a difference was first seen; undefined while there is none. */
   #unequalMs: number | undefined;
 
@@ -38,7 +38,7 @@ export class Verifier {
   }
 
   /** A `verify` entry is applied. The next leader continues from what it says. */
-  logged(index: number, compared: Comparison | undefined): void {
+  logged(index: number, compared: DigestComparison | undefined): void {
     this.#last = index;
     if (compared === undefined) return;
     this.#lastEqual = Math.max(this.#lastEqual, compared.lastEqual);
@@ -97,7 +97,7 @@ export class Verifier {
     entries.log(encodeVerify(verdict ?? this.#ordinary()));
   }
 
-  #findVerdict(): Comparison | undefined {
+  #findVerdict(): DigestComparison | undefined {
     const { config } = this.#parts.state;
     for (const index of this.#reports.above(this.#settled)) {
       const found = this.#reports.find(config, index);
@@ -132,11 +132,11 @@ export class Verifier {
     return now >= this.nextExpiry();
   }
 
-  #know(compared: Comparison): void {
+  #know(compared: DigestComparison): void {
     if (compared.index >= (this.#known?.index ?? 0)) this.#known = { ...compared, odd: [] };
   }
 
-  #ordinary(): Comparison | undefined {
+  #ordinary(): DigestComparison | undefined {
     const known = this.#known;
     if (known === undefined) return undefined;
     return { ...known, lastEqual: Math.min(this.#lastEqual, known.index - 1) };
@@ -144,6 +144,6 @@ export class Verifier {
 }
 
 /** True when the comparison has found a difference. */
-export function isVerdict({ digest, odd }: Comparison): boolean {
+export function isVerdict({ digest, odd }: DigestComparison): boolean {
   return digest === undefined || odd.length > 0;
 }

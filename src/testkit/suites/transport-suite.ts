@@ -15,11 +15,11 @@ export interface TransportsUnderTest {
 
 interface TransportPair extends TransportsUnderTest {
   /** What each member has received, with the id of the sender. */
-  readonly atA: ReceivedFrame[];
-  readonly atB: ReceivedFrame[];
+  readonly atA: DeliveredFrame[];
+  readonly atB: DeliveredFrame[];
 }
 
-interface ReceivedFrame {
+interface DeliveredFrame {
   readonly from: string;
   readonly frame: Uint8Array;
 }
@@ -153,8 +153,8 @@ async function staysClosed({ a, atA, atB, b, settle }: TransportPair): Promise<v
 
 async function openBoth(under: TransportsUnderTest): Promise<TransportPair> {
   const { a, addresses, b } = under;
-  const atA: ReceivedFrame[] = [];
-  const atB: ReceivedFrame[] = [];
+  const atA: DeliveredFrame[] = [];
+  const atB: DeliveredFrame[] = [];
   await a.open(identity('a', addresses.a), (from, frame) => void atA.push({ from, frame }));
   await b.open(identity('b', addresses.b), (from, frame) => void atB.push({ from, frame }));
   a.setPeers([{ id: 'b', address: addresses.b }]);
@@ -172,6 +172,6 @@ function bytes(...values: number[]): Uint8Array {
   return Uint8Array.from(values);
 }
 
-function shown(received: readonly ReceivedFrame[]): string[] {
+function shown(received: readonly DeliveredFrame[]): string[] {
   return received.map(({ from, frame }) => `${from}: ${[...frame].join(',')}`).sort();
 }

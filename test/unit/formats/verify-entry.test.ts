@@ -1,9 +1,13 @@
 import { describe, expect, it, test } from 'vitest';
-import { type Comparison, decodeVerify, encodeVerify } from '../../../src/formats/verify-entry.ts';
+import {
+  type DigestComparison,
+  decodeVerify,
+  encodeVerify,
+} from '../../../src/formats/verify-entry.ts';
 
 const refused = expect.objectContaining({ code: 'ERR_FRAME' });
 const digest = '00112233445566778899aabbccddeeff';
-const verdict: Comparison = { index: 2 ** 53 - 1, lastEqual: 7, digest, odd: ['b', 'é'] };
+const verdict: DigestComparison = { index: 2 ** 53 - 1, lastEqual: 7, digest, odd: ['b', 'é'] };
 
 describe('the body of a `verify` entry', () => {
   it.each([

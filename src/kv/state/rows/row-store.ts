@@ -4,9 +4,9 @@ import { assert } from '../../../lib/assert.ts';
 import type { Version } from '../../../versions/index.ts';
 import { SYNC_NAMESPACE } from '../../commands/check-command.ts';
 import type { KeyName } from '../../commands/commands.ts';
+import { AddressTable } from './address-table.ts';
 import { encodeExtras, parentOf } from './extras.ts';
 import { HashIndex, NO_KEY } from './hash-index.ts';
-import { KeyTable } from './key-table.ts';
 import { MAX_NAME_BYTES, NameBytes } from './name-bytes.ts';
 import {
   EXTRAS_LENGTH_BYTES,
@@ -15,7 +15,7 @@ import {
   IS_OBJECT,
   MAX_ROW_CONTENT_BYTES,
   ownContent,
-  Row,
+  RowCursor,
   type RowMemory,
 } from './row.ts';
 import { Slabs } from './slabs.ts';
@@ -25,7 +25,7 @@ import { type Traits, TraitsTable, traitsOf } from './traits.ts';
 const MAX_EXTRAS_BYTES = 4 * 1024;
 
 export class RowStore {
-  readonly table: KeyTable = new KeyTable();
+  readonly table: AddressTable = new AddressTable();
   readonly #slabs = new Slabs();
   readonly #traits = new TraitsTable();
   readonly #objects = new Map<number, Version>();
@@ -34,9 +34,9 @@ export class RowStore {
     traits: this.#traits.all,
     objects: this.#objects,
   };
-  readonly #row = new Row(this.#memory);
+  readonly #row = new RowCursor(this.#memory);
   /** The indexes have their own cursor, so that a lookup does not move that of the caller. */
-  readonly #probe = new Row(this.#memory);
+  readonly #probe = new RowCursor(this.#memory);
   readonly #name = new NameBytes();
   readonly #compare = (id: number, name: NameBytes) => this.#probeKey(id).compare(name);
   readonly #byHash = new HashIndex(this.#compare);
@@ -61,17 +61,17 @@ export class RowStore {
   }
 
   /** The latest row of a key. There is one cursor, so it is only valid until the next call. */
-  latest(id: number): Row {
+  latest(id: number): RowCursor {
     return this.#row.moveTo(this.table.latest(id));
   }
 
   /** Like `latest`, for any position. */
-  row(id: number, position: number): Row {
+  row(id: number, position: number): RowCursor {
     return this.#row.moveTo(this.table.at(id, position));
   }
 
   /** Like `latest`, for an address. Compaction changes addresses. */
-  rowAt(address: number): Row {
+  rowAt(address: number): RowCursor {
     return this.#row.moveTo(address);
   }
 
@@ -122,11 +122,15 @@ export class RowStore {
   /** All versions as they are at the call, by key and then by age. Later changes do not show. */
   capture(): Iterable<Version> {
     const { objects, slabs, traits } = this.#memory;
-    const row = new Row({ slabs: [...slabs], traits: [...traits], objects: new Map(objects) });
+    const row = new RowCursor({
+      slabs: [...slabs],
+      traits: [...traits],
+      objects: new Map(objects),
+    });
     return versionsOf(this.#inOrder.all(), this.table.copy(), row);
   }
 
-  #probeKey(id: number): Row {
+  #probeKey(id: number): RowCursor {
     return this.#probe.moveTo(this.table.latest(id));
   }
 
@@ -207,7 +211,7 @@ function tryEncodeExtras(version: Version): Uint8Array | undefined | false {
   }
 }
 
-function* versionsOf(ids: Int32Array, table: KeyTable, row: Row): Generator<Version> {
+function* versionsOf(ids: Int32Array, table: AddressTable, row: RowCursor): Generator<Version> {
   for (const id of ids) {
     for (let at = 0; at < table.count(id); at++) yield row.moveTo(table.at(id, at)).version();
   }

@@ -41,7 +41,7 @@ export interface RowMemory {
 const reader = new MsgpackReader();
 
 /** A cursor: it reads and writes the row that it was last moved to. */
-export class Row {
+export class RowCursor {
   readonly #memory: RowMemory;
   slab: Slab;
   at = 0;

@@ -12,7 +12,7 @@ import {
   type WriteEffect,
 } from '../../../raft/index.ts';
 import type { SimEntry } from './sim-entry.ts';
-import type { KeptSnapshot, Reception, SimSnapshot } from './sim-snapshot.ts';
+import type { KeptSnapshot, PartialReception, SimSnapshot } from './sim-snapshot.ts';
 
 /** The contents of a new store. */
 export interface InitialStore {
@@ -57,7 +57,7 @@ export class SimDisk {
   /** By name, in the order in which they were stored. */
   readonly snapshots: Map<string, KeptSnapshot> = new Map<string, KeptSnapshot>();
   /** The snapshot that has arrived in part. */
-  reception: Reception | undefined;
+  reception: PartialReception | undefined;
   /**
    * If the state machine has diverged: the index that a snapshot must cover to repair it; otherwise
    * 0.

@@ -19,7 +19,7 @@ export interface KeptSnapshot {
 }
 
 /** A snapshot that has arrived in part. */
-export interface Reception {
+export interface PartialReception {
   readonly snapshot: SimSnapshot;
   stored: number;
   isDamaged: boolean;

@@ -122,7 +122,7 @@ export class ChangeLog {
   }
 }
 
-export function compacted(revision: number, floor: number): CoxswainError {
+function compacted(revision: number, floor: number): CoxswainError {
   const message = `revision ${revision} is no longer stored; the oldest one is ${floor}`;
   return new CoxswainError('ERR_COMPACTED', message, { outcome: 'not-applied' });
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { StoreIdentity } from '../../../../src/formats/identity.ts';
-import type { Comparison } from '../../../../src/formats/verify-entry.ts';
+import type { DigestComparison } from '../../../../src/formats/verify-entry.ts';
 import { silentLogger } from '../../../../src/host/silent-logger.ts';
 import { BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { stateDigest } from '../../../../src/node/machine/state-digest.ts';
@@ -70,7 +70,7 @@ class Bench {
     });
   }
 
-  verify(index: number, compared?: Comparison): PromiseLike<void> | undefined {
+  verify(index: number, compared?: DigestComparison): PromiseLike<void> | undefined {
     return this.divergence.apply(index, compared, { ...BEGINNING, index: index - 1 });
   }
 }

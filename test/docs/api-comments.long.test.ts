@@ -1,4 +1,5 @@
-// The examples in doc comments are what the API reference and editors show, so they must compile.
+// Doc comments are what the API reference and editors show: each public name has a summary, and
+// the examples compile.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,10 +16,12 @@ function examplesIn(text: string): string[] {
   return texts.filter((text) => text.startsWith('import '));
 }
 
+const config = ts.readJsonConfigFile(join(root, 'tsconfig.dev.json'), ts.sys.readFile);
+const { options } = ts.parseJsonSourceFileConfigFileContent(config, ts.sys, root);
+const entryPoints: string[] = JSON.parse(read('typedoc.json')).entryPoints;
+
 /** Compiles programs that exist only in memory, with the paths by which examples find src. */
 function compile(programs: ReadonlyMap<string, string>): string[] {
-  const file = ts.readJsonConfigFile(join(root, 'tsconfig.dev.json'), ts.sys.readFile);
-  const { options } = ts.parseJsonSourceFileConfigFileContent(file, ts.sys, root);
   const host = ts.createCompilerHost(options);
   host.readFile = (path) => programs.get(path) ?? ts.sys.readFile(path);
   const program = ts.createProgram([...programs.keys()], options, host);
@@ -30,14 +33,11 @@ function compile(programs: ReadonlyMap<string, string>): string[] {
   });
 }
 
-test.each<string>(JSON.parse(read('typedoc.json')).entryPoints)(
-  'the entry point %s opens with an example',
-  (path) => {
-    const [opening = ''] = /^\/\*\*[\s\S]*?\*\//.exec(read(path)) ?? [];
-    expect(opening).toContain('@module coxswain');
-    expect(examplesIn(opening)).not.toEqual([]);
-  },
-);
+test.each(entryPoints)('the entry point %s opens with an example', (path) => {
+  const [opening = ''] = /^\/\*\*[\s\S]*?\*\//.exec(read(path)) ?? [];
+  expect(opening).toContain('@module coxswain');
+  expect(examplesIn(opening)).not.toEqual([]);
+});
 
 test('every complete example in a doc comment compiles', () => {
   const programs = new Map<string, string>();
@@ -51,4 +51,22 @@ test('every complete example in a doc comment compiles', () => {
   programs.set(join(root, 'src', 'broken.ts'), broken);
   expect(programs.size).toBeGreaterThan(15);
   expect(compile(programs)).toEqual([expect.stringMatching(/^src.broken\.ts: .*'nothing'/)]);
+});
+
+test('every exported name has a summary, or is marked as internal', () => {
+  const paths = entryPoints.map((path) => join(root, path));
+  const program = ts.createProgram(paths, options);
+  const checker = program.getTypeChecker();
+  const exported = paths
+    .flatMap((path) =>
+      checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(path))),
+    )
+    .map((alias) => checker.getAliasedSymbol(alias));
+  const undocumented = exported.filter(
+    (symbol) =>
+      symbol.getDocumentationComment(checker).length === 0 &&
+      !symbol.getJsDocTags().some(({ name }) => name === 'internal'),
+  );
+  expect(exported.length).toBeGreaterThan(800);
+  expect(undocumented.map(({ name }) => name)).toEqual([]);
 });

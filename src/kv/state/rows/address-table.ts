@@ -11,7 +11,7 @@ const [CAPACITY, OWNER, HEAD, ROWS] = [0, 1, 2, 3];
 /** Most keys have one version, and no ring. */
 const NO_RING = 0;
 
-export class KeyTable {
+export class AddressTable {
   #keys: Uint32Array = new Uint32Array(0);
   #rings: Uint32Array = new Uint32Array(1);
   #idsEnd = 0;
@@ -94,8 +94,8 @@ export class KeyTable {
   }
 
   /** Returns a copy that can only be read with `count` and `at`. */
-  copy(): KeyTable {
-    const copy = new KeyTable();
+  copy(): AddressTable {
+    const copy = new AddressTable();
     copy.#keys = this.#keys.slice(0, this.#idsEnd * KEY_WORDS);
     copy.#rings = this.#rings.slice(0, this.#ringsEnd);
     return copy;
