@@ -15,8 +15,8 @@ export interface ValueCodec<V> {
   encode(value: V): Uint8Array;
   decode(bytes: Uint8Array): V;
   /**
-   * True: the result of `decode` contains no view of `bytes`. Otherwise the bytes are copied for
-   * each watcher, so that none can change what others receive.
+   * True: the result of `decode` contains no view of `bytes`. Otherwise even long contents are
+   * copied for each watcher, so that none can change what others receive.
    */
   readonly returnsCopies?: boolean;
 }

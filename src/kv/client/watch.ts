@@ -8,6 +8,7 @@ import { copyVersion, withContent } from '../machine/copy-version.ts';
 import { KvMachine } from '../machine/kv-machine.ts';
 import type { Ended, WatchedNames } from '../machine/watchers.ts';
 import type { Transaction } from '../state/change-log.ts';
+import { mayBeView } from '../state/rows/row.ts';
 import type { Pages } from './pages.ts';
 import {
   decodeAmongOthers,
@@ -62,7 +63,9 @@ export class ChangeDecoder<V> {
     if (known !== undefined) return withContent(version, known);
     const codec = this.#codec;
     try {
-      const own = codec.returnsCopies === true ? version : copyVersion(version);
+      // A short content is always copied: as a view of a row, it would show its whole slab.
+      const isShared = codec.returnsCopies === true && !mayBeView(version.content);
+      const own = isShared ? version : copyVersion(version);
       const content = decodeContent(own, codec);
       const isPrimitive = typeof content !== 'object' && typeof content !== 'function';
       if (content !== undefined && isPrimitive) this.#primitives.set(version.revision, content);

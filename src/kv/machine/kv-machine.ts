@@ -253,9 +253,10 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
       const version = histories.get(watched.name)?.after(revision);
       return version && { revision: log.endOf(version.revision), versions: [version] };
     }
-    for (let next = log.after(revision); next !== undefined; next = log.after(next.revision)) {
+    for (let next = log.after(revision); next !== undefined; ) {
       const found = only(next, (each) => nameOf(each).startsWith(watched.name));
       if (found !== undefined) return found;
+      next = log.after(log.skipOthers(next.revision, watched.name));
     }
     return undefined;
   }

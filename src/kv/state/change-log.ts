@@ -119,6 +119,14 @@ export class ChangeLog {
     return this.#read;
   }
 
+  /** Skips the writes after `revision` whose names lack `prefix`, and returns the last of them. */
+  skipOthers(revision: number, prefix: string): number {
+    const matches = this.#rows.matcherOf(prefix);
+    let last = revision;
+    while (last < this.#last && !matches(this.#written.at(last - this.#floor) as number)) last++;
+    return last;
+  }
+
   get #last(): number {
     return this.#floor + this.#written.length;
   }

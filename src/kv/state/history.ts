@@ -92,8 +92,8 @@ export class KeyHistory {
   }
 
   #at(position: number): Version | undefined {
-    const exists = Number.isInteger(position) && position >= 0 && position < this.length;
-    return exists ? this.#rows.row(this.id, position).version() : undefined;
+    const exists = position >= 0 && position < this.length;
+    return exists ? this.#rows.row(this.id, Math.floor(position)).version() : undefined;
   }
 
   #countUpTo(revision: number): number {

@@ -3,6 +3,7 @@
 import { createMemoryCluster } from 'coxswain';
 import { KvClient, KvMachine, type KvProposer, type KvQuery } from 'coxswain/kv';
 import { expect, test } from 'vitest';
+import { TestMachine } from '../../support/kv/machine.ts';
 import { proposerOf, setUp } from '../../support/kv/proposer.ts';
 
 const done = { done: true, value: undefined };
@@ -214,4 +215,28 @@ test('a machine that is behind the initial events catches up silently', async ()
     await new Promise(setImmediate);
   }
   expect((await next).value).toMatchObject({ revision: 4, versions: [{ content: 4 }] });
+});
+
+test('a codec that returns copies gets aligned bytes, and cannot change the stored ones', async () => {
+  const site = await TestMachine.create();
+  const codec = {
+    returnsCopies: true,
+    encode: (numbers) => new Uint8Array(Float32Array.from(numbers).buffer),
+    decode: ({ buffer, byteOffset, length }) => {
+      const numbers = new Float32Array(buffer, byteOffset, length / 4);
+      return Array.from(numbers.reverse());
+    },
+  };
+  const keys = new KvClient({
+    proposer: proposerOf(site),
+    machine: site.machine,
+    namespace: 'n',
+    codec,
+  });
+  const changes = keys.watch({ prefix: '' });
+  for (const key of ['a', 'ab']) {
+    await keys.set(key, [1, 2]);
+    expect((await changes.next()).value.versions[0].content).toEqual([2, 1]);
+    expect((await keys.get(key)).content).toEqual([2, 1]);
+  }
 });

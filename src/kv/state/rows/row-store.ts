@@ -22,7 +22,8 @@ import { Slabs } from './slabs.ts';
 import { SortedIndex } from './sorted-index.ts';
 import { type Traits, TraitsTable, traitsOf } from './traits.ts';
 
-const MAX_EXTRAS_BYTES = 4 * 1024;
+/** Longer extras stay objects: the versions of a transaction then share their labels. */
+const MAX_EXTRAS_BYTES = 512;
 
 export class RowStore {
   readonly table: AddressTable = new AddressTable();
@@ -58,6 +59,12 @@ export class RowStore {
   /** The keys from a full name on, in ascending order. None may be added or removed meanwhile. */
   idsFrom(name: string): Iterable<number> {
     return this.#inOrder.from(this.#name.set(name));
+  }
+
+  /** Returns a test for keys whose full names begin with `prefix`, valid until the next lookup. */
+  matcherOf(prefix: string): (id: number) => boolean {
+    const name = this.#name.set(prefix);
+    return (id) => this.#probeKey(id).startsWith(name);
   }
 
   /** The latest row of a key. There is one cursor, so it is only valid until the next call. */

@@ -144,6 +144,11 @@ export class RowCursor {
     return name.compare(this.slab.view, this.nameAt, this.nameBytes);
   }
 
+  startsWith(prefix: NameBytes): boolean {
+    const { length } = prefix;
+    return length <= this.nameBytes && prefix.compare(this.slab.view, this.nameAt, length) === 0;
+  }
+
   /** True if the hybrid time of this row is earlier than the given one. */
   isBefore(ms: number, counter: number): boolean {
     const own = this.#hybridMs;
@@ -266,11 +271,15 @@ export class RowCursor {
   }
 }
 
+/** True if the content of a stored version may be a view of a row. */
+export function mayBeView(content: Uint8Array | undefined): boolean {
+  return content !== undefined && content.length <= MAX_ROW_CONTENT_BYTES;
+}
+
 /** Copies a content that the state is to keep. A view of a row would retain its whole slab. */
 export function ownContent({ content }: Pick<Version, 'content'>): Uint8Array | undefined {
-  const mayBeView = content !== undefined && content.length <= MAX_ROW_CONTENT_BYTES;
   // The method of a Buffer would copy nothing.
-  return mayBeView ? Uint8Array.prototype.slice.call(content) : content;
+  return mayBeView(content) ? Uint8Array.prototype.slice.call(content) : content;
 }
 
 function digitValue(digits: string, at: number): number {

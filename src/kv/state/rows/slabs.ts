@@ -10,8 +10,8 @@ const ALIGNMENT = 4;
 const MAX_SLABS = 0x1_0000;
 /** Compaction starts when the garbage exceeds this share of the live bytes. */
 const MAX_GARBAGE_SHARE = 1 / 8;
-/** Limits the bytes that one call of `compact` copies, so that it does not delay a command. */
-const MAX_MOVED_BYTES = 2 * 1024 * 1024;
+/** Limits the bytes that one call of `compact` scans, so that it does not delay a command. */
+const MAX_SCANNED_BYTES = 4 * 1024 * 1024;
 
 /** Each row begins with its owner (u32) and its length (u16). */
 const OWNER = 0;
@@ -83,9 +83,9 @@ export class Slabs {
 
   /** Reclaims some garbage. `moved` gets the owner and the new address of each row that moves. */
   compact(moved: (owner: number, address: number) => void): void {
-    for (let movedBytes = 0; this.needsCompaction && movedBytes < MAX_MOVED_BYTES; ) {
+    for (let scanned = 0; this.needsCompaction && scanned < MAX_SCANNED_BYTES; ) {
       const number = this.#emptiest();
-      const { live, memory, used, view } = this.#slab(number);
+      const { memory, used, view } = this.#slab(number);
       for (let at = 0; at < used; at += aligned(view.getUint16(at + LENGTH, true))) {
         const owner = view.getUint32(at + OWNER, true);
         if (owner === FREED) continue;
@@ -95,7 +95,7 @@ export class Slabs {
         moved(owner, address);
       }
       this.#drop(number);
-      movedBytes += live;
+      scanned += used;
     }
   }
 

@@ -117,6 +117,10 @@ export class ChangeLog {
     return this.#read;
   }
 
+  skipOthers(revision: number): number {
+    return revision;
+  }
+
   #versionAt(revision: number): Version | undefined {
     return this.#written.at(revision - this.#floor - 1)?.after(revision - 1);
   }
