@@ -217,7 +217,7 @@ test('a machine that is behind the initial events catches up silently', async ()
   expect((await next).value).toMatchObject({ revision: 4, versions: [{ content: 4 }] });
 });
 
-test('a codec that returns copies gets aligned bytes, and cannot change the stored ones', async () => {
+test('a watch gives its codec aligned bytes, which are not the stored ones', async () => {
   const site = await TestMachine.create();
   const codec = {
     returnsCopies: true,
