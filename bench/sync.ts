@@ -87,7 +87,7 @@ function tableOf(
     ['tail', `${changes} changes, each`],
     ['backlog', 'as many, written before'],
     ['single', 'one change alone'],
-    ['nothing', 'nothing new, a question'],
+    ['nothing', 'nothing new, a request'],
   ];
   const written = median(results.coxswain.map(({ writesInVain }) => writesInVain));
   const notes = [

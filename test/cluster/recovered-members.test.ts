@@ -91,7 +91,7 @@ test('a member that does not come up is waited for, and never removed', async ()
     rejoinMember(leader, at('c'), { clock: world.clock, timeoutMs: 2000 }),
   );
   expect(result).toMatchObject({
-    reason: { code: 'ERR_TIMEOUT', message: expect.stringContaining('it does not answer') },
+    reason: { code: 'ERR_TIMEOUT', message: expect.stringContaining('it does not respond') },
   });
   expect(leader.members().version).toBe(version);
 });
