@@ -149,7 +149,7 @@ describe('npm run bench -- --smoke', () => {
         '10 changes, each',
         'as many, written before',
         'one change alone',
-        'nothing new, a question',
+        'nothing new, a request',
       ]);
       expect(table.notes).toContain('asking for nothing new wrote 0 times');
       expect(table.notes).toContain('a smoke run is without PouchDB');
