@@ -108,3 +108,44 @@ describe.skipIf(lacks('postgres'))('while a table in PostgreSQL is locked', () =
     expect([await ids(locked), sync.status().errorCount]).toEqual([[1, 2, 3], 0]);
   });
 });
+
+test.skipIf(lacks('postgres'))(
+  'a read gives way before PostgreSQL aborts a migration that is in a deadlock with it',
+  async () => {
+    const { from, sync: start, table, to } = open('postgres', 'postgres');
+    const [first, second, third] = ['a', 'b', 'c'].map((suffix) => `${table}_${suffix}`);
+    for (const name of [first, second, third]) {
+      for (const side of [from, to]) await side.run(`create table ${name} (id int primary key)`);
+    }
+    const sync = await start([first, second, third], {});
+    await sync.caughtUp();
+    await sync.pause();
+    for (const name of [first, second, third]) await from.run(`insert into ${name} values (1)`);
+    const isAwaited = async (name) => {
+      const text = `select 1 from pg_locks where not granted and relation = '${name}'::regclass`;
+      return (await from.rows(text)).length > 0;
+    };
+    const unlockSecond = await LOCKS.postgres(from.pool, second);
+    const migration = await from.pool.connect();
+    await migration.query(`begin; lock table ${third}`);
+    // The read locks the first table, and waits for the second one. The migration then waits for
+    // the read, which goes on to wait for the migration.
+    sync.resume();
+    await expect.poll(() => isAwaited(second), patiently).toBe(true);
+    let outcome: string | undefined;
+    const migrated = migration.query(`lock table ${first}`).then(
+      () => 'done',
+      (error) => error.message,
+    );
+    void migrated.then((each) => {
+      outcome = each;
+    });
+    await expect.poll(async () => outcome !== undefined || isAwaited(first), patiently).toBe(true);
+    await unlockSecond();
+    await migrated;
+    await migration.query('rollback').finally(() => migration.release());
+    expect(outcome).toBe('done');
+    await sync.caughtUp();
+    expect(await to.rows(`select id from ${third}`)).toHaveLength(1);
+  },
+);

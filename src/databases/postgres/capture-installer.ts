@@ -28,7 +28,7 @@ import {
 /** Members of a cluster that start together would create the same schema at the same time. */
 const LOCK = `select pg_advisory_xact_lock(hashtext('${SCHEMA}'))`;
 /** `create trigger` waits for open transactions, and meanwhile blocks all that come after it. */
-export const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
+const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
 const LOCK_TRIES = 8;
 const LOCK_NOT_AVAILABLE = '55P03';
 const INSUFFICIENT_PRIVILEGE = '42501';

@@ -19,13 +19,19 @@ import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
 import { isAboutValues, UnreadableRows } from '../shared/unreadable-rows.ts';
-import { isLockTimeout, LOCK_TIMEOUT } from './capture-installer.ts';
+import { isLockTimeout } from './capture-installer.ts';
 import { findTable } from './catalog.ts';
 import { readCopiedPage } from './packed-reader.ts';
 import { readAround, readPage, readPageAround, spellPostgresKey } from './row-reader.ts';
 import { type PostgresSourceTable, readSourceTable } from './source-table.ts';
 import { readTableName } from './table-name.ts';
 import { IS_REWRITTEN, newPartitions, readStates } from './table-state.ts';
+
+/**
+ * A read of several tables can form a deadlock with a migration that locks them in another order.
+ * The read must give up before the server aborts the migration, after `deadlock_timeout` (1 s).
+ */
+const LOCK_TIMEOUT = "set local lock_timeout = '400ms'";
 
 /** Amazon Aurora refuses the functions of the write-ahead log, unless `wal_level` is `logical`. */
 const SERVER = `
