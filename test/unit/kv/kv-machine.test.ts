@@ -139,3 +139,14 @@ test.each([
   expect(kv.apply(command as never)).toMatchObject({ ok: false, reason: 'invalid' });
   expect(kv.machine.digest()).toBe(before);
 });
+
+test('a condition on a revision does not hold once the key is deleted', async () => {
+  const site = await TestMachine.create();
+  site.set('a', '1');
+  site.write([{ key: 'a', delete: true }]);
+  for (const revision of [1, 2]) {
+    const conditions = [{ namespace: 'n', key: 'a', revision }];
+    const result = site.write([{ key: 'a', content: Buffer.from('2') }], { conditions });
+    expect(result).toMatchObject({ ok: false, reason: 'condition', revision: 0 });
+  }
+});

@@ -1,5 +1,6 @@
 // How a watch begins, and how it ends: nobody is left waiting, and nothing is held for those who
 // have gone.
+import { Readable } from 'node:stream';
 import { createMemoryCluster } from 'coxswain';
 import { KvClient, KvMachine, type KvProposer, type KvQuery } from 'coxswain/kv';
 import { expect, test } from 'vitest';
@@ -239,4 +240,15 @@ test('a watch gives its codec aligned bytes, which are not the stored ones', asy
     expect((await changes.next()).value.versions[0].content).toEqual([2, 1]);
     expect((await keys.get(key)).content).toEqual([2, 1]);
   }
+});
+
+test('a waiting watch gets the changes that its member receives in a snapshot', async () => {
+  const site = await TestMachine.create();
+  const leader = await site.copy();
+  const woken: number[] = [];
+  site.machine.onChange({ name: 'n/a', isPrefix: false }, (seen) => woken.push(seen));
+  leader.set('a', '1');
+  await site.machine.restore(Readable.from(leader.machine.snapshot()));
+  expect(woken).toEqual([0]);
+  expect(site.machine.changeAfter(0, { name: 'n/a', isPrefix: false })?.revision).toBe(1);
 });
