@@ -179,6 +179,20 @@ test('a lock whose lease may have ended on the way is released, and acquired aga
   expect(world.line('job')).toEqual([1, 0]);
 });
 
+test('a free lock is acquired again if its grant arrives too late', async () => {
+  const { clock, one } = await pair();
+  const { propose } = one.proposer;
+  vi.spyOn(one.proposer, 'propose').mockImplementationOnce(async (command, wait) => {
+    const response = await propose(command, wait);
+    one.clock.block();
+    await clock.advance(8000);
+    return response;
+  });
+  const held = await one.locks.acquire('job');
+  expect(held.remainingMs()).toBeGreaterThan(0);
+  expect(one.sent).toEqual(['acquire', 'revoke', 'acquire']);
+});
+
 test('a semaphore lets as many in as its limit says, and refuses another limit', async () => {
   const { one, other, world } = await pair();
   const held = [
