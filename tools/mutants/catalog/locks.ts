@@ -36,6 +36,11 @@ export const LOCKS: readonly Mutant[] = [
         find: 'token !== undefined && holding.remainingMs() > 0',
         replace: 'token !== undefined',
       },
+      {
+        file: 'src/services/locks/acquirer.ts',
+        find: 'if (all.every(({ holding }) => holding.remainingMs() > 0)) return all;',
+        replace: 'if (all.length >= 0) return all;',
+      },
     ],
   },
 ];
