@@ -29,7 +29,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
       {
         file: RECONFIGURING,
         find: '  if (index > commit) return `the change at',
-        replace: '  if (index > log.last) return `the change at',
+        replace: '  if (index > state.log.last) return `the change at',
       },
     ],
   },
