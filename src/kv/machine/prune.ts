@@ -3,7 +3,7 @@
 import { countRetained, type Version } from '../../versions/index.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import type { KvState } from '../state/kv-state.ts';
-import { lengthOf } from '../state/parted-version.ts';
+import { lengthOf } from '../state/rows/parted-version.ts';
 
 /** Limits the keys of one command, so that it does not delay others. */
 const MAX_KEYS = 1000;

@@ -13,8 +13,8 @@ import type { FirstHistoryHash } from './history-hashes.ts';
 import { nameOf } from './key-name.ts';
 import type { KvState } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
-import { lengthOf } from './parted-version.ts';
 import type { Epochs, Lease, Pin } from './records.ts';
+import { lengthOf } from './rows/parted-version.ts';
 import type { Forgotten } from './tombstones.ts';
 
 /** Machine versions 1 to 4 and 7 each have a new format, which older releases cannot read. */

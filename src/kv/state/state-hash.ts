@@ -3,8 +3,8 @@
 import type { Version } from '../../versions/index.ts';
 import { LooseHash } from './loose-hash.ts';
 import { Mixer } from './mixer.ts';
-import { lengthOf } from './parted-version.ts';
 import type { Claim, Lease, Pin } from './records.ts';
+import { lengthOf } from './rows/parted-version.ts';
 import type { RowCursor } from './rows/row.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */

@@ -18,10 +18,10 @@ import {
   type VersionPosition,
   type WriteOrigin,
 } from './new-version.ts';
-import { withParts } from './parted-version.ts';
 import type { Retention } from './retention.ts';
 import { fitsCreatedAt } from './rows/extras.ts';
 import { NO_KEY } from './rows/hash-index.ts';
+import { withParts } from './rows/parted-version.ts';
 import { fitsRow } from './rows/row-store.ts';
 import type { Traits } from './rows/traits.ts';
 import type { StateParts } from './state-parts.ts';

@@ -2,8 +2,8 @@
 // Rows only exist in memory: snapshots and messages have their own formats.
 import { MsgpackReader } from '../../../msgpack/index.ts';
 import type { Version } from '../../../versions/index.ts';
-import { lengthOf } from '../parted-version.ts';
 import { decodeName, MAX_NAME_BYTES, type NameBytes } from './name-bytes.ts';
+import { lengthOf } from './parted-version.ts';
 import { LENGTH, offsetOf, type Slab, slabOf } from './slabs.ts';
 import type { Traits } from './traits.ts';
 

@@ -16,9 +16,9 @@ import {
   type VersionPosition,
   type WriteOrigin,
 } from '../../../../src/kv/state/new-version.ts';
-import { lengthOf, withParts } from '../../../../src/kv/state/parted-version.ts';
 import { Pins } from '../../../../src/kv/state/pins.ts';
 import type { Epochs } from '../../../../src/kv/state/records.ts';
+import { lengthOf, withParts } from '../../../../src/kv/state/rows/parted-version.ts';
 import { SortedMap } from '../../../../src/kv/state/sorted-map.ts';
 import { StateHash } from '../../../../src/kv/state/state-hash.ts';
 import type { Checksum } from '../../../../src/lib/checksum.ts';

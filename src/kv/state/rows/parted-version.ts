@@ -1,7 +1,7 @@
 // A version whose content is a list of parts that it shares with other versions, as in a conflict
 // record. The parts are concatenated at each read.
-import { joinBytes } from '../../lib/bytes.ts';
-import type { Version } from '../../versions/index.ts';
+import { joinBytes } from '../../../lib/bytes.ts';
+import type { Version } from '../../../versions/index.ts';
 
 /** The field is not enumerable, so neither copies nor snapshots have it. */
 type Parted = Version & { readonly contentLength?: number };
