@@ -72,7 +72,7 @@ interface EntryTimes {
  * ```
  */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
-  readonly version: number = 7;
+  readonly version: number = 8;
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;
