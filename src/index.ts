@@ -90,6 +90,22 @@ export type {
   TransportSupports,
   WaitOptions,
 } from './contracts/index.ts';
+export {
+  type AnyDefinedMachine,
+  type CallsOf,
+  type CommandCalls,
+  type CommandHandlers,
+  type DefinedMachine,
+  defineMachine,
+  type MachineCall,
+  type MachineDefinition,
+  MachineError,
+  type MachineReply,
+  type QueryCalls,
+  type QueryContext,
+  type QueryHandlers,
+  type Versioned,
+} from './defined/index.ts';
 export { CoxswainError, type ErrorCode, type ErrorDetails, type Outcome } from './errors.ts';
 export { msgpack, msgpackCodec, rawCodec } from './formats/index.ts';
 export { systemClock } from './host/index.ts';
@@ -101,6 +117,7 @@ export {
   type MemoryNetworkOptions,
   MemoryStorage,
 } from './memory/index.ts';
+export { msgpackr, msgpackrCodec } from './msgpackr/index.ts';
 export {
   type ApplyMessage,
   type BackupTarget,

@@ -25,7 +25,17 @@ const LEAVES = ['lib', 'errors.ts'] as const;
 
 export const IMPORT_TABLE: ImportTable = {
   'index.ts': {
-    imports: ['combined', 'node', 'memory', 'formats', 'host', 'contracts', 'errors.ts'],
+    imports: [
+      'combined',
+      'defined',
+      'msgpackr',
+      'node',
+      'memory',
+      'formats',
+      'host',
+      'contracts',
+      'errors.ts',
+    ],
     packages: [],
   },
   'errors.ts': { pure: true, imports: [], packages: [] },
@@ -49,6 +59,11 @@ export const IMPORT_TABLE: ImportTable = {
   reconcile: { pure: true, imports: LEAVES, packages: [] },
   contracts: { imports: [], types: ['raft', 'versions', 'conflicts'], packages: [] },
   combined: { imports: ['contracts', 'host', ...LEAVES], packages: [] },
+  msgpackr: { imports: LEAVES, types: ['contracts'], packages: ['msgpackr', 'node:util'] },
+  defined: {
+    imports: ['msgpackr', 'contracts', 'host', ...LEAVES],
+    packages: ['node:crypto', 'node:util'],
+  },
   host: { imports: LEAVES, types: ['contracts'], packages: ['eventemitter3', 'node:*'] },
   formats: {
     imports: ['raft', 'contracts', 'host', 'msgpack', ...LEAVES],

@@ -1,0 +1,59 @@
+// Creates a state machine and its typed calls from plain functions.
+import { callsOn } from './calls.ts';
+import { checkDefinition } from './check-definition.ts';
+import type {
+  CommandHandlers,
+  DefinedMachine,
+  MachineDefinition,
+  QueryHandlers,
+} from './definition.ts';
+import { FunctionMachine } from './function-machine.ts';
+
+/**
+ * Defines a state machine by a state and plain functions. Snapshots, digests and the types of the
+ * calls follow from them. The state, inputs and results may hold whatever `msgpackr` encodes.
+ *
+ * An error that a command throws reaches its caller as a `MachineError`. Changes made before the
+ * throw stay, so check first and change afterwards.
+ *
+ * Throws ERR_INVALID_OPTION for a definition that is not accepted, such as an async command.
+ *
+ * ```ts
+ * import { createMemoryCluster, defineMachine } from 'coxswain';
+ *
+ * const Bank = defineMachine({
+ *   state: () => new Map<string, bigint>(),
+ *   commands: {
+ *     pay(accounts, { to, cents }: { to: string; cents: bigint }) {
+ *       const next = (accounts.get(to) ?? 0n) + cents;
+ *       if (next < 0n) throw new Error('not enough money');
+ *       accounts.set(to, next);
+ *       return next;
+ *     },
+ *   },
+ *   queries: { balance: (accounts, of: string) => accounts.get(of) ?? 0n },
+ * });
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: Bank.create });
+ * const bank = Bank.on(await cluster.leader());
+ * await bank.pay({ to: 'shop', cents: 500n });
+ * console.log(await bank.balance('shop')); // 500n
+ * await cluster.close();
+ * ```
+ *
+ * @category Getting started
+ */
+export function defineMachine<
+  S extends object,
+  C extends CommandHandlers<S>,
+  Q extends QueryHandlers<S>,
+>(
+  definition: MachineDefinition<S, C, Q>,
+): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q> {
+  const checked = checkDefinition(definition);
+  return {
+    version: checked.version,
+    create: () => new FunctionMachine(checked),
+    on: (proposer: unknown) => callsOn(checked, proposer) as never,
+  };
+}

@@ -1,0 +1,142 @@
+// The types of `defineMachine`: what the host writes, and the calls that are inferred from it.
+import type {
+  ApplyContext,
+  Proposer,
+  ReadOptions,
+  StateMachine,
+  WaitOptions,
+} from '../contracts/index.ts';
+import type { MachineCall, MachineReply } from './envelopes.ts';
+
+/**
+ * A command or a query, alone or with the version of the machine that added it. Calls are refused
+ * until version `since` is in force.
+ *
+ * @category Defined machines
+ */
+export type Versioned<F> = F | { readonly since: number; readonly run: F };
+
+/**
+ * The commands of a defined machine, by name. Each changes the state `S` in place.
+ *
+ * @category Defined machines
+ */
+export type CommandHandlers<S> = Readonly<
+  Record<string, Versioned<(state: S, input: never, context: ApplyContext) => unknown>>
+>;
+
+/**
+ * The queries of a defined machine, by name. They must not change the state `S`.
+ *
+ * @category Defined machines
+ */
+export type QueryHandlers<S> = Readonly<
+  Record<string, Versioned<(state: S, input: never, context: QueryContext) => unknown>>
+>;
+
+/**
+ * What a query knows besides the state and its input.
+ *
+ * @category Defined machines
+ */
+export interface QueryContext {
+  /** The version to which the state has been migrated. */
+  readonly machineVersion: number;
+}
+
+/**
+ * What `defineMachine` takes.
+ *
+ * @category Defined machines
+ */
+export interface MachineDefinition<S, C, Q> {
+  /**
+   * Creates the state of version 1: a new object, array, map or set at each call. Members replay
+   * their logs from this state, so later releases leave it as it is and use `migrate`.
+   */
+  readonly state: () => S;
+  /** The functions that change the state. They must be deterministic and synchronous. */
+  readonly commands: C & Synchronous<C>;
+  /** The functions that read the state. They must be synchronous. */
+  readonly queries?: (Q & Synchronous<Q>) | undefined;
+  /** The newest version that this code supports: a whole number from 1. Default 1. */
+  readonly version?: number | undefined;
+  /**
+   * Brings the state from version `from` to the next one, at the same entry on all members. It
+   * changes the state in place or returns a new one. If it throws, the member stops.
+   */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
+  readonly migrate?: ((state: NoInfer<S>, from: number) => NoInfer<S> | void) | undefined;
+}
+
+/**
+ * A state machine that was defined by plain functions. `C` are its commands, and `Q` its queries.
+ *
+ * @category Defined machines
+ */
+export interface DefinedMachine<C, Q> {
+  /** The newest version that this code supports. */
+  readonly version: number;
+  /** Creates the state machine for one member. It needs no `codec`. */
+  readonly create: () => Required<
+    Pick<StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>, 'version'>
+  > &
+    StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>;
+  /** Returns the commands and queries as methods that call through a node or another proposer. */
+  on(
+    proposer: Proposer<MachineCall, MachineReply, MachineCall, MachineReply>,
+  ): CommandCalls<C> & QueryCalls<Q>;
+  /** Returns the commands as methods that call through a session, which applies each one once. */
+  on(session: Pick<Proposer<MachineCall, MachineReply>, 'propose'>): CommandCalls<C>;
+}
+
+/**
+ * Any machine from `defineMachine`.
+ *
+ * @category Defined machines
+ */
+export type AnyDefinedMachine = DefinedMachine<unknown, unknown>;
+
+/**
+ * The commands and queries of a defined machine as `on` returns them: `CallsOf<typeof Bank>`.
+ *
+ * @category Defined machines
+ */
+export type CallsOf<M> =
+  M extends DefinedMachine<infer C, infer Q> ? CommandCalls<C> & QueryCalls<Q> : never;
+
+/**
+ * A method for each command. It takes the command's input and resolves to its result.
+ *
+ * @category Defined machines
+ */
+export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<RunOf<C[N]>, WaitOptions> };
+
+/**
+ * A method for each query. It takes the query's input and resolves to its answer.
+ *
+ * @category Defined machines
+ */
+export type QueryCalls<Q> = { readonly [N in keyof Q]: CallOf<RunOf<Q[N]>, ReadOptions> };
+
+type RunOf<H> = H extends { readonly run: infer F } ? F : H;
+
+type CallOf<F, O> = F extends (state: never, ...rest: infer P) => infer R
+  ? P extends []
+    ? (input?: undefined, options?: O) => Promise<R>
+    : [P[0]] extends [never]
+      ? (input?: undefined, options?: O) => Promise<R>
+      : undefined extends P[0]
+        ? (input?: P[0], options?: O) => Promise<R>
+        : (input: P[0], options?: O) => Promise<R>
+  : never;
+
+type Synchronous<H> = {
+  readonly [N in keyof H]: RunOf<H[N]> extends (...args: never) => infer R
+    ? 0 extends 1 & R
+      ? unknown
+      : [Extract<R, PromiseLike<unknown>>] extends [never]
+        ? unknown
+        : 'commands and queries must not be async'
+    : unknown;
+};

@@ -1,0 +1,181 @@
+// The state machine behind `defineMachine`: it runs the host's functions on one state.
+//
+// Snapshot: format u8 · the version of the state u32 · the state, as `msgpackr()` encodes it.
+import { createHash } from 'node:crypto';
+import type { ApplyContext, OwnCommandContext, StateMachine } from '../contracts/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { invalidOption, isThenable } from '../host/index.ts';
+import { frameError } from '../lib/bytes.ts';
+import { isObject } from '../lib/check-arguments.ts';
+import { decodeValue, encodeValue, UnsupportedValue } from '../msgpackr/index.ts';
+import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
+import {
+  isCall,
+  type MachineCall,
+  type MachineReply,
+  REFUSED,
+  RETURNED,
+  unwrap,
+  wrap,
+} from './envelopes.ts';
+import { isExhaustion, replyToError } from './machine-error.ts';
+
+const FORMAT = 1;
+const HEADER_BYTES = 5;
+/** No function has the empty name. This command only lets the state migrate. */
+const MIGRATE: MachineCall = ['', 1, undefined];
+const MALFORMED: MachineReply = [
+  REFUSED,
+  'malformed',
+  'this is no call of a defined machine; call it through on(proposer)',
+];
+
+export class FunctionMachine
+  implements StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>
+{
+  readonly version: number;
+  readonly returnsCopies = true;
+  readonly ownCommand?: (context: OwnCommandContext) => MachineCall | undefined;
+  readonly #definition: CheckedDefinition;
+  #state: unknown;
+  /** The version to which the state has been migrated. */
+  #stateVersion = 1;
+
+  /** Throws ERR_INVALID_OPTION if the first state is no object, or cannot be saved. */
+  constructor(definition: CheckedDefinition) {
+    this.#definition = definition;
+    this.version = definition.version;
+    this.#state = firstState(definition);
+    // Queries would otherwise see the old state until somebody happens to send a command.
+    if (this.version > 1) {
+      this.ownCommand = ({ machineVersion }) =>
+        machineVersion > this.#stateVersion ? MIGRATE : undefined;
+    }
+  }
+
+  apply(call: MachineCall, context: ApplyContext): MachineReply {
+    if (context.machineVersion > this.#stateVersion) this.#migrate(context.machineVersion);
+    if (!isCall(call)) return MALFORMED;
+    const [name, since, input] = call;
+    if (name === '') return [RETURNED, undefined];
+    if (since > this.#stateVersion) return notInForce(name, since, this.#stateVersion);
+    const handler = this.#definition.commands.get(name);
+    // Other members may know the command and run it, so no answer would be the same on all.
+    if (handler === undefined || handler.since > this.#stateVersion) {
+      const message =
+        `the log has the command '${name}', which version ${this.#stateVersion} lacks in this ` +
+        'code; start this member with the code that sent it. A new command needs a new version ' +
+        'and since, and an old one must not be removed';
+      throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
+    }
+    return this.#run(handler, input, context, context.session !== undefined);
+  }
+
+  query(call: MachineCall): MachineReply {
+    if (!isCall(call)) return MALFORMED;
+    const [name, since, input] = call;
+    const machineVersion = this.#stateVersion;
+    const handler = this.#definition.queries.get(name);
+    const needed = handler?.since ?? since;
+    if (needed > machineVersion) return notInForce(name, needed, machineVersion);
+    if (handler === undefined) {
+      return [REFUSED, 'unknown', `the state machine of this member has no query '${name}'`];
+    }
+    return this.#run(handler, input, { machineVersion }, false);
+  }
+
+  snapshot(): readonly Uint8Array[] {
+    const header = Buffer.of(FORMAT, 0, 0, 0, 0);
+    header.writeUInt32BE(this.#stateVersion, 1);
+    return [header, encodeValue(this.#state, 'state')];
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const all: Uint8Array[] = [];
+    for await (const chunk of chunks) all.push(chunk);
+    const bytes = Buffer.concat(all);
+    if (bytes.length <= HEADER_BYTES || bytes[0] !== FORMAT) {
+      throw frameError('the snapshot is not from a defined machine, or is from a newer release');
+    }
+    const version = bytes.readUInt32BE(1);
+    if (version > this.version) {
+      const message = `the snapshot has version ${version}, but this code supports ${this.version}`;
+      throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
+    }
+    this.#state = decodeValue(bytes.subarray(HEADER_BYTES));
+    this.#stateVersion = version;
+  }
+
+  digest(): string {
+    const hash = createHash('sha256');
+    for (const chunk of this.snapshot()) hash.update(chunk);
+    return hash.digest('hex');
+  }
+
+  #run(
+    { run }: NamedFunction,
+    wrapped: unknown,
+    context: unknown,
+    isStored: boolean,
+  ): MachineReply {
+    let input: unknown;
+    let result: unknown;
+    try {
+      input = unwrap(wrapped);
+    } catch (error) {
+      if (isExhaustion(error)) throw error;
+      return MALFORMED;
+    }
+    try {
+      result = run(this.#state, input, context);
+    } catch (error) {
+      if (isExhaustion(error)) throw error;
+      return replyToError(error, isStored);
+    }
+    if (isThenable(result)) {
+      // An unhandled rejection would end the process of every member.
+      Promise.resolve(result).catch(() => undefined);
+      return [REFUSED, 'async', 'it returned a promise; commands and queries must be synchronous'];
+    }
+    try {
+      return [RETURNED, wrap(result, 'result')];
+    } catch (error) {
+      if (!(error instanceof UnsupportedValue)) throw error;
+      return [REFUSED, 'result', error.message];
+    }
+  }
+
+  #migrate(to: number): void {
+    const { migrate } = this.#definition;
+    for (; this.#stateVersion < to; this.#stateVersion++) {
+      const next = migrate?.(this.#state, this.#stateVersion);
+      if (next !== undefined) this.#state = checkState('the result of migrate', next);
+    }
+  }
+}
+
+/** Returns a copy, so members in one process share nothing even if `state` returns a constant. */
+function firstState({ state }: CheckedDefinition): unknown {
+  const first = checkState('the result of state', state());
+  try {
+    return decodeValue(encodeValue(first, 'state'));
+  } catch (error) {
+    if (!(error instanceof UnsupportedValue)) throw error;
+    const details = { outcome: 'not-applied', cause: error } as const;
+    throw new CoxswainError('ERR_INVALID_OPTION', `defineMachine: ${error.message}`, details);
+  }
+}
+
+function checkState(name: string, state: unknown): object {
+  if (isObject(state) && !isThenable(state)) return state;
+  const accepted = 'an object, an array, a map or a set, which commands change in place';
+  throw invalidOption(`defineMachine: ${name}`, state, accepted);
+}
+
+/** The reply is the same on a member that does not know the name. */
+function notInForce(name: string, since: number, inForce: number): MachineReply {
+  const message =
+    `'${name}' needs version ${since} of the state machine, and version ${inForce} is in force; ` +
+    'the version rises once every member runs code that has it';
+  return [REFUSED, 'version', message];
+}
