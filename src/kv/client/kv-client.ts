@@ -23,7 +23,13 @@ import {
   WAIT_OPTIONS,
   WRITE_OPTIONS,
 } from '../commands/check-options.ts';
-import type { Condition, KvQuery, Write, WriteCommand } from '../commands/commands.ts';
+import type {
+  Condition,
+  KvQuery,
+  LockCondition,
+  Write,
+  WriteCommand,
+} from '../commands/commands.ts';
 import type { WatchedNames } from '../machine/watchers.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
 import { Pages } from './pages.ts';
@@ -62,6 +68,8 @@ export interface KvClientOptions<V> {
 export interface WriteOptions extends WaitOptions {
   /** Write only if the key was last written at this revision. With 0: only if it does not exist. */
   readonly ifRevision?: number | undefined;
+  /** Write only while a lock is held: pass its `condition`. A late holder gets ERR_CONDITION. */
+  readonly condition?: LockCondition | undefined;
   /** Why the key was written, for the history. */
   readonly reason?: string | undefined;
   /** Short strings to store with the version, by name. */
@@ -349,11 +357,12 @@ export class KvClient<V> {
     if (typeof key !== 'string') checkText(`${call}: key`, key);
     if (options !== undefined) checkOptions(call, options, WRITE_OPTIONS);
     // Each field is assigned: spreading optional ones would take longer than all the rest.
-    const { ifRevision, labels, lease, reason, signal, timeoutMs } = options ?? {};
+    const { condition, ifRevision, labels, lease, reason, signal, timeoutMs } = options ?? {};
     if (lease !== undefined) write.lease = lease;
     const command: Mutable<WriteCommand> = { type: 'write', writes: [write] };
     const conditions: Condition[] = call === 'update' ? [{ namespace, key, revision: 'any' }] : [];
     if (ifRevision !== undefined) conditions.push({ namespace, key, revision: ifRevision });
+    if (condition !== undefined) conditions.push(condition);
     if (conditions.length > 0) command.conditions = conditions;
     if (by !== undefined) command.by = by;
     if (labels !== undefined) command.labels = labels;

@@ -22,6 +22,7 @@ export type OptionName =
   | 'timeoutMs'
   | 'consistency'
   | 'ifRevision'
+  | 'condition'
   | 'reason'
   | 'labels'
   | 'lease'
@@ -48,6 +49,11 @@ const RULES: Readonly<Record<OptionName, Rule>> = {
     accepts: (value) => typeof value === 'string' || isPlainObject(value),
   },
   ifRevision: REVISION,
+  // The check of the command looks at the fields.
+  condition: {
+    accepted: 'the condition of a held lock, as in { condition: held.condition }',
+    accepts: (value) => isPlainObject(value) && 'lock' in value,
+  },
   reason: TEXT,
   labels: { accepted: 'strings by name', accepts: areLabels },
   lease: { accepted: 'the number of a lease', accepts: REVISION.accepts },
@@ -64,6 +70,7 @@ export const READ_OPTIONS: readonly OptionName[] = ['consistency', ...WAIT_OPTIO
 export const GET_OPTIONS: readonly OptionName[] = ['revision', 'version', ...READ_OPTIONS];
 export const WRITE_OPTIONS: readonly OptionName[] = [
   'ifRevision',
+  'condition',
   'labels',
   'lease',
   'reason',
