@@ -68,6 +68,11 @@ export interface PeerReach {
   readonly connected: boolean;
   /** Why there is no connection; undefined when that is not known. */
   readonly fault: string | undefined;
+  /**
+   * True when the peer belongs to a cluster that has the same name, but began with other members.
+   * A first member that learns this does not found its cluster.
+   */
+  readonly isInOtherCluster?: boolean;
 }
 
 /**

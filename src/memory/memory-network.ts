@@ -11,6 +11,7 @@ import type {
   TransportSupports,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { isSameCluster, isSameName } from '../formats/index.ts';
 import { checkKnown, checkObject, invalidOption, systemClock } from '../host/index.ts';
 import { createPrng, nextFloat, type Prng } from '../lib/prng.ts';
 
@@ -33,6 +34,8 @@ export interface MemoryNetworkOptions {
 }
 
 type FrameReceiver = (from: MemberId, frame: Uint8Array) => void;
+
+const NAMESAKE = 'its cluster has the same name, but began with different members in bootstrap';
 
 interface Delivery {
   readonly from: MemberId;
@@ -61,6 +64,7 @@ export class MemoryNetwork {
   readonly #maxLinkFrames: number;
   readonly #prng: Prng;
   readonly #open = new Map<MemberId, FrameReceiver>();
+  readonly #clusterIds = new Map<MemberId, string>();
   readonly #cuts = new Set<string>();
   readonly #onTheWay = new Map<string, number>();
   #due: Delivery[] = [];
@@ -111,11 +115,12 @@ export class MemoryNetwork {
   }
 
   /** For the transports in this folder. */
-  attach(id: MemberId, receive: (from: MemberId, frame: Uint8Array) => void): void {
+  attach(id: MemberId, receive: FrameReceiver, clusterId = ''): void {
     if (this.#open.has(id)) {
       throw new CoxswainError('ERR_TRANSPORT', `member ${id} is on this network already`);
     }
     this.#open.set(id, receive);
+    this.#clusterIds.set(id, clusterId);
   }
 
   /** For the transports in this folder. */
@@ -130,6 +135,12 @@ export class MemoryNetwork {
   faultOf(from: MemberId, to: MemberId): string | undefined {
     if (!this.#open.has(to)) return 'it is not on this network';
     return this.#cuts.has(linkOf(from, to)) ? 'the link is cut' : undefined;
+  }
+
+  /** For the transports in this folder. True if their clusters only have the name in common. */
+  areNamesakes(a: MemberId, b: MemberId): boolean {
+    const [one = '', other = ''] = [this.#clusterIds.get(a), this.#clusterIds.get(b)];
+    return isSameName(one, other) && !isSameCluster(one, other);
   }
 
   /** For the transports in this folder. */
@@ -193,11 +204,12 @@ class MemoryTransport implements Transport {
     this.supports = { maxFrameBytes: network.maxFrameBytes };
   }
 
-  async open(_self: Identity, receive: FrameReceiver): Promise<void> {
-    this.#network.attach(this.#id, (from, frame) => {
+  async open(self: Identity, receive: FrameReceiver): Promise<void> {
+    const hear: FrameReceiver = (from, frame) => {
       this.#heard.add(from);
       receive(from, frame);
-    });
+    };
+    this.#network.attach(this.#id, hear, self.clusterId);
     this.#opened = true;
   }
 
@@ -213,6 +225,9 @@ class MemoryTransport implements Transport {
   reachability(): readonly PeerReach[] {
     return [...this.#peers.values()].map(({ address, id }) => {
       const fault = this.#network.faultOf(this.#id, id);
+      if (fault === undefined && this.#network.areNamesakes(this.#id, id)) {
+        return { id, address, connected: false, fault: NAMESAKE, isInOtherCluster: true };
+      }
       return { id, address, connected: fault === undefined, fault };
     });
   }

@@ -44,6 +44,7 @@ import { Reads } from './requests/reads.ts';
 import { Requests, type Wait } from './requests/requests.ts';
 import { SessionRequests } from './requests/session-requests.ts';
 import { type Ticket, ticketError } from './requests/ticket.ts';
+import { FoundingGate } from './startup/founding-gate.ts';
 import { coreOptions, forsake, type Startup } from './startup/startup.ts';
 import { StoreRecord } from './startup/store-record.ts';
 import { Turns } from './turns.ts';
@@ -121,6 +122,7 @@ export class Engine<C, R, Q, A> {
       new Stalls({ ...basics, limits: options.stall, writer, applier }),
       new LostLeader(basics),
       reach,
+      basics.gate,
       // Last: events are emitted when everything else is as they say.
       announcer,
     ]);
@@ -331,6 +333,7 @@ function createBasics<C, R, Q, A>(
   const options = Object.assign(given, { transport });
   const roster = new Roster(startup.roster);
   const record = new StoreRecord(identity, state, options);
+  const queue = new EventQueue(clock);
   return {
     options,
     startup,
@@ -344,7 +347,8 @@ function createBasics<C, R, Q, A>(
     roster,
     record,
     codec: new FrameCodec(identity, (clusterId) => record.joined(clusterId)),
-    queue: new EventQueue(clock),
+    queue,
+    gate: new FoundingGate({ state, queue, transport }),
     window: new LogWindow(state.log.last + 1, limits),
     proposals: new Proposals(limits),
     announcer: new Announcer({ state, emit, logger, roster, identity, origin }),

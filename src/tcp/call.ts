@@ -29,6 +29,12 @@ function refusalOf({ clusterId, from }: Hello, self: Identity): string {
   return `${reason}. ${names}. To add a member, open it with join: true on an empty folder`;
 }
 
+/** Recognises the refusal of a cluster with the same name, from either side and from any build. */
+export function isRefusalOfNamesake(reason: string): boolean {
+  const [, one, other] = / is in cluster (\w{16}), but .* is in (\w{16})/.exec(reason) ?? [];
+  return one !== undefined && other !== undefined && isSameName(one, other);
+}
+
 export class OutgoingCall implements ConnectionHooks {
   readonly #parts: CallParts;
   #link: TcpLink | undefined;

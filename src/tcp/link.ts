@@ -28,6 +28,8 @@ export interface PeerStatus {
   readonly queuedBytes: number;
   /** Why there is no connection: what ended the last one, or made the last call fail. */
   readonly fault: string | undefined;
+  /** Set by `reachability`. See `PeerReach`. */
+  readonly isInOtherCluster?: boolean;
 }
 
 /** The most reasons that are logged between two good connections. */

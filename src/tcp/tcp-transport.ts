@@ -12,6 +12,7 @@ import type {
 import { CoxswainError } from '../errors.ts';
 import { invalidOption } from '../host/index.ts';
 import { type Address, parseAddress } from './address.ts';
+import { isRefusalOfNamesake } from './call.ts';
 import { Calls, PLAIN_HOSTS } from './calls.ts';
 import { type PeerStatus, TcpLink } from './link.ts';
 import { checkTcpOptions, type TcpSettings, type TcpTransportOptions } from './options.ts';
@@ -120,7 +121,9 @@ export class TcpTransport implements Transport {
   }
 
   reachability(): readonly PeerStatus[] {
-    return this.peers();
+    return this.peers().map((peer) =>
+      isRefusalOfNamesake(peer.fault ?? '') ? { ...peer, isInOtherCluster: true } : peer,
+    );
   }
 
   async close(): Promise<void> {

@@ -10,13 +10,15 @@ import type { EventQueue } from '../event-queue.ts';
 import type { ClockWarnings } from '../observe/clock-warnings.ts';
 import type { Delegates } from '../requests/delegates.ts';
 import type { Forwarding } from '../requests/forwarding.ts';
+import type { FoundingGate } from '../startup/founding-gate.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 
 export interface InboxParts {
   readonly codec: FrameCodec;
   readonly logger: Logger;
   readonly warnings: Pick<ClockWarnings, 'look'>;
-  readonly queue: Pick<EventQueue, 'push' | 'wake'>;
+  readonly queue: Pick<EventQueue, 'wake'>;
+  readonly gate: Pick<FoundingGate, 'receive'>;
   readonly delegates: Pick<Delegates, 'receive'>;
   readonly forwarding: Pick<Forwarding, 'receive'>;
   readonly upkeep: Pick<MachineUpkeep, 'receive'>;
@@ -59,13 +61,13 @@ export class Inbox {
   }
 
   #handOn(from: MemberId, received: ReceivedFrame): void {
-    const { delegates, forwarding, queue, upkeep, warnings } = this.#parts;
+    const { delegates, forwarding, gate, queue, upkeep, warnings } = this.#parts;
     const { frame, incarnation } = received;
     switch (frame.type) {
       case 'message': {
         const { entries, message } = frame;
         warnings.look(from, message);
-        return queue.push({ type: 'receive', from, incarnation, message, entries });
+        return gate.receive({ type: 'receive', from, incarnation, message, entries });
       }
       case 'forward':
         delegates.receive(from, received, frame);

@@ -33,14 +33,13 @@ class Bench {
     codec,
     logger: this.#logger,
     warnings: { look: () => undefined },
-    queue: {
-      push: (event) => {
-        if (event.type !== 'receive') throw new Error(event.type);
+    queue: { wake: () => undefined },
+    gate: {
+      receive: (event) => {
         const { entries, from, incarnation, message } = event;
         this.got.push(`${from} ${message.type} ${entries.length}`);
         this.sources.push([incarnation, message.term]);
       },
-      wake: () => undefined,
     },
     delegates: {
       receive: (from, { boot, incarnation }, { requests }) => {
