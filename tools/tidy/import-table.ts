@@ -150,6 +150,27 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['node'],
     packages: ['eventemitter3', 'lru-cache', 'tarn', 'node:crypto', 'node:async_hooks'],
   },
+  cluster: {
+    imports: [
+      'cluster/rules',
+      'carriers',
+      'contracts',
+      'file',
+      'formats',
+      'host',
+      'inspector',
+      'kv',
+      'memory',
+      'monitor',
+      'node',
+      'services',
+      'sync',
+      'tcp',
+      ...LEAVES,
+    ],
+    packages: ['node:*'],
+  },
+  'cluster/rules': { pure: true, imports: [], packages: [] },
   testkit: { imports: 'anything', packages: 'anything' },
 };
 

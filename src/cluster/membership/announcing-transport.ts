@@ -1,0 +1,151 @@
+// A transport that carries announcements beside the frames of a node, on the same connections.
+//
+// An announcement is the two bytes "CA", a format, a flag that asks for one in return, and JSON.
+// The frames of a node begin with "CX". A node without this wrapper counts an announcement as a
+// bad frame, and drops it.
+import type {
+  Clock,
+  Identity,
+  Lane,
+  Member,
+  MemberId,
+  Peer,
+  PeerReach,
+  Transport,
+  TransportSupports,
+} from '../../contracts/index.ts';
+import type { Announcement } from '../rules/index.ts';
+
+export interface AnnouncingParts {
+  readonly transport: Transport;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly listed: readonly Member[];
+  /** Returns this process's announcement, or undefined while it has nothing to say. */
+  readonly announce: (self: Identity) => Announcement | undefined;
+  /** Is called when an announcement says something new. */
+  readonly changed: () => void;
+}
+
+const MAGIC = [0x43, 0x41] as const;
+const FORMAT = 1;
+const HEADER_BYTES = 4;
+const PHASES: readonly unknown[] = ['empty', 'founding', 'member'];
+
+export class AnnouncingTransport implements Transport {
+  readonly supports: TransportSupports;
+  readonly #parts: AnnouncingParts;
+  readonly #heard = new Map<MemberId, { announcement: Announcement; atMs: number }>();
+  #self: Identity | undefined;
+  /** The peers that the node has named. */
+  #peers: readonly Peer[] = [];
+  #callsListed = false;
+
+  constructor(parts: AnnouncingParts) {
+    this.#parts = parts;
+    this.supports = parts.transport.supports;
+  }
+
+  open(self: Identity, receive: (from: MemberId, frame: Uint8Array) => void): Promise<void> {
+    this.#self = self;
+    return this.#parts.transport.open(self, (from, frame) => {
+      if (frame[0] === MAGIC[0] && frame[1] === MAGIC[1]) this.#receive(from, frame);
+      else receive(from, frame);
+    });
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    this.#peers = peers;
+    const { listed, transport } = this.#parts;
+    const unnamed = ({ id }: Member) => id !== this.#self?.id && !this.#isNamed(id);
+    const more = this.#callsListed ? listed.filter(unnamed) : [];
+    transport.setPeers([...peers.map((peer) => withListedAddress(peer, listed)), ...more]);
+  }
+
+  /**
+   * Sets whether listed processes are called even if the node has not named them. A process that
+   * waits to be added calls nobody: with a duplicate id, it would take a member's connections.
+   */
+  callListed(isWanted: boolean): void {
+    if (isWanted === this.#callsListed) return;
+    this.#callsListed = isWanted;
+    this.setPeers(this.#peers);
+  }
+
+  send(to: MemberId, parts: readonly Uint8Array[], lane: Lane): boolean {
+    return this.#parts.transport.send(to, parts, lane);
+  }
+
+  /** The node's errors name only its own peers. */
+  reachability(): readonly PeerReach[] {
+    return (this.#parts.transport.reachability?.() ?? []).filter(
+      ({ connected, id }) => connected || this.#isNamed(id),
+    );
+  }
+
+  /** Says why there is no connection to a listed process, if the transport knows. */
+  faultOf(id: MemberId): string | undefined {
+    return this.#parts.transport.reachability?.().find((peer) => peer.id === id)?.fault;
+  }
+
+  close(): Promise<void> {
+    return this.#parts.transport.close();
+  }
+
+  /** Sends this process's announcement, and asks for one in return. */
+  ask(id: MemberId): void {
+    this.#announce(id, true);
+  }
+
+  /** The announcements that have arrived within the last `maxAgeMs`, by sender. */
+  heard(maxAgeMs: number): ReadonlyMap<MemberId, Announcement> {
+    const sinceMs = this.#parts.clock.now() - maxAgeMs;
+    for (const [id, { atMs }] of this.#heard) if (atMs < sinceMs) this.#heard.delete(id);
+    return new Map([...this.#heard].map(([id, { announcement }]) => [id, announcement]));
+  }
+
+  #isNamed(id: MemberId): boolean {
+    return this.#peers.some((peer) => peer.id === id);
+  }
+
+  #announce(to: MemberId, asks: boolean): void {
+    const announcement = this.#self && this.#parts.announce(this.#self);
+    if (announcement === undefined) return;
+    const header = Uint8Array.of(...MAGIC, FORMAT, asks ? 1 : 0);
+    this.send(to, [header, Buffer.from(JSON.stringify(announcement))], 'control');
+  }
+
+  #receive(from: MemberId, frame: Uint8Array): void {
+    const { changed, clock, listed } = this.#parts;
+    const announcement = decodeAnnouncement(frame);
+    if (announcement === undefined) return;
+    if (frame[3] === 1) this.#announce(from, false);
+    if (!listed.some(({ id }) => id === from)) return;
+    const before = this.#heard.get(from)?.announcement;
+    this.#heard.set(from, { announcement, atMs: clock.now() });
+    if (before?.phase !== announcement.phase || before.store !== announcement.store) changed();
+  }
+}
+
+/** The list is the operator's latest word on where a member is, so its address is tried first. */
+function withListedAddress(peer: Peer, listed: readonly Member[]): Peer {
+  const address = listed.find(({ id }) => id === peer.id)?.address ?? peer.address;
+  if (address === peer.address) return peer;
+  const alternatives = [peer.address, ...(peer.alternatives ?? [])];
+  return { id: peer.id, address, alternatives: alternatives.filter((one) => one !== address) };
+}
+
+/** Undefined for a frame of another format, or a malformed one. Unknown fields are ignored. */
+function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
+  if (frame[2] !== FORMAT) return undefined;
+  try {
+    const { address, founders, isJoiner, phase, store } = JSON.parse(
+      Buffer.from(frame.subarray(HEADER_BYTES)).toString(),
+    );
+    const texts: unknown[] = [address, store ?? '', ...founders];
+    const isValid = Array.isArray(founders) && texts.every((text) => typeof text === 'string');
+    if (!isValid || !PHASES.includes(phase)) return undefined;
+    return { phase, address, founders, store: store ?? undefined, isJoiner: isJoiner === true };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,90 @@
+// Finds out whether a process with an empty store founds a cluster or joins one. It asks the others
+// on its list before any node exists, so the store stays empty until the answer is known, and a
+// mistake in the list can be corrected by a restart. `rules/founding.ts` decides.
+import type { Member, Transport } from '../../contracts/index.ts';
+import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
+import { decideFounding } from '../rules/index.ts';
+import { AnnouncingTransport } from './announcing-transport.ts';
+import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
+import { Wakeup } from './wakeup.ts';
+
+/** The first warning comes after this many times `pollMs`. Each later pause is twice as long. */
+const FIRST_WARNING_POLLS = 30;
+const LONGEST_PAUSE_MS = 600_000;
+const NO_INCARNATION = '0'.repeat(14);
+
+export class Discovery {
+  readonly #list: MemberList;
+  readonly #transport: AnnouncingTransport;
+  readonly #wakeup: Wakeup;
+
+  constructor(list: MemberList, transport: Transport) {
+    const { clock, listed, self } = list;
+    const founders = listed.map(({ id }) => id);
+    this.#list = list;
+    this.#wakeup = new Wakeup(clock);
+    this.#transport = new AnnouncingTransport({
+      transport,
+      clock,
+      listed,
+      announce: () => ({ phase: 'empty', address: self.address, founders, isJoiner: false }),
+      changed: this.#wakeup.wake,
+    });
+  }
+
+  /** Begins to listen. Rejects with ERR_TRANSPORT. */
+  async open(): Promise<void> {
+    const { name, self } = this.#list;
+    const clusterId = joinerClusterId(name);
+    const identity = { clusterId, incarnation: NO_INCARNATION, protocolVersion: PROTOCOL_VERSION };
+    await this.#transport.open({ ...self, ...identity }, () => undefined);
+    this.#transport.callListed(true);
+  }
+
+  /** Resolves with the decision, or with undefined when `signal` aborts. Closes the transport. */
+  async decide(signal: AbortSignal): Promise<'found' | 'join' | undefined> {
+    const { clock, listed, logger, pollMs, self } = this.#list;
+    let pauseMs = FIRST_WARNING_POLLS * pollMs;
+    let warnAtMs = clock.now() + pauseMs;
+    try {
+      for (; !signal.aborted; await this.#wakeup.pause(pollMs, signal)) {
+        // Asking also tells the others that this store is empty, so it comes before the decision.
+        for (const { id } of listed) if (id !== self.id) this.#transport.ask(id);
+        const decision = this.#decision();
+        if (decision.type !== 'wait') {
+          logger.info(decision, `this member will ${decision.type} the cluster`);
+          return decision.type;
+        }
+        if (clock.now() < warnAtMs) continue;
+        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+        warnAtMs = clock.now() + pauseMs;
+        logger.warn({ silent: decision.silent.map(({ id }) => id) }, this.explain());
+      }
+      return undefined;
+    } finally {
+      await this.#transport.close();
+    }
+  }
+
+  /** Says whom this process waits for. */
+  explain(): string {
+    const decision = this.#decision();
+    if (decision.type !== 'wait') return 'this member is starting';
+    const heard = this.#heard();
+    const silent = ({ address, id }: Member) =>
+      `${id} at ${address} is silent (${this.#transport.faultOf(id) ?? 'no answer yet'})`;
+    const disagrees = ({ id }: Member) =>
+      `${id} has another list of members (${heard.get(id)?.founders.join(', ')})`;
+    const reasons = [...decision.silent.map(silent), ...decision.disagreeing.map(disagrees)];
+    const rule = 'a new cluster begins once every listed member has started with the same list';
+    return `this member's folder is empty, and ${rule}: ${reasons.join('; ')}`;
+  }
+
+  #decision(): ReturnType<typeof decideFounding> {
+    return decideFounding(this.#list.self.id, this.#list.listed, this.#heard());
+  }
+
+  #heard(): ReturnType<AnnouncingTransport['heard']> {
+    return this.#transport.heard(ANNOUNCEMENT_POLLS * this.#list.pollMs);
+  }
+}

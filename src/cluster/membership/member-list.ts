@@ -1,0 +1,19 @@
+// What discovery and reconciliation both know about this process and its list of members.
+import type { Clock, Logger, Member } from '../../contracts/index.ts';
+
+export interface MemberList {
+  /** The name of the cluster. */
+  readonly name: string;
+  /** This process's entry in `listed`. */
+  readonly self: Member;
+  readonly listed: readonly Member[];
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** How often questions are repeated, and the membership is compared with the list. */
+  readonly pollMs: number;
+  /** How long a store must have been silent before an empty one may take its id. */
+  readonly replaceAfterMs: number;
+}
+
+/** An announcement counts for this many times `pollMs`. */
+export const ANNOUNCEMENT_POLLS = 20;

@@ -1,0 +1,115 @@
+// Runs on every member. On the leader, it carries out the steps that `rules/growth.ts` plans.
+import type { Membership } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { KvProposer } from '../../kv/index.ts';
+import type { NodeStatus, RaftNode } from '../../node/index.ts';
+import { type LeaderView, type MembersStep, planMembers } from '../rules/index.ts';
+import type { AnnouncingTransport } from './announcing-transport.ts';
+import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
+import { MemberRecords, type StoredRecords } from './member-records.ts';
+import type { Wakeup } from './wakeup.ts';
+
+/** A node whose machine takes the commands of a `KvMachine`. */
+export type ListedNode = KvProposer &
+  Pick<RaftNode<unknown, unknown>, 'changeMembers' | 'members' | 'status'> & {
+    on(event: 'role' | 'members' | 'closed', listener: () => void): unknown;
+  };
+
+export interface ReconcilerParts {
+  readonly list: MemberList;
+  readonly node: ListedNode;
+  readonly transport: AnnouncingTransport;
+  /** Is woken by announcements. */
+  readonly wakeup: Wakeup;
+}
+
+/** These errors mean that somebody else was faster, and the next plan takes that into account. */
+const RACES: readonly string[] = ['ERR_CONDITION', 'ERR_MEMBERS_CHANGED', 'ERR_NOT_LEADER'];
+/** With nothing to do, the membership is compared with the list only once in so many polls. */
+const IDLE_POLLS = 5;
+
+export class Reconciler {
+  readonly #parts: ReconcilerParts;
+  /** The records as this member has last read or written them, and the term in which it did. */
+  #known: (StoredRecords & { readonly term: number }) | undefined;
+  /** The warnings that were logged since the last step. */
+  readonly #warned = new Set<string>();
+
+  constructor(parts: ReconcilerParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when `signal` aborts or the node has ended. It never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { list, node, transport, wakeup } = this.#parts;
+    for (const event of ['role', 'members', 'closed'] as const) node.on(event, wakeup.wake);
+    while (!signal.aborted && node.status().running) {
+      const isLeader = node.status().role === 'leader';
+      transport.callListed(isLeader);
+      const isBusy =
+        isLeader && (await this.#reconcile(signal).catch((error) => this.#fail(error)));
+      await wakeup.pause(list.pollMs * (isBusy ? 1 : IDLE_POLLS), signal);
+    }
+  }
+
+  /** Takes at most one step. Returns false if the membership agrees with the list. */
+  async #reconcile(signal: AbortSignal): Promise<boolean> {
+    const { node, transport, wakeup } = this.#parts;
+    const { cluster, term } = node.status();
+    const records = new MemberRecords(node, cluster);
+    if (this.#known?.term !== term) this.#known = { ...(await records.read(signal)), term };
+    const known = this.#known;
+    const status = node.status();
+    const { committed, effective, version } = node.members();
+    if (status.role !== 'leader' || status.term !== term) return true;
+    if (committed.version !== version || effective.outgoing.length > 0) return true;
+    const { ask, refusals, step } = planMembers(this.#viewOf(status, effective, known));
+    for (const id of ask) transport.ask(id);
+    for (const refusal of refusals) this.#warn(refusal);
+    if (step === undefined) return ask.length > 0;
+    if (step.records !== undefined) {
+      this.#known = { ...(await records.write(step.records, known.revision, signal)), term };
+    }
+    if (step.change !== undefined) await this.#change(step.change, version, signal);
+    wakeup.wake();
+    return true;
+  }
+
+  #viewOf(
+    { electionTimeoutMs, followers, id: self }: NodeStatus,
+    { learners, voters }: Membership['effective'],
+    { records }: StoredRecords,
+  ): LeaderView {
+    const { listed, pollMs, replaceAfterMs } = this.#parts.list;
+    const heard = this.#parts.transport.heard(ANNOUNCEMENT_POLLS * pollMs);
+    const [liveMs] = electionTimeoutMs;
+    return { self, listed, voters, learners, followers, records, heard, replaceAfterMs, liveMs };
+  }
+
+  async #change(
+    change: NonNullable<MembersStep['change']>,
+    ifVersion: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { list, node } = this.#parts;
+    if (change.remove === undefined) list.logger.info(change, 'applying the list of members');
+    else list.logger.warn({ member: change.remove[0] }, 'replacing the lost store of a member');
+    await node.changeMembers(change, { ifVersion, signal });
+    this.#warned.clear();
+  }
+
+  #fail(error: unknown): true {
+    this.#known = undefined;
+    const isPassing =
+      error instanceof CoxswainError && (error.retryable || RACES.includes(error.code));
+    const isRunning = this.#parts.node.status().role === 'leader';
+    if (!isPassing && isRunning) this.#warn(`the list of members could not be applied: ${error}`);
+    return true;
+  }
+
+  #warn(message: string): void {
+    if (this.#warned.has(message)) return;
+    this.#warned.add(message);
+    this.#parts.list.logger.warn({}, message);
+  }
+}

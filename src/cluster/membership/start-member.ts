@@ -1,0 +1,118 @@
+// Starts a member from nothing but its store and a list of members. It takes its storage, its
+// transports and its clock from the caller, so it also runs in a simulation.
+//
+//   store with data, or a list of one ──────────────────────────┐
+//   empty store ── discovery ── all others are empty: bootstrap ─┼── node ── reconciler
+//                            └─ a cluster exists: join ──────────┘
+import type { Identity, Storage, StoredLog, Transport } from '../../contracts/index.ts';
+import { storeCall } from '../../host/index.ts';
+import type { RaftNodeOptions } from '../../node/index.ts';
+import type { Announcement } from '../rules/index.ts';
+import { AnnouncingTransport } from './announcing-transport.ts';
+import { Discovery } from './discovery.ts';
+import type { MemberList } from './member-list.ts';
+import { type ListedNode, Reconciler } from './reconciler.ts';
+import { Wakeup } from './wakeup.ts';
+
+/** The options of `RaftNode.open` that follow from the list and the store. */
+export type ListedOptions = Pick<
+  RaftNodeOptions<unknown, unknown>,
+  'address' | 'bootstrap' | 'cluster' | 'id' | 'join' | 'storage' | 'transport'
+>;
+
+export interface StartOptions<N extends ListedNode> extends MemberList {
+  /** It is closed when the start fails or is aborted. After that, the node closes it. */
+  readonly storage: Storage;
+  /** Creates a transport. Discovery has one of its own, which is closed before the node's opens. */
+  readonly createTransport: () => Transport;
+  readonly openNode: (options: ListedOptions) => Promise<N>;
+  /** Ends discovery and reconciliation. The caller closes the node. */
+  readonly signal: AbortSignal;
+}
+
+export interface StartedMember<N> {
+  /** Resolves with the node, or with undefined if `signal` has ended discovery. */
+  readonly node: Promise<N | undefined>;
+  /** Undefined if the node was opened at once. */
+  readonly discovery: Pick<Discovery, 'explain'> | undefined;
+}
+
+/** Resolves as soon as the store is loaded and a transport listens. It waits for nobody else. */
+export async function startMember<N extends ListedNode>(
+  options: StartOptions<N>,
+): Promise<StartedMember<N>> {
+  const { createTransport, listed, signal, storage } = options;
+  const closeAfter = async (error: unknown): Promise<never> => {
+    await storage.close().catch(() => undefined);
+    throw error;
+  };
+  const stored = await storeCall('load', () => storage.log.load()).catch(closeAfter);
+  const open = (how: 'found' | 'join') =>
+    openListed(options, preloaded(storage, stored), how).catch(closeAfter);
+  if (stored.meta !== undefined || listed.length === 1) {
+    // On a store with data, `join` has no effect, while `bootstrap` refuses a longer list.
+    const node = await open(stored.meta === undefined ? 'found' : 'join');
+    return { node: Promise.resolve(node), discovery: undefined };
+  }
+  const discovery = new Discovery(options, createTransport());
+  await discovery.open().catch(closeAfter);
+  const node = discovery.decide(signal).then(async (how) => {
+    if (how !== undefined && !signal.aborted) return open(how);
+    await storage.close();
+    return undefined;
+  }, closeAfter);
+  return { node, discovery };
+}
+
+async function openListed<N extends ListedNode>(
+  options: StartOptions<N>,
+  storage: Storage,
+  how: 'found' | 'join',
+): Promise<N> {
+  const { clock, createTransport, listed, name, openNode, self, signal } = options;
+  const wakeup = new Wakeup(clock);
+  let node: N | undefined;
+  const transport = new AnnouncingTransport({
+    transport: createTransport(),
+    clock,
+    listed,
+    announce: (identity) => node && announcementOf(node, identity),
+    changed: wakeup.wake,
+  });
+  const begin = how === 'found' ? { bootstrap: listed } : { join: true };
+  node = await openNode({ cluster: name, ...self, ...begin, storage, transport });
+  void new Reconciler({ list: options, node, transport, wakeup }).run(signal);
+  return node;
+}
+
+function announcementOf(node: ListedNode, { address, incarnation }: Identity): Announcement {
+  const { admitted, voters } = node.status();
+  // Stores that were created to join a cluster have odd incarnations.
+  const isJoiner = Number.parseInt(incarnation.slice(-1), 16) % 2 === 1;
+  const phase = admitted ? 'member' : 'founding';
+  return { phase, address, founders: voters, store: incarnation, isJoiner };
+}
+
+/** A log is loaded only once, so the node is given what was loaded here. */
+function preloaded(storage: Storage, stored: StoredLog): Storage {
+  const { log, openNew, snapshots } = storage;
+  let unused: StoredLog | undefined = stored;
+  const load = async () => {
+    const loaded = unused ?? (await log.load());
+    unused = undefined;
+    return loaded;
+  };
+  return {
+    log: {
+      supports: log.supports,
+      load,
+      write: (batch) => log.write(batch),
+      read: (from, until, maxBytes) => log.read(from, until, maxBytes),
+      health: () => log.health?.() ?? {},
+      close: () => log.close(),
+    },
+    snapshots,
+    ...(openNew && { openNew: openNew.bind(storage) }),
+    close: () => storage.close(),
+  };
+}

@@ -1,0 +1,24 @@
+// What a process says about itself to the others on its list of members.
+
+/** An entry of the option `members`. */
+export interface ListedMember {
+  readonly id: string;
+  readonly address: string;
+}
+
+export interface Announcement {
+  /**
+   * - `empty`: its store is empty, and it has not decided whether to found a cluster or join one.
+   * - `founding`: it is a first member of a cluster that has not begun yet.
+   * - `member`: it belongs to a cluster, or knows of one and waits to be added.
+   */
+  readonly phase: 'empty' | 'founding' | 'member';
+  /** Its address in its own list. */
+  readonly address: string;
+  /** The ids with which it would found a cluster, or has founded one. */
+  readonly founders: readonly string[];
+  /** The incarnation of its store. Undefined while the store is empty. */
+  readonly store?: string | undefined;
+  /** True if its store was created to join a cluster, and not together with one. */
+  readonly isJoiner: boolean;
+}

@@ -1,0 +1,3 @@
+export type { Announcement, ListedMember } from './announcement.ts';
+export { decideFounding } from './founding.ts';
+export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';

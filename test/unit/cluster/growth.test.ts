@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { type LeaderView, planMembers } from '../../../src/cluster/rules/index.ts';
+
+const members = [...'abcde'].map((id) => ({ id, address: id }));
+
+/** The leader a, with a lost e, and with the given silences of b, c and d. */
+function view(...silences: number[]): LeaderView {
+  const followers = [...'bcde'].map((id, at) => {
+    return { id, match: 5, silentMs: silences[at] ?? 10_000, stranger: id === 'e' };
+  });
+  const e = { phase: 'member', address: 'e', founders: [], store: '1', isJoiner: true } as const;
+  return {
+    self: 'a',
+    listed: members,
+    voters: members,
+    learners: [],
+    followers,
+    records: members.map(({ id }) => ({ id, isJoining: false, stores: [] })),
+    heard: new Map([['e', e]]),
+    replaceAfterMs: 10_000,
+    liveMs: 1000,
+  };
+}
+
+test('a lost store is replaced only while the other voters are a live majority', () => {
+  expect(planMembers(view(0, 1000, 1000)).step).toBeUndefined();
+  const { change, records } = planMembers(view(0, 999, 1000)).step ?? {};
+  expect(change).toEqual({ remove: ['e'] });
+  expect(records).toContainEqual({ id: 'e', isJoining: true, stores: ['1'] });
+});
