@@ -196,6 +196,14 @@ export type ErrorCode =
    */
   | 'ERR_DISK_FULL'
   /**
+   * The state has reached a quota: its share of the leader's memory, or the setting `maxBytes` of a
+   * `KvMachine`. Reads go on, and so do commands that make room.
+   *
+   * - `not-applied`, retryable: The message names the quota. Delete keys and compact their history,
+   *   give the members more memory, or raise the setting. Then send again.
+   */
+  | 'ERR_QUOTA_EXCEEDED'
+  /**
    * The store is open already, in this process or in another one.
    *
    * - no command, retryable: Close the other one first.

@@ -73,6 +73,7 @@ export type {
   PeerReach,
   Proposed,
   Proposer,
+  Quota,
   ReadOptions,
   Session,
   SessionOutcome,

@@ -3,6 +3,7 @@
 import type {
   ApplyContext,
   OwnCommandContext,
+  Quota,
   SnapshotMeta,
   SnapshotSource,
   StateMachine,
@@ -38,6 +39,7 @@ export class CombinedMachine<P extends Parts>
   readonly digest?: () => Promise<string>;
   readonly nextDeadlineMs?: () => number | undefined;
   readonly ownCommand?: (context: OwnCommandContext) => unknown;
+  readonly quotas?: () => readonly Quota[];
   readonly #versions: readonly PartVersions<P>[];
   /** In the order of their names, so that every member calls them in the same order. */
   readonly #parts: ReadonlyMap<string, UntypedPart>;
@@ -64,6 +66,9 @@ export class CombinedMachine<P extends Parts>
     }
     if (all.some((part) => part.ownCommand !== undefined)) {
       this.ownCommand = (context) => this.#ownCommand(context);
+    }
+    if (all.some((part) => part.quotas !== undefined)) {
+      this.quotas = () => all.flatMap((part) => part.quotas?.() ?? []);
     }
   }
 
@@ -94,6 +99,14 @@ export class CombinedMachine<P extends Parts>
     const wrap = (answer: unknown) => ({ part: name, answer }) as PartAnswer<P>;
     const answer = part.query(query);
     return isThenable(answer) ? (answer as PromiseLike<unknown>).then(wrap) : wrap(answer);
+  }
+
+  /** A part that has reached a quota does not stop the commands of other parts. */
+  isAllowedOverQuota(envelope: PartCommand<P>): boolean {
+    const { command, part: name }: Partial<PartEnvelope> = envelope ?? {};
+    const part = this.#parts.get(name ?? '');
+    const isFull = part?.quotas?.().some(({ limitBytes, usedBytes }) => usedBytes >= limitBytes);
+    return isFull !== true || part?.isAllowedOverQuota?.(command) === true;
   }
 
   async tick(context: ApplyContext): Promise<void> {

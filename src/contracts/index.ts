@@ -42,6 +42,7 @@ export type {
   ApplyContext,
   Committed,
   OwnCommandContext,
+  Quota,
   SnapshotMeta,
   SnapshotSource,
   StateMachine,

@@ -100,6 +100,8 @@ export const GAUGES: readonly MetricRow<MetricsGauges>[] = [
     'lastSyncMs',
     'How long the last write took to become durable; undefined if the store does not report it',
   ],
+  ['quotaUsedBytes', 'Size of the state, as its fullest quota counts it; undefined without quotas'],
+  ['quotaLimitBytes', 'Size at which that quota makes a leader refuse writes'],
 ];
 
 export const PEERS: readonly MetricRow<PeerMetrics>[] = [

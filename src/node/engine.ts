@@ -34,6 +34,7 @@ import { Inbox } from './peers/inbox.ts';
 import { Roster } from './peers/roster.ts';
 import { Sender } from './peers/sender.ts';
 import { Peers } from './peers/transport-peers.ts';
+import { Admission } from './requests/admission.ts';
 import { Delegates } from './requests/delegates.ts';
 import { Forwarding } from './requests/forwarding.ts';
 import { Leaderships } from './requests/leaderships.ts';
@@ -63,6 +64,7 @@ export class Engine<C, R, Q, A> {
   readonly #machine: MachineHost<C, R, Q, A>;
   readonly #openSessions: SessionApplier<C, R>;
   readonly #forwarding: Forwarding;
+  readonly #admission: Admission<C>;
   readonly #inbox: Inbox;
   readonly #writer: Writer;
   readonly #turns: Turns;
@@ -90,6 +92,7 @@ export class Engine<C, R, Q, A> {
     const delegates = new Delegates({ ...asking, sessions: options.sessions });
     const requests = new Requests({ ...asking, forwarding });
     const reads = new Reads({ ...asking, applier, requests, upkeep, replayTo: startup.replayTo });
+    const admission = new Admission({ ...basics, applied: point });
     upkeep.connect({ reads, snapshotter });
     this.requests = requests;
     this.reads = reads;
@@ -123,16 +126,18 @@ export class Engine<C, R, Q, A> {
       new LostLeader(basics),
       reach,
       basics.gate,
+      admission,
       // Last: events are emitted when everything else is as they say.
       announcer,
     ]);
-    const proposals = new NextProposals({ ...basics, upkeep });
+    const proposals = new NextProposals({ ...basics, admission, upkeep });
     this.#loop = new EventLoop({ ...acting, proposals, runner, turns: this.#turns });
     this.#basics = basics;
     this.#state = state;
     this.#machine = machine;
     this.#openSessions = sessions;
     this.#forwarding = forwarding;
+    this.#admission = admission;
     this.#writer = writer;
     this.#upkeep = upkeep;
   }
@@ -216,7 +221,9 @@ export class Engine<C, R, Q, A> {
   }
 
   metrics(): MetricsSnapshot {
-    const inputs = { ...this.#standing(), fault: this.#fault };
+    const standing = this.#standing();
+    const quota = standing.running ? this.#admission.fullest() : undefined;
+    const inputs = { ...standing, quota, fault: this.#fault };
     return snapshotOf(this.#state, this.#basics.meter, inputs);
   }
 

@@ -185,8 +185,9 @@ export class RaftNode<C, R, Q = never, A = never>
    * known the call waits.
    *
    * Rejects with ERR_COMMAND_ENCODING, ERR_COMMAND_TOO_LARGE, ERR_QUEUE_FULL, ERR_DISK_FULL,
-   * ERR_NO_LEADER, ERR_NOT_LEADER, ERR_LEADERSHIP_LOST, ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED or
-   * the error that stopped the node. `outcome` tells whether the command may have been applied.
+   * ERR_QUOTA_EXCEEDED, ERR_NO_LEADER, ERR_NOT_LEADER, ERR_LEADERSHIP_LOST, ERR_TIMEOUT,
+   * ERR_ABORTED, ERR_CLOSED or the error that stopped the node. `outcome` tells whether the command
+   * may have been applied.
    */
   propose(command: C, options?: WaitOptions): Promise<Proposed<R>> {
     try {

@@ -7,6 +7,7 @@ export const REASONS = {
   'quorum-silent': 'leads, but cannot reach a majority',
   'store-slow': 'waits for its disk: a write takes longer than an election timeout',
   'disk-low': 'has hardly any free disk space left, and refuses commands while it leads',
+  'quota-reached': 'has reached its quota, and refuses writes while it leads',
   'machine-slow': 'is busy: its state machine takes longer than an election timeout for one batch',
   'machine-behind': 'falls behind: its state machine applies entries more slowly than they arrive',
   'machine-differs': 'has diverged from the other members, and is being repaired',

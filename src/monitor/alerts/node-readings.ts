@@ -39,6 +39,7 @@ export function nodeReadings(node: MonitoredNode): Readings {
         store_write_p99_ms: recentP99(storeWrites, histograms.storeWriteMs, gauges.uptimeMs),
         loop_lateness_p99_ms: recentP99(lateness, histograms.turnLatenessMs, gauges.uptimeMs),
         free_bytes: gauges.freeBytes,
+        quota_used_ratio: quotaRatio(snapshot),
       };
       const own = Object.entries(values).map(([metric, value]): Reading => {
         return [metric, value ?? 'gone', member];
@@ -46,6 +47,11 @@ export function nodeReadings(node: MonitoredNode): Readings {
       return [...own, ...readPeers(snapshot, peers)];
     },
   };
+}
+
+function quotaRatio({ gauges }: MetricsSnapshot): number | undefined {
+  const { quotaLimitBytes, quotaUsedBytes = 0 } = gauges;
+  return quotaLimitBytes === undefined ? undefined : quotaUsedBytes / Math.max(1, quotaLimitBytes);
 }
 
 function readPeers({ peers }: MetricsSnapshot, known: Set<string>): readonly Reading[] {

@@ -55,7 +55,8 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
   return [
     ...quorumRules(timeoutMs),
     ...replicationRules(),
-    ...memberRules(timeoutMs, minFreeBytes),
+    ...memberRules(timeoutMs),
+    ...capacityRules(minFreeBytes),
     ...SYNC_RULES,
     ...presenceRules(options.maxSilenceMs ?? 5 * MINUTE_MS),
   ].map((row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }));
@@ -149,7 +150,7 @@ function replicationRules(): readonly ReadyRule[] {
   ];
 }
 
-function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRule[] {
+function memberRules(timeoutMs: number): readonly ReadyRule[] {
   const slow: Pick<AlertRule, 'when' | 'threshold' | 'clear' | 'holdMs' | 'severity'> = {
     when: '>',
     threshold: timeoutMs / 4,
@@ -200,6 +201,11 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
       },
       query: p99('coxswain_turn_lateness_seconds'),
     },
+  ];
+}
+
+function capacityRules(minFreeBytes: number): readonly ReadyRule[] {
+  return [
     {
       rule: {
         name: 'disk-low',
@@ -212,6 +218,19 @@ function memberRules(timeoutMs: number, minFreeBytes: number): readonly ReadyRul
         advice: 'Free some disk space, or the leader will soon refuse commands.',
       },
       query: 'min by (cluster_name, member) (coxswain_free_bytes)',
+    },
+    {
+      rule: {
+        name: 'quota-near',
+        metric: 'quota_used_ratio',
+        when: '>',
+        threshold: 0.8,
+        clear: 0.7,
+        severity: 'critical',
+        advice: 'Delete data or add memory, or the leader will soon refuse writes.',
+      },
+      query:
+        'max by (cluster_name, member) (coxswain_quota_used_bytes / coxswain_quota_limit_bytes)',
     },
   ];
 }

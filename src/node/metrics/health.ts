@@ -1,4 +1,5 @@
 // The health of a node, and of its cluster as far as the node can tell.
+import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import {
   bytesOf,
@@ -25,7 +26,8 @@ export type NodeHealth = 'ok' | 'degraded' | 'stopped';
  * - `quorum-silent`: this member leads but cannot commit: see `canCommit`.
  * - `store-slow`: a write to the log store has taken longer than `electionTimeoutMs[0]`.
  * - `disk-low`: the disk has less free space than `minFreeBytes`. A leader refuses commands then.
- * - `machine-slow`: the state machine has worked on one batch for longer than that.
+ * - `quota-reached`: the state has reached a quota. A leader refuses commands that add to it then.
+ * - `machine-slow`: the state machine has worked on one batch for longer than an election timeout.
  * - `machine-behind`: committed entries that are not applied yet take over half of
  *   `limits.maxApplyLagBytes`.
  * - `machine-differs`: the state machine differs from the others and is not repaired yet.
@@ -40,6 +42,7 @@ export type HealthReason =
   | 'quorum-silent'
   | 'store-slow'
   | 'disk-low'
+  | 'quota-reached'
   | 'machine-slow'
   | 'machine-behind'
   | 'machine-differs'
@@ -90,6 +93,8 @@ export interface HealthInputs {
   readonly writingMs: number;
   readonly applyingMs: number;
   readonly disk: Pick<Disk, 'isLow'>;
+  /** The quota of which the largest share is used. */
+  readonly quota?: Quota | undefined;
   readonly running: boolean;
   readonly fault: CoxswainError | undefined;
 }
@@ -107,7 +112,7 @@ export function healthOf(state: RaftState, inputs: HealthInputs): Health {
 
 function reasonsOf(
   state: RaftState,
-  { applied, applyingMs, disk, writingMs }: HealthInputs,
+  { applied, applyingMs, disk, quota, writingMs }: HealthInputs,
   { canCommit, hasLeader }: ClusterHealth,
 ): HealthReason[] {
   const { commit, leader, log, options, recognition, role, snapshots } = state;
@@ -119,6 +124,7 @@ function reasonsOf(
   if (role === 'leader' && !canCommit) reasons.push('quorum-silent');
   if (writingMs > options.electionMinMs) reasons.push('store-slow');
   if (disk.isLow) reasons.push('disk-low');
+  if (quota !== undefined && quota.usedBytes >= quota.limitBytes) reasons.push('quota-reached');
   if (applyingMs > options.electionMinMs) reasons.push('machine-slow');
   if (lagBytes > options.maxApplyLagBytes / 2) reasons.push('machine-behind');
   if (snapshots.repairFrom > 0) reasons.push('machine-differs');

@@ -94,6 +94,9 @@ export interface MetricsGauges {
   /** Free disk space, and how long the last sync took; undefined if the log store cannot tell. */
   readonly freeBytes: number | undefined;
   readonly lastSyncMs: number | undefined;
+  /** The use and the limit of the state machine's fullest quota; undefined if it has none. */
+  readonly quotaUsedBytes: number | undefined;
+  readonly quotaLimitBytes: number | undefined;
 }
 
 /**
@@ -211,7 +214,7 @@ function countersOf(
 
 function gaugesOf(
   state: RaftState,
-  { applied, machineVersion, sessions, waiting, waitingReads }: SnapshotInputs,
+  { applied, machineVersion, quota, sessions, waiting, waitingReads }: SnapshotInputs,
 ): Omit<MetricsGauges, 'uptimeMs' | 'writingMs' | 'applyingMs' | 'freeBytes' | 'lastSyncMs'> {
   const { commit, config, log, snapshots, term } = state;
   const { latest } = snapshots;
@@ -234,6 +237,8 @@ function gaugesOf(
     learners: config.learners.length,
     membersIndex: versionOf(state),
     machineVersion,
+    quotaUsedBytes: quota?.usedBytes,
+    quotaLimitBytes: quota?.limitBytes,
   };
 }
 

@@ -380,7 +380,8 @@ function checkMachine<C, R, Q, A>(machine: StateMachine<C, R, Q, A>): void {
     throw invalidOption('stateMachine', machine, 'a machine: await it first');
   checkFunctions('stateMachine', machine, ['apply', 'snapshot', 'restore']);
   checkInteger('stateMachine.version', machine.version ?? 1, 1, 2 ** 32 - 1);
-  for (const name of ['applyBatch', 'digest', 'lastApplied', 'ownCommand'] as const) {
+  const optional = ['applyBatch', 'digest', 'lastApplied', 'ownCommand', 'quotas'] as const;
+  for (const name of [...optional, 'isAllowedOverQuota'] as const) {
     if (machine[name] !== undefined) checkFunctions('stateMachine', machine, [name]);
   }
   if (machine.returnsCopies !== undefined) {

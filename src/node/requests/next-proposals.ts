@@ -4,6 +4,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { Propose, RaftState } from '../../raft/index.ts';
 import { type DiskOptions, diskOf } from '../log/disk.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
+import type { Admission } from './admission.ts';
 import type { Proposals } from './proposals.ts';
 import type { TicketKind } from './ticket.ts';
 
@@ -14,6 +15,7 @@ export interface NextProposalsParts {
     readonly clock: Pick<Clock, 'wallMs'>;
   };
   readonly proposals: Proposals;
+  readonly admission: Pick<Admission<unknown>, 'admit'>;
   readonly upkeep: Pick<MachineUpkeep, 'proposing'>;
 }
 
@@ -35,16 +37,18 @@ export class NextProposals {
 
   /** Undefined when nothing waits, or this member may not append. */
   take(): Propose | undefined {
-    const { options, proposals, state, upkeep } = this.#parts;
+    const { admission, options, proposals, state, upkeep } = this.#parts;
     const { leading, snapshots } = state;
     if (leading === undefined || leading.handover !== undefined) return undefined;
     // A state machine that differs from the others would give results that are of no use.
     if (snapshots.repairFrom > 0) return undefined;
     if (proposals.queued().length > 0) this.#refuseWithoutRoom();
     upkeep.proposing();
+    if (proposals.waiting === 0) return undefined;
+    const count = Math.min(admission.admit(), MAX_STEP_PROPOSALS);
     const queued = proposals.queued();
-    if (queued.length === 0) return undefined;
-    const some = queued.length > MAX_STEP_PROPOSALS ? queued.slice(0, MAX_STEP_PROPOSALS) : queued;
+    const some = queued.length > count ? queued.slice(0, count) : queued;
+    if (some.length === 0) return undefined;
     const bodies = some.map((ticket) => ticket.body);
     return { type: 'propose', bodies, wallMs: Math.max(0, Math.floor(options.clock.wallMs())) };
   }

@@ -130,6 +130,7 @@ export class SessionCall<T> extends PendingCall<T> {
     if (known?.outcome !== 'not-applied') this.#isSure = false;
     if (known === undefined) return this.fail(cause);
     const { code, index, message, retryable } = known;
+    if (code === 'ERR_QUOTA_EXCEEDED') return this.fail(this.#error(code, message, { cause }));
     // A refusal by the log itself (it has an index) would be repeated, and a full disk needs
     // people.
     const isKnown = code === 'ERR_DISK_FULL' || (code === 'ERR_QUEUE_FULL' && index !== undefined);

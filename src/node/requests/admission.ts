@@ -1,0 +1,150 @@
+// Admission control: keeps the state machine within its quotas, and warns before it reaches one.
+//
+// The problem: a committed command must be applied. One that exhausts the memory kills every
+// member, and again at each restart. So the leader has to refuse it before it enters the log.
+//
+// A look at the quotas is not enough, because they only count what has been applied. A burst of
+// commands would pass while there is still room for one. Counting the burst as used would refuse
+// commands that fit.
+//
+// The rules:
+// - The less room is left, the fewer bytes may be in the log and not yet applied. Further proposals
+//   wait in their queue.
+// - Only while a quota is reached are commands decoded, and refused unless the machine allows them.
+import type { Codec, Logger, MemberId, Quota, StateMachine } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { decodeSessionCommand } from '../../formats/index.ts';
+import { bytesOf, type RaftState } from '../../raft/index.ts';
+import type { AppliedPoint } from '../machine/applied-point.ts';
+import { OwnTicket } from './own-ticket.ts';
+import type { Proposals } from './proposals.ts';
+import type { Ticket } from './ticket.ts';
+
+export interface AdmissionParts<C> {
+  readonly state: Pick<RaftState, 'log' | 'snapshots'>;
+  readonly options: {
+    readonly id: MemberId;
+    readonly codec: { readonly command: Pick<Codec<C>, 'decode'> };
+    readonly stateMachine: Pick<StateMachine<C, unknown>, 'isAllowedOverQuota' | 'quotas'>;
+  };
+  readonly logger: Logger;
+  readonly proposals: Pick<Proposals, 'queued'>;
+  readonly applied: Pick<AppliedPoint, 'index'>;
+}
+
+/** A byte of a command is assumed to add at most this many bytes to the state. */
+const MAX_EXPANSION = 16;
+/** This much may always be unapplied, so that a state near its quota still gets batches. */
+const MIN_UNAPPLIED_BYTES = 128 * 1024;
+/** A member warns at the first share of a quota, and again only after it was below the second. */
+const [WARNING_SHARE, CLEAR_SHARE] = [0.8, 0.7];
+
+export class Admission<C> {
+  readonly #parts: AdmissionParts<C>;
+  #lookedAt = 0;
+  #warned: 'near' | 'reached' | undefined;
+
+  constructor(parts: AdmissionParts<C>) {
+    this.#parts = parts;
+  }
+
+  /** The quota of which the largest share is used. Undefined if the machine has none. */
+  fullest(): Quota | undefined {
+    return fullestOf(this.#quotas());
+  }
+
+  /** Refuses proposals that exceed a quota, and returns how many of the rest may be logged now. */
+  admit(): number {
+    const { applied, proposals, state } = this.#parts;
+    const quotas = this.#quotas();
+    const fullest = fullestOf(quotas);
+    if (fullest === undefined) return Number.POSITIVE_INFINITY;
+    // Until the snapshot is restored, the quotas describe another state.
+    if (applied.index < (state.snapshots.latest?.index ?? 0)) return 0;
+    const isReached = shareOf(fullest) >= 1;
+    let bytes = Math.max(MIN_UNAPPLIED_BYTES, roomOf(quotas) / MAX_EXPANSION);
+    bytes -= bytesOf(
+      state.log,
+      Math.max(applied.index, state.log.base.index) + 1,
+      state.log.last + 1,
+    );
+    let count = 0;
+    for (const ticket of proposals.queued()) {
+      if (bytes <= 0) break;
+      if (isReached && !this.#isAllowed(ticket)) {
+        ticket.fail(this.#refusal(fullest, ticket));
+        continue;
+      }
+      bytes -= ticket.body.length;
+      count++;
+    }
+    return count;
+  }
+
+  /** Every member warns, because each has its own memory and may become the leader. */
+  endTurn(): void {
+    const { applied, logger } = this.#parts;
+    if (applied.index === this.#lookedAt) return;
+    this.#lookedAt = applied.index;
+    const quota = this.fullest();
+    if (quota === undefined) return;
+    const share = shareOf(quota);
+    if (share < CLEAR_SHARE && this.#warned !== undefined) {
+      this.#warned = undefined;
+      logger.info(fieldsOf(quota), 'the state is well below its quotas again');
+    }
+    const level = share >= 1 ? 'reached' : 'near';
+    if (share < WARNING_SHARE || this.#warned === level || this.#warned === 'reached') return;
+    this.#warned = level;
+    const what = level === 'near' ? 'nears its quota, at which' : 'has reached its quota, so';
+    logger.warn(fieldsOf(quota), `the state ${what} a leader refuses writes. ${quota.advice}`);
+  }
+
+  #quotas(): readonly Quota[] {
+    return this.#parts.options.stateMachine.quotas?.() ?? [];
+  }
+
+  #isAllowed(ticket: Ticket): boolean {
+    const { body, kind } = ticket;
+    const isCommand = kind === 'command' || kind === 'session-command';
+    if (!isCommand || ticket instanceof OwnTicket) return true;
+    const { codec, stateMachine } = this.#parts.options;
+    try {
+      const bytes = kind === 'command' ? body.bytes : decodeSessionCommand(body.bytes).command;
+      return stateMachine.isAllowedOverQuota?.(codec.command.decode(bytes)) === true;
+    } catch {
+      // Nobody has validated the command yet. A malformed one must not stop the leader.
+      return false;
+    }
+  }
+
+  #refusal({ advice, limitBytes, name, usedBytes }: Quota, { kind }: Ticket): CoxswainError {
+    const message =
+      `the state has reached its quota '${name}' on the leader, ${this.#parts.options.id}: ` +
+      `${usedBytes} of ${limitBytes} bytes are used. ${advice}`;
+    // A session on an earlier release would repeat a retryable command until it times out, and
+    // never show this message. `SessionCall` marks the error as retryable for its caller.
+    const retryable = kind === 'command';
+    return new CoxswainError('ERR_QUOTA_EXCEEDED', message, { outcome: 'not-applied', retryable });
+  }
+}
+
+function shareOf({ limitBytes, usedBytes }: Quota): number {
+  return limitBytes > 0 ? usedBytes / limitBytes : Number.POSITIVE_INFINITY;
+}
+
+function fullestOf(quotas: readonly Quota[]): Quota | undefined {
+  let fullest = quotas[0];
+  for (const quota of quotas) if (shareOf(quota) > shareOf(fullest ?? quota)) fullest = quota;
+  return fullest;
+}
+
+function roomOf(quotas: readonly Quota[]): number {
+  let room = Number.POSITIVE_INFINITY;
+  for (const { limitBytes, usedBytes } of quotas) room = Math.min(room, limitBytes - usedBytes);
+  return room;
+}
+
+function fieldsOf({ limitBytes, name, usedBytes }: Quota): object {
+  return { quota: name, usedBytes, limitBytes };
+}
