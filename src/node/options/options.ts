@@ -87,7 +87,8 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
   readonly maxClockOffsetMs?: number;
   /**
    * With a state machine that has `digest`: all members' states are compared each time so many
-   * entries are applied. A count, at least 1. The leader's setting applies. Default 10 000.
+   * entries are applied. A count, at least 1. The leader's setting applies. Default 10 000. From
+   * that value up, comparisons are also spaced so that digests take at most 5 % of the time.
    */
   readonly verifyEveryEntries?: number;
   /**

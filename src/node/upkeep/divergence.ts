@@ -30,7 +30,7 @@ import { isVerdict, type Verifier } from './verifier.ts';
 export interface DivergenceParts {
   readonly state: RaftState;
   readonly options: {
-    readonly clock: Pick<Clock, 'after'>;
+    readonly clock: Pick<Clock, 'after' | 'now'>;
     readonly electionMinMs: number;
     readonly logger: Logger;
     readonly stateMachine: Pick<StateMachine<never, unknown>, 'digest' | 'version'>;
@@ -38,7 +38,7 @@ export interface DivergenceParts {
   /** The library's own part of the state, which belongs into the digest as well. */
   readonly sessions: Pick<SessionApplier<never, unknown>, 'table'>;
   readonly record: Pick<StoreRecord, 'identity' | 'repair'>;
-  readonly verifier: Pick<Verifier, 'digestsAt' | 'hurry' | 'receive'>;
+  readonly verifier: Pick<Verifier, 'digested' | 'digestsAt' | 'hurry' | 'receive'>;
   readonly reports: Pick<ReportSender, 'send'>;
   readonly queue: Pick<EventQueue, 'push'>;
   readonly announcer: Pick<Announcer, 'announce' | 'divergence'>;
@@ -109,16 +109,17 @@ export class Divergence {
   ): PromiseLike<void> | undefined {
     const ending = compared && this.#judge(index, compared);
     if (ending !== undefined) return ending;
-    const { stateMachine: machine } = this.#parts.options;
+    const { clock, stateMachine: machine } = this.#parts.options;
     if (at === undefined || this.isDiverged || machine.digest === undefined) return undefined;
     // Until all members run the newer code, it may represent the same state in another way.
     if ((machine.version ?? 1) !== at.machineVersion) return undefined;
+    const startMs = clock.now();
     const digest = machine.digest();
     if (!isThenable(digest)) {
-      this.#keep(index, at, digest);
+      this.#keep(index, at, digest, startMs);
       return undefined;
     }
-    return digest.then((text) => this.#keep(index, at, text));
+    return digest.then((text) => this.#keep(index, at, text, startMs));
   }
 
   /** The state machine was restored from a snapshot of entry `index`. */
@@ -157,7 +158,8 @@ export class Divergence {
     }
   }
 
-  #keep(index: number, at: AppliedAt, digest: unknown): void {
+  #keep(index: number, at: AppliedAt, digest: unknown, startMs: number): void {
+    this.#parts.verifier.digested(this.#parts.options.clock.now() - startMs);
     if (typeof digest !== 'string') {
       throw new TypeError(`digest() gave ${typeof digest}, not a string`);
     }

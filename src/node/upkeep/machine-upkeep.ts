@@ -162,6 +162,7 @@ export class MachineUpkeep {
   expire(nowMs: number): void {
     this.#ticker.expire(nowMs);
     this.#upgrades.expire(nowMs);
+    this.#ownCommands.expire(nowMs);
     this.#verifier.expire(nowMs);
     this.#moving.expire(nowMs);
   }
@@ -170,6 +171,7 @@ export class MachineUpkeep {
     return Math.min(
       this.#ticker.nextExpiry(),
       this.#upgrades.nextExpiry(),
+      this.#ownCommands.nextExpiry(),
       this.#verifier.nextExpiry(),
       this.#moving.nextExpiry(),
     );

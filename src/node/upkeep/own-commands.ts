@@ -13,16 +13,36 @@ export interface OwnCommandsParts {
   readonly applied: Pick<AppliedPoint, 'index' | 'machineVersion'>;
 }
 
+/** A faulty machine that always wants another command leaves an idle cluster alone after these. */
+const MAX_IN_A_ROW = 32;
+
 export class OwnCommands {
   readonly #parts: OwnCommandsParts;
   /** When the next command may be logged, so that a faulty state machine cannot fill the log. */
   #restedMs = Number.NEGATIVE_INFINITY;
+  /** A command was wanted too early. An idle cluster applies nothing that would ask again. */
+  #isDeferred = false;
+  /** The commands that were logged since the machine last wanted none. */
+  #inARow = 0;
 
   constructor(parts: OwnCommandsParts) {
     this.#parts = parts;
   }
 
+  nextExpiry(): number {
+    return this.#isDeferred && this.#inARow < MAX_IN_A_ROW
+      ? this.#restedMs
+      : Number.POSITIVE_INFINITY;
+  }
+
+  expire(nowMs: number): void {
+    if (nowMs < this.nextExpiry()) return;
+    this.check();
+    this.#isDeferred = false;
+  }
+
   stepDown(): void {
+    this.#isDeferred = false;
     this.#parts.entries.stepDown();
   }
 
@@ -31,10 +51,14 @@ export class OwnCommands {
     const { applied, commands, entries, machine, state } = this.#parts;
     if (machine.ownCommand === undefined || state.role !== 'leader' || entries.isUnderWay) return;
     // Entries of earlier leaders may contain the command already, so they are applied first.
-    if (applied.index < (state.log.runs.at(-1)?.from ?? 0) || state.now < this.#restedMs) return;
+    if (applied.index < (state.log.runs.at(-1)?.from ?? 0)) return;
+    if (this.#isDeferred && state.now < this.#restedMs) return;
     const members = membersOf(state.config).length;
     const command = machine.ownCommand({ machineVersion: applied.machineVersion, members });
-    if (command === undefined) return;
+    this.#isDeferred = command !== undefined && state.now < this.#restedMs;
+    if (command === undefined) this.#inARow = 0;
+    if (command === undefined || this.#isDeferred) return;
+    this.#inARow++;
     this.#restedMs = state.now + state.options.heartbeatMs;
     entries.log(commands.encode(command));
   }

@@ -17,6 +17,11 @@ export interface VerifierParts {
   readonly upgrades: Pick<Upgrades, 'isMixed'>;
 }
 
+/** After a digest, the leader lets this many times its duration pass before the next one. */
+const PAUSE_FACTOR = 20;
+/** A smaller `verifyEveryEntries` asks for frequent comparisons, and is followed exactly. */
+const PACED_FROM_ENTRIES = 10_000;
+
 export class Verifier {
   readonly #parts: VerifierParts;
   /** Digests that were reported since this member leads. They are compared. */
@@ -32,6 +37,8 @@ export class Verifier {
   #known: DigestComparison | undefined;
   /** When a difference was first seen; undefined while there is none. */
   #unequalMs: number | undefined;
+  /** No ordinary comparison begins before this time. */
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: VerifierParts) {
     this.#parts = parts;
@@ -47,8 +54,14 @@ export class Verifier {
     if (isVerdict(compared)) this.#settled = Math.max(this.#settled, index - 1);
   }
 
+  /** A digest of a large state must not take more of a busy cluster's time than its commands. */
+  digested(tookMs: number): void {
+    if (tookMs > 0) this.#pausedUntilMs = this.#parts.state.now + (1 + PAUSE_FACTOR) * tookMs;
+  }
+
   /** A comparison is due at once. */
   hurry(): void {
+    this.#pausedUntilMs = Number.NEGATIVE_INFINITY;
     this.#last = Number.NEGATIVE_INFINITY;
   }
 
@@ -90,7 +103,9 @@ export class Verifier {
     if (applied.index < (state.log.runs.at(-1)?.from ?? 0)) return;
     if (upgrades.isMixed) this.#forget();
     const verdict = this.#findVerdict();
-    const isTime = applied.index - this.#last >= options.verifyEveryEntries;
+    const every = options.verifyEveryEntries;
+    const isPaused = every >= PACED_FROM_ENTRIES && state.now < this.#pausedUntilMs;
+    const isTime = applied.index - this.#last >= every && !isPaused;
     // While a difference is being examined, an ordinary entry would let that member judge itself.
     if (verdict === undefined && (!isTime || this.#unequalMs !== undefined)) return;
     this.#unequalMs = undefined;
