@@ -261,9 +261,15 @@ const patient: StallLimits = { storeMs: 10_000, applyMs: 10_000, loopMs: 10_000 
 export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
   options: MemoryClusterOptions<C, R, void, A, M> & {
     // Without this overload, `query()` without a parameter would leave `read()` without a type.
-    readonly stateMachine: () =>
-      | { query(): A | PromiseLike<A> }
-      | PromiseLike<{ query(): A | PromiseLike<A> }>;
+    readonly stateMachine: (id: MemberId) => { query(): A | PromiseLike<A> };
+  },
+): Promise<MemoryCluster<C, R, void, A, M>>;
+/** The same for state machines that are created asynchronously. */
+export function createMemoryCluster<C, R, A, M = StateMachine<C, R, void, A>>(
+  options: Omit<MemoryClusterOptions<C, R, void, A, M>, 'stateMachine'> & {
+    readonly stateMachine: (
+      id: MemberId,
+    ) => PromiseLike<M & StateMachine<C, R, void, A> & { query(): A | PromiseLike<A> }>;
   },
 ): Promise<MemoryCluster<C, R, void, A, M>>;
 /** Creates a cluster with the members `a`, `b`, `c` and so on, and starts them all. */
