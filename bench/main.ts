@@ -1,5 +1,5 @@
 // npm run bench -- [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync]
-// [reconcile] [balancing] [locks] [registry] [databases] [monitor] [cluster] [failover]
+// [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] [failover]
 // [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures and prints tables. It never
 // fails because of a time.
 import { writeFileSync } from 'node:fs';
@@ -12,6 +12,7 @@ import { databases } from './databases.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { locks } from './locks.ts';
+import { machines } from './machines.ts';
 import { memory } from './memory.ts';
 import { monitor } from './monitor.ts';
 import { type BenchOptions, parseOptions, USAGE } from './options.ts';
@@ -40,6 +41,7 @@ const benches: readonly Bench[] = [
   registry,
   databases,
   monitor,
+  machines,
   cluster,
   failover,
 ];

@@ -20,8 +20,8 @@ export interface BenchOptions {
 
 export const USAGE =
   'npm run bench -- [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync] ' +
-  '[reconcile] [balancing] [locks] [registry] [databases] [monitor] [cluster] [failover] ' +
-  '[--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
+  '[reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] ' +
+  '[failover] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 

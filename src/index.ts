@@ -101,6 +101,7 @@ export {
   type MachineCall,
   type MachineDefinition,
   MachineError,
+  type MachineInstance,
   type MachineReply,
   type QueryCalls,
   type QueryContext,

@@ -5,6 +5,7 @@ import { measureCore } from './core-row.ts';
 import { measureIdle } from './idle-row.ts';
 import { measureLayout } from './layout-row.ts';
 import { measureLoad } from './load-row.ts';
+import { measureMachine } from './machine-row.ts';
 import { measureMonitor } from './monitor-row.ts';
 import { measureReconcile, measureSketchTax } from './reconcile-row.ts';
 import { measureRegistry } from './registry-row.ts';
@@ -37,6 +38,8 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureIdle(spec);
     case 'layout':
       return measureLayout(spec);
+    case 'machine':
+      return measureMachine(spec);
     case 'monitor':
       return measureMonitor(spec);
     case 'reconcile':

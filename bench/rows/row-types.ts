@@ -266,6 +266,22 @@ export interface RegistryResult {
   readonly lastMs: number;
 }
 
+export interface MachineSpec {
+  readonly kind: 'machine';
+  readonly amounts: 'number' | 'bigint';
+  readonly inFlight: number;
+  /** The calls in one sample. */
+  readonly calls: number;
+  /** The number of samples from each of the two machines. */
+  readonly pairs: number;
+}
+
+/** The processor time of the whole process for each call, sample by sample. */
+export interface MachineResult {
+  readonly byHandUs: readonly number[];
+  readonly definedUs: readonly number[];
+}
+
 export interface MonitorSpec {
   readonly kind: 'monitor';
   readonly inFlight: number;
@@ -344,6 +360,7 @@ export type RowSpec =
   | CoreSpec
   | IdleSpec
   | LayoutSpec
+  | MachineSpec
   | MonitorSpec
   | ReconcileSpec
   | SketchTaxSpec
@@ -360,6 +377,7 @@ export interface RowResults {
   readonly core: CoreResult;
   readonly idle: IdleResult;
   readonly layout: LayoutResult;
+  readonly machine: MachineResult;
   readonly monitor: MonitorResult;
   readonly reconcile: ReconcileResult;
   readonly 'sketch-tax': SketchTaxResult;

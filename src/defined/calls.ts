@@ -1,85 +1,145 @@
 // The caller's side of a defined machine: a method for each command and each query.
-import type { Proposer, ReadOptions } from '../contracts/index.ts';
+//
+// A member stops at a command that its code lacks, since others may have run it. If no member has
+// the command, as when a caller has newer code or the wrong machine, all of them would stop, and
+// again at each restart. So a caller first asks its member which commands it has.
+import type { Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { checkArgument, withMethods } from '../lib/check-arguments.ts';
-import { UnsupportedValue } from '../msgpackr/index.ts';
+import { pause, systemClock } from '../host/index.ts';
+import { checkArgument, checkOptions, WAIT, withMethods } from '../lib/check-arguments.ts';
 import type { CheckedDefinition } from './check-definition.ts';
 import {
+  callOf,
+  DESCRIBE,
   type MachineCall,
+  type MachineDescription,
   type MachineReply,
+  QUERY,
   REFUSED,
-  RETURNED,
-  THREW,
-  unwrap,
-  wrap,
 } from './envelopes.ts';
-import { MachineError } from './machine-error.ts';
+import { openReply } from './open-reply.ts';
 
-type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply>;
+type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply> & {
+  status?(): { readonly machineUpgrade?: string };
+};
 type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
 
 const PROPOSER = withMethods('propose');
+/** How long a call waits for a version that may be about to be in force, as in a new cluster. */
+const UPGRADE_WAIT_MS = 2000;
+const POLL_MS = 10;
 
-export function callsOn({ commands, queries }: CheckedDefinition, given: unknown): object {
-  checkArgument('on: proposer', given, PROPOSER);
-  const target = given as CallTarget;
-  const methods: [string, CallMethod][] = [];
-  for (const [name, { since }] of commands) {
-    const method: CallMethod = async (input, options) => {
-      const { index, result } = await target.propose(callOf(name, since, input), options);
-      return open(name, result, index);
-    };
-    methods.push([name, method]);
+/** Returns `on` for one definition. */
+export function createBinder({ commands, queries }: CheckedDefinition): (to: unknown) => object {
+  const callers = new WeakMap<object, object>();
+  return (target) => {
+    checkArgument('on: proposer', target, PROPOSER);
+    const known = callers.get(target as object);
+    if (known !== undefined) return known;
+    const caller = new MachineCaller(target as CallTarget);
+    const methods: [string, CallMethod][] = [];
+    for (const [name, { since }] of commands) {
+      methods.push([name, (input, options) => caller.command(name, since, input, options)]);
+    }
+    for (const [name, { since }] of queries) {
+      methods.push([name, (input, options) => caller.query(name, since, input, options)]);
+    }
+    const calls = Object.fromEntries(methods);
+    callers.set(target as object, calls);
+    return calls;
+  };
+}
+
+class MachineCaller {
+  readonly #target: CallTarget;
+  /** A session cannot read. */
+  readonly #canRead: boolean;
+  #commands: ReadonlySet<string> = new Set();
+
+  constructor(target: CallTarget) {
+    this.#target = target;
+    this.#canRead = typeof target.read === 'function';
   }
-  for (const [name, { since }] of queries) {
-    const method: CallMethod = async (input, options) => {
-      if (typeof target.read !== 'function') {
-        const message = `${name}: a session answers no queries; call it on the node`;
-        throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+
+  async command(name: string, since: number, input: unknown, given?: WaitOptions) {
+    const call = callOf(name, since, input);
+    const startMs = given === undefined ? 0 : systemClock.now();
+    let options = given;
+    if (this.#canRead && !this.#commands.has(name)) {
+      await this.#checkCommand(name, given);
+      options = remaining(given, startMs);
+    }
+    let { index, result } = await this.#target.propose(call, options);
+    if (isEarly(result) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
+      ({ index, result } = await this.#target.propose(call, remaining(given, startMs)));
+    }
+    return openReply(name, result, index);
+  }
+
+  async query(name: string, since: number, input: unknown, given?: ReadOptions) {
+    if (!this.#canRead) {
+      const message = `${name}: a session answers no queries; call it on the node`;
+      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    }
+    const call = callOf(name, QUERY, input);
+    const startMs = given === undefined ? 0 : systemClock.now();
+    let reply = await this.#target.read(call, given);
+    if (isEarly(reply) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
+      reply = await this.#target.read(call, remaining(given, startMs));
+    }
+    return openReply(name, reply);
+  }
+
+  async #checkCommand(name: string, options: WaitOptions | undefined): Promise<void> {
+    if (options !== undefined) checkOptions(name, options, WAIT);
+    const { commands } = await this.#describe(name, options);
+    this.#commands = new Set(commands);
+    if (this.#commands.has(name)) return;
+    const message =
+      `${name}: the state machine of this member has no such command; it runs other code than ` +
+      'the caller, or another machine';
+    const details = { outcome: 'not-applied', retryable: true } as const;
+    throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
+  }
+
+  /** Resolves to false if some member runs older code, or if the version has not risen in time. */
+  async #awaitVersion(name: string, since: number, options?: WaitOptions): Promise<boolean> {
+    const endMs = systemClock.now() + Math.min(UPGRADE_WAIT_MS, options?.timeoutMs ?? Infinity);
+    const signal = options?.signal;
+    while (this.#canRead && this.#target.status?.().machineUpgrade !== 'blocked') {
+      await pause(systemClock, POLL_MS, signal);
+      const timeoutMs = Math.floor(endMs - systemClock.now());
+      if (timeoutMs < 1) break;
+      if ((await this.#describe(name, { signal, timeoutMs })).version >= since) return true;
+    }
+    return false;
+  }
+
+  async #describe(name: string, options: WaitOptions = {}): Promise<MachineDescription> {
+    const { signal, timeoutMs } = options;
+    try {
+      const reply = await this.#target.read(DESCRIBE, { signal, timeoutMs, consistency: 'local' });
+      return openReply(name, reply) as MachineDescription;
+    } catch (cause) {
+      if (!(cause instanceof CoxswainError)) {
+        const message = `${name}: the state machine behind this proposer is not from defineMachine`;
+        throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied', cause });
       }
-      return open(name, await target.read(callOf(name, since, input), options));
-    };
-    methods.push([name, method]);
-  }
-  return Object.fromEntries(methods);
-}
-
-/** Throws ERR_COMMAND_ENCODING. */
-export function callOf(name: string, since: number, input: unknown): MachineCall {
-  try {
-    return [name, since, wrap(input, 'input')];
-  } catch (error) {
-    if (!(error instanceof UnsupportedValue)) throw error;
-    const details = { outcome: 'not-applied', cause: error } as const;
-    throw new CoxswainError('ERR_COMMAND_ENCODING', `${name}: ${error.message}`, details);
-  }
-}
-
-/** Returns the value of a reply, or throws its error. A query has no `index`. */
-function open(name: string, reply: MachineReply, index?: number): unknown {
-  const position = index === undefined ? {} : { index };
-  switch (Array.isArray(reply) ? reply[0] : undefined) {
-    case RETURNED:
-      return unwrap(reply[1]);
-    case THREW: {
-      const [, errorName, message, code] = reply as Extract<MachineReply, { 0: 1 }>;
-      throw new MachineError(errorName, message, code);
-    }
-    case REFUSED:
-      throw refusal(reply[1] as string, `${name}: ${reply[2]}`, position);
-    default: {
-      const message = `${name}: the state machine behind this proposer is not from defineMachine`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'unknown', ...position });
+      if (cause.outcome === 'not-applied') throw cause;
+      const details = { outcome: 'not-applied', retryable: cause.retryable, cause } as const;
+      throw new CoxswainError(cause.code, cause.message, details);
     }
   }
 }
 
-function refusal(reason: string, message: string, position: { index?: number }): CoxswainError {
-  if (reason === 'result' || reason === 'async') {
-    const outcome = position.index === undefined ? 'not-applied' : 'unknown';
-    return new CoxswainError('ERR_COMMAND_ENCODING', message, { outcome, ...position });
-  }
-  const retryable = reason === 'version';
-  const code = retryable ? 'ERR_VERSION_UNSUPPORTED' : 'ERR_INVALID_OPTION';
-  return new CoxswainError(code, message, { outcome: 'not-applied', retryable, ...position });
+/** True if the call was refused because its version is not in force. */
+function isEarly(reply: MachineReply | undefined): boolean {
+  return reply?.[0] === REFUSED && reply[1] === 'version';
+}
+
+/** The same options, with what is left of their time. */
+function remaining<O extends WaitOptions>(options: O | undefined, startMs: number): O | undefined {
+  if (options?.timeoutMs === undefined) return options;
+  const timeoutMs = Math.max(1, Math.ceil(options.timeoutMs - (systemClock.now() - startMs)));
+  return Object.assign({}, options, { timeoutMs });
 }

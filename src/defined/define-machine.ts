@@ -1,5 +1,7 @@
 // Creates a state machine and its typed calls from plain functions.
-import { callsOn } from './calls.ts';
+
+import { invalidOption } from '../host/index.ts';
+import { createBinder } from './calls.ts';
 import { checkDefinition } from './check-definition.ts';
 import type {
   CommandHandlers,
@@ -7,6 +9,7 @@ import type {
   MachineDefinition,
   QueryHandlers,
 } from './definition.ts';
+import { callOf, QUERY } from './envelopes.ts';
 import { FunctionMachine } from './function-machine.ts';
 
 /**
@@ -49,11 +52,14 @@ export function defineMachine<
   Q extends QueryHandlers<S>,
 >(
   definition: MachineDefinition<S, C, Q>,
-): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q> {
+): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S> {
   const checked = checkDefinition(definition);
-  return {
-    version: checked.version,
-    create: () => new FunctionMachine(checked),
-    on: (proposer: unknown) => callsOn(checked, proposer) as never,
+  const { commands, queries, version } = checked;
+  const call = (name: string, input?: unknown) => {
+    const since = queries.has(name) ? QUERY : commands.get(name)?.since;
+    if (since !== undefined) return callOf(name, since, input);
+    throw invalidOption('call: name', name, [...commands.keys(), ...queries.keys()].join(', '));
   };
+  const create = () => new FunctionMachine(checked);
+  return { version, create, call, on: createBinder(checked) } as never;
 }

@@ -70,18 +70,34 @@ export interface MachineDefinition<S, C, Q> {
 }
 
 /**
- * A state machine that was defined by plain functions. `C` are its commands, and `Q` its queries.
+ * The state machine of one member, as `create` returns it.
  *
  * @category Defined machines
  */
-export interface DefinedMachine<C, Q> {
+export interface MachineInstance<S>
+  extends StateMachine<MachineCall, MachineReply, MachineCall, MachineReply> {
+  readonly version: number;
+  /** The state itself, for the invariants of tests. Only commands may change it. */
+  readonly state: S;
+  query(query: MachineCall): MachineReply;
+}
+
+/**
+ * A state machine that was defined by plain functions. `C` are its commands, `Q` its queries, and
+ * `S` is its state.
+ *
+ * @category Defined machines
+ */
+export interface DefinedMachine<C, Q, S = unknown> {
   /** The newest version that this code supports. */
   readonly version: number;
   /** Creates the state machine for one member. It needs no `codec`. */
-  readonly create: () => Required<
-    Pick<StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>, 'version'>
-  > &
-    StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>;
+  readonly create: () => MachineInstance<S>;
+  /** Returns a command or a query as plain data, for `stateMachineSuite` and `simulate`. */
+  call<N extends keyof (C & Q) & string>(
+    name: N,
+    ...input: InputOf<RunOf<(C & Q)[N]>>
+  ): MachineCall;
   /** Returns the commands and queries as methods that call through a node or another proposer. */
   on(
     proposer: Proposer<MachineCall, MachineReply, MachineCall, MachineReply>,
@@ -95,7 +111,7 @@ export interface DefinedMachine<C, Q> {
  *
  * @category Defined machines
  */
-export type AnyDefinedMachine = DefinedMachine<unknown, unknown>;
+export type AnyDefinedMachine = Omit<DefinedMachine<unknown, unknown>, 'call'>;
 
 /**
  * The commands and queries of a defined machine as `on` returns them: `CallsOf<typeof Bank>`.
@@ -121,14 +137,18 @@ export type QueryCalls<Q> = { readonly [N in keyof Q]: CallOf<RunOf<Q[N]>, ReadO
 
 type RunOf<H> = H extends { readonly run: infer F } ? F : H;
 
-type CallOf<F, O> = F extends (state: never, ...rest: infer P) => infer R
+type InputOf<F> = F extends (state: never, ...rest: infer P) => unknown
   ? P extends []
-    ? (input?: undefined, options?: O) => Promise<R>
+    ? [input?: undefined]
     : [P[0]] extends [never]
-      ? (input?: undefined, options?: O) => Promise<R>
+      ? [input?: undefined]
       : undefined extends P[0]
-        ? (input?: P[0], options?: O) => Promise<R>
-        : (input: P[0], options?: O) => Promise<R>
+        ? [input?: P[0]]
+        : [input: P[0]]
+  : never;
+
+type CallOf<F, O> = F extends (...args: never) => infer R
+  ? (...args: [...InputOf<F>, options?: O]) => Promise<R>
   : never;
 
 type Synchronous<H> = {

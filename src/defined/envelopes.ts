@@ -1,10 +1,16 @@
 // The commands and results of a defined machine. They are plain values, so the default codec
 // carries them, also inside the commands of a combined machine.
-import { decodeValue, encodeValue } from '../msgpackr/index.ts';
+//
+// An input or a value is wrapped: bytes are from `msgpackr()`, and anything else stands for itself.
+import { CoxswainError } from '../errors.ts';
+import { isPlainObject } from '../lib/check-arguments.ts';
+import { decodeValue, encodeValue, UnsupportedValue } from '../msgpackr/index.ts';
+import { NOT_PLAIN, plainCopy } from './plain-copy.ts';
 
 /**
  * A call of a defined machine as it is logged. It carries the version that added the command, so
- * that a member which does not know the name refuses it exactly when the others do.
+ * that a member which does not know the name refuses it exactly when the others do. A query
+ * has 0 in that place.
  *
  * @category Defined machines
  */
@@ -18,7 +24,7 @@ export type MachineCall = readonly [name: string, since: number, input: unknown]
 export type MachineReply =
   | readonly [kind: 0, value: unknown]
   | readonly [kind: 1, name: string, message: string, code: string | number | undefined]
-  | readonly [kind: 2, reason: string, message: string];
+  | readonly [kind: 2, reason: 'version' | 'unknown' | 'malformed' | 'result', message: string];
 
 /** The function returned a value. */
 export const RETURNED = 0;
@@ -27,6 +33,31 @@ export const THREW = 1;
 /** The library refused the call, or its result. */
 export const REFUSED = 2;
 
+/** Stands in a query where a command has `since`. */
+export const QUERY = 0;
+/** No function has the empty name. This command only lets the state migrate. */
+export const MIGRATE: MachineCall = ['', 1, undefined];
+/** The query whose answer is a `MachineDescription`. */
+export const DESCRIBE: MachineCall = ['', QUERY, undefined];
+
+export interface MachineDescription {
+  /** The version to which the member's state has been migrated. */
+  readonly version: number;
+  /** The commands in the member's code, in force or not. */
+  readonly commands: readonly string[];
+}
+
+/** Throws ERR_COMMAND_ENCODING. */
+export function callOf(name: string, since: number, input: unknown): MachineCall {
+  try {
+    return [name, since, wrap(input, 'input')];
+  } catch (error) {
+    if (!(error instanceof UnsupportedValue)) throw error;
+    const details = { outcome: 'not-applied', cause: error } as const;
+    throw new CoxswainError('ERR_COMMAND_ENCODING', `${name}: ${error.message}`, details);
+  }
+}
+
 export function isCall(value: unknown): value is MachineCall {
   if (!Array.isArray(value) || value.length !== 3) return false;
   return typeof value[0] === 'string' && Number.isSafeInteger(value[1]);
@@ -34,9 +65,21 @@ export function isCall(value: unknown): value is MachineCall {
 
 /** Returns a plain value that shares nothing with `value`. Throws `UnsupportedValue`. */
 export function wrap(value: unknown, root: string): unknown {
-  return encodeValue(value, root);
+  const copy = plainCopy(value);
+  return copy === NOT_PLAIN ? encodeValue(value, root) : copy;
 }
 
+/** Returns a value that the state may keep and change. Throws for what `wrap` did not return. */
 export function unwrap(wrapped: unknown): unknown {
-  return wrapped instanceof Uint8Array ? decodeValue(wrapped) : wrapped;
+  if (typeof wrapped !== 'object' || wrapped === null) return wrapped;
+  return wrapped instanceof Uint8Array ? decodeValue(wrapped) : copyTree(wrapped);
+}
+
+function copyTree(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyTree);
+  if (!isPlainObject(value)) throw new TypeError('the input is not wrapped');
+  const copy: Record<string, unknown> = {};
+  for (const key of Object.keys(value)) copy[key] = copyTree(value[key]);
+  return copy;
 }

@@ -12,7 +12,10 @@ import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
 import {
   isCall,
   type MachineCall,
+  type MachineDescription,
   type MachineReply,
+  MIGRATE,
+  QUERY,
   REFUSED,
   RETURNED,
   unwrap,
@@ -22,8 +25,6 @@ import { isExhaustion, replyToError } from './machine-error.ts';
 
 const FORMAT = 1;
 const HEADER_BYTES = 5;
-/** No function has the empty name. This command only lets the state migrate. */
-const MIGRATE: MachineCall = ['', 1, undefined];
 const MALFORMED: MachineReply = [
   REFUSED,
   'malformed',
@@ -53,12 +54,18 @@ export class FunctionMachine
     }
   }
 
+  get state(): unknown {
+    return this.#state;
+  }
+
   apply(call: MachineCall, context: ApplyContext): MachineReply {
     if (context.machineVersion > this.#stateVersion) this.#migrate(context.machineVersion);
     if (!isCall(call)) return MALFORMED;
     const [name, since, input] = call;
+    // The simulator sends some reads through the log.
+    if (since === QUERY) return this.query(call);
     if (name === '') return [RETURNED, undefined];
-    if (since > this.#stateVersion) return notInForce(name, since, this.#stateVersion);
+    if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
     const handler = this.#definition.commands.get(name);
     // Other members may know the command and run it, so no answer would be the same on all.
     if (handler === undefined || handler.since > this.#stateVersion) {
@@ -73,14 +80,21 @@ export class FunctionMachine
 
   query(call: MachineCall): MachineReply {
     if (!isCall(call)) return MALFORMED;
-    const [name, since, input] = call;
+    const [name, , input] = call;
     const machineVersion = this.#stateVersion;
-    const handler = this.#definition.queries.get(name);
-    const needed = handler?.since ?? since;
-    if (needed > machineVersion) return notInForce(name, needed, machineVersion);
-    if (handler === undefined) {
-      return [REFUSED, 'unknown', `the state machine of this member has no query '${name}'`];
+    const { commands, queries } = this.#definition;
+    if (name === '') {
+      const description: MachineDescription = {
+        version: machineVersion,
+        commands: [...commands.keys()],
+      };
+      return [RETURNED, description];
     }
+    const handler = queries.get(name);
+    if (handler === undefined) {
+      return [REFUSED, 'unknown', 'the state machine of this member has no such query'];
+    }
+    if (handler.since > machineVersion) return notInForce(handler.since, machineVersion);
     return this.#run(handler, input, { machineVersion }, false);
   }
 
@@ -135,7 +149,7 @@ export class FunctionMachine
     if (isThenable(result)) {
       // An unhandled rejection would end the process of every member.
       Promise.resolve(result).catch(() => undefined);
-      return [REFUSED, 'async', 'it returned a promise; commands and queries must be synchronous'];
+      return [REFUSED, 'result', 'it returned a promise; commands and queries must be synchronous'];
     }
     try {
       return [RETURNED, wrap(result, 'result')];
@@ -173,9 +187,9 @@ function checkState(name: string, state: unknown): object {
 }
 
 /** The reply is the same on a member that does not know the name. */
-function notInForce(name: string, since: number, inForce: number): MachineReply {
+function notInForce(since: number, inForce: number): MachineReply {
   const message =
-    `'${name}' needs version ${since} of the state machine, and version ${inForce} is in force; ` +
+    `it needs version ${since} of the state machine, and version ${inForce} is in force; ` +
     'the version rises once every member runs code that has it';
   return [REFUSED, 'version', message];
 }

@@ -6,10 +6,12 @@ export type {
   CommandHandlers,
   DefinedMachine,
   MachineDefinition,
+  MachineInstance,
   QueryCalls,
   QueryContext,
   QueryHandlers,
   Versioned,
 } from './definition.ts';
-export type { MachineCall, MachineReply } from './envelopes.ts';
+export { type MachineCall, type MachineReply, MIGRATE } from './envelopes.ts';
+export { FunctionMachine } from './function-machine.ts';
 export { MachineError } from './machine-error.ts';

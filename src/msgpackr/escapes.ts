@@ -17,7 +17,7 @@ export type Escape =
   | { readonly [MARK]: 'array'; readonly parts: readonly unknown[] };
 
 /** Returns a copy of a decoded value in which each escape is replaced by what it stands for. */
-export function unescapeValue(value: unknown, copies = new Map<object, unknown>()): unknown {
+export function unescapeValue(value: unknown, copies: Map<object, unknown> = new Map()): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (copies.has(value)) return copies.get(value);
   const inner = (part: unknown) => unescapeValue(part, copies);

@@ -1,2 +1,2 @@
-export { UnsupportedValue } from './escape-value.ts';
+export { isDense, isSafeText, UnsupportedValue } from './escape-value.ts';
 export { decodeValue, encodeValue, msgpackr, msgpackrCodec } from './msgpackr-codec.ts';

@@ -60,7 +60,13 @@ describe('npm run bench -- --smoke', () => {
     );
     const names = ['memory', 'reads', 'snapshots', 'core', 'idle', 'store', 'versions', 'sync'];
     const services = ['reconcile', 'balancing', 'locks', 'registry', 'databases', 'monitor'];
-    expect(Object.keys(output.reports)).toEqual([...names, ...services, 'cluster', 'failover']);
+    expect(Object.keys(output.reports)).toEqual([
+      ...names,
+      ...services,
+      'machines',
+      'cluster',
+      'failover',
+    ]);
     expect(output.options).toMatchObject({ smoke: true, rounds: 1 });
   });
 
@@ -183,6 +189,11 @@ describe('npm run bench -- --smoke', () => {
   it('has the registry at rest, and a change that many views want to know', () => {
     const [table] = tablesOf('registry');
     expect(table && column(table, 'at most')).toEqual(['5', '50']);
+  });
+
+  it('compares a defined machine with one that is written by hand', () => {
+    const [table] = tablesOf('machines');
+    expect(table && column(table, 'amounts')).toEqual(['number', 'bigint']);
   });
 
   it('has a busy cluster with monitoring and without', () => {

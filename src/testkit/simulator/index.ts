@@ -1,5 +1,6 @@
 export { expectedMarks, type Mark } from './marks/mark-labels.ts';
 export { registers } from './member/registers.ts';
+export { migrated } from './member/replicas.ts';
 export { Sandbox } from './member/sandbox.ts';
 export { drawPlan } from './plan/draw-plan.ts';
 export type { Fault, Link, OperatorFault } from './plan/faults.ts';

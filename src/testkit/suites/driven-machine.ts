@@ -4,7 +4,7 @@ import type { Codec, Committed, SnapshotSource, StateMachine } from '../../contr
 import { msgpack } from '../../formats/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
 import { EntryContext } from '../../node/index.ts';
-import { Sandbox } from '../simulator/index.ts';
+import { migrated, Sandbox } from '../simulator/index.ts';
 
 /** What the suite tries on a state machine. */
 export interface MachineSamples<C, Q = never> {
@@ -67,6 +67,7 @@ export class DrivenMachine implements AppliedPosition {
     this.#codec = samples.codec ?? msgpack<unknown>();
     this.#sandbox = new Sandbox(number, 'machine');
     this.#wallMs = START_MS + number * APART_MS;
+    this.#sandbox.run(this.#wallMs, () => migrated(machine));
   }
 
   /** Applies the samples up to `index`, and returns their results. */

@@ -2,6 +2,7 @@
 // committed there. All machines must give the same answers.
 import { isDeepStrictEqual } from 'node:util';
 import type { Codec } from '../../../contracts/index.ts';
+import { FunctionMachine, MIGRATE } from '../../../defined/index.ts';
 import { msgpack } from '../../../formats/index.ts';
 import { isThenable } from '../../../host/index.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
@@ -83,7 +84,7 @@ export class Replicas<C, R, M> {
     const where = `at index ${entry.index} on ${this.#names[at]}`;
     const command = ask('the codec', () => this.#codec.decode(entry.body.slice()));
     const answer = this.#run(at, wallMs, `apply ${where}`, () =>
-      machine.apply(command, new EntryContext(entry, log)),
+      machine.apply(command, new EntryContext(entry, logOf(machine))),
     );
     const result = this.#copyOf(refuseThenable('apply', answer));
     this.#compare(this.#answers, at, entry.index, 'result', result);
@@ -128,7 +129,7 @@ export class Replicas<C, R, M> {
 
   #create(at: number, wallMs: number): M & SimulatedMachine<C, R> {
     const sandbox = this.#sandboxes[at] as Sandbox;
-    return ask('machine()', () => sandbox.run(wallMs, () => this.#subject.machine()));
+    return ask('machine()', () => sandbox.run(wallMs, () => migrated(this.#subject.machine())));
   }
 
   #run<T>(at: number, wallMs: number, what: string, run: () => T): T {
@@ -175,6 +176,20 @@ export class Replicas<C, R, M> {
     if (result === null) return result;
     return ask('a result of the machine', () => this.#results.decode(this.#results.encode(result)));
   }
+}
+
+/** A defined machine runs its newest version. Otherwise its later commands would all be refused. */
+function logOf(machine: unknown): LogSays {
+  if (!(machine instanceof FunctionMachine)) return log;
+  return { machineVersion: machine.version, wallMsOf: log.wallMsOf };
+}
+
+/** Does what a node does by `ownCommand`, so that a first query sees the newest state. */
+export function migrated<M>(machine: M): M {
+  if (machine instanceof FunctionMachine) {
+    machine.apply(MIGRATE, new EntryContext({ index: 0, term: 0, timeMs: 0 }, logOf(machine)));
+  }
+  return machine;
 }
 
 function refuseThenable<T>(what: string, value: T | PromiseLike<T>): T {

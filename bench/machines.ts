@@ -1,0 +1,42 @@
+// Compares a call of a machine from `defineMachine` with one of the same machine written by hand.
+import type { Bench, BenchContext, BenchReport } from './bench.ts';
+import { formatNumber } from './report/numbers.ts';
+import { median } from './report/statistics.ts';
+import type { MachineResult, MachineSpec } from './rows/row-types.ts';
+
+const MAX_RATIO = 1.5;
+
+export const machines: Bench = {
+  name: 'machines',
+  async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
+    const { rounds, smoke } = options;
+    const load = smoke ? { calls: 300, pairs: 1 } : { calls: 10_000, pairs: 9 };
+    const records = (['number', 'bigint'] as const).map((amounts) => {
+      const spec: MachineSpec = { kind: 'machine', amounts, inFlight: 256, ...load };
+      return { spec, results: [] as MachineResult[] };
+    });
+    for (let round = 0; round < rounds; round++) {
+      for (const { results, spec } of records) {
+        progress(`machines, round ${round + 1}: ${spec.amounts}`);
+        results.push(await runner.measure(spec));
+      }
+    }
+    const rows = records.map(({ results, spec }) => {
+      const byHand = median(results.flatMap(({ byHandUs }) => byHandUs));
+      const defined = median(results.flatMap(({ definedUs }) => definedUs));
+      const ratio = defined / byHand;
+      const judged = { text: ratio.toFixed(2), tone: ratio <= MAX_RATIO ? 'good' : 'bad' } as const;
+      return [spec.amounts, formatNumber(byHand), formatNumber(defined), judged, String(MAX_RATIO)];
+    });
+    const table = {
+      title: 'machines: a payment on three members in one process, 256 in flight',
+      columns: ['amounts', 'µs by hand', 'µs defined', 'ratio', 'at most'],
+      rows,
+      notes: [
+        'in processor time; by hand, numbers use the default codec and bigints msgpackrCodec',
+        'both have 100 accounts; the machine that is written by hand has no digest',
+      ],
+    };
+    return { tables: [table], records };
+  },
+};
