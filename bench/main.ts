@@ -1,4 +1,4 @@
-// npm run bench -- [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync]
+// npm run bench -- [keys] [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync]
 // [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] [failover]
 // [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures and prints tables. It never
 // fails because of a time.
@@ -11,6 +11,7 @@ import { core } from './core.ts';
 import { databases } from './databases.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
+import { keys } from './keys.ts';
 import { locks } from './locks.ts';
 import { machines } from './machines.ts';
 import { memory } from './memory.ts';
@@ -27,6 +28,7 @@ import { sync } from './sync.ts';
 import { versions } from './versions.ts';
 
 const benches: readonly Bench[] = [
+  keys,
   memory,
   reads,
   snapshots,

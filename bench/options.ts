@@ -10,7 +10,7 @@ export interface BenchOptions {
   readonly smoke: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
-  /** The numbers of keys of the sync and reconcile benches. Undefined: their own. */
+  /** The numbers of keys for the benches keys, sync and reconcile. Undefined: their own. */
   readonly keys: readonly number[] | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
@@ -19,7 +19,7 @@ export interface BenchOptions {
 }
 
 export const USAGE =
-  'npm run bench -- [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync] ' +
+  'npm run bench -- [keys] [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync] ' +
   '[reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] ' +
   '[failover] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
 

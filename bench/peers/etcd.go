@@ -12,23 +12,25 @@ import (
 const connections = 4
 const patience = 10 * time.Second
 
-// Speaks to the leader alone, since a follower would be slower, and fails when another one leads.
-// With more connections, or with one, etcd is not quicker.
-func openClient(all string) (propose, check, error) {
-	leader, err := findLeader(strings.Split(all, ","))
+// Connects to the leader alone, or to one follower. The check fails when another member leads. With
+// more connections, or with one, etcd is not quicker.
+func openClients(all string, toLeader bool) ([]*clientv3.Client, check, error) {
+	addresses := strings.Split(all, ",")
+	leader, err := findLeader(addresses)
 	if err != nil {
 		return nil, nil, err
 	}
-	clients := make([]*clientv3.Client, connections)
-	for number := range clients {
-		if clients[number], err = dial(leader); err != nil {
-			return nil, nil, err
+	target := leader
+	for _, each := range addresses {
+		if !toLeader && each != leader {
+			target = each
 		}
 	}
-	send := func(client int, command []byte) error {
-		key, value := string(command[:8]), string(command[8:])
-		_, err := clients[client%connections].Put(context.Background(), key, value)
-		return err
+	clients := make([]*clientv3.Client, connections)
+	for number := range clients {
+		if clients[number], err = dial(target); err != nil {
+			return nil, nil, err
+		}
 	}
 	stillLeads := func() error {
 		if leads(leader) {
@@ -36,7 +38,15 @@ func openClient(all string) (propose, check, error) {
 		}
 		return errors.New("Error: etcd has another leader")
 	}
-	return send, stillLeads, nil
+	return clients, stillLeads, nil
+}
+
+func putting(clients []*clientv3.Client) propose {
+	return func(client int, command []byte) error {
+		key, value := string(command[:8]), string(command[8:])
+		_, err := clients[client%connections].Put(context.Background(), key, value)
+		return err
+	}
 }
 
 func dial(address string) (*clientv3.Client, error) {

@@ -15,6 +15,10 @@ type load struct {
 	Clients  int     `json:"clients"`
 	SettleMs float64 `json:"settleMs"`
 	WindowMs float64 `json:"windowMs"`
+	// Only the keys bench gives these.
+	Operation  string `json:"operation"`
+	Keys       int    `json:"keys"`
+	ValueBytes int    `json:"valueBytes"`
 }
 
 // What was answered within the window; Answered counts the time around it, too.

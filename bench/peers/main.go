@@ -13,19 +13,22 @@ import (
 // A command is answered once it is durable on a majority, and applied.
 type propose func(client int, command []byte) error
 
+// Runs one load.
+type measurement func(load) (result, error)
+
 // Fails if what was measured since the last call was not the leader.
 type check func() error
 
 func main() {
 	loads := make(chan load)
 	go readLoads(loads)
-	send, stillLeads, err := open(os.Args[1:])
+	measure, stillLeads, err := open(os.Args[1:])
 	if err != nil {
 		fail(err)
 	}
 	say(map[string]interface{}{"type": "ready"})
 	for each := range loads {
-		result, err := each.run(send)
+		result, err := measure(each)
 		if err == nil {
 			err = stillLeads()
 		}
@@ -36,16 +39,25 @@ func main() {
 	}
 }
 
-func open(args []string) (propose, check, error) {
+func open(args []string) (measurement, check, error) {
 	switch {
 	case len(args) == 4 && args[0] == "hashicorp":
 		send, err := openMember(args[1], args[2], args[3])
 		// It refuses commands itself when it does not lead.
-		return send, func() error { return nil }, err
+		return sending(send), func() error { return nil }, err
 	case len(args) == 2 && args[0] == "etcd":
-		return openClient(args[1])
+		clients, stillLeads, err := openClients(args[1], true)
+		return sending(putting(clients)), stillLeads, err
+	case len(args) == 3 && args[0] == "etcd-keys":
+		clients, stillLeads, err := openClients(args[2], args[1] == "leader")
+		return (&keyClient{clients: clients}).measure, stillLeads, err
 	}
-	return nil, nil, errors.New("usage: hashicorp FOLDER ADDRESS ALL,ADDRESSES | etcd ALL,ADDRESSES")
+	return nil, nil, errors.New("usage: hashicorp FOLDER ADDRESS ALL,ADDRESSES | " +
+		"etcd ALL,ADDRESSES | etcd-keys leader|follower ALL,ADDRESSES")
+}
+
+func sending(send propose) measurement {
+	return func(each load) (result, error) { return each.run(send) }
 }
 
 // Nobody is left to ask when the input ends: then this process does, whatever it is doing.

@@ -2,7 +2,7 @@
 // bench.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { ProcessLoad, ProcessMessage, ProcessResult } from './messages.ts';
+import type { ProcessLoad, ProcessMessage, ProcessResult, Readiness } from './messages.ts';
 
 /** How many characters of its log are kept, in case it fails. */
 const MAX_KEPT = 2000;
@@ -48,7 +48,7 @@ export class BenchProcess {
     return this.#log.trim();
   }
 
-  async ready(): Promise<{ readonly port?: number }> {
+  async ready(): Promise<Readiness> {
     const message = await this.#next();
     if (message.type !== 'ready') throw new Error(`${this.#command} said ${message.type}`);
     return message;

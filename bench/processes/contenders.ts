@@ -99,7 +99,11 @@ export const ceiling: Contender = {
 /**
  * Starts a script with the same flags as this process, which include those that load TypeScript.
  */
-function startScript(group: ProcessGroup, script: URL, args: readonly string[]): BenchProcess {
+export function startScript(
+  group: ProcessGroup,
+  script: URL,
+  args: readonly string[],
+): BenchProcess {
   return group.start(process.execPath, [...process.execArgv, fileURLToPath(script), ...args]);
 }
 

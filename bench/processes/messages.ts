@@ -17,9 +17,18 @@ export interface ProcessResult {
   readonly maxMs: number;
   /** All answers, including those before and after the measured time. */
   readonly answered: number;
+  /** The snapshots that this member took meanwhile, if it counts them. */
+  readonly snapshots?: number;
+}
+
+export interface Readiness {
+  /** The port to which others can send commands. */
+  readonly port?: number;
+  /** Only given in clusters whose followers take loads too. */
+  readonly isLeader?: boolean;
 }
 
 export type ProcessMessage =
-  /** The process now takes loads. Of a cluster's members, only the leader says so. */
-  | { readonly type: 'ready'; readonly port?: number }
+  /** The process now takes loads. */
+  | (Readiness & { readonly type: 'ready' })
   | { readonly type: 'measured'; readonly result: ProcessResult };

@@ -7,6 +7,8 @@ import { promisify } from 'node:util';
 import { type Contender, type Door, etcd, hashicorp } from './contenders.ts';
 
 export interface Peers {
+  /** The Go program, if it was built and etcd is installed. */
+  readonly etcdClient?: string;
   readonly contenders: readonly Contender[];
   /** For each way to send commands: what is left out, why, and what to do about it. */
   readonly missing: Readonly<Record<Door, readonly string[]>>;
@@ -29,6 +31,7 @@ export async function findPeers(folder: string): Promise<Peers> {
   const noProgram = await whyNot(buildProgram(program));
   const noEtcd = noProgram ?? (await whyNoEtcd());
   return {
+    ...(noEtcd === undefined ? { etcdClient: program } : {}),
     contenders: [
       ...(noProgram === undefined ? [hashicorp(program)] : []),
       ...(noEtcd === undefined ? [etcd(program)] : []),

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClosedLoop } from '../rows/closed-loop.ts';
 import type { Act } from '../rows/services.ts';
-import type { ProcessLoad, ProcessMessage, ProcessResult } from './messages.ts';
+import type { ProcessLoad, ProcessMessage, ProcessResult, Readiness } from './messages.ts';
 
 export interface LoadTaker {
   readonly act: Act;
@@ -11,17 +11,27 @@ export interface LoadTaker {
   readonly port?: number;
 }
 
-export async function serveLoads(opening: Promise<LoadTaker>): Promise<void> {
+export function serveLoads(opening: Promise<LoadTaker>): Promise<void> {
+  return serveMeasurements(
+    opening.then(({ act: _, ...where }) => where),
+    async (load) => measureLoad((await opening).act, load),
+  );
+}
+
+/** Like `serveLoads`, for a process whose loads say what to do. */
+export async function serveMeasurements<Load extends ProcessLoad>(
+  opening: Promise<Readiness>,
+  measure: (load: Load) => Promise<ProcessResult>,
+): Promise<void> {
   const lines = createInterface({ input: process.stdin });
   lines.once('close', () => process.exit());
-  const { act, ...where } = await opening;
-  say({ type: 'ready', ...where });
+  say({ type: 'ready', ...(await opening) });
   for await (const line of lines) {
-    say({ type: 'measured', result: await measure(act, JSON.parse(line)) });
+    say({ type: 'measured', result: await measure(JSON.parse(line)) });
   }
 }
 
-async function measure(act: Act, load: ProcessLoad): Promise<ProcessResult> {
+export async function measureLoad(act: Act, load: ProcessLoad): Promise<ProcessResult> {
   const loop = new ClosedLoop(act, load.clients);
   const running = loop.run();
   await Promise.race([sleep(load.settleMs), running]);

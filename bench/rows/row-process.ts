@@ -3,6 +3,7 @@
 import { measureBalancing } from './balancing-row.ts';
 import { measureCore } from './core-row.ts';
 import { measureIdle } from './idle-row.ts';
+import { measureKeyState } from './key-state-row.ts';
 import { measureLayout } from './layout-row.ts';
 import { measureLoad } from './load-row.ts';
 import { measureMachine } from './machine-row.ts';
@@ -36,6 +37,8 @@ async function measure(spec: RowSpec): Promise<object> {
       return measureCore(spec);
     case 'idle':
       return measureIdle(spec);
+    case 'key-state':
+      return measureKeyState(spec);
     case 'layout':
       return measureLayout(spec);
     case 'machine':

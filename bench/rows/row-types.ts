@@ -352,6 +352,22 @@ export interface SketchTaxResult {
   readonly sketchUs: readonly number[];
 }
 
+export interface KeyStateSpec {
+  readonly kind: 'key-state';
+  readonly keys: number;
+}
+
+export interface KeyStateResult {
+  /** The memory for the first and for a later version of a key, without its name and content. */
+  readonly firstBytes: number;
+  readonly laterBytes: number;
+  readonly snapshotMb: number;
+  readonly snapshotCpuMs: number;
+  readonly snapshotBlockMs: number;
+  readonly restoreCpuMs: number;
+  readonly restoreBlockMs: number;
+}
+
 export type RowSpec =
   | BalancingSpec
   | RegistrySpec
@@ -359,6 +375,7 @@ export type RowSpec =
   | OpenSpec
   | CoreSpec
   | IdleSpec
+  | KeyStateSpec
   | LayoutSpec
   | MachineSpec
   | MonitorSpec
@@ -376,6 +393,7 @@ export interface RowResults {
   readonly open: LoadResult;
   readonly core: CoreResult;
   readonly idle: IdleResult;
+  readonly 'key-state': KeyStateResult;
   readonly layout: LayoutResult;
   readonly machine: MachineResult;
   readonly monitor: MonitorResult;

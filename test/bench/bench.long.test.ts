@@ -61,6 +61,7 @@ describe('npm run bench -- --smoke', () => {
     const names = ['memory', 'reads', 'snapshots', 'core', 'idle', 'store', 'versions', 'sync'];
     const services = ['reconcile', 'balancing', 'locks', 'registry', 'databases', 'monitor'];
     expect(Object.keys(output.reports)).toEqual([
+      'keys',
       ...names,
       ...services,
       'machines',
@@ -68,6 +69,19 @@ describe('npm run bench -- --smoke', () => {
       'failover',
     ]);
     expect(output.options).toMatchObject({ smoke: true, rounds: 1 });
+  });
+
+  it('has every kind of call on keys at the leader, and sets and gets at a follower', () => {
+    const [calls, state] = tablesOf('keys');
+    const places = column(calls, 'at');
+    expect(new Set(column(calls, 'call').map((call, at) => `${call}: ${places[at]}`))).toEqual(
+      new Set([
+        ...['set, cold', 'set', 'conditional set', 'get'].map((call) => `${call}: leader`),
+        ...['set', 'get'].map((call) => `${call}: follower`),
+      ]),
+    );
+    expect(calls.notes).toContain('a smoke run is without etcd');
+    expect(column(state, 'figure')).not.toContain('–');
   });
 
   it('has a memory table for each way in and codec, with every number in flight', () => {

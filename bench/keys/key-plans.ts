@@ -1,0 +1,71 @@
+// The loads of the keys bench. Each plan runs on a new cluster, one step after another.
+import type { Entrance } from './key-clusters.ts';
+import type { KeysLoad, Operation, ValueBytes } from './workload.ts';
+
+export interface KeyStep {
+  readonly at: Entrance;
+  readonly load: KeysLoad;
+  /** `cold` is the first load of a new cluster. The results of `preparation` are not shown. */
+  readonly phase: 'cold' | 'preparation' | 'warm';
+  /** The ratio to etcd that is to be reached. */
+  readonly target: number | undefined;
+}
+
+type Outline = readonly [
+  phase: KeyStep['phase'],
+  at: Entrance,
+  operation: Operation,
+  inFlight: number,
+  seconds: number,
+  target?: number,
+];
+
+const FILL: Outline = ['preparation', 'leader', 'fill', 8, 0];
+
+/** A conditional set needs the revision of the last write, so writes at a follower come last. */
+const EVERYTHING: readonly Outline[] = [
+  ['cold', 'leader', 'set', 1, 4, 0.7],
+  FILL,
+  ['preparation', 'leader', 'set', 1, 4],
+  ['warm', 'leader', 'set', 1, 3, 1.2],
+  ['warm', 'leader', 'set', 64, 4, 3.5],
+  ['warm', 'leader', 'set', 256, 15, 3.5],
+  ['warm', 'leader', 'set', 1024, 4, 3.5],
+  ['warm', 'leader', 'conditional set', 1, 1],
+  ['warm', 'leader', 'conditional set', 64, 2],
+  ['warm', 'leader', 'conditional set', 1024, 2],
+  ...(['leader', 'follower'] as const).flatMap((at) =>
+    [1, 64, 1024].map((inFlight): Outline => ['warm', at, 'get', inFlight, 1]),
+  ),
+  ...[1024, 64, 1].map((inFlight): Outline => ['warm', 'follower', 'set', inFlight, 2]),
+];
+
+function onlySets(seconds: number, target?: number): readonly Outline[] {
+  const ratio = target === undefined ? ([] as const) : ([target] as const);
+  return [
+    FILL,
+    ['preparation', 'leader', 'set', 64, 2],
+    ['warm', 'leader', 'set', 64, seconds, ...ratio],
+    ['warm', 'leader', 'set', 1024, seconds, ...ratio],
+  ];
+}
+
+/** The first number of keys gets every kind of load, and the others only sets. */
+export function keyPlans(sizes: readonly number[], smoke: boolean): readonly KeyStep[][] {
+  const stepsOf = (outlines: readonly Outline[], keys: number, valueBytes: ValueBytes) =>
+    outlines
+      .filter(([, , , clients]) => clients < keys)
+      .map(([phase, at, operation, clients, seconds, target]): KeyStep => {
+        const settleMs = phase === 'warm' && !smoke ? 300 : 0;
+        const windowMs = smoke ? 10 : seconds * 1000;
+        const load = { operation, keys, valueBytes, clients, settleMs, windowMs };
+        return { at, load, phase, target };
+      });
+  const [first = 0, ...others] = sizes;
+  if (smoke) return [stepsOf(EVERYTHING, first, 100)];
+  return [
+    stepsOf(EVERYTHING, first, 100),
+    stepsOf(onlySets(4), first, 2000),
+    ...others.map((keys) => stepsOf(onlySets(6, 2.5), keys, 100)),
+  ];
+}
