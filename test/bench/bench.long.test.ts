@@ -23,7 +23,7 @@ let outcome: Outcome;
 let output: Output;
 
 beforeAll(async () => {
-  const copied = readdirSync(REPOSITORY).filter((name) => /\.json$|^(src|bench)$/.test(name));
+  const copied = readdirSync(REPOSITORY).filter((name) => /\.json$|^(src|bench|tools)$/.test(name));
   for (const name of copied) {
     cpSync(join(REPOSITORY, name), join(folder, name), { recursive: true });
   }

@@ -106,18 +106,22 @@ describe('the tarball', () => {
     expect(subpathsOf(packed.manifest)).toContain('');
   });
 
-  it('has code and types for every source', () => {
+  it('has types for every source', () => {
     const sources = listPacked(/^src\/.*\.ts$/).map((path) =>
       path.slice('src/'.length, -'.ts'.length),
     );
     expect(sources.length).toBeGreaterThan(0);
-    for (const kind of ['.js', '.js.map', '.d.ts', '.d.ts.map']) {
+    for (const kind of ['.d.ts', '.d.ts.map']) {
       const found = packed.paths
         .filter((path) => path.startsWith('dist/') && !path.startsWith(PAGE))
         .filter((path) => path.endsWith(kind))
         .map((path) => path.slice('dist/'.length, -kind.length));
       expect(found).toEqual(sources);
     }
+  });
+
+  it('has its code in far fewer files than sources', () => {
+    expect(listPacked(/^dist\/.*\.js$/).length).toBeLessThan(listPacked(/^src\//).length / 5);
   });
 
   it('has the page of the inspector, with the notice of what is bundled in it', () => {
@@ -164,9 +168,6 @@ describe('the tarball', () => {
         readPacked(path),
       );
       expect(map.sourceRoot ?? '').toBe('');
-      expect(map.sources.map((source) => join(dirname(path), source))).toEqual([
-        path.replace(/^dist\/(.*?)(\.d\.ts|\.js)\.map$/, 'src/$1.ts'),
-      ]);
       expect(packed.paths).toEqual(
         expect.arrayContaining(map.sources.map((source) => join(dirname(path), source))),
       );
@@ -188,6 +189,25 @@ describe('a host', () => {
 
   it('gets the same names with require', () => {
     expect(namesByRequire()).toEqual(namesByImport());
+  });
+
+  it('gets errors of one class from every entry point, with stack traces that lead to src', () => {
+    const code = `
+      import { CoxswainError, RaftNode } from 'coxswain';
+      import { KvMachine } from 'coxswain/kv';
+      const error = await KvMachine.create({ keepVersions: 0 }).catch((error) => error);
+      const [, file, line] = /(src.*):(\\d+):\\d+/.exec(error.stack);
+      console.log(JSON.stringify([error instanceof CoxswainError, RaftNode.name, file, line]));`;
+    writeFileSync(join(packed.host, 'stack.mjs'), code);
+    const printed = execFileSync('node', ['--enable-source-maps', 'stack.mjs'], {
+      cwd: packed.host,
+      encoding: 'utf8',
+    });
+    const [isSameClass, name, file, line] = JSON.parse(printed);
+    expect([isSameClass, name]).toEqual([true, 'RaftNode']);
+    expect(readPacked(file).split('\n')[line - 1]).toContain(
+      "new CoxswainError('ERR_INVALID_OPTION'",
+    );
   });
 
   it('reads the manifest', () => {

@@ -1,0 +1,59 @@
+// Builds dist: tsc compiles each source, and rolldown joins the results into one file for each entry
+// point and a few shared chunks. Loading a few hundred small modules took three times as long.
+//
+// Each module is in exactly one chunk, so `instanceof` works across entry points. Dependencies stay
+// outside. Unlike esbuild, rolldown keeps the names of classes, and injects no helpers into the
+// function that the log's thread receives as text.
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { isAbsolute, join, resolve } from 'node:path';
+import { rolldown } from 'rolldown';
+
+const DIST = 'dist';
+
+/** Continues the source maps of tsc, so that stack traces lead to `src`. */
+const compiledSources = {
+  name: 'compiled-sources',
+  load: (path) => ({
+    code: readFileSync(path, 'utf8'),
+    map: readFileSync(`${path}.map`, 'utf8'),
+  }),
+};
+
+rmSync(DIST, { recursive: true, force: true });
+const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
+const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], {
+  stdio: 'inherit',
+});
+if (status !== 0) process.exit(1);
+const compiled = readdirSync(DIST, { recursive: true }).filter((name) =>
+  /\.js(\.map)?$/.test(name),
+);
+
+const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
+const entries = [
+  ...Object.values(exports).flatMap((each) => each.default ?? []),
+  ...Object.values(bin),
+];
+const bundle = await rolldown({
+  input: Object.fromEntries(
+    entries.map((path) => [path.slice(`./${DIST}/`.length, -'.js'.length), resolve(path)]),
+  ),
+  platform: 'node',
+  external: (name) => !name.startsWith('.') && !isAbsolute(name),
+  plugins: [compiledSources],
+});
+const { output } = await bundle.write({
+  dir: DIST,
+  // As deep as the folders in `src`: some modules find package.json and the page by a relative path.
+  chunkFileNames: 'chunks/[name].js',
+  minifyInternalExports: false,
+  comments: { jsdoc: false },
+  sourcemap: true,
+  sourcemapExcludeSources: true,
+});
+await bundle.close();
+
+const kept = new Set(output.map(({ fileName }) => join(fileName)));
+for (const name of compiled) if (!kept.has(name)) rmSync(join(DIST, name));
