@@ -47,26 +47,30 @@ async function renewSome(
     if (result.reason !== 'invalid') throw refusalError(result);
   }
   const renewals = leases.map(async (lease) => {
-    return (await isThere(proposer, { type: 'renew', lease }, wait)) ? [] : [lease];
+    return (await proposeOnLease(proposer, { type: 'renew', lease }, wait)).ok ? [] : [lease];
   });
   return (await Promise.all(renewals)).flat();
 }
 
-/** Ends a lease. Returns false if it had ended before. */
-export function revokeLease(
+/** Ends a lease, and resolves when its keys are deleted. Returns false if it had ended before. */
+export async function revokeLease(
   proposer: KvProposer,
   lease: number,
   wait: WaitOptions = {},
 ): Promise<boolean> {
-  return isThere(proposer, { type: 'revoke', lease }, wait);
+  const revoke = () => proposeOnLease(proposer, { type: 'revoke', lease }, wait);
+  const first = await revoke();
+  for (let result = first; result.ok && result.hasMoreKeys; ) result = await revoke();
+  return first.ok;
 }
 
-async function isThere(
+/** Rejects for every refusal, except that the lease has ended. */
+async function proposeOnLease(
   proposer: KvProposer,
   command: KvCommand,
   wait: WaitOptions,
-): Promise<boolean> {
-  const { result }: { readonly result: KvResult } = await proposer.propose(command, wait);
+): Promise<KvResult> {
+  const { result } = await proposer.propose(command, wait);
   if (!result.ok && result.reason !== 'no-lease') throw refusalError(result);
-  return result.ok;
+  return result;
 }

@@ -266,6 +266,8 @@ export type KvResult =
       readonly lease?: number;
       /** After `acquire`: the fencing token. Undefined while the claim waits. */
       readonly token?: number;
+      /** After `revoke`: the lease still has keys. Ticks and further `revoke`s delete them. */
+      readonly hasMoreKeys?: true;
       /** After `renew` with a list: the leases that have ended, or cannot be renewed. */
       readonly ended?: readonly number[];
       /** After `evict`: the tokens of the holders that were evicted. */

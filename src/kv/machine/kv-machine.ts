@@ -50,6 +50,11 @@ type AcquireCommand = KvCommand & { readonly type: 'acquire' };
 /** Limits the transactions, and the writes in each, with which one tick deletes expired keys. */
 const EXPIRY_TRANSACTIONS = 4;
 const EXPIRY_WRITES = 1024;
+/**
+ * From machine version 8 on, one entry deletes at most this many keys of a lease. Deleting 300,000
+ * at once would block every member for seconds.
+ */
+const LEASE_WRITES = 4096;
 
 /** The log time and the wall-clock time of an entry. */
 interface EntryTimes {
@@ -148,8 +153,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         if (!('lease' in command)) return this.#renewAll(command.leases, timeMs);
         return this.#renew(command.lease, timeMs);
       case 'revoke':
-        this.#grantWaiters([this.#endLease(command.lease, dateMs, 'revoked')], { timeMs, dateMs });
-        return this.#done();
+        return this.#revoke(command.lease, { timeMs, dateMs });
       case 'evict':
         return this.#evict(command.lock, command.token);
       case 'configure':
@@ -392,6 +396,12 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return this.#lease(id, this.#state.leases.get(id)?.ttlMs ?? 0, timeMs);
   }
 
+  #revoke(id: number, times: EntryTimes): KvResult {
+    this.#grantWaiters([this.#endLease(id, times.dateMs, 'revoked')], times);
+    const isGone = this.#state.leases.get(id) === undefined;
+    return isGone ? this.#done() : { ...this.#done(), hasMoreKeys: true };
+  }
+
   #renewAll(ids: readonly number[], timeMs: number): KvResult {
     const isOver = (id: number) => !this.#state.leases.canRenew(id);
     const ended = ids.filter(isOver);
@@ -439,9 +449,12 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   /** Returns the lock that was held with the lease, or that its owner waited for. */
   #endLease(id: number, timeMs: number, how: string): string | undefined {
-    const lock = this.#state.locks.end(id);
+    const { leases, locks, machineVersion, timeMs: logMs = 0 } = this.#state;
+    const lock = locks.end(id);
+    // The next holder of a lock must not find any key of the previous one.
+    const isAtOnce = machineVersion < 8 || lock !== undefined;
     const origin = { timeMs, by: `lease ${id}`, reason: `the lease is ${how}` };
-    this.#delete(this.#state.leases.end(id), origin);
+    this.#delete(isAtOnce ? leases.end(id) : leases.endSome(id, LEASE_WRITES, logMs), origin);
     return lock;
   }
 

@@ -35,7 +35,7 @@ function answerLockQuery(
     const limit = locks.limitOf(query.lock) ?? 0;
     return { ...nothing, lock: { limit, holders, waiting: locks.waiting(query.lock) } };
   }
-  const lease = leases.get(query.lease);
+  const lease = leases.live(query.lease);
   if (lease === undefined) return nothing;
   const { lock, token = 0 } = locks.ofLease(query.lease) ?? {};
   const claim = { ...(lock === undefined ? {} : { lock }), ...(token > 0 ? { token } : {}) };

@@ -83,7 +83,7 @@ function refuseWrites(
     const name = nameOf(write);
     names.push(name);
     const { lease } = write;
-    if (lease !== undefined && state.leases.get(lease) === undefined) {
+    if (lease !== undefined && state.leases.live(lease) === undefined) {
       return { reason: 'no-lease', lease };
     }
     const isOwn = names.length <= own;

@@ -11,6 +11,8 @@ export class Leases {
   readonly #leases = new Map<number, Lease>();
   readonly #keysOf = new Map<number, Set<string>>();
   readonly #leaseOf = new Map<string, number>();
+  /** The keys of leases that are ending, in descending order, so that they are sorted only once. */
+  readonly #sortedKeys = new Map<number, string[]>();
   /**
    * No lease ends before this time. It is only a lower bound, so renewing a lease costs nothing. It
    * is part of the state, because it decides when ticks are written.
@@ -37,8 +39,14 @@ export class Leases {
 
   /** False if the lease has ended, or its holder was evicted. */
   canRenew(id: number): boolean {
-    const lease = this.#leases.get(id);
+    const lease = this.live(id);
     return lease !== undefined && lease.isEvicted !== true;
+  }
+
+  /** Like `get`, but undefined for a lease that has ended and still has keys. */
+  live(id: number): Lease | undefined {
+    const lease = this.#leases.get(id);
+    return lease?.isEnding ? undefined : lease;
   }
 
   get(id: number): Lease | undefined {
@@ -68,7 +76,8 @@ export class Leases {
     this.#nextMs = Number.POSITIVE_INFINITY;
     for (const lease of [...this.#leases.values()]) {
       const extendedMs = Math.max(lease.expiresMs + outageMs, nowMs + GRACE_MS);
-      this.put({ ...lease, expiresMs: Math.min(extendedMs, nowMs + lease.ttlMs) });
+      const expiresMs = lease.isEnding ? nowMs : Math.min(extendedMs, nowMs + lease.ttlMs);
+      this.put({ ...lease, expiresMs });
     }
   }
 
@@ -100,8 +109,29 @@ export class Leases {
     const names = [...(this.#keysOf.get(id) ?? [])].sort();
     for (const name of names) this.attach(name, undefined);
     this.#keysOf.delete(id);
+    this.#sortedKeys.delete(id);
     this.#forget(id);
     if (this.#leases.size === 0) this.#nextMs = Number.POSITIVE_INFINITY;
+    return names;
+  }
+
+  /**
+   * Like `end`, but detaches only the first `limit` keys. A lease that has more stays as one that
+   * is ending, and is due again at once.
+   */
+  endSome(id: number, limit: number, nowMs: number): readonly string[] {
+    const [lease, keys] = [this.#leases.get(id), this.#keysOf.get(id)];
+    if (lease === undefined || keys === undefined || keys.size <= limit) return this.end(id);
+    this.put({ ...lease, expiresMs: Math.min(lease.expiresMs, nowMs), isEnding: true });
+    const sorted = this.#sortedKeys.get(id) ?? [...keys].sort().reverse();
+    this.#sortedKeys.set(id, sorted);
+    const names: string[] = [];
+    while (names.length < limit) {
+      const name = sorted.pop() as string;
+      // A key that was written since then is no longer tied to this lease.
+      if (keys.has(name)) names.push(name);
+    }
+    for (const name of names) this.attach(name, undefined);
     return names;
   }
 

@@ -8,6 +8,8 @@ export interface Lease {
   readonly expiresMs: number;
   /** Its holder was evicted from a lock, so it cannot be renewed. */
   readonly isEvicted?: true;
+  /** It has ended, and some of its keys are not deleted yet. From machine version 8 on. */
+  readonly isEnding?: true;
 }
 
 /** A client's claim to a lock. It either holds a permit or waits for one. */

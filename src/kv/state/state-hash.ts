@@ -9,7 +9,7 @@ import type { RowCursor } from './rows/row.ts';
 
 /** Each kind has a number of its own, so that no two kinds have the same hash by chance. */
 const [VERSION, PIN, LEASE, ATTACHED, END, SIZE, LOCK, CLAIM] = [1, 2, 3, 4, 5, 6, 7, 8];
-const [EVICTED, EXPIRY] = [9, 10];
+const [EVICTED, EXPIRY, ENDING] = [9, 10, 11];
 
 /** 1 adds something to the state, and -1 removes it. */
 type Sign = 1 | -1;
@@ -71,8 +71,9 @@ export class StateHash {
     this.loose?.change(sign, `pin ${version.version} ${version.revision} ${tag} ${name}`, 0);
   }
 
-  lease(sign: Sign, { expiresMs, id, isEvicted, ttlMs }: Lease): void {
-    this.#numbers(isEvicted ? EVICTED : LEASE, '', id, ttlMs, expiresMs);
+  lease(sign: Sign, { expiresMs, id, isEnding, isEvicted, ttlMs }: Lease): void {
+    const kind = isEvicted ? EVICTED : LEASE;
+    this.#numbers(isEnding ? ENDING : kind, '', id, ttlMs, expiresMs);
     this.#change(sign);
     this.loose?.change(sign, `lease ${id} ${ttlMs} ${expiresMs}`, 0);
   }
