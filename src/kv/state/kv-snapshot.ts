@@ -15,14 +15,19 @@ import type { KvState } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
 import type { Epochs, Lease, Pin } from './records.ts';
 import { lengthOf } from './rows/parted-version.ts';
+import type { RowCursor } from './rows/row.ts';
+import {
+  BLOCK_BYTES,
+  fromRowBlock,
+  type RowBlock,
+  toRowBlocks,
+  VERSION_BYTES,
+} from './rows/row-blocks.ts';
 import type { Forgotten } from './tombstones.ts';
 
-/** Machine versions 1 to 4 and 7 each have a new format, which older releases cannot read. */
-const NEWEST_FORMAT = 5;
+/** Machine versions 1 to 4, 7 and 8 each have a new format, which older releases cannot read. */
+const NEWEST_FORMAT = 6;
 const EXPIRIES_PER_BLOCK = 1024;
-/** The target size of a block, counting contents and a small overhead for each version. */
-const BLOCK_BYTES = 128 * 1024;
-const VERSION_BYTES = 256;
 const LENGTH_BYTES = 4;
 
 interface KvSnapshotHeader {
@@ -67,7 +72,7 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
   const { clock, log, machineVersion, revision } = state;
   const [leases, pins] = [state.leases.all(), state.pins.all()];
   const head: KvSnapshotHeader = {
-    format: machineVersion < 7 ? Math.min(machineVersion, 4) : NEWEST_FORMAT,
+    format: formatOf(machineVersion),
     revision,
     floor: log.floor,
     clock: clock.last,
@@ -78,6 +83,11 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
     ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
   };
   return blocks(head, pins, state.expiries.all(), state.rows.capture());
+}
+
+function formatOf(machineVersion: number): number {
+  if (machineVersion < 7) return Math.min(machineVersion, 4);
+  return machineVersion === 7 ? 5 : NEWEST_FORMAT;
 }
 
 function moreOf(state: KvState): HeaderOfFormat2 {
@@ -101,14 +111,19 @@ function* blocks(
   head: KvSnapshotHeader,
   pins: readonly Pin[],
   expiries: readonly Expiry[],
-  versions: Iterable<Version>,
+  rows: Iterable<RowCursor>,
 ): Generator<Uint8Array, void, undefined> {
   yield block(head);
   yield* inBlocks(pins, ({ version }) => version);
   for (let at = 0; at < expiries.length; at += EXPIRIES_PER_BLOCK) {
     yield block(expiries.slice(at, at + EXPIRIES_PER_BLOCK));
   }
-  yield* inBlocks(versions, (version) => version);
+  if (head.format < 6) yield* inBlocks(versionsOf(rows), (version) => version);
+  else for (const rowBlock of toRowBlocks(rows)) yield block(rowBlock);
+}
+
+function* versionsOf(rows: Iterable<RowCursor>): Generator<Version> {
+  for (const row of rows) yield row.version();
 }
 
 function* inBlocks<T>(items: Iterable<T>, versionOf: (item: T) => Version): Generator<Uint8Array> {
@@ -155,7 +170,7 @@ export async function readState(
     for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
   }
   const sites = head.format > 2 ? head.more?.sites : undefined;
-  const restored = await readVersions(state, head, values as AsyncIterable<readonly Version[]>);
+  const restored = await readVersions(state, head, values);
   state.revision = head.revision;
   state.clock = new HybridClock(head.clock);
   state.log = logOf(state, head, restored, sites?.mark);
@@ -181,20 +196,22 @@ interface RestoredKeys {
 
 async function readVersions(
   state: KvState,
-  { floor, revision }: KvSnapshotHeader,
-  blocks: AsyncIterable<readonly Version[]>,
+  { floor, format, revision }: KvSnapshotHeader,
+  blocks: AsyncIterable<unknown>,
 ): Promise<RestoredKeys> {
   const ids = new Uint32Array(revision - floor);
   const addresses = new Uint32Array(revision - floor);
   const deleted: number[] = [];
   let recent = 0;
-  for await (const versions of blocks) {
-    for (const version of versions) {
-      const id = state.writer.restore(version, checksumOf(state, version));
-      if (version.deleted) deleted.push(id);
-      if (version.revision <= floor) continue;
-      ids[version.revision - floor - 1] = id;
-      addresses[version.revision - floor - 1] = state.rows.table.latest(id);
+  const { table } = state.rows;
+  for await (const each of blocks) {
+    for (const version of format < 6 ? (each as Version[]) : fromRowBlock(each as RowBlock)) {
+      const id = state.writer.restore(version);
+      if (table.isDeleted(id)) deleted.push(id);
+      const at = version.revision - floor - 1;
+      if (at < 0) continue;
+      ids[at] = id;
+      addresses[at] = table.latest(id);
       recent++;
     }
   }

@@ -22,6 +22,7 @@ import type { Retention } from './retention.ts';
 import { fitsCreatedAt } from './rows/extras.ts';
 import { NO_KEY } from './rows/hash-index.ts';
 import { withParts } from './rows/parted-version.ts';
+import { RowCursor } from './rows/row.ts';
 import { fitsRow } from './rows/row-store.ts';
 import type { Traits } from './rows/traits.ts';
 import type { StateParts } from './state-parts.ts';
@@ -53,10 +54,9 @@ export class VersionWriter {
       const write = writes[at] as Write;
       const parts = write.content && checked.parts?.get(write.content);
       const known = rows.find(write);
-      const id =
-        parts === undefined && this.#isPlain(known, write, origin)
-          ? this.#addPlain(known, write, origin)
-          : this.#add(known, this.#create(known, write, origin, checked.received[at], parts));
+      const id = this.#isPlain(known, write, origin)
+        ? this.#addPlain(known, write, origin)
+        : this.#add(known, this.#create(known, write, origin, checked.received[at], parts));
       const row = rows.latest(id);
       numbers.push(row.number);
       log.push(id, row, before + writes.length);
@@ -68,10 +68,21 @@ export class VersionWriter {
   }
 
   /**
-   * Adds a version from a snapshot, and returns its key. See `StateHash.version` for `checksum`.
+   * Adds a version from a snapshot, and returns its key. The checksum of the content is computed
+   * again, so that the digest reveals damage.
    */
-  restore(version: Version, checksum: string): number {
-    return this.#add(this.#state.rows.find(version), version, checksum);
+  restore(stored: RowCursor | Version): number {
+    const { checksum, hash, rows } = this.#state;
+    if (!(stored instanceof RowCursor)) {
+      const actual = contentChecksum(stored.content, stored.checksumAlgorithm, checksum);
+      return this.#add(rows.find(stored), stored, actual);
+    }
+    if (!stored.matchesChecksum(checksum)) return this.restore(stored.version());
+    const { deleted, namespace } = stored.traits;
+    const known = rows.findRow(stored);
+    this.#count(known, namespace, deleted);
+    hash.row(1, stored);
+    return rows.pushCopy(known, stored);
   }
 
   /** True if the new version fits into the head of a row, and the clock needs no correction. */
@@ -155,7 +166,8 @@ export class VersionWriter {
     const checksum = contentChecksum(content, checksumAlgorithm, state.checksum);
     const own = state.machineVersion < 3 ? origin : originOf(write, origin);
     const version = createVersion(write, old, position, own, { checksum, checksumAlgorithm });
-    return parts === undefined ? version : withParts(version, parts);
+    // A short content takes less memory in a row than as a list of parts.
+    return parts === undefined || fitsRow(version) ? version : withParts(version, parts);
   }
 
   /** Updates the counts of keys and of old bytes, before a key gets its next version. */

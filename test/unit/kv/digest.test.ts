@@ -7,8 +7,9 @@ const packr = new Packr({ useRecords: false, copyBuffers: true });
 const settings = { site: 'us@1', keepRevisions: 12, keepVersions: 2 };
 
 /** With something of everything that a state can hold. */
-async function richMachine(): Promise<TestMachine> {
+async function richMachine(machineVersion = 8): Promise<TestMachine> {
   const machine = await TestMachine.create(settings);
+  machine.machineVersion = machineVersion;
   const other = await TestMachine.create({ site: 'eu@1' });
   const configure = { type: 'configure', settings: { keepVersions: 3 }, adopts: 0 } as const;
   machine.apply(configure);
@@ -99,8 +100,8 @@ function* changes(value: unknown, path = ''): Generator<readonly [string, unknow
   }
 }
 
-test('the digest differs if any field of the state differs', async () => {
-  const machine = await richMachine();
+test.each([7, 8])('the digest of version %i differs if any field differs', async (version) => {
+  const machine = await richMachine(version);
   const blocks = blocksOf(machine);
   const digest = machine.machine.digest();
   expect(await digestOf(blocks)).toBe(digest);
@@ -117,7 +118,7 @@ test('the digest differs if any field of the state differs', async () => {
 });
 
 test('the digest shows damaged content although its stored checksum is unchanged', async () => {
-  const machine = await richMachine();
+  const machine = await richMachine(7);
   const blocks = blocksOf(machine);
   const versions = blocks.pop() as { content: Buffer }[];
   const [first, ...rest] = versions;

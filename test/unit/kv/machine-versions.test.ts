@@ -49,11 +49,11 @@ test.each([3, 4, 5, 6])(
 
 test('a snapshot has the format that releases with the machine version in force read', async () => {
   const machine = await TestMachine.create({ site: 'eu@1' });
-  for (const version of [1, 2, 3, 4]) {
-    machine.machineVersion = version;
-    machine.set('a', `${version}`);
+  for (const [at, format] of [1, 2, 3, 4, 4, 4, 5, 6].entries()) {
+    machine.machineVersion = at + 1;
+    machine.set('a', `${at}`);
     const [head] = machine.machine.snapshot() as Iterable<Uint8Array>;
-    expect(Buffer.from(head ?? []).includes(`format${String.fromCharCode(version)}`)).toBe(true);
+    expect(Buffer.from(head ?? []).includes(`format${String.fromCharCode(format)}`)).toBe(true);
   }
 });
 

@@ -63,9 +63,9 @@ test('the model is another state than the real one', async () => {
   expect([isCached(real), isCached(model)]).toEqual([false, true]);
 });
 
-const VERSIONS = [7, 1, 6, 2, 3, 4, 5];
+const VERSIONS = [8, 1, 6, 7, 2, 3, 4, 5];
 const STEPS = howMany(800, 2400);
-const runs = Array.from({ length: howMany(3, 14) }, (_, seed) => [VERSIONS[seed % 7], seed]);
+const runs = Array.from({ length: howMany(3, 16) }, (_, seed) => [VERSIONS[seed % 8], seed]);
 
 test.each(runs)('machine version %i agrees with the model: seed %i', async (version, seed) => {
   const draw = new Random(seed, 'model');
@@ -89,8 +89,9 @@ test.each(runs)('machine version %i agrees with the model: seed %i', async (vers
     expectSame(sites, what, ({ machine }) => [machine.digest(), machine.nextDeadlineMs()]);
     if (step % 15 === 0) expectSameReads(sites, draw, commands.name(), what);
     // Each machine goes back to the other one's snapshot, which is only read long after it was
-    // taken.
-    if (step % 800 === 400) snapshots = machines.map((machine) => machine.snapshot()).reverse();
+    // taken. The model has no rows, so from version 8 on each reads its own.
+    if (step % 800 === 400) snapshots = machines.map((machine) => machine.snapshot());
+    if (step % 800 === 400 && version < 8) snapshots.reverse();
     if (step % 800 !== 700) continue;
     for (const [at, machine] of machines.entries()) {
       await machine.restore(Readable.from(snapshots[at]));

@@ -39,6 +39,15 @@ export class NameBytes {
     return this.#end();
   }
 
+  /** Like `set`, for a name that is already encoded. */
+  setBytes(source: Uint8Array, from: number, length: number, isAscii: boolean): this {
+    for (let at = 0; at < length; at++) this.bytes[at] = source[from + at] as number;
+    this.#namespace = undefined;
+    this.length = length;
+    this.isAscii = isAscii;
+    return this.#end();
+  }
+
   /** Compares the name at `from` in `view` with this one. Negative if that one comes first. */
   compare(view: DataView, from: number, length: number): number {
     const own = this.view;

@@ -4,7 +4,7 @@ import { joinBytes } from '../../../lib/bytes.ts';
 import type { Version } from '../../../versions/index.ts';
 
 /** The field is not enumerable, so neither copies nor snapshots have it. */
-type Parted = Version & { readonly contentLength?: number };
+type Parted = { readonly content?: Version['content']; readonly contentLength?: number };
 
 export function withParts(version: Version, parts: readonly Uint8Array[]): Version {
   const parted = {

@@ -8,6 +8,7 @@ import { AddressTable } from './address-table.ts';
 import { encodeExtras, parentOf } from './extras.ts';
 import { HashIndex, NO_KEY } from './hash-index.ts';
 import { MAX_NAME_BYTES, NameBytes } from './name-bytes.ts';
+import { lengthOf } from './parted-version.ts';
 import {
   EXTRAS_LENGTH_BYTES,
   HAS_EXTRAS,
@@ -56,6 +57,11 @@ export class RowStore {
     return this.#byHash.find(this.#name.set(name));
   }
 
+  /** Like `find`, for the name in a row from a snapshot. */
+  findRow({ isAscii, nameAt, nameBytes, slab }: RowCursor): number {
+    return this.#byHash.find(this.#name.setBytes(slab.bytes, nameAt, nameBytes, isAscii));
+  }
+
   /** The keys from a full name on, in ascending order. None may be added or removed meanwhile. */
   idsFrom(name: string): Iterable<number> {
     return this.#inOrder.from(this.#name.set(name));
@@ -95,6 +101,15 @@ export class RowStore {
     return this.#link(id, address, traits.deleted);
   }
 
+  /** Like `push`, for a plain row from a snapshot. The last lookup must be `findRow` for it. */
+  pushCopy(id: number, source: RowCursor): number {
+    const { traits } = source;
+    const owner = this.#ownerOf(id);
+    const address = this.#slabs.allocate(owner, source.length);
+    this.#row.moveTo(address).writeCopy(source, owner, this.#traits.acquire(traits));
+    return this.#link(id, address, traits.deleted);
+  }
+
   /** Replaces a version by one with the same name, revision and number. */
   replace(id: number, position: number, version: Version): void {
     this.#free(this.table.at(id, position));
@@ -126,15 +141,18 @@ export class RowStore {
     });
   }
 
-  /** All versions as they are at the call, by key and then by age. Later changes do not show. */
-  capture(): Iterable<Version> {
+  /**
+   * All rows as they are at the call, by key and then by age. Later changes do not show. Each
+   * cursor is only valid until the next one is requested.
+   */
+  capture(): Iterable<RowCursor> {
     const { objects, slabs, traits } = this.#memory;
     const row = new RowCursor({
       slabs: [...slabs],
       traits: [...traits],
       objects: new Map(objects),
     });
-    return versionsOf(this.#inOrder.all(), this.table.copy(), row);
+    return rowsOf(this.#inOrder.all(), this.table.copy(), row);
   }
 
   #probeKey(id: number): RowCursor {
@@ -203,8 +221,7 @@ export class RowStore {
 export function fitsRow(
   write: Pick<Version, 'namespace'> & { content?: Version['content'] },
 ): boolean {
-  if (write.namespace === SYNC_NAMESPACE || 'contentLength' in write) return false;
-  return (write.content?.length ?? 0) <= MAX_ROW_CONTENT_BYTES;
+  return write.namespace !== SYNC_NAMESPACE && (lengthOf(write) ?? 0) <= MAX_ROW_CONTENT_BYTES;
 }
 
 /** False if a row cannot hold the extras. */
@@ -218,8 +235,8 @@ function tryEncodeExtras(version: Version): Uint8Array | undefined | false {
   }
 }
 
-function* versionsOf(ids: Int32Array, table: AddressTable, row: RowCursor): Generator<Version> {
+function* rowsOf(ids: Int32Array, table: AddressTable, row: RowCursor): Generator<RowCursor> {
   for (const id of ids) {
-    for (let at = 0; at < table.count(id); at++) yield row.moveTo(table.at(id, at)).version();
+    for (let at = 0; at < table.count(id); at++) yield row.moveTo(table.at(id, at));
   }
 }

@@ -1,10 +1,11 @@
 // Reads and writes one version as a row of bytes. `../kv-state.ts` has a picture of the layout.
-// Rows only exist in memory: snapshots and messages have their own formats.
+// Snapshots of format 6 hold plain rows as they are, so their layout must not change.
+import type { Checksum } from '../../../lib/checksum.ts';
 import { MsgpackReader } from '../../../msgpack/index.ts';
 import type { Version } from '../../../versions/index.ts';
 import { decodeName, MAX_NAME_BYTES, type NameBytes } from './name-bytes.ts';
 import { lengthOf } from './parted-version.ts';
-import { LENGTH, offsetOf, type Slab, slabOf } from './slabs.ts';
+import { LENGTH, OWNER, offsetOf, type Slab, slabOf } from './slabs.ts';
 import type { Traits } from './traits.ts';
 
 /** A version with a longer content stays an object: compaction would copy much, to save little. */
@@ -103,6 +104,11 @@ export class RowCursor {
     return this.#hybridMs + this.slab.view.getInt32(this.at + CREATED, true);
   }
 
+  /** The length of the whole row. */
+  get length(): number {
+    return this.slab.view.getUint16(this.at + LENGTH, true);
+  }
+
   get timeAt(): number {
     return this.at + TIME;
   }
@@ -137,6 +143,12 @@ export class RowCursor {
   get contentBytes(): number {
     if (this.isObject) return lengthOf(this.version()) ?? 0;
     return this.#end - this.nameAt - this.nameBytes - this.#extrasBytes;
+  }
+
+  /** True if the content of a plain row has the checksum that the row stores. */
+  matchesChecksum(checksum: Checksum): boolean {
+    if (this.traits.checksumAlgorithm !== 'xxh64') return false;
+    return checksum(this.#content(false), 0n) === this.slab.view.getBigUint64(this.checksumAt);
   }
 
   /** Negative if the name of this row comes first. */
@@ -185,6 +197,14 @@ export class RowCursor {
     if (this.isPlain) return version;
     const extras = bytes.subarray(this.#end - this.#extrasBytes, this.#end - EXTRAS_LENGTH_BYTES);
     return Object.assign(version, reader.read(extras));
+  }
+
+  /** Copies a whole row to this place, with another owner and another number for its traits. */
+  writeCopy(source: RowCursor, owner: number, traits: number): void {
+    const { bytes, view } = this.slab;
+    bytes.set(new Uint8Array(source.slab.memory, source.at, source.length), this.at);
+    view.setUint32(this.at + OWNER, owner, true);
+    view.setUint32(this.at + TRAITS, traits, true);
   }
 
   writeName({ bytes, isAscii, length }: NameBytes, flags: number, traits: number): void {
@@ -238,7 +258,7 @@ export class RowCursor {
   }
 
   get #end(): number {
-    return this.at + this.slab.view.getUint16(this.at + LENGTH, true);
+    return this.at + this.length;
   }
 
   get #hybridMs(): number {

@@ -14,7 +14,7 @@ const MAX_GARBAGE_SHARE = 1 / 8;
 const MAX_SCANNED_BYTES = 4 * 1024 * 1024;
 
 /** Each row begins with its owner (u32) and its length (u16). */
-const OWNER = 0;
+export const OWNER = 0;
 export const LENGTH = 4;
 /** The owner of a row that is garbage. */
 const FREED = 0xffff_ffff;

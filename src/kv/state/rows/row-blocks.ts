@@ -1,0 +1,133 @@
+// The versions in a snapshot of format 6. Plain rows are copied as they are, which takes a fifth of
+// the time of building an object for each. All other versions are objects, as in earlier formats.
+//
+// Equal states must give equal bytes, so nothing that differs between members is written: a row's
+// owner is 0, its traits are numbered within the block, and `isBuffer` is left out.
+import { CoxswainError } from '../../../errors.ts';
+import type { Version } from '../../../versions/index.ts';
+import { HEAD_BYTES, RowCursor } from './row.ts';
+import { Slab } from './slabs.ts';
+import type { Traits } from './traits.ts';
+
+/** The target size of a block. */
+export const BLOCK_BYTES: number = 128 * 1024;
+/** What a version counts towards the size of a block as an object, besides its content. */
+export const VERSION_BYTES = 256;
+/** The length of a row is a u16. */
+const MAX_ROW_BYTES = 0xffff;
+
+type StoredTraits = Omit<Traits, 'isBuffer'>;
+
+export interface RowBlock {
+  readonly traits: readonly StoredTraits[];
+  /** In order. Bytes are consecutive rows, without padding. */
+  readonly versions: readonly (Uint8Array | Version)[];
+}
+
+/** Each block is only valid until the next one is requested. */
+export function* toRowBlocks(rows: Iterable<RowCursor>): Generator<RowBlock, void, undefined> {
+  const slab = new Slab(BLOCK_BYTES + MAX_ROW_BYTES);
+  let block = new BlockBuilder(slab);
+  for (const row of rows) {
+    block.add(row);
+    if (block.bytes < BLOCK_BYTES) continue;
+    yield block.end();
+    block = new BlockBuilder(slab);
+  }
+  if (block.bytes > 0) yield block.end();
+}
+
+/** A cursor is only valid until the next item is requested. Throws ERR_STORE_CORRUPT. */
+export function* fromRowBlock(block: RowBlock): Generator<RowCursor | Version, void, undefined> {
+  const runs = block.versions.filter((each) => each instanceof Uint8Array);
+  const isBuffer = Buffer.isBuffer(runs[0]);
+  const traits = block.traits.map((stored) => withBytesKind(stored, isBuffer));
+  const slab = new Slab(runs.reduce((longest, { length }) => Math.max(longest, length), 0));
+  const row = new RowCursor({ slabs: [slab], traits, objects: new Map() });
+  for (const each of block.versions) {
+    if (!(each instanceof Uint8Array)) {
+      yield each;
+      continue;
+    }
+    slab.bytes.set(each);
+    for (row.at = 0; row.at < each.length; row.at += row.length) {
+      if (!isValid(row, each.length - row.at, traits.length)) {
+        throw new CoxswainError('ERR_STORE_CORRUPT', 'the key snapshot has a malformed version');
+      }
+      yield row;
+    }
+  }
+}
+
+class BlockBuilder {
+  bytes = 0;
+  readonly #slab: Slab;
+  readonly #target: RowCursor;
+  readonly #versions: (Uint8Array | Version)[] = [];
+  readonly #traits: StoredTraits[] = [];
+  readonly #numbers = new Map<Traits, number>();
+  /** Traits that differ only in `isBuffer` get the same number. */
+  readonly #numbersByText = new Map<string, number>();
+  #runStart = 0;
+
+  constructor(slab: Slab) {
+    this.#slab = slab;
+    this.#target = new RowCursor({ slabs: [slab], traits: [], objects: new Map() });
+  }
+
+  add(row: RowCursor): void {
+    if (row.isPlain) {
+      this.#target.writeCopy(row, 0, this.#numberOf(row.traits));
+      this.#target.at += row.length;
+      this.bytes += row.length;
+    } else {
+      this.#endRun();
+      this.#versions.push(row.version());
+      this.bytes += VERSION_BYTES + row.contentBytes;
+    }
+  }
+
+  end(): RowBlock {
+    this.#endRun();
+    return { traits: this.#traits, versions: this.#versions };
+  }
+
+  #endRun(): void {
+    const end = this.#target.at;
+    if (end > this.#runStart) this.#versions.push(this.#slab.bytes.subarray(this.#runStart, end));
+    this.#runStart = end;
+  }
+
+  #numberOf(traits: Traits): number {
+    let number = this.#numbers.get(traits);
+    if (number !== undefined) return number;
+    const { isBuffer: _, ...stored } = withBytesKind(traits, false);
+    const text = JSON.stringify(stored);
+    number = this.#numbersByText.get(text) ?? this.#traits.push(stored) - 1;
+    this.#numbers.set(traits, number);
+    this.#numbersByText.set(text, number);
+    return number;
+  }
+}
+
+/** Lists every field, so that their order is fixed. */
+function withBytesKind(traits: StoredTraits, isBuffer: boolean): Traits {
+  const { checksumAlgorithm, contentType, createdBy, deleted, kind, namespace, reason, site } =
+    traits;
+  return {
+    namespace,
+    site,
+    createdBy,
+    reason,
+    contentType,
+    kind,
+    checksumAlgorithm,
+    deleted,
+    isBuffer: isBuffer && !deleted,
+  };
+}
+
+function isValid(row: RowCursor, leftBytes: number, traits: number): boolean {
+  if (leftBytes < HEAD_BYTES || row.length > leftBytes) return false;
+  return row.isPlain && row.length >= HEAD_BYTES + row.nameBytes && row.traitsNumber < traits;
+}

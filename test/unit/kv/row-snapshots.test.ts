@@ -1,0 +1,84 @@
+// Snapshots of format 6, which hold plain rows as they are.
+import { Readable } from 'node:stream';
+import { KvMachine } from 'coxswain/kv';
+import { expect, test } from 'vitest';
+import { TestMachine } from '../../support/kv/machine.ts';
+
+const bytesOf = ({ machine }: TestMachine) => Buffer.concat([...machine.snapshot()]);
+const historyOf = ({ machine }: TestMachine, key: string) =>
+  machine.query({ type: 'history', namespace: 'n', key, limit: 100 }).versions.map((version) => ({
+    ...version,
+    content: version.content && Buffer.from(version.content).toString(),
+  }));
+
+/** Rows and objects alternate, within one key too, and fill several blocks. */
+async function mixed(toBytes = (text: string): Uint8Array => Buffer.from(text)) {
+  const site = await TestMachine.create({ keepRevisions: 500, keepVersions: 3 });
+  for (let at = 0; at < 3000; at++) {
+    const key = `${at % 3 === 0 ? 'größe 👋' : 'key'} ${at % 701}`;
+    const content = toBytes(String(at).repeat(at % 97 === 0 ? 2000 : at % 40));
+    const labels = at % 11 === 0 ? { labels: { ticket: `${at}` } } : {};
+    site.write([{ key, content }], { by: `author ${at % 300}`, ...labels });
+    if (at % 13 === 0) site.write([{ key, delete: true }]);
+  }
+  return site;
+}
+
+async function restored(bytes: Uint8Array): Promise<KvMachine> {
+  const machine = await KvMachine.create();
+  await machine.restore(Readable.from([bytes]));
+  return machine;
+}
+
+test('a restored machine has every version, and goes on like the original', async () => {
+  const site = await mixed();
+  const copy = await site.copy();
+  for (let at = 0; at < 701; at++) {
+    for (const key of [`key ${at}`, `größe 👋 ${at}`]) {
+      expect(historyOf(copy, key)).toEqual(historyOf(site, key));
+    }
+  }
+  for (let at = 0; at < 701; at++) {
+    for (const each of [site, copy]) each.set(`key ${at}`, 'later');
+  }
+  expect(copy.machine.digest()).toBe(site.machine.digest());
+  expect(copy.list()).toEqual(site.list());
+});
+
+test('equal states give equal snapshots, whatever their past and their kind of bytes', async () => {
+  const site = await mixed();
+  let count = 0;
+  const alternating = (text: string) =>
+    count++ % 2 === 0 ? Buffer.from(text) : new TextEncoder().encode(text);
+  expect(bytesOf(await site.copy()).equals(bytesOf(site))).toBe(true);
+  expect(bytesOf(await mixed(alternating)).equals(bytesOf(site))).toBe(true);
+});
+
+test('a short version takes less than 60 bytes beside its name and content', async () => {
+  const site = await TestMachine.create();
+  for (let at = 1000; at < 3000; at++) site.set(`${at}`, 'text');
+  expect(bytesOf(site).length / 2000 - 'n/1000text'.length).toBeLessThan(60);
+});
+
+test('a content that was damaged in a snapshot changes the digest', async () => {
+  const site = await TestMachine.create();
+  site.set('key', 'original');
+  const bytes = bytesOf(site);
+  expect((await restored(bytes)).digest()).toBe(site.machine.digest());
+  bytes.write('O', bytes.indexOf('original'));
+  expect((await restored(bytes)).digest()).not.toBe(site.machine.digest());
+});
+
+test.each([
+  ['a length of 0', 4, 0],
+  ['a length beyond the block', 4, 255],
+  ['a name that is longer than the row', 6, 200],
+  ['the mark of an object', 7, 0x80],
+  ['unknown traits', 8, 1],
+])('a row with %s is refused as corrupt', async (_, offset, byte) => {
+  const site = await TestMachine.create();
+  site.set('key', 'text');
+  const bytes = bytesOf(site);
+  bytes[bytes.indexOf('n/keytext') - 56 + offset] = byte;
+  await expect(restored(bytes)).rejects.toMatchObject({ code: 'ERR_STORE_CORRUPT' });
+});
