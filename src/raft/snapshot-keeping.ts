@@ -1,10 +1,16 @@
 // When a new snapshot is taken, how much of the log is then removed, and when this member asks for
 // a snapshot from the leader (§7; thesis §5.1).
+import { membersOf, NO_CONFIGURATION } from './configuration.ts';
 import type { SnapshotTaken, TakeSnapshot } from './events.ts';
 import { bytesOf, compactLog, termAt } from './log.ts';
 import { send } from './outbox.ts';
 import type { SnapshotHead } from './snapshots.ts';
 import type { RaftState } from './state.ts';
+
+/** Shorter snapshots are not staggered, because they delay nobody. */
+const STAGGERED_BYTES = 1024 * 1024;
+/** The log of the last member grows by less than this share more than that of the first. */
+const MAX_STAGGER = 1 / 4;
 
 /** The host asks for a snapshot of what is applied by now. */
 export function wantSnapshot(state: RaftState, event: TakeSnapshot): void {
@@ -69,7 +75,8 @@ export function requestSnapshot(state: RaftState): void {
   send(state, leader, { type: 'snapshot-request', term, index });
 }
 
-function isDue({ applied, log, options, snapshots }: RaftState): boolean {
+function isDue(state: RaftState): boolean {
+  const { applied, log, options, snapshots } = state;
   const last = snapshots.latest?.index ?? 0;
   if (applied < Math.max(last, log.base.index) || snapshots.repairFrom > 0) return false;
   if (snapshots.latest !== undefined && snapshots.latest.id === snapshots.distrusted) return true;
@@ -81,7 +88,20 @@ function isDue({ applied, log, options, snapshots }: RaftState): boolean {
   // The log has to grow to `expansionFactor` times the last snapshot first (thesis §5.1.2). So a
   // large state costs no more than a part of what the log costs. When only entries were counted, 16
   // MiB for every 100,000 commands took almost a third of a member's throughput.
-  return bytes >= expansionFactor * (snapshots.latest?.bytes ?? 0);
+  const lastBytes = snapshots.latest?.bytes ?? 0;
+  if (bytes < expansionFactor * lastBytes) return false;
+  return lastBytes < STAGGERED_BYTES || bytes >= expansionFactor * lastBytes * staggerOf(state);
+}
+
+/**
+ * All members apply the same log, so their snapshots would be due at the same entry, and no
+ * majority would be at full speed. Each waits a little longer than the one before it in the
+ * configuration.
+ */
+function staggerOf({ configs, id }: RaftState): number {
+  const members = membersOf((configs.at(-1) ?? NO_CONFIGURATION).config);
+  const rank = members.indexOf(id);
+  return rank < 0 ? 1 : 1 + (MAX_STAGGER * rank) / members.length;
 }
 
 /**

@@ -15,7 +15,8 @@ export interface SnapshotSettings {
   readonly everyBytes: number;
   /**
    * No snapshot is taken before the log since the latest one is this many times as long as that
-   * snapshot. This keeps a large state from being written over and over. A count from 0. Default 4.
+   * snapshot. This keeps a large state from being written over and over. From 1 MiB on, members
+   * wait up to a quarter longer, so that they take turns. A count from 0. Default 4.
    */
   readonly expansionFactor: number;
   /**

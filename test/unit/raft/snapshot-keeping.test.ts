@@ -62,6 +62,22 @@ describe('a snapshot is due', () => {
     expect(asks(member, 'take-snapshot')).toBe(true);
   });
 
+  it('at another entry on each member, if the last one was long', () => {
+    const options = snapshotOptions({ everyEntries: 2, expansionFactor: 2 });
+    const dueAt = ['a', 'b', 'c'].map((id) => {
+      const member = new TestMember({ id, terms: ones(40), size: 100_000, commit: 40, options });
+      applyUpTo(member, 2);
+      const head = { ...headAt({ index: 2, term: 1 }), bytes: 1_200_000 };
+      member.step({ type: 'snapshot-taken', head, machineDurable: Infinity });
+      for (let index = 3; index <= 40; index++) {
+        applyUpTo(member, index);
+        if (asks(member, 'take-snapshot')) return index;
+      }
+      return undefined;
+    });
+    expect(dueAt).toEqual([26, 28, 30]);
+  });
+
   it('when the host asks for one, as soon as that entry is applied', () => {
     const member = new TestMember({ terms: ones(9), commit: 9 });
     applyUpTo(member, 3);
