@@ -20,6 +20,7 @@ const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_VERSION_UNSUPPORTED: 426,
   ERR_QUEUE_FULL: 429,
   ERR_CLOSED: 503,
+  ERR_QUOTA_EXCEEDED: 507,
 };
 
 export interface HttpErrorDetails {

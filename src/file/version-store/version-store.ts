@@ -31,11 +31,12 @@ type KvNode = RaftNode<KvCommand, KvResult, KvQuery, KvAnswer>;
 
 type NodeLimits = Pick<
   RaftNodeOptions<KvCommand, KvResult, KvQuery, KvAnswer>,
-  'limits' | 'minFreeBytes' | 'requestTimeoutMs' | 'snapshot'
+  'limits' | 'logger' | 'minFreeBytes' | 'requestTimeoutMs' | 'snapshot'
 >;
 
 /**
- * `limits` and `requestTimeoutMs` are those of `RaftNode.open`. The defaults also suit small disks.
+ * `limits`, `logger` and `requestTimeoutMs` are those of `RaftNode.open`. The defaults also suit
+ * small disks.
  */
 export interface VersionStoreOptions extends NodeLimits {
   /**
@@ -52,7 +53,15 @@ export interface VersionStoreOptions extends NodeLimits {
   readonly snapshot?: Partial<SnapshotSettings>;
 }
 
-const OPTIONS = ['cluster', 'limits', 'minFreeBytes', 'requestTimeoutMs', 'snapshot', 'system'];
+const OPTIONS = [
+  'cluster',
+  'limits',
+  'logger',
+  'minFreeBytes',
+  'requestTimeoutMs',
+  'snapshot',
+  'system',
+];
 
 /**
  * Leaves room for the next snapshot. LevelDB also needs it to turn its journal into a table when it
@@ -67,7 +76,6 @@ const SNAPSHOTS = { everyBytes: 4 * 1024 * 1024, expansionFactor: 1, keepEntries
  * snapshots, and in the log, which needs room to be merged.
  */
 const HISTORY_PART = 1 / 8;
-const MAX_HISTORY_BYTES = 1024 ** 3;
 
 const ID = 'local';
 const CLUSTER = 'versions';
@@ -107,7 +115,7 @@ export async function openVersionStore<System extends DiskSystem>(
   const before = await files.list(folder).catch((): readonly string[] => []);
   const storage = await kind.open(folder, system === undefined ? {} : { system });
   const isNew = !before.includes('vote');
-  const machine = isNew ? await newMachine(settings, files, folder) : checked;
+  const machine = isNew ? await newMachine(checked, settings, files, folder) : checked;
   let opened: KvNode | undefined;
   const watched = tellingRoom(storage, (bytes) => {
     const isOpen = opened?.status().running === true;
@@ -202,13 +210,17 @@ export class VersionStore
   }
 }
 
+/** `usual` is a machine with these settings. It proposes a `keepBytes` that fits the memory. */
 async function newMachine(
+  usual: KvMachine,
   settings: Partial<KvSettings>,
   files: Files,
   folder: string,
 ): Promise<KvMachine> {
   const room = await files.freeBytes(folder).catch(() => Number.POSITIVE_INFINITY);
   const part = Math.max(1, Math.floor(room * HISTORY_PART));
-  const { keepBytes = Math.min(part, MAX_HISTORY_BYTES) } = settings;
+  const first = usual.ownCommand({ machineVersion: usual.version, members: 1 });
+  const { keepBytes: fitting = part } = first?.type === 'configure' ? first.settings : {};
+  const { keepBytes = Math.min(part, fitting) } = settings;
   return KvMachine.create({ ...settings, keepBytes });
 }

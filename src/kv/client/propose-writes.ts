@@ -12,6 +12,7 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
+import { MAX_BYTES_ADVICE } from '../commands/settings.ts';
 
 const BYTES = '[object Uint8Array]';
 
@@ -39,6 +40,7 @@ export interface WrittenTransaction {
  * Writes several keys together: all writes happen, or none.
  * - ERR_CONDITION: a condition does not hold, or a key or lease does not exist.
  * - ERR_QUEUE_FULL: a limit of the machine is reached.
+ * - ERR_QUOTA_EXCEEDED: the keys have reached their share of the memory, or `maxBytes`.
  * - ERR_VERSION_RECORD: a received version is malformed.
  * - ERR_INVALID_OPTION: the transaction is invalid.
  */
@@ -103,6 +105,10 @@ export function refusalError(refusal: KvRefusal): CoxswainError {
     case 'malformed':
       return new CoxswainError('ERR_VERSION_RECORD', refusal.message, details);
     case 'full': {
+      if (refusal.what === 'maxBytes') {
+        const message = `the write would exceed the quota 'maxBytes'. ${MAX_BYTES_ADVICE}`;
+        return new CoxswainError('ERR_QUOTA_EXCEEDED', message, { ...details, retryable: true });
+      }
       const message = `the limit of ${refusal.what} is reached${REMEDIES[refusal.what] ?? ''}`;
       return new CoxswainError('ERR_QUEUE_FULL', message, { ...details, retryable: true });
     }

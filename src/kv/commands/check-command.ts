@@ -46,7 +46,7 @@ const NO_TYPE = 'there is no such type of command';
 /** A write with only these fields deletes the key. Any other field shows that content was meant. */
 const NO_CONTENT: readonly string[] = ['namespace', 'key', 'received', 'by', 'reason', 'labels'];
 /** Clients validate by the newest machine version. A machine on an older one refuses the rest. */
-const NEWEST = 7;
+const NEWEST = 8;
 
 /**
  * Throws ERR_INVALID_OPTION for a command that every member would refuse, whatever its state. The
@@ -69,7 +69,7 @@ export function findFault(command: KvCommand, machineVersion: number): string | 
 
 /** Also validates the command types that machine version 1 did not have. */
 function faultOfKnown(command: KvCommand, machineVersion: number): string | undefined {
-  if (command?.type === 'configure') return faultOfConfigure(command);
+  if (command?.type === 'configure') return faultOfConfigure(command, machineVersion);
   if (machineVersion >= 3 && command?.type === 'epoch') return faultOfEpoch(command);
   if (machineVersion >= 3 && command?.type === 'forget') return faultOfForget(command);
   if (machineVersion >= 4 && command?.type === 'acquire') return faultOfAcquire(command);
@@ -108,9 +108,12 @@ function faultOfParts(
   return undefined;
 }
 
-function faultOfConfigure({ adopts, settings }: KvCommand & { type: 'configure' }) {
+function faultOfConfigure(
+  { adopts, settings }: KvCommand & { type: 'configure' },
+  machineVersion: number,
+) {
   if (adopts !== undefined && adopts !== 0 && !isCount(adopts)) return 'adopts is a count';
-  return faultOfSettings(settings);
+  return faultOfSettings(settings, machineVersion);
 }
 
 function faultOfEpoch({ cluster, epoch, from, since }: KvCommand & { type: 'epoch' }) {

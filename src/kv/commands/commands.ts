@@ -242,7 +242,7 @@ export type WriteCommand = KvCommand & { readonly type: 'write' };
  * - `held`: the lock has no free permit, and the command does not wait.
  * - `limit`: the lock is in use with a different number of permits.
  * - `not-held`: the lock is no longer held under this token.
- * - `full`: the limit for `what` is reached.
+ * - `full`: the limit for `what` is reached, such as `leases` or `maxBytes`.
  * - `malformed`: a received version is malformed. `message` says how.
  * - `invalid`: the command is invalid. `message` says how.
  */

@@ -29,9 +29,15 @@ export interface KvSettings {
   /**
    * The limit for the total size of all superseded versions, in bytes. Each counts as its content
    * plus 256 bytes. Over the limit, the oldest are removed, whatever `keepRevisions` and
-   * `keepVersions` say. Default 1 GiB.
+   * `keepVersions` say. A new cluster's default fits the memory of its first leader, up to 1 GiB.
    */
   readonly keepBytes: number;
+  /**
+   * The limit for the total size of all existing keys, in bytes. Each counts as its current content
+   * plus 256 bytes. A write that would exceed it is refused with ERR_QUOTA_EXCEEDED. 0 turns it
+   * off. From machine version 8 on. Default: only the memory of the members limits the keys.
+   */
+  readonly maxBytes?: number;
   /** The maximum number of leases. Default 100 000. */
   readonly maxLeases: number;
   /** The maximum number of pinned versions. Default 10 000. */
@@ -59,21 +65,34 @@ const DEFAULTS: KvSettings = {
   maxClockAheadMs: 60_000,
 };
 
+export const MAX_BYTES_ADVICE = 'Delete keys, or raise the setting maxBytes with changeSettings.';
+/** The machine version that introduced `maxBytes`. */
+export const MAX_BYTES_VERSION = 8;
+
 /** Fills in the defaults. Throws ERR_INVALID_OPTION. */
 export function checkSettings(given: Partial<KvSettings>): KvSettings {
-  const fault = faultOfSettings(given);
+  const fault = faultOfSettings(given, MAX_BYTES_VERSION);
   if (fault === undefined) return { ...DEFAULTS, ...defined(given) };
   const message = `settings of KvMachine: ${fault}`;
   throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }
 
+/** The settings of an empty state. `maxBytes` is only set through the log, by its own version. */
+export function initialSettings(given: Partial<KvSettings>): KvSettings {
+  const { maxBytes: _, ...settings } = checkSettings(given);
+  return settings;
+}
+
 /** Returns why a setting is invalid, or undefined if all are valid. */
-export function faultOfSettings(given: Partial<KvSettings>): string | undefined {
+export function faultOfSettings(
+  given: Partial<KvSettings>,
+  machineVersion: number,
+): string | undefined {
   if (typeof given !== 'object' || given === null) return 'they are an object';
+  const names = Object.keys(DEFAULTS);
+  if (machineVersion >= MAX_BYTES_VERSION) names.push('maxBytes');
   for (const [name, value] of Object.entries(given)) {
-    if (!Object.hasOwn(DEFAULTS, name)) {
-      return `there is no '${name}'; there are ${Object.keys(DEFAULTS).join(', ')}`;
-    }
+    if (!names.includes(name)) return `there is no '${name}'; there are ${names.join(', ')}`;
     const fault = value === undefined ? undefined : faultOfSetting(name, value);
     if (fault !== undefined) return fault;
   }
@@ -88,8 +107,9 @@ function faultOfSetting(name: string, value: unknown): string | undefined {
     const isKnown = value === 'xxh64' || value === 'sha256';
     return isKnown ? undefined : 'checksumAlgorithm is xxh64 or sha256';
   }
-  const isCount = Number.isSafeInteger(value) && (value as number) >= 1;
-  return isCount ? undefined : `${name} is a whole number from 1`;
+  const least = name === 'maxBytes' ? 0 : 1;
+  const isCount = Number.isSafeInteger(value) && (value as number) >= least;
+  return isCount ? undefined : `${name} is a whole number from ${least}`;
 }
 
 /** Leaves out undefined settings. */

@@ -2,6 +2,7 @@
 import type {
   ApplyContext,
   OwnCommandContext,
+  Quota,
   SnapshotSource,
   StateMachine,
 } from '../../contracts/index.ts';
@@ -22,8 +23,11 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
-import { checkSettings, defined, type KvSettings } from '../commands/settings.ts';
+import { checkSettings, defined, initialSettings, type KvSettings } from '../commands/settings.ts';
 import { expandCommand } from '../commands/version-blocks.ts';
+import { growthOf } from '../quota/growth.ts';
+import { maxBytesQuota } from '../quota/max-bytes.ts';
+import { MemoryQuota } from '../quota/memory-quota.ts';
 import { compacted, type Transaction } from '../state/change-log.ts';
 import { nameOf } from '../state/key-name.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
@@ -84,6 +88,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   readonly #watchers = new Watchers();
   readonly #grants = new GrantWaiters();
   readonly #closing = new ClosingListeners();
+  readonly #memory = new MemoryQuota();
   #hasRun = false;
   #state: KvState;
   /** A live view of this member's state, from which the sync engine replicates. */
@@ -102,7 +107,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   private constructor(given: Partial<KvSettings>, checksum: Checksum) {
     this.#given = given;
     this.#checksum = checksum;
-    this.#state = new KvState(checkSettings(given), checksum);
+    this.#state = new KvState(initialSettings(given), checksum);
     markExclusive(this, 'KvMachine');
   }
 
@@ -207,9 +212,20 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   /**
    * Proposes settings that this member was started with, if they should be in force and are not.
    */
-  ownCommand({ machineVersion, members }: OwnCommandContext): KvCommand | undefined {
-    if (machineVersion < 2) return undefined;
-    return wantedSettings(this.#state, this.#given, members === 1);
+  ownCommand(context: OwnCommandContext): KvCommand | undefined {
+    return wantedSettings(this.#state, this.#given, context, this.#memory);
+  }
+
+  /** How much this member uses of its quotas: `heap`, `memory`, `rows` and, if set, `maxBytes`. */
+  quotas(): readonly Quota[] {
+    return this.#memory.quotasOf(this.#state).concat(maxBytesQuota(this.#state) ?? []);
+  }
+
+  /** Is called by a leader that has reached a quota. `maxBytes` is left to `apply`. */
+  isAllowedOverQuota(command: KvCommand): boolean {
+    const expanded = expandCommand(command, this.version, this.#checksum);
+    const growth = typeof expanded === 'string' ? 'data' : growthOf(this.#state, expanded.command);
+    return this.#memory.allows(this.#state, growth);
   }
 
   snapshot(): SnapshotSource {
@@ -218,7 +234,10 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const seen = this.revision;
-    this.#state = await readState(new KvState(checkSettings(this.#given), this.#checksum), chunks);
+    this.#state = await readState(
+      new KvState(initialSettings(this.#given), this.#checksum),
+      chunks,
+    );
     this.#watchers.ended = undefined;
     this.#watchers.notifyAll(seen);
     for (const lease of this.#grants.leases) {
@@ -295,7 +314,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   /** Is called by the node. It empties a machine that was used before: the log is replayed. */
   memberStarted(): void {
     if (!this.#hasRun) return;
-    this.#state = new KvState(checkSettings(this.#given), this.#checksum);
+    this.#state = new KvState(initialSettings(this.#given), this.#checksum);
     this.#watchers.ended = undefined;
     this.#closing.reopen();
   }
@@ -317,6 +336,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   /** Is called by the node when it was closed or has stopped. Ends all watches. */
   memberEnded(fault?: Error): void {
     this.#hasRun = true;
+    this.#memory.release();
     void this.#closing.close();
     this.#watchers.end(this.revision, { fault });
   }

@@ -7,6 +7,7 @@ import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Condition, KvCommand, KvRefusal, Write, WriteCommand } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import { isLockCondition } from '../commands/fields.ts';
+import { exceedsMaxBytes } from '../quota/max-bytes.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { checkReceived } from '../state/new-version.ts';
@@ -28,7 +29,12 @@ export function findRefusal(
   const { leases, pins, settings } = state;
   switch (command.type) {
     case 'write':
-      return refuseWrites(state, command, now, checked);
+      return (
+        refuseWrites(state, command, now, checked) ??
+        (exceedsMaxBytes(state, command, checked)
+          ? { reason: 'full', what: 'maxBytes' }
+          : undefined)
+      );
     case 'grant':
       return leases.size < settings.maxLeases ? undefined : { reason: 'full', what: 'leases' };
     case 'acquire':

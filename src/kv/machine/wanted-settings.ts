@@ -1,19 +1,30 @@
 // Decides which of its start settings a new leader proposes. While members are restarted one by one
 // with new settings, members with old ones may lead as well. So a setting wins if it is new and
 // keeps more. A member with old settings can then never make the others forget data.
+import type { OwnCommandContext } from '../../contracts/index.ts';
 import type { KvCommand } from '../commands/commands.ts';
-import { checkSettings, type KvSettings } from '../commands/settings.ts';
+import { checkSettings, type KvSettings, MAX_BYTES_VERSION } from '../commands/settings.ts';
+import type { MemoryQuota } from '../quota/memory-quota.ts';
 import type { KvState } from '../state/kv-state.ts';
 
-/** `isAlone` is true in a cluster of one member. There every setting that has changed counts. */
+/** In a cluster of one member, every setting that has changed counts. */
 export function wantedSettings(
-  { adopted, settings }: Pick<KvState, 'adopted' | 'settings'>,
-  given: Partial<KvSettings>,
-  isAlone: boolean,
+  state: KvState,
+  all: Partial<KvSettings>,
+  { machineVersion, members }: OwnCommandContext,
+  memory: Pick<MemoryQuota, 'keepBytes'>,
 ): KvCommand | undefined {
+  if (machineVersion < 2) return undefined;
+  const { adopted, settings } = state;
   const { count } = adopted;
+  const given =
+    machineVersion < MAX_BYTES_VERSION && 'maxBytes' in all ? withoutMaxBytes(all) : all;
   // A cluster begins with the settings of its first leader. All of them go into the log.
-  if (count === 0) return { type: 'configure', settings: checkSettings(given), adopts: 0 };
+  if (count === 0) {
+    const first = checkSettings({ keepBytes: firstKeepBytes(state, memory.keepBytes), ...given });
+    return { type: 'configure', settings: first, adopts: 0 };
+  }
+  const isAlone = members === 1;
   const wanted = Object.entries(given).filter(([name, value]) => {
     const before = adopted.settings[name as keyof KvSettings];
     return isAlone ? value !== before : isMore(value, before);
@@ -26,6 +37,18 @@ export function wantedSettings(
   return { type: 'configure', settings: Object.fromEntries(changes), adopts: count };
 }
 
+function withoutMaxBytes({ maxBytes: _, ...rest }: Partial<KvSettings>): Partial<KvSettings> {
+  return rest;
+}
+
+/** A cluster from machine version 1 adopts its first settings too, and must not lose history. */
+function firstKeepBytes({ retention, settings }: KvState, fittingBytes: number): number {
+  const isLossless = retention.oldBytes <= fittingBytes;
+  return isLossless ? Math.min(fittingBytes, settings.keepBytes) : settings.keepBytes;
+}
+
+/** Only `maxBytes` can be unset, or 0 for no limit. */
 function isMore(value: unknown, than: unknown): boolean {
-  return typeof value === 'number' && typeof than === 'number' && value > than;
+  if (typeof value !== 'number' || than === 0) return false;
+  return than === undefined || value === 0 || (typeof than === 'number' && value > than);
 }

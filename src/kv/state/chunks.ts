@@ -37,6 +37,13 @@ export class ChunkedTransactions {
     return this.#uploads.size;
   }
 
+  /** The bytes that have arrived. */
+  get bytes(): number {
+    let bytes = 0;
+    for (const { received } of this.#uploads.values()) bytes += received;
+    return bytes;
+  }
+
   add(chunk: ChunkCommand, timeMs: number): Added {
     const { bytes, id, length, offset } = chunk;
     const before = this.#uploads.get(id);

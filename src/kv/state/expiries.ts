@@ -12,6 +12,8 @@ export class Expiries {
   readonly #hash: StateHash;
   readonly #byName = new Map<string, Expiry>();
   readonly #byTime = new SortedMap<Expiry>();
+  /** An estimate. */
+  heapBytes = 0;
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -32,12 +34,14 @@ export class Expiries {
     if (before !== undefined) {
       this.#hash.expiry(-1, ...before);
       this.#byName.delete(name);
+      this.heapBytes -= heapBytesOf(name);
       this.#byTime.delete(sortKey(before));
     }
     if (expiresMs === undefined) return;
     const expiry: Expiry = [name, expiresMs];
     this.#hash.expiry(1, ...expiry);
     this.#byName.set(name, expiry);
+    this.heapBytes += heapBytesOf(name);
     this.#byTime.getOrAdd(sortKey(expiry), () => expiry);
   }
 
@@ -54,6 +58,11 @@ export class Expiries {
   all(): readonly Expiry[] {
     return [...this.#byTime.values()];
   }
+}
+
+/** The name is stored twice, and a character may take two bytes. */
+function heapBytesOf(name: string): number {
+  return 200 + 4 * name.length;
 }
 
 function sortKey([name, expiresMs]: Expiry): string {

@@ -5,6 +5,8 @@ import type { StateHash } from './state-hash.ts';
 
 /** After an election, a holder has at least this long to renew, or its whole `ttlMs` if less. */
 const GRACE_MS = 60_000;
+/** Estimates of the heap for a lease with its set of keys, and for a key besides its name. */
+const [LEASE_BYTES, KEY_BYTES] = [320, 160];
 
 export class Leases {
   readonly #hash: StateHash;
@@ -19,6 +21,7 @@ export class Leases {
    */
   #nextMs = Number.POSITIVE_INFINITY;
   #longCount = 0;
+  #keysHeapBytes = 0;
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -26,6 +29,15 @@ export class Leases {
 
   get size(): number {
     return this.#leases.size;
+  }
+
+  /** An estimate, without the keys. */
+  get ownHeapBytes(): number {
+    return this.size * LEASE_BYTES;
+  }
+
+  get heapBytes(): number {
+    return this.ownHeapBytes + this.#keysHeapBytes;
   }
 
   get nextMs(): number | undefined {
@@ -81,6 +93,10 @@ export class Leases {
     }
   }
 
+  hasKeys(id: number): boolean {
+    return (this.#keysOf.get(id)?.size ?? 0) > 0;
+  }
+
   /** The lease that a key is tied to. */
   of(name: string): number | undefined {
     return this.#leaseOf.get(name);
@@ -93,6 +109,7 @@ export class Leases {
     if (before !== undefined) {
       this.#keysOf.get(before)?.delete(name);
       this.#hash.attached(-1, name, before);
+      this.#keysHeapBytes -= KEY_BYTES + 2 * name.length;
     }
     if (id === undefined) {
       this.#leaseOf.delete(name);
@@ -100,6 +117,7 @@ export class Leases {
     }
     this.#leaseOf.set(name, id);
     this.#hash.attached(1, name, id);
+    this.#keysHeapBytes += KEY_BYTES + 2 * name.length;
     const keys = this.#keysOf.get(id) ?? new Set();
     this.#keysOf.set(id, keys.add(name));
   }

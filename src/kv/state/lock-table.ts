@@ -26,6 +26,8 @@ export class LockTable {
   readonly #locks = new Map<string, Lock>();
   readonly #byLease = new Map<number, Claim>();
   #lastToken = 0;
+  /** An estimate. */
+  heapBytes = 0;
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -81,6 +83,7 @@ export class LockTable {
       this.#hash.lock(1, claim.lock, limit);
     }
     this.#put(lock, claim);
+    this.heapBytes += heapBytesOf(claim);
   }
 
   /** Removes the claim of a lease. Returns its lock. */
@@ -90,6 +93,7 @@ export class LockTable {
     if (claim === undefined || lock === undefined) return undefined;
     this.#hash.claim(-1, claim);
     this.#byLease.delete(lease);
+    this.heapBytes -= heapBytesOf(claim);
     lock.claims.delete(claim.claim);
     lock.holders.delete(claim.token);
     lock.waiting.delete(lease);
@@ -175,4 +179,9 @@ class WaitQueue {
     }
     return this.#first;
   }
+}
+
+/** Most claims are the only one to their lock, so each counts with the tables of a lock. */
+function heapBytesOf({ about, claim, lock }: Claim): number {
+  return 900 + 2 * (about.length + claim.length + lock.length);
 }

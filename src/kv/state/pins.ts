@@ -3,6 +3,8 @@
 // needs to know about pins.
 import type { Version } from '../../versions/index.ts';
 import type { Pin } from './records.ts';
+import { heapBytesOf } from './rows/object-bytes.ts';
+import { lengthOf } from './rows/parted-version.ts';
 import type { StateHash } from './state-hash.ts';
 
 export class Pins {
@@ -10,6 +12,9 @@ export class Pins {
   /** By the name of the key, then by version number. */
   readonly #pins = new Map<string, Map<number, Pin>>();
   #size = 0;
+  /** An estimate, without the contents. */
+  heapBytes = 0;
+  contentBytes = 0;
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -39,7 +44,7 @@ export class Pins {
     const pins = this.#pins.get(name) ?? new Map<number, Pin>();
     this.#pins.set(name, pins.set(pin.version.version, pin));
     this.#hash.pin(1, name, pin, checksum);
-    this.#size++;
+    this.#count(1, pin);
   }
 
   delete(name: string, number: number): boolean {
@@ -49,11 +54,17 @@ export class Pins {
     pins.delete(number);
     if (pins.size === 0) this.#pins.delete(name);
     this.#hash.pin(-1, name, pin);
-    this.#size--;
+    this.#count(-1, pin);
     return true;
   }
 
   all(): readonly Pin[] {
     return [...this.#pins.values()].flatMap((pins) => [...pins.values()]);
+  }
+
+  #count(sign: 1 | -1, { tag, version }: Pin): void {
+    this.#size += sign;
+    this.heapBytes += sign * (heapBytesOf(version) + 2 * tag.length);
+    this.contentBytes += sign * (lengthOf(version) ?? 0);
   }
 }

@@ -7,10 +7,10 @@ import type { StateParts } from './state-parts.ts';
 import type { Forgotten } from './tombstones.ts';
 
 /**
- * What a version counts for `keepBytes`, besides its content. It determines the state, so it must
- * not follow the real size of a row.
+ * What a version counts for `keepBytes` and `maxBytes`, besides its content. It determines the
+ * state, so it must not follow the real size of a row.
  */
-const VERSION_BYTES = 256;
+export const VERSION_BYTES = 256;
 /** After this many tombstones, `forget` leaves the rest for the next command. */
 const MAX_PURGED = 4096;
 
@@ -21,6 +21,10 @@ export class Retention {
 
   constructor(state: StateParts) {
     this.#state = state;
+  }
+
+  get oldBytes(): number {
+    return this.#oldBytes;
   }
 
   /** Must be called before a key gets its next version, with the row that this supersedes. */

@@ -18,10 +18,10 @@ import {
   type VersionPosition,
   type WriteOrigin,
 } from './new-version.ts';
-import type { Retention } from './retention.ts';
+import { type Retention, VERSION_BYTES } from './retention.ts';
 import { fitsCreatedAt } from './rows/extras.ts';
 import { NO_KEY } from './rows/hash-index.ts';
-import { withParts } from './rows/parted-version.ts';
+import { lengthOf, withParts } from './rows/parted-version.ts';
 import { RowCursor } from './rows/row.ts';
 import { fitsRow } from './rows/row-store.ts';
 import type { Traits } from './rows/traits.ts';
@@ -34,6 +34,8 @@ export class VersionWriter {
   readonly #retention: Retention;
   /** The number of existing keys, by namespace. */
   readonly #sizes = new Map<string, number>();
+  /** Undefined until it is first asked for, so that it costs nothing without `maxBytes`. */
+  #currentBytes: number | undefined;
 
   constructor(state: StateParts, retention: Retention) {
     this.#state = state;
@@ -43,6 +45,20 @@ export class VersionWriter {
   /** The number of existing keys. */
   sizeOf(namespace: string): number {
     return this.#sizes.get(namespace) ?? 0;
+  }
+
+  /** What the existing keys count for `maxBytes`. */
+  get currentBytes(): number {
+    if (this.#currentBytes !== undefined) return this.#currentBytes;
+    let bytes = 0;
+    for (const id of this.#state.rows.idsFrom('')) bytes += this.#bytesOfKey(id);
+    this.#currentBytes = bytes;
+    return bytes;
+  }
+
+  /** Like `currentBytes`, for one key. */
+  currentBytesOf(name: string): number {
+    return this.#bytesOfKey(this.#state.rows.findName(name));
   }
 
   /** Applies a transaction. Returns the new version numbers. */
@@ -80,7 +96,7 @@ export class VersionWriter {
     if (!stored.matchesChecksum(checksum)) return this.restore(stored.version());
     const { deleted, namespace } = stored.traits;
     const known = rows.findRow(stored);
-    this.#count(known, namespace, deleted);
+    this.#count(known, namespace, deleted ? undefined : stored.contentBytes);
     hash.row(1, stored);
     return rows.pushCopy(known, stored);
   }
@@ -117,7 +133,7 @@ export class VersionWriter {
     const number = (previous?.number ?? 0) + 1;
     const parent = previous?.dot ?? 0;
     const revision = ++this.#state.revision;
-    this.#count(known, namespace, deleted);
+    this.#count(known, namespace, content?.length);
     const id = rows.pushBlank(known, write.key, traits, content?.length ?? 0);
     const row = rows.latest(id);
     row.writeCounts(revision, number, revision, parent);
@@ -130,7 +146,7 @@ export class VersionWriter {
   }
 
   #add(known: number, version: Version, checksum?: string): number {
-    this.#count(known, version.namespace, version.deleted);
+    this.#count(known, version.namespace, version.deleted ? undefined : (lengthOf(version) ?? 0));
     this.#state.hash.version(1, version, checksum);
     return this.#state.rows.push(known, version);
   }
@@ -170,9 +186,22 @@ export class VersionWriter {
     return parts === undefined || fitsRow(version) ? version : withParts(version, parts);
   }
 
-  /** Updates the counts of keys and of old bytes, before a key gets its next version. */
-  #count(id: number, namespace: string, isDeletion: boolean): void {
+  #bytesOfKey(id: number): number {
+    const { rows } = this.#state;
+    if (id === NO_KEY || rows.table.isDeleted(id)) return 0;
+    return rows.latest(id).contentBytes + VERSION_BYTES;
+  }
+
+  /**
+   * Updates the counts of keys and of bytes, before a key gets its next version. `contentBytes` is
+   * undefined for a deletion.
+   */
+  #count(id: number, namespace: string, contentBytes: number | undefined): void {
     const { hash, rows } = this.#state;
+    const isDeletion = contentBytes === undefined;
+    if (this.#currentBytes !== undefined) {
+      this.#currentBytes += (isDeletion ? 0 : contentBytes + VERSION_BYTES) - this.#bytesOfKey(id);
+    }
     const existed = id !== NO_KEY && !rows.table.isDeleted(id);
     if (id !== NO_KEY) this.#retention.supersede(id, rows.latest(id));
     if (existed !== isDeletion) return;

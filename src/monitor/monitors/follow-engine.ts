@@ -9,7 +9,7 @@ import type { SyncMonitor } from './sync-monitor.ts';
 /** The part of a `SyncPeerStatus` that a monitor reads. */
 export interface FollowedPeer {
   readonly site: string;
-  readonly state: 'syncing' | 'current' | 'resting' | 'paused' | 'stopped' | 'refused';
+  readonly state: 'syncing' | 'current' | 'resting' | 'full' | 'paused' | 'stopped' | 'refused';
   readonly reason?: string | undefined;
   readonly taken: number;
   readonly isComplete: boolean;
@@ -170,7 +170,12 @@ function record(monitor: SyncMonitor, peer: FollowedPeer, before: Seen | undefin
     monitor.recordError(task, 'dead letter', { code: 'ERR_VERSION_RECORD', message });
   }
   if (isFailing && reason !== before?.reason) {
-    const code = state === 'refused' ? 'ERR_PEER_REFUSED' : 'ERR_TRANSPORT';
+    const code =
+      state === 'full'
+        ? 'ERR_QUOTA_EXCEEDED'
+        : state === 'refused'
+          ? 'ERR_PEER_REFUSED'
+          : 'ERR_TRANSPORT';
     monitor.recordError(task, '', { code, message: reason });
     monitor.recordRetry(task);
   }

@@ -8,6 +8,7 @@ import {
   proposeWrites,
   type Write,
 } from '../../kv/index.ts';
+import { isPermanent } from './background-cleanup.ts';
 import type { LockParts } from './lock-parts.ts';
 import type { Tenure } from './tenure.ts';
 
@@ -81,11 +82,16 @@ export class JobRecord {
     const record = { ...name, content, contentType: 'application/json', ...expiry };
     const command = { writes: [...writes, record], conditions: [held, { ...name, revision: 0 }] };
     let attempts = 0;
+    // A full cluster still accepts the record alone, so the job does not wait for room.
+    const isFinal = (error: unknown) =>
+      isPermanent(error) ||
+      (writes.length > 0 && (error as CoxswainError).code === 'ERR_QUOTA_EXCEEDED');
+    const attempt = () => {
+      attempts++;
+      return proposeWrites(proposer, command);
+    };
     try {
-      await background.run(() => {
-        attempts++;
-        return proposeWrites(proposer, command);
-      }, undefined);
+      await background.run(attempt, undefined, isFinal);
     } catch (error) {
       // An earlier attempt may have been applied although its response was lost.
       const token = attempts > 1 && (await background.run(() => this.#token(), undefined));

@@ -41,7 +41,11 @@ export interface BatchRequest<T> extends SiteRequest<T> {
 /** The timeout of the first handshake after a timed-out request. Later ones get `RESPONSE_MS`. */
 const HANDSHAKE_MS = 10_000;
 /** These errors are caused by the request, so failing over to another member would not help. */
-const REQUEST_ERRORS: readonly unknown[] = ['ERR_COMMAND_TOO_LARGE', 'ERR_COMPACTED'];
+const REQUEST_ERRORS: readonly unknown[] = [
+  'ERR_COMMAND_TOO_LARGE',
+  'ERR_COMPACTED',
+  'ERR_QUOTA_EXCEEDED',
+];
 
 export class SiteConnection {
   readonly #parts: SiteConnectionParts;

@@ -12,6 +12,8 @@ export type StreamEvent =
       readonly type: 'failed';
       /** Another attempt would fail in the same way. */
       readonly isFinal: boolean;
+      /** The receiver has reached a quota. The stream polls until it has room, however long. */
+      readonly isReceiverFull?: boolean;
       /** The delay that the peer requested before the next attempt. */
       readonly retryAfterMs?: number | undefined;
       /** From 0 to 1. It adds jitter to the backoff. */

@@ -28,6 +28,7 @@ export interface StreamStep {
 }
 
 const REST_MS = 60_000;
+const FULL_MS = 5000;
 /** A wrong `retry-after` from a proxy must not stop replication for days. */
 export const MAX_RETRY_AFTER_MS: number = 10 * 60_000;
 const RETRY = { firstMs: 200, maxMs: 30_000 };
@@ -79,14 +80,15 @@ function schedule(stream: Stream, lag: Lag): StreamStep {
 }
 
 function fail(stream: Stream, event: StreamEvent & { readonly type: 'failed' }): StreamStep {
-  const failures = stream.failures + 1;
-  const { isFinal, random } = event;
+  const { isFinal, isReceiverFull = false, random } = event;
+  const failures = isReceiverFull ? 0 : stream.failures + 1;
   const retryAfterMs = Math.min(event.retryAfterMs ?? 0, MAX_RETRY_AFTER_MS);
   if (isFinal || failures > stream.strategy.maxRetries) {
     const ms = Math.max(REST_MS, retryAfterMs);
     return enter({ ...stream, failures: 0 }, 'resting', [{ type: 'wait', ms }]);
   }
-  const ms = Math.max(retryAfterMs, retryDelayMs(failures, RETRY, random));
+  const delayMs = isReceiverFull ? FULL_MS : retryDelayMs(failures, RETRY, random);
+  const ms = Math.max(retryAfterMs, delayMs);
   const next = enter({ ...stream, failures }, 'waiting', [{ type: 'wait', ms }]);
   return { ...next, stream: { ...next.stream, isRetry: true } };
 }

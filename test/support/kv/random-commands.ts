@@ -116,6 +116,9 @@ export class RandomCommands {
     const epoch = `e${++this.#epochs}`;
     const since = Math.max(0, revision - 20);
     const keeps = { keepVersions: draw.integer(1, 4), keepBytes: draw.pick([3e4, 3e5]) };
+    if (this.#site.machineVersion >= 8 && draw.chance(0.1)) {
+      return { type: 'configure', settings: { maxBytes: draw.pick([0, 2e4, 4e4, 8e4]) } };
+    }
     return draw.pick([
       { type: 'grant', ttlMs: 200 },
       { type: 'grant', ttlMs: 60 },

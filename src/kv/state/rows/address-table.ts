@@ -20,6 +20,11 @@ export class AddressTable {
   /** A free list for each capacity. A free ring has the next one in place of its head. */
   readonly #freeRings = new Map<number, number>();
 
+  /** The number of keys. */
+  get size(): number {
+    return this.#idsEnd - this.#unusedIds.length;
+  }
+
   /** The id that `add` gives to the next key. The ids of removed keys are reused. */
   get nextId(): number {
     return this.#unusedIds.at(-1) ?? this.#idsEnd;

@@ -8,6 +8,7 @@ import { AddressTable } from './address-table.ts';
 import { encodeExtras, parentOf } from './extras.ts';
 import { HashIndex, NO_KEY } from './hash-index.ts';
 import { MAX_NAME_BYTES, NameBytes } from './name-bytes.ts';
+import { heapBytesOf } from './object-bytes.ts';
 import { lengthOf } from './parted-version.ts';
 import {
   EXTRAS_LENGTH_BYTES,
@@ -46,6 +47,20 @@ export class RowStore {
     const { nameAt, nameBytes, slab } = this.#probeKey(id);
     return new DataView(slab.memory.slice(nameAt, nameAt + nameBytes));
   });
+
+  #objectHeapBytes = 0;
+  /** The contents of the versions that are objects. They lie outside the heap. */
+  objectContentBytes = 0;
+
+  /** The bytes of all rows that are in use. */
+  get rowBytes(): number {
+    return this.#slabs.liveBytes;
+  }
+
+  /** An estimate for the traits, and for the versions that are objects. */
+  get heapBytes(): number {
+    return this.#traits.heapBytes + this.#objectHeapBytes;
+  }
 
   /** The id of a key, or NO_KEY. */
   find({ key, namespace }: KeyName): number {
@@ -186,6 +201,7 @@ export class RowStore {
   #storeObject(owner: number, version: Version): number {
     const own = fitsRow(version) ? { ...version, content: ownContent(version) } : version;
     this.#objects.set(version.revision, own);
+    this.#countObject(1, own);
     const address = this.#allocate(owner, IS_OBJECT, 0, 0);
     this.#row.writeCounts(version.revision, version.version, 0, 0);
     return address;
@@ -211,9 +227,16 @@ export class RowStore {
 
   #free(address: number): void {
     const row = this.rowAt(address);
-    if (row.isObject) this.#objects.delete(row.revision);
-    else this.#traits.release(row.traitsNumber);
+    if (row.isObject) {
+      this.#countObject(-1, row.version());
+      this.#objects.delete(row.revision);
+    } else this.#traits.release(row.traitsNumber);
     this.#slabs.free(address);
+  }
+
+  #countObject(sign: 1 | -1, version: Version): void {
+    this.#objectHeapBytes += sign * heapBytesOf(version);
+    this.objectContentBytes += sign * (lengthOf(version) ?? 0);
   }
 }
 

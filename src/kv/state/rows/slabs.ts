@@ -51,6 +51,10 @@ export class Slabs {
   /** The garbage in all slabs but the open one. */
   #garbageBytes = 0;
 
+  get liveBytes(): number {
+    return this.#liveBytes;
+  }
+
   /** Returns the address of a new row. */
   allocate(owner: number, length: number): number {
     const bytes = aligned(length);

@@ -22,6 +22,8 @@ export class TraitsTable {
   readonly #numbers = new Map<string, number>();
   readonly #unusedNumbers: number[] = [];
   readonly #recent: number[] = [];
+  /** An estimate. */
+  heapBytes = 0;
 
   /** Returns the number of these traits, and counts one more use. */
   acquire(traits: Traits): number {
@@ -32,7 +34,9 @@ export class TraitsTable {
 
   release(number: number): void {
     if (--(this.#uses[number] as number) > 0) return;
-    this.#numbers.delete(keyOf(this.all[number] as Traits));
+    const key = keyOf(this.all[number] as Traits);
+    this.#numbers.delete(key);
+    this.heapBytes -= heapBytesOf(key);
     this.all[number] = undefined;
     this.#unusedNumbers.push(number);
   }
@@ -53,6 +57,7 @@ export class TraitsTable {
       this.all[number] = traits;
       this.#uses[number] = 0;
       this.#numbers.set(key, number);
+      this.heapBytes += heapBytesOf(key);
     }
     if (this.#recent.unshift(number) > RECENT) this.#recent.pop();
     return number;
@@ -77,6 +82,11 @@ function keyOf(traits: Traits): string {
   const { checksumAlgorithm, contentType, createdBy, kind, namespace, reason, site } = traits;
   const texts = [namespace, site, createdBy, reason, contentType, kind, checksumAlgorithm];
   return JSON.stringify([texts, traits.deleted, traits.isBuffer]);
+}
+
+/** The texts are stored twice, and a character may take two bytes. */
+function heapBytesOf(key: string): number {
+  return 200 + 4 * key.length;
 }
 
 function areEqual(a: Traits, b: Traits): boolean {

@@ -16,6 +16,7 @@ import {
 } from '../../stream/index.ts';
 import type { BatchApplier, PlannedVersion } from '../site/batch-applier.ts';
 import type { SyncPeer } from '../site/engine-options.ts';
+import { whyFull } from '../site/full-site.ts';
 import type { LocalSite } from '../site/local-site.ts';
 import type { MessageCodec } from '../site/message-codec.ts';
 import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from '../site/namespace-gap.ts';
@@ -31,9 +32,17 @@ import { type ExchangeResult, SyncClient, type Traffic } from './sync-client.ts'
  * - `syncing`: changes are in flight, or may be because the peer is lost.
  * - `current`: as far as this member knows, neither side lacks anything.
  * - `resting`: the retries are exhausted. The peer is tried again after a minute.
+ * - `full`: this site has reached a quota, and receives nothing until it has room. It still sends.
  * - `refused`: one site refuses the other. `reason` says why.
  */
-export type SyncPeerState = 'syncing' | 'current' | 'resting' | 'paused' | 'stopped' | 'refused';
+export type SyncPeerState =
+  | 'syncing'
+  | 'current'
+  | 'resting'
+  | 'full'
+  | 'paused'
+  | 'stopped'
+  | 'refused';
 
 /** The progress and health of replication with one peer. */
 export interface SyncPeerStatus extends NamespaceGap {
@@ -349,7 +358,8 @@ export class PeerLink {
     const { clock } = this.#site;
     const { isWhole, revision } = this.#applied();
     const hasContact = lastContactMs !== undefined;
-    const failure = this.#errors()[0]?.message ?? this.#failureDetector.reason;
+    const failure =
+      this.#errors()[0]?.message ?? this.#failureDetector.reason ?? whyFull(this.#site, this.peer);
     // A peer that expects another name refuses this site.
     const why = failure && [failure, this.#site.nameWarning ?? []].flat().join('; ');
     return {
@@ -378,6 +388,7 @@ export class PeerLink {
     const phases = this.#drivers.map(({ phase }) => phase);
     if (this.#errors().some(({ code }) => code === 'ERR_PEER_REFUSED')) return 'refused';
     if (phases.includes('resting')) return 'resting';
+    if (whyFull(this.#site, this.peer) !== undefined) return 'full';
     // A lost peer may have written anything in the meantime.
     if (this.#failureDetector.reason !== undefined) return 'syncing';
     const { hasMore, header } = this.peer;

@@ -119,6 +119,7 @@ export class StreamDriver {
     this.error = known;
     const isFinal = FINAL.includes(known.code) || known.code === 'ERR_COMMAND_TOO_LARGE';
     const { retryAfterMs } = known;
-    return { type: 'failed', isFinal, retryAfterMs, random: this.#random() };
+    const isReceiverFull = known.code === 'ERR_QUOTA_EXCEEDED';
+    return { type: 'failed', isFinal, isReceiverFull, retryAfterMs, random: this.#random() };
   }
 }

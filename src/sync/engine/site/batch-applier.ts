@@ -18,6 +18,7 @@ import {
   type VersionBatch,
 } from '../../stream/index.ts';
 import { storeParts } from './dead-letter-parts.ts';
+import { isOverQuota, pauseReceiving, resumeReceiving } from './full-site.ts';
 import type { LocalSite } from './local-site.ts';
 import type { PeerSession } from './peer-session.ts';
 import {
@@ -72,12 +73,16 @@ export class BatchApplier {
     batch: VersionBatch,
     runId: number = this.#site.runId,
   ): Promise<boolean> {
-    return peer.inTurn(() =>
-      this.#apply(peer, batch, runId).catch((error: unknown) => {
+    return peer.inTurn(async () => {
+      try {
+        const isApplied = await this.#apply(peer, batch, runId);
+        if (isApplied) resumeReceiving(this.#site, peer);
+        return isApplied;
+      } catch (error) {
         peer.hasMore = true;
-        throw error;
-      }),
-    );
+        throw isOverQuota(error) ? pauseReceiving(this.#site, peer, error) : error;
+      }
+    });
   }
 
   /**

@@ -4,6 +4,7 @@ import type { CoxswainError } from '../../../errors.ts';
 import { versionFromJson } from '../../../versions/index.ts';
 import type { DeadLetterHead } from '../../stream/index.ts';
 import type { BatchApplier } from './batch-applier.ts';
+import { isOverQuota } from './full-site.ts';
 import type { LocalSite } from './local-site.ts';
 import { isCausedByVersions } from './split-batch.ts';
 
@@ -74,10 +75,10 @@ export class DeadLetterRetrier {
       await this.#applier.applyDetached(from, versions, ids);
     } catch (error) {
       const { code } = error as Partial<CoxswainError>;
-      const mayPass = code === 'ERR_CONDITION' || code === 'ERR_QUEUE_FULL';
+      const mayPass = code === 'ERR_CONDITION' || code === 'ERR_QUEUE_FULL' || isOverQuota(error);
       // After any other error, the rest would fail, too.
       if (!mayPass && !isCausedByVersions(error)) throw error;
-      if (heads.length > 1) {
+      if (heads.length > 1 && !isOverQuota(error)) {
         // Bisect: the group may be too large, and one bad version must not block the others.
         const half = heads.length >>> 1;
         await this.#retry(from, heads.slice(0, half));

@@ -35,6 +35,8 @@ export class PeerSession {
   checked = 0;
   /** The last batch from the peer was not all that it had, or could not be applied. */
   hasMore = false;
+  /** The last batch exceeded a quota of this site, whose checkpoint was stored at `revision`. */
+  overQuota: { readonly reason: string; readonly revision: number } | undefined;
   /** The number of consecutive batches after this checkpoint that were too large. */
   refusals: { readonly after: Checkpoint | undefined; readonly count: number } = {
     after: undefined,

@@ -181,6 +181,17 @@ export class KvState {
     return this.#sizes.get(namespace) ?? 0;
   }
 
+  /** What the existing keys count for `maxBytes`. */
+  get currentBytes(): number {
+    const names = [...this.histories.entriesFrom('')].map(([name]) => name);
+    return names.reduce((sum, name) => sum + this.currentBytesOf(name), 0);
+  }
+
+  currentBytesOf(name: string): number {
+    const latest = this.histories.get(name)?.latest;
+    return latest?.deleted === false ? bytesOf(latest) : 0;
+  }
+
   /** Applies a transaction that was validated before. Returns the new version numbers. */
   write(writes: readonly Write[], origin: WriteOrigin, checked: CheckedWrites): readonly number[] {
     const clock = this.#clock(writes, origin.timeMs);

@@ -1,0 +1,101 @@
+// The quotas that keep a KvMachine within the memory of its process.
+//
+// A follower that installs a snapshot builds the new state beside the old one, so a state must fit
+// twice. It may therefore take a third of the memory, and the last third is for the host and for
+// garbage. If the host takes more, the quota shrinks, but never below a quarter of its usual size:
+// a small state is not the cause of a shortage, and refusing its writes would not end one.
+//
+// These quotas differ between members. They decide what a leader logs, and never what `apply` does.
+import type { Quota } from '../../contracts/index.ts';
+import { type Footprint, footprintOf } from '../state/footprint.ts';
+import type { KvState } from '../state/kv-state.ts';
+import { type Growth, JOBS_NAMESPACE } from './growth.ts';
+import { readMemoryLimits } from './memory-limits.ts';
+import { NO_MEMORY, processMemory } from './process-memory.ts';
+
+const MIB = 1024 * 1024;
+/** What a member needs without any keys: the runtime, its code, and the buffers of the log. */
+const BASE: Footprint = { heapBytes: 8 * MIB, totalBytes: 160 * MIB };
+/** The garbage collector needs the rest. */
+const USABLE_SHARE = 0.9;
+/** Addresses reach 16 GiB of slabs, which also hold garbage, and the rows of later deletions. */
+const MAX_ROW_BYTES = 12 * 1024 * MIB;
+/** The share of a quota that locks may take beyond it. Records of jobs have another such share. */
+const RESERVE_SHARE = 1 / 8;
+const JOB_RECORD_BYTES = 500;
+
+const MAKE_ROOM =
+  "Delete keys and then propose { type: 'compact', revision }, or lower keepBytes with " +
+  'changeSettings';
+const ADVICE = {
+  heap: `${MAKE_ROOM}, or restart the members with a larger --max-old-space-size.`,
+  memory: `${MAKE_ROOM}, or restart the members with more memory.`,
+  rows: `${MAKE_ROOM}. More memory does not raise this quota.`,
+};
+
+export class MemoryQuota {
+  readonly #account = processMemory.open(this);
+  #limits: Footprint | undefined;
+
+  /**
+   * A `keepBytes` that leaves most of the quotas to current keys. Of what it counts, at most about
+   * as much is on the heap.
+   */
+  get keepBytes(): number {
+    const bytes = Math.min(this.#usualBytes('totalBytes') / 4, this.#usualBytes('heapBytes') / 2);
+    return Math.max(1, Math.floor(bytes / MIB)) * MIB;
+  }
+
+  quotasOf(state: KvState): Quota[] {
+    processMemory.update(this.#account, footprintOf(state));
+    const { rowBytes } = state.rows;
+    return [
+      this.#quota('heap', 'heapBytes'),
+      this.#quota('memory', 'totalBytes'),
+      { name: 'rows', usedBytes: rowBytes, limitBytes: MAX_ROW_BYTES, advice: ADVICE.rows },
+    ];
+  }
+
+  /**
+   * Locks and records of jobs go on beyond the quotas: until the state has used up the reserve, and
+   * after that for as long as they are not what has filled it.
+   */
+  allows(state: KvState, growth: Growth): boolean {
+    if (growth === 'none') return true;
+    const quotas = this.quotasOf(state);
+    const share = Math.max(...quotas.map(({ limitBytes, usedBytes }) => usedBytes / limitBytes));
+    if (growth === 'data') return share < 1;
+    const { leases, locks, writer } = state;
+    const ownBytes =
+      growth === 'lock'
+        ? locks.heapBytes + leases.ownHeapBytes
+        : writer.sizeOf(JOBS_NAMESPACE) * JOB_RECORD_BYTES;
+    const quotaBytes = Math.min(this.#usualBytes('heapBytes'), this.#usualBytes('totalBytes'));
+    return share < 1 + RESERVE_SHARE || ownBytes < quotaBytes * RESERVE_SHARE;
+  }
+
+  /** The member has ended, so its state no longer counts against the other machines. */
+  release(): void {
+    processMemory.update(this.#account, NO_MEMORY);
+  }
+
+  #quota(name: 'heap' | 'memory', kind: keyof Footprint): Quota {
+    const usedBytes = processMemory.states[kind];
+    const usualBytes = this.#usualBytes(kind);
+    if (usedBytes > usualBytes / 8) processMemory.watch();
+    const leftBytes = this.#limitOf(kind) * USABLE_SHARE - processMemory.others[kind];
+    const limitBytes = Math.floor(Math.min(usualBytes, Math.max(leftBytes / 2, usualBytes / 4)));
+    return { name, usedBytes, limitBytes, advice: ADVICE[name] };
+  }
+
+  /** The quota beside a host that needs little memory. */
+  #usualBytes(kind: keyof Footprint): number {
+    const bytes = this.#limitOf(kind);
+    return Math.max((bytes - BASE[kind]) / 3, bytes / 16);
+  }
+
+  #limitOf(kind: keyof Footprint): number {
+    this.#limits ??= readMemoryLimits();
+    return Math.min(this.#limits[kind], Number.MAX_SAFE_INTEGER);
+  }
+}

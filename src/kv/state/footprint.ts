@@ -1,0 +1,28 @@
+// Estimates the memory of a KvState from counters. The process cannot measure it: its own figures
+// include garbage and the host's data, and rise too late. The estimates are for the state after a
+// restore, which shares no strings or contents. They decide nothing inside `apply`.
+import type { KvState } from './kv-state.ts';
+
+/** An amount of memory, in bytes. */
+export interface Footprint {
+  readonly heapBytes: number;
+  /** Includes the heap. */
+  readonly totalBytes: number;
+}
+
+/** A revision in the change log, with its history hash. */
+const REVISION_HEAP_BYTES = 48;
+/** A key in the hash index, the sorted index and the address table. */
+const KEY_INDEX_BYTES = 64;
+/** Slabs also hold garbage, and each older row has a place in the address table. */
+const ROW_FACTOR = 1.2;
+
+export function footprintOf(state: KvState): Footprint {
+  const { chunks, expiries, leases, locks, log, pins, revision, rows } = state;
+  const logBytes = (revision - log.floor) * REVISION_HEAP_BYTES;
+  const lifetimeBytes = leases.heapBytes + locks.heapBytes + expiries.heapBytes;
+  const heapBytes = logBytes + lifetimeBytes + rows.heapBytes + pins.heapBytes;
+  const rowBytes = Math.ceil(rows.rowBytes * ROW_FACTOR) + rows.table.size * KEY_INDEX_BYTES;
+  const contentBytes = rows.objectContentBytes + pins.contentBytes + chunks.bytes;
+  return { heapBytes, totalBytes: heapBytes + rowBytes + contentBytes };
+}
