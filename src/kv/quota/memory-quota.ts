@@ -16,8 +16,8 @@ import { NO_MEMORY, processMemory } from './process-memory.ts';
 const MIB = 1024 * 1024;
 /** What a member needs without any keys: the runtime, its code, and the buffers of the log. */
 const BASE: Footprint = { heapBytes: 8 * MIB, totalBytes: 160 * MIB };
-/** The garbage collector needs the rest. */
-const USABLE_SHARE = 0.9;
+/** Above this share of its heap, V8 ends a process that mostly collects garbage. */
+const USABLE_SHARE = 0.8;
 /** Addresses reach 16 GiB of slabs, which also hold garbage, and the rows of later deletions. */
 const MAX_ROW_BYTES = 12 * 1024 * MIB;
 /** The share of a quota that locks may take beyond it. Records of jobs have another such share. */

@@ -10,8 +10,8 @@ export interface Footprint {
   readonly totalBytes: number;
 }
 
-/** A revision in the change log, with its history hash. */
-const REVISION_HEAP_BYTES = 48;
+/** A revision in the change log, with its history hash, and its place in a snapshot header. */
+const REVISION_HEAP_BYTES = 80;
 /** A key in the hash index, the sorted index and the address table. */
 const KEY_INDEX_BYTES = 64;
 /** Slabs also hold garbage, and each older row has a place in the address table. */
