@@ -1,7 +1,7 @@
 // A table that fills replicated keys: whatever happens on the way, both are equal in the end.
 import { CoxswainError } from 'coxswain';
 import { fromPg, KvSink, syncTables, tableMap } from 'coxswain/databases';
-import { KvClient, type KvProposer } from 'coxswain/kv';
+import { changeSettings, KvClient, type KvProposer } from 'coxswain/kv';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { withFaults } from '../support/databases/faulty.ts';
 import { type Keys, openKeys, readKeys, readRows } from '../support/databases/keys.ts';
@@ -31,6 +31,20 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     };
     return { map, same };
   };
+
+  test('waits while the keys are at their quota, and rejects no row for it', async () => {
+    const { map, same } = await numbers('bounded');
+    await pair.from.query('insert into bounded select g, g from generate_series(1, 50) g');
+    await changeSettings(keys.proposer, { maxBytes: 1 });
+    const to = new KvSink({ proposer: keys.proposer, tables: [map] });
+    const sync = await pair.sync(['bounded'], { to });
+    const waiting = { state: 'retrying', reason: expect.stringContaining('maxBytes') };
+    await expect.poll(() => sync.status(), { timeout: 20_000 }).toMatchObject(waiting);
+    await changeSettings(keys.proposer, { maxBytes: 0 });
+    await sync.caughtUp();
+    expect([await same(), await sync.rejected()]).toEqual([50, []]);
+    await sync.close();
+  });
 
   test('copies rows and follows each change, in transactions of at most 1000 keys', async () => {
     const { map, same } = await numbers('counted');

@@ -156,4 +156,40 @@ export const KV: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: 'deletion-lets-writes-past-the-quota',
+    bug: 'a full leader accepts a transaction that adds keys, if it also deletes one',
+    source: 'redis#8478',
+    edits: [
+      {
+        file: 'src/kv/quota/growth.ts',
+        find: "(['data', 'job', 'lock'] as const)",
+        replace: "(['none', 'data', 'job', 'lock'] as const)",
+      },
+    ],
+  },
+  {
+    name: 'compaction-refused-at-the-quota',
+    bug: 'a full leader refuses the compaction that would make room',
+    source: 'kubernetes#94029',
+    edits: [
+      {
+        file: 'src/kv/quota/growth.ts',
+        find: "    case 'pin':\n",
+        replace: "    case 'pin':\n    case 'compact':\n",
+      },
+    ],
+  },
+  {
+    name: 'burst-passes-the-quota',
+    bug: 'a leader logs all commands that wait, as long as the applied ones are within the quota',
+    source: 'redis#6565',
+    edits: [
+      {
+        file: 'src/node/requests/admission.ts',
+        find: '      if (bytes <= 0) break;\n',
+        replace: '',
+      },
+    ],
+  },
 ];
