@@ -15,10 +15,10 @@ import type { KvState } from '../state/kv-state.ts';
 export type Growth = 'none' | 'lock' | 'job' | 'data';
 
 export const JOBS_NAMESPACE = '.jobs';
-/** Replication keeps its checkpoints, cursors and claims in these namespaces. */
-const REPLICATION_NAMESPACES: readonly string[] = [SYNC_NAMESPACE, '.tables'];
+/** These namespaces hold the checkpoints of replication, and the records of a cluster's members. */
+const METADATA_NAMESPACES: readonly string[] = [SYNC_NAMESPACE, '.tables', '.cluster'];
 /** A longer content is data, in whatever namespace. */
-const MAX_CHECKPOINT_BYTES = 64 * 1024;
+const MAX_METADATA_BYTES = 64 * 1024;
 const MAX_RECORD_BYTES = 4096;
 
 /** The versions in `taken` must have been expanded. */
@@ -50,8 +50,8 @@ export function growthOfWrite(
     return received.take === 'source' && received.version.deleted ? 'none' : 'data';
   }
   if (content === undefined) return rollbackTo === undefined ? 'none' : 'data';
-  if (REPLICATION_NAMESPACES.includes(namespace)) {
-    return content.length <= MAX_CHECKPOINT_BYTES ? 'none' : 'data';
+  if (METADATA_NAMESPACES.includes(namespace)) {
+    return content.length <= MAX_METADATA_BYTES ? 'none' : 'data';
   }
   if (content.length > MAX_RECORD_BYTES) return 'data';
   if (namespace === JOBS_NAMESPACE) return 'job';

@@ -3,7 +3,7 @@
 // needs to know about pins.
 import type { Version } from '../../versions/index.ts';
 import type { Pin } from './records.ts';
-import { heapBytesOf } from './rows/object-bytes.ts';
+import { heapBytesOf, textBytes } from './rows/object-bytes.ts';
 import { lengthOf } from './rows/parted-version.ts';
 import type { StateHash } from './state-hash.ts';
 
@@ -64,7 +64,7 @@ export class Pins {
 
   #count(sign: 1 | -1, { tag, version }: Pin): void {
     this.#size += sign;
-    this.heapBytes += sign * (heapBytesOf(version) + 2 * tag.length);
+    this.heapBytes += sign * (heapBytesOf(version) + textBytes(tag));
     this.contentBytes += sign * (lengthOf(version) ?? 0);
   }
 }

@@ -77,6 +77,13 @@ test('a full cluster renews leases, grants locks, publishes leaders and records 
   expect(work).toHaveBeenCalledOnce();
 });
 
+test.each(['.cluster', '.sync', '.tables'])('a full cluster writes to %s', async (namespace) => {
+  const { proposer } = await fullCluster();
+  const metadata = new KvClient({ proposer, namespace });
+  expect((await metadata.set('short', 1)).version).toBe(1);
+  await expect(metadata.set('long', 'x'.repeat(70_000))).rejects.toMatchObject(refused);
+});
+
 test('far beyond its quota a state still accepts locks, but not without end', async () => {
   const site = ending(await TestMachine.create());
   site.write([{ key: 'from an earlier release', content: Buffer.alloc(3 * MIB) }]);
@@ -95,7 +102,13 @@ test('the estimate of memory survives a restore, and returns to 0 without keys',
   const site = ending(await TestMachine.create());
   const { lease } = site.apply({ type: 'grant', ttlMs: 100 });
   const labels = { long: 'x'.repeat(600) };
-  const kinds = [{ lease }, { keepMs: 9 }, { by: 'anna' }, { labels }, { content: Buffer.alloc(5e3) }];
+  const kinds = [
+    { lease },
+    { keepMs: 9 },
+    { by: 'anna' },
+    { labels },
+    { content: Buffer.alloc(5e3) },
+  ];
   const pin = { namespace: 'n', key: 'key 0', version: 1 };
   const commands = [
     ...kinds.map((kind, at) => {

@@ -1,4 +1,4 @@
-// Estimates the heap that a version takes as an object. A character may take two bytes.
+// Estimates the heap that a version takes as an object.
 import type { Version } from '../../../versions/index.ts';
 
 const VERSION_BYTES = 900;
@@ -6,17 +6,15 @@ const VERSION_BYTES = 900;
 const ENTRY_BYTES = 64;
 
 export function heapBytesOf(version: Version): number {
-  const { contentType = '', createdBy, key, labels, namespace, parents, reason = '' } = version;
-  let characters = key.length + namespace.length + createdBy.length;
-  characters += contentType.length + reason.length;
-  let entries = parents.length;
-  for (const site in version.stamp.ctx) {
-    entries++;
-    characters += site.length;
-  }
-  for (const name in labels) {
-    entries++;
-    characters += name.length + (labels[name]?.length ?? 0);
-  }
-  return VERSION_BYTES + entries * ENTRY_BYTES + 2 * characters;
+  const { contentType, createdBy, key, labels, namespace, parents, reason, stamp } = version;
+  let bytes = VERSION_BYTES + parents.length * ENTRY_BYTES;
+  for (const text of [namespace, key, createdBy, reason, contentType]) bytes += textBytes(text);
+  for (const site in stamp.ctx) bytes += ENTRY_BYTES + textBytes(site);
+  for (const name in labels) bytes += ENTRY_BYTES + textBytes(name) + textBytes(labels[name]);
+  return bytes;
+}
+
+/** A character may take two bytes. An estimate must not throw inside `apply`, whatever it gets. */
+export function textBytes(text: unknown): number {
+  return typeof text === 'string' ? 2 * text.length : 0;
 }
