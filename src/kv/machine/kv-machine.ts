@@ -223,9 +223,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   /** Is called by a leader that has reached a quota. `maxBytes` is left to `apply`. */
   isAllowedOverQuota(command: KvCommand): boolean {
-    const expanded = expandCommand(command, this.version, this.#checksum);
-    const growth = typeof expanded === 'string' ? 'data' : growthOf(this.#state, expanded.command);
-    return this.#memory.allows(this.#state, growth);
+    return this.#memory.allows(this.#state, growthOf(this.#state, command));
   }
 
   snapshot(): SnapshotSource {

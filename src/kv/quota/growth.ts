@@ -4,6 +4,7 @@
 // `maxBytes` uses `growthOfWrite` inside `apply`, so changing it needs a new machine version.
 import { SYNC_NAMESPACE } from '../commands/check-command.ts';
 import type { KvCommand, Write, WriteCommand } from '../commands/commands.ts';
+import { expandCommand } from '../commands/version-blocks.ts';
 import type { KvState } from '../state/kv-state.ts';
 
 /**
@@ -21,8 +22,11 @@ const METADATA_NAMESPACES: readonly string[] = [SYNC_NAMESPACE, '.tables', '.clu
 const MAX_METADATA_BYTES = 64 * 1024;
 const MAX_RECORD_BYTES = 4096;
 
-/** The versions in `taken` must have been expanded. */
-export function growthOf(state: KvState, command: KvCommand): Growth {
+/** The command has not been validated, so this may throw. */
+export function growthOf(state: KvState, given: KvCommand): Growth {
+  const expanded = expandCommand(given, state.machineVersion, state.checksum);
+  if (typeof expanded === 'string') return 'data';
+  const { command } = expanded;
   switch (command.type) {
     case 'write': {
       const growths = command.writes.map((write) => growthOfWrite(state, write, command));

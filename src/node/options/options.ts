@@ -21,13 +21,13 @@ import {
   checkText,
   guardLogger,
   invalidOption,
-  isThenable,
   silentLogger,
   systemClock,
 } from '../../host/index.ts';
 import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import { type HostMachine, hostMachine } from '../machine/host-machine.ts';
 import type { TraceLine } from '../observe/trace.ts';
+import { checkMachine } from './check-machine.ts';
 import { checkSnapshotSettings, type SnapshotSettings } from './snapshot-settings.ts';
 
 /**
@@ -374,22 +374,6 @@ function checkLogger(logger: Logger | undefined): Logger {
   if (logger === undefined) return silentLogger;
   checkFunctions('logger', logger, ['debug', 'info', 'warn', 'error']);
   return guardLogger(logger);
-}
-
-function checkMachine<C, R, Q, A>(machine: StateMachine<C, R, Q, A>): void {
-  if (isThenable(machine))
-    throw invalidOption('stateMachine', machine, 'a machine: await it first');
-  checkFunctions('stateMachine', machine, ['apply', 'snapshot', 'restore']);
-  checkInteger('stateMachine.version', machine.version ?? 1, 1, 2 ** 32 - 1);
-  const optional = ['applyBatch', 'digest', 'lastApplied', 'ownCommand', 'quotas'] as const;
-  for (const name of [...optional, 'isAllowedOverQuota'] as const) {
-    if (machine[name] !== undefined) checkFunctions('stateMachine', machine, [name]);
-  }
-  if (machine.returnsCopies !== undefined) {
-    checkBoolean('stateMachine.returnsCopies', machine.returnsCopies);
-  }
-  if (machine.nextDeadlineMs === undefined) return;
-  checkFunctions('stateMachine', machine, ['nextDeadlineMs', 'tick']);
 }
 
 function checkStorage(storage: Storage): void {
