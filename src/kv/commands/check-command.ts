@@ -60,11 +60,25 @@ export function checkCommand(command: KvCommand): void {
 
 /** Returns why a command is invalid, or undefined if it is valid. From machine version 2 on. */
 export function findFault(command: KvCommand, machineVersion: number): string | undefined {
+  if (command?.type === 'write') return faultOfTransaction(command, machineVersion);
   const fault = faultOfKnown(command, machineVersion);
   if (fault === NO_OBJECT || fault === NO_TYPE) return fault;
   // Messages that name a field come first, because they help most.
-  const part = command.type === 'write' ? faultOfParts(command, machineVersion) : undefined;
-  return unknownFieldInCommand(command, machineVersion) ?? part ?? fault;
+  return unknownFieldInCommand(command, machineVersion) ?? fault;
+}
+
+/** Every write is checked on every member, so no part is checked twice. */
+function faultOfTransaction(
+  command: KvCommand & { type: 'write' },
+  machineVersion: number,
+): string | undefined {
+  const { writes } = command;
+  const most = maxWrites(writes, machineVersion);
+  const fault =
+    unknownFieldInCommand(command, machineVersion) ?? faultOfParts(command, most, machineVersion);
+  if (fault !== undefined) return fault;
+  if (!isList(writes, 1, most)) return `1 to ${most} writes`;
+  return writes.length > 1 && hasTwice(writes) ? 'each key once' : faultOfOrigin(command);
 }
 
 /** Also validates the command types that machine version 1 did not have. */
@@ -85,12 +99,13 @@ function faultOfKnown(command: KvCommand, machineVersion: number): string | unde
 }
 
 function faultOfParts(
-  command: KvCommand & { type: 'write' },
+  { conditions, writes }: KvCommand & { type: 'write' },
+  most: number,
   machineVersion: number,
 ): string | undefined {
-  const { conditions = [], writes } = command;
-  const most = maxWrites(writes, machineVersion);
-  for (const [at, write] of isList(writes, 1, most) ? writes.entries() : []) {
+  const count = isList(writes, 1, most) ? writes.length : 0;
+  for (let at = 0; at < count; at++) {
+    const write = writes[at] as Write;
     const unnamed = faultOfName(write);
     if (unnamed !== undefined) return `writes[${at}]: ${unnamed}`;
     const strange = unknownFieldInWrite(write, machineVersion) ?? faultOfIntent(write);
@@ -98,6 +113,7 @@ function faultOfParts(
       strange ?? faultOfWrite(write, machineVersion) ?? faultOfOrigin(write) ?? faultOfKeep(write);
     if (fault !== undefined) return `${write.namespace}/${write.key}: ${fault}`;
   }
+  if (conditions === undefined) return undefined;
   if (!isList(conditions, 0, most)) return `conditions are a list of at most ${most}`;
   for (const [at, condition] of conditions.entries()) {
     const isObject = typeof condition === 'object' && condition !== null;
