@@ -83,6 +83,8 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
   /** The tables as they were described when the stream was opened. */
   #followed: readonly PostgresSourceTable[] = [];
   protected readonly trigger = null;
+  /** A batch that is not stored ends the session, and `open` then forgets what was read. */
+  readonly readsAhead = true;
 
   constructor(options: TimestampSourceOptions) {
     super(options.database, options.tables, options.clock ?? systemClock);
