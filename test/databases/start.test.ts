@@ -6,7 +6,7 @@ const open = useSides('start', ['postgres']);
 
 test.skipIf(lacks('postgres'))('syncTables reads the triggers of each side once', async () => {
   const { both, from, sync, table, to } = open('postgres', 'postgres');
-  await both(`create table ${table} (id int primary key)`);
+  await both(`create table ${table} (id int primary key, parent int references ${table})`);
   const statements: string[] = [];
   const traced = (database) => ({
     label: database.label,

@@ -42,6 +42,9 @@ export interface CatalogTable {
   readonly canDelete: boolean;
   /** Whether a foreign key of some table refers to this one. */
   readonly isReferenced: boolean;
+  /** Those that enforce foreign keys count too. It may stay true after the last one was dropped. */
+  readonly hasTriggers: boolean;
+  readonly isPartitioned: boolean;
   readonly columns: readonly CatalogColumn[];
   /** Columns of the primary key, in its order; empty if there is none. */
   readonly key: readonly string[];
@@ -58,7 +61,8 @@ const KINDS: Readonly<Record<string, string>> = {
 const FIND = `
   select c.oid, n.nspname, c.relname, c.relkind, pg_has_role(c.relowner, 'usage'),
     has_table_privilege(c.oid, 'trigger'), has_table_privilege(c.oid, 'delete'),
-    exists (select from pg_constraint f where f.confrelid = c.oid and f.contype = 'f')
+    exists (select from pg_constraint f where f.confrelid = c.oid and f.contype = 'f'),
+    c.relhastriggers
   from unnest($1::text[], $2::text[]) with ordinality as x(schema, name, n)
     join pg_class c on c.relname = x.name and c.relkind in ('r', 'p', 'v', 'm', 'f')
     join pg_namespace n on n.oid = c.relnamespace
@@ -137,6 +141,8 @@ export async function findTable(
     canTrigger: is(1),
     canDelete: is(2),
     isReferenced: is(3),
+    hasTriggers: is(4),
+    isPartitioned: kind === 'p',
   };
 }
 

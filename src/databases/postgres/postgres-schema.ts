@@ -121,12 +121,14 @@ export async function readPostgresTables(
     const catalogs: (CatalogTable | undefined)[] = [];
     for (const table of found) catalogs.push(table && (await readColumns(connection, table)));
     const columns = await read(COLUMNS);
-    const triggers = await read(TRIGGERS);
     const unchecked = await read(UNCHECKED);
     const indexes = await read(INDEXES);
+    // Planning these queries takes as long as copying a few thousand rows.
+    const isPlain = !found.some((table) => table?.hasTriggers || table?.isPartitioned);
+    const triggers = isPlain ? noRows : await read(TRIGGERS);
     // The catalog has no index for the parents of foreign keys. The setting ends with this work.
-    await connection.query('set local enable_hashjoin = on');
-    const foreignKeys = await read(FOREIGN_KEYS);
+    if (!isPlain) await connection.query('set local enable_hashjoin = on');
+    const foreignKeys = isPlain ? noRows : await read(FOREIGN_KEYS);
     return catalogs.map((catalog): PostgresTable | undefined => {
       if (catalog === undefined) return undefined;
       const { oid, sql } = catalog;
@@ -144,6 +146,10 @@ export async function readPostgresTables(
       };
     });
   });
+}
+
+function noRows(): SqlRows {
+  return [];
 }
 
 function parse(names: ColumnValue | undefined): readonly string[] {
