@@ -149,3 +149,39 @@ test.skipIf(lacks('postgres'))(
     expect(await to.rows(`select id from ${third}`)).toHaveLength(1);
   },
 );
+
+test.skipIf(lacks('postgres'))(
+  'creating triggers on partitions gives way to a transaction that writes two of them',
+  async () => {
+    const { from, sync: start, table, to } = open('postgres', 'postgres');
+    await to.run(`create table ${table} (id int primary key)`);
+    await from.run(`create table ${table} (id int primary key) partition by list (id)`);
+    for (const id of [1, 2]) {
+      await from.run(`create table ${table}_${id} partition of ${table} for values in (${id})`);
+    }
+    const isAwaited = async (name) => {
+      const text = `select 1 from pg_locks where not granted and relation = '${name}'::regclass`;
+      return (await from.rows(text)).length > 0;
+    };
+    const unlockFirst = await LOCKS.postgres(from.pool, `${table}_1 in row exclusive mode`);
+    const application = await from.pool.connect();
+    await application.query(`begin; insert into ${table}_2 values (2)`);
+    // The start locks the parent, and waits for the first partition. The application then waits
+    // for the parent, while the start goes on to wait for the application.
+    const starting = start([table], {});
+    await expect.poll(() => isAwaited(`${table}_1`), patiently).toBe(true);
+    let outcome: string | undefined;
+    const written = application.query(`insert into ${table} values (1)`).then(
+      () => (outcome = 'done'),
+      (error) => (outcome = error.message),
+    );
+    await expect.poll(async () => outcome !== undefined || isAwaited(table), patiently).toBe(true);
+    await unlockFirst();
+    await written;
+    await application.query('commit');
+    application.release();
+    expect(outcome).toBe('done');
+    await (await starting).caughtUp();
+    expect(await to.rows(`select id from ${table}`)).toHaveLength(2);
+  },
+);

@@ -27,9 +27,15 @@ import {
 
 /** Members of a cluster that start together would create the same schema at the same time. */
 const LOCK = `select pg_advisory_xact_lock(hashtext('${SCHEMA}'))`;
-/** `create trigger` waits for open transactions, and meanwhile blocks all that come after it. */
-const LOCK_TIMEOUT = "set local lock_timeout = '2s'";
-const LOCK_TRIES = 8;
+/**
+ * `create trigger` waits for open transactions, and meanwhile blocks all that come after it. With
+ * several tables or partitions, that can be a deadlock, in which the server aborts the application
+ * after `deadlock_timeout` (1 s). So the first tries give way before that. The later ones are for
+ * tables that are never free of long transactions.
+ */
+const [SHORT_WAIT_MS, SHORT_TRIES] = [400, 5];
+const [LONG_WAIT_MS, LOCK_TRIES] = [2000, 10];
+const DEADLOCK_DETECTED = '40P01';
 const LOCK_NOT_AVAILABLE = '55P03';
 const INSUFFICIENT_PRIVILEGE = '42501';
 
@@ -81,7 +87,11 @@ export interface Capture {
 }
 
 export function isLockTimeout(error: unknown): boolean {
-  return sqlStateOf(error instanceof CoxswainError ? error.cause : error) === LOCK_NOT_AVAILABLE;
+  return causeStateOf(error) === LOCK_NOT_AVAILABLE;
+}
+
+function causeStateOf(error: unknown): string | undefined {
+  return sqlStateOf(error instanceof CoxswainError ? error.cause : error);
 }
 
 /** Whether a transaction that records changes notifies listeners. */
@@ -248,10 +258,13 @@ export class CaptureInstaller {
     const { clock, database } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        await inTransaction(database, `begin;${LOCK_TIMEOUT};${LOCK}`, signal, work);
+        const waitMs = tries <= SHORT_TRIES ? SHORT_WAIT_MS : LONG_WAIT_MS;
+        const begin = `begin;set local lock_timeout = ${waitMs};${LOCK}`;
+        await inTransaction(database, begin, signal, work);
         return;
       } catch (error) {
-        if (!isLockTimeout(error) || tries >= maxTries) throw error;
+        const hasGivenWay = isLockTimeout(error) || causeStateOf(error) === DEADLOCK_DETECTED;
+        if (!hasGivenWay || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
         await new WakeableSleep(clock).wait(delayMs, signal);
       }
@@ -264,7 +277,7 @@ export class CaptureInstaller {
     const remove = async (connection: SqlConnection) =>
       connection.query((await dropUnused(connection, tables)).join(';'));
     try {
-      await this.#runLocked(signal, remove, 1);
+      await this.#runLocked(signal, remove, 3);
     } catch (error) {
       signal.throwIfAborted();
       const fact = `the triggers on ${tables.join(', ')} remain until uninstall()`;
