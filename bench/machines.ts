@@ -10,7 +10,7 @@ export const machines: Bench = {
   name: 'machines',
   async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
     const { rounds, smoke } = options;
-    const load = smoke ? { calls: 300, pairs: 1 } : { calls: 10_000, pairs: 9 };
+    const load = smoke ? { calls: 300, pairs: 1, warmPairs: 0 } : { calls: 2560, pairs: 61, warmPairs: 30 };
     const records = (['number', 'bigint'] as const).map((amounts) => {
       const spec: MachineSpec = { kind: 'machine', amounts, inFlight: 256, ...load };
       return { spec, results: [] as MachineResult[] };
@@ -24,7 +24,10 @@ export const machines: Bench = {
     const rows = records.map(({ results, spec }) => {
       const byHand = median(results.flatMap(({ byHandUs }) => byHandUs));
       const defined = median(results.flatMap(({ definedUs }) => definedUs));
-      const ratio = defined / byHand;
+      const ratios = results.flatMap(({ byHandUs, definedUs }) =>
+        definedUs.map((us, at) => us / (byHandUs[at] as number)),
+      );
+      const ratio = median(ratios);
       const judged = { text: ratio.toFixed(2), tone: ratio <= MAX_RATIO ? 'good' : 'bad' } as const;
       return [spec.amounts, formatNumber(byHand), formatNumber(defined), judged, String(MAX_RATIO)];
     });
@@ -34,6 +37,7 @@ export const machines: Bench = {
       rows,
       notes: [
         'in processor time; by hand, numbers use the default codec and bigints msgpackrCodec',
+        'the machines take turns, and the ratio is the median over those pairs of samples',
         'both have 100 accounts; the machine that is written by hand has no digest',
       ],
     };

@@ -34,6 +34,7 @@ class HandWrittenBank {
   #accounts = new Map<string, Amount>();
 
   apply(command: Payment & { readonly type: 'pay' }): Amount {
+    if (command.type !== 'pay') throw new Error(`unknown command ${command.type}`);
     return pay(this.#accounts, command);
   }
 
@@ -57,12 +58,11 @@ export async function measureMachine(spec: MachineSpec): Promise<MachineResult> 
   await using defined = await createMemoryCluster({ stateMachine: Bank.create, ...TIMING });
   const [node, bank] = [await byHand.leader(), Bank.on(await defined.leader())];
   const [byHandUs, definedUs]: [number[], number[]] = [[], []];
-  // The first two pairs are for warming up.
-  for (let pair = 0; pair < spec.pairs + 2; pair++) {
+  for (let pair = 0; pair < spec.warmPairs + spec.pairs; pair++) {
     byHandUs.push(await cpuUsOf(spec, (to) => node.propose({ type: 'pay', to, cents })));
     definedUs.push(await cpuUsOf(spec, (to) => bank.pay({ to, cents })));
   }
-  return { byHandUs: byHandUs.slice(2), definedUs: definedUs.slice(2) };
+  return { byHandUs: byHandUs.slice(spec.warmPairs), definedUs: definedUs.slice(spec.warmPairs) };
 }
 
 async function cpuUsOf({ calls, inFlight }: MachineSpec, call: (to: string) => Promise<unknown>) {

@@ -274,6 +274,7 @@ export interface MachineSpec {
   readonly calls: number;
   /** The number of samples from each of the two machines. */
   readonly pairs: number;
+  readonly warmPairs: number;
 }
 
 /** The processor time of the whole process for each call, sample by sample. */

@@ -61,8 +61,22 @@ class MachineCaller {
     this.#canRead = typeof target.read === 'function';
   }
 
-  async command(name: string, since: number, input: unknown, given?: WaitOptions) {
-    const call = callOf(name, since, input);
+  /** The usual call is no async function, which would add a tenth to its cost. */
+  command(name: string, since: number, input: unknown, options?: WaitOptions): Promise<unknown> {
+    try {
+      const call = callOf(name, since, input);
+      if (since > 1 || (this.#canRead && !this.#commands.has(name))) {
+        return this.#carefulCommand(call, options);
+      }
+      const proposed = this.#target.propose(call, options);
+      return proposed.then(({ index, result }) => openReply(name, result, index));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async #carefulCommand(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
+    const [name, since] = call;
     const startMs = given === undefined ? 0 : systemClock.now();
     let options = given;
     if (this.#canRead && !this.#commands.has(name)) {

@@ -79,7 +79,7 @@ function copyTree(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(copyTree);
   if (!isPlainObject(value)) throw new TypeError('the input is not wrapped');
-  const copy: Record<string, unknown> = {};
-  for (const key of Object.keys(value)) copy[key] = copyTree(value[key]);
+  const copy = { ...value };
+  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyTree(copy[key]);
   return copy;
 }

@@ -30,10 +30,11 @@ function copyObject(value: object, seen: object[]): unknown {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (Array.isArray(value))
     return prototype === Array.prototype ? copyArray(value, seen) : NOT_PLAIN;
-  if (prototype !== Object.prototype) return NOT_PLAIN;
+  if (prototype !== Object.prototype || Object.getOwnPropertySymbols(value).length > 0)
+    return NOT_PLAIN;
   const copy: Record<string, unknown> = {};
-  for (const key of Reflect.ownKeys(value)) {
-    if (typeof key === 'symbol' || key === '__proto__' || !isSafeText(key)) return NOT_PLAIN;
+  for (const key of Object.getOwnPropertyNames(value)) {
+    if (key === '__proto__' || !isSafeText(key)) return NOT_PLAIN;
     const property = Object.getOwnPropertyDescriptor(value, key) as PropertyDescriptor;
     if (property.enumerable !== true || property.writable === undefined) return NOT_PLAIN;
     const item = plainCopy(property.value, seen);

@@ -108,7 +108,9 @@ class Escaper implements Escaped {
   }
 
   #record(value: object, depth: number): unknown {
-    const keys = Reflect.ownKeys(value);
+    // Reflect.ownKeys takes twice as long as these two calls.
+    const keys: (string | symbol)[] = Object.getOwnPropertyNames(value);
+    for (const symbol of Object.getOwnPropertySymbols(value)) keys.push(symbol);
     if (Object.getPrototypeOf(value) === null) {
       return this.#entries(value, 'dictionary', [], keys, depth);
     }
