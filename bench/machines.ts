@@ -10,7 +10,9 @@ export const machines: Bench = {
   name: 'machines',
   async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
     const { rounds, smoke } = options;
-    const load = smoke ? { calls: 300, pairs: 1, warmPairs: 0 } : { calls: 2560, pairs: 61, warmPairs: 30 };
+    const load = smoke
+      ? { calls: 300, pairs: 1, warmPairs: 0 }
+      : { calls: 2560, pairs: 61, warmPairs: 30 };
     const records = (['number', 'bigint'] as const).map((amounts) => {
       const spec: MachineSpec = { kind: 'machine', amounts, inFlight: 256, ...load };
       return { spec, results: [] as MachineResult[] };

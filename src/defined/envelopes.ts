@@ -24,7 +24,8 @@ export type MachineCall = readonly [name: string, since: number, input: unknown]
 export type MachineReply =
   | readonly [kind: 0, value: unknown]
   | readonly [kind: 1, name: string, message: string, code: string | number | undefined]
-  | readonly [kind: 2, reason: 'version' | 'unknown' | 'malformed' | 'result', message: string];
+  | readonly [kind: 2, reason: 'version' | 'unknown' | 'malformed' | 'result', message: string]
+  | readonly [kind: 3, digits: string];
 
 /** The function returned a value. */
 export const RETURNED = 0;
@@ -32,6 +33,10 @@ export const RETURNED = 0;
 export const THREW = 1;
 /** The library refused the call, or its result. */
 export const REFUSED = 2;
+/** The function returned a small bigint. Every member creates a reply, and digits are cheap. */
+export const RETURNED_BIGINT = 3;
+
+const SMALL_BIGINT = 2n ** 64n;
 
 /** Stands in a query where a command has `since`. */
 export const QUERY = 0;
@@ -56,6 +61,12 @@ export function callOf(name: string, since: number, input: unknown): MachineCall
     const details = { outcome: 'not-applied', cause: error } as const;
     throw new CoxswainError('ERR_COMMAND_ENCODING', `${name}: ${error.message}`, details);
   }
+}
+
+/** Throws `UnsupportedValue`. */
+export function replyOf(result: unknown): MachineReply {
+  const isSmall = typeof result === 'bigint' && result < SMALL_BIGINT && result > -SMALL_BIGINT;
+  return isSmall ? [RETURNED_BIGINT, String(result)] : [RETURNED, wrap(result, 'result')];
 }
 
 export function isCall(value: unknown): value is MachineCall {

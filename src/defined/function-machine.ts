@@ -18,8 +18,8 @@ import {
   QUERY,
   REFUSED,
   RETURNED,
+  replyOf,
   unwrap,
-  wrap,
 } from './envelopes.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
 
@@ -152,7 +152,7 @@ export class FunctionMachine
       return [REFUSED, 'result', 'it returned a promise; commands and queries must be synchronous'];
     }
     try {
-      return [RETURNED, wrap(result, 'result')];
+      return replyOf(result);
     } catch (error) {
       if (!(error instanceof UnsupportedValue)) throw error;
       return [REFUSED, 'result', error.message];

@@ -1,7 +1,7 @@
 // Turns the reply of a defined machine into what its caller gets: a value or an error.
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { decodeValue } from '../msgpackr/index.ts';
-import { type MachineReply, REFUSED, RETURNED, THREW } from './envelopes.ts';
+import { type MachineReply, REFUSED, RETURNED, RETURNED_BIGINT, THREW } from './envelopes.ts';
 import { MachineError } from './machine-error.ts';
 
 type RefusalReason = Extract<MachineReply, { 0: typeof REFUSED }>[1];
@@ -19,6 +19,7 @@ export function openReply(name: string, reply: MachineReply, index?: number): un
   if (isReply && reply[0] === RETURNED) {
     return reply[1] instanceof Uint8Array ? decodeValue(reply[1]) : reply[1];
   }
+  if (isReply && reply[0] === RETURNED_BIGINT) return BigInt(reply[1]);
   if (isReply && reply[0] === THREW) throw new MachineError(reply[1], reply[2], reply[3]);
   const [reason, what] =
     isReply && reply[0] === REFUSED && Object.hasOwn(CODES, reply[1])

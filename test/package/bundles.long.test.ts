@@ -45,3 +45,13 @@ test.each(['cjs', 'esm'] as const)('the %s bundle needs no optional package', as
     ManagedCache.create({ load: () => 1 }).catch(({ message }) => console.log(message));`;
   expect(await run(program, format)).toContain('npm install lru-cache@11');
 });
+
+test.each(['cjs', 'esm'] as const)('the %s bundle runs a defined machine', async (format) => {
+  const program = `import { createMemoryCluster, defineMachine } from './src/index.ts';
+    const Sum = defineMachine({ state: () => [0n], commands: { add: (sum, n) => (sum[0] += n) } });
+    createMemoryCluster({ size: 1, stateMachine: Sum.create }).then(async (cluster) => {
+      console.log(await Sum.on(await cluster.leader()).add(5n));
+      await cluster.close();
+    });`;
+  expect(await run(program, format)).toBe('5n\n');
+});

@@ -21,9 +21,24 @@ const shared = { tags: new Set(['a', 'é']) };
 /** One item for each way in which a value is stored. */
 export const ITEMS: [string, unknown][] = [
   ['plain', { text: 'Büro', list: [1, -0, 2.5, null, undefined, true] }],
-  ['rich', [5n, -(2n ** 70n), new Date(1e12), Buffer.of(1), Float64Array.of(1.5), { a: 1 }, { a: 2 }]],
+  [
+    'rich',
+    [5n, -(2n ** 70n), new Date(1e12), Buffer.of(1), Float64Array.of(1.5), { a: 1 }, { a: 2 }],
+  ],
+  ['amount', -5n],
   ['shared', new Map([[shared, shared]])],
-  ['escaped', [1n, -0, Number.NaN, '\uFEFF\uD800', JSON.parse('{"__proto__":1}'), Object.create(null), new Array(2)]],
+  [
+    'escaped',
+    [
+      1n,
+      -0,
+      Number.NaN,
+      '\uFEFF\uD800',
+      JSON.parse('{"__proto__":1}'),
+      Object.create(null),
+      new Array(2),
+    ],
+  ],
 ];
 
 export const CALLS = [
