@@ -118,13 +118,12 @@ class MachineCaller {
 
   /** Resolves to false if some member runs older code, or if the version has not risen in time. */
   async #awaitVersion(name: string, since: number, options?: WaitOptions): Promise<boolean> {
-    const endMs = systemClock.now() + Math.min(UPGRADE_WAIT_MS, options?.timeoutMs ?? Infinity);
-    const signal = options?.signal;
-    while (this.#canRead && this.#target.status?.().machineUpgrade !== 'blocked') {
-      await pause(systemClock, POLL_MS, signal);
-      const timeoutMs = Math.floor(endMs - systemClock.now());
-      if (timeoutMs < 1) break;
-      if ((await this.#describe(name, { signal, timeoutMs })).version >= since) return true;
+    const startMs = systemClock.now();
+    const endMs = startMs + Math.min(UPGRADE_WAIT_MS, options?.timeoutMs ?? Infinity) - POLL_MS;
+    const canRise = () => this.#canRead && this.#target.status?.().machineUpgrade !== 'blocked';
+    while (canRise() && systemClock.now() < endMs) {
+      await pause(systemClock, POLL_MS, options?.signal);
+      if ((await this.#describe(name, remaining(options, startMs))).version >= since) return true;
     }
     return false;
   }

@@ -37,7 +37,7 @@ export class OwnCommands {
 
   expire(nowMs: number): void {
     if (nowMs < this.nextExpiry()) return;
-    this.check();
+    this.check(nowMs);
     this.#isDeferred = false;
   }
 
@@ -47,19 +47,19 @@ export class OwnCommands {
   }
 
   /** Called when entries have been applied. */
-  check(): void {
+  check(nowMs: number = this.#parts.state.now): void {
     const { applied, commands, entries, machine, state } = this.#parts;
     if (machine.ownCommand === undefined || state.role !== 'leader' || entries.isUnderWay) return;
     // Entries of earlier leaders may contain the command already, so they are applied first.
     if (applied.index < (state.log.runs.at(-1)?.from ?? 0)) return;
-    if (this.#isDeferred && state.now < this.#restedMs) return;
+    if (this.#isDeferred && nowMs < this.#restedMs) return;
     const members = membersOf(state.config).length;
     const command = machine.ownCommand({ machineVersion: applied.machineVersion, members });
-    this.#isDeferred = command !== undefined && state.now < this.#restedMs;
+    this.#isDeferred = command !== undefined && nowMs < this.#restedMs;
     if (command === undefined) this.#inARow = 0;
     if (command === undefined || this.#isDeferred) return;
     this.#inARow++;
-    this.#restedMs = state.now + state.options.heartbeatMs;
+    this.#restedMs = nowMs + state.options.heartbeatMs;
     entries.log(commands.encode(command));
   }
 }
