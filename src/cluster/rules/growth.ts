@@ -107,7 +107,7 @@ function stepOf(
 function needOf(view: LeaderView, { address, id }: ListedMember): MemberNeed {
   const present = [...view.voters, ...view.learners].find((member) => member.id === id);
   if (id === view.self) return { type: present?.address === address ? 'nothing' : 'move' };
-  const follower = view.followers.find((one) => one.id === id);
+  const follower = present && view.followers.find((one) => one.id === id);
   const isLost = follower?.stranger === true;
   if (present?.address === address && !isLost) return { type: 'nothing' };
   const announced = view.heard.get(id);
@@ -155,8 +155,10 @@ function withJoining(
 function confirmMembers(view: LeaderView): readonly MemberRecord[] | undefined {
   const { followers, records, self } = view;
   const members = [...view.voters, ...view.learners];
+  // A leader goes on sending to an id that it has removed, and any store may answer for it.
   const takesPart = (id: string) =>
-    id === self || followers.some((one) => one.id === id && one.match > 0 && !one.stranger);
+    members.some((member) => member.id === id) &&
+    (id === self || followers.some((one) => one.id === id && one.match > 0 && !one.stranger));
   const joined = records.filter(({ id, isJoining }) => isJoining && takesPart(id));
   // A member that is alone cannot be removed, so a cluster of one needs no record.
   const unknown =

@@ -28,3 +28,14 @@ test('a lost store is replaced only while the other voters are a live majority',
   expect(change).toEqual({ remove: ['e'] });
   expect(records).toContainEqual({ id: 'e', isJoining: true, stores: ['1'] });
 });
+
+test('a removed id is added again although its new store answers the leader already', () => {
+  const before = view(0, 0, 0);
+  const { step } = planMembers({
+    ...before,
+    voters: members.slice(0, 4),
+    followers: before.followers.map((one) => ({ ...one, silentMs: 0, stranger: false })),
+    records: planMembers(before).step?.records ?? [],
+  });
+  expect(step?.change).toEqual({ add: [members[4]] });
+});
