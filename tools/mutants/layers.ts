@@ -13,6 +13,7 @@ export const LAYERS = [
   'cluster',
   'stores',
   'disks',
+  'listed',
   'tcp',
   'sync',
   'sites',
@@ -61,6 +62,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   cluster: 300,
   stores: 180,
   disks: 180,
+  listed: 240,
   tcp: 120,
   sync: 180,
   sites: 240,
@@ -69,6 +71,9 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
 
 /** How many runs of several sites have to catch a bug. */
 const SITES_SEEDS = 500;
+
+/** How many runs of members that are started from a list have to catch a bug. */
+const LISTED_SEEDS = 150;
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
@@ -80,6 +85,7 @@ const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conf
 export function layersFor({ edits }: Mutant): readonly Layer[] {
   const isIn = (folder: string) => edits.every(({ file }) => file.startsWith(folder));
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
+  if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/tcp/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
   if (isIn('src/kv/')) return ['sync', 'sites', 'disks'];
@@ -105,6 +111,7 @@ export async function runLayer(
   if (layer === 'sim') return runWorker(layer, root, 'hunt-worker.ts', [options.huntSeconds]);
   if (layer === 'explorer') return runWorker(layer, root, 'explorer-worker.ts', [EXPLORER_SECONDS]);
   if (layer === 'sites') return runSites(root, 1, SITES_SEEDS);
+  if (layer === 'listed') return runListed(root, 1, LISTED_SEEDS);
   const quick = await runTests(layer, root, TESTS[layer], false, options);
   if (quick.caught) return quick;
   const long = await runTests(layer, root, TESTS[layer], true, options);
@@ -120,6 +127,7 @@ export async function runAgain(
   if (file !== undefined) return runTests(layer, root, [file], isLong, options);
   if (seed === undefined) return runLayer(layer, root, options);
   if (layer === 'sites') return runSites(root, seed, 1);
+  if (layer === 'listed') return runListed(root, seed, 1);
   return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
 }
 
@@ -138,13 +146,26 @@ async function runWorker(
   return said?.seed === undefined ? verdict : { ...verdict, seed: said.seed };
 }
 
-async function runSites(root: string, from: number, count: number): Promise<Verdict> {
-  const seeds = ['--seeds', String(count), '--from', String(from), '--failures', '1'];
-  const args = ['--import', 'tsx', 'tools/sim-sites/main.ts', ...seeds];
-  const outcome = await runNode(args, root, LIMIT_SECONDS.sites * 1000);
+function runSites(root: string, from: number, count: number): Promise<Verdict> {
+  return runSeeds('sites', root, ['tools/sim-sites/main.ts', '--failures', '1'], from, count);
+}
+
+function runListed(root: string, from: number, count: number): Promise<Verdict> {
+  return runSeeds('listed', root, ['tools/sim-disk/main.ts', '--listed'], from, count);
+}
+
+async function runSeeds(
+  layer: Layer,
+  root: string,
+  command: readonly string[],
+  from: number,
+  count: number,
+): Promise<Verdict> {
+  const args = ['--import', 'tsx', ...command, '--seeds', String(count), '--from', String(from)];
+  const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
   const [failure, seed] = /^seed (\d+):.*/m.exec(outcome.output) ?? [];
-  if (failure === undefined) return verdictOf('sites', outcome, '', lastLine(outcome));
-  return { ...verdictOf('sites', outcome, `seed ${seed}`, failure), seed: Number(seed) };
+  if (failure === undefined) return verdictOf(layer, outcome, '', lastLine(outcome));
+  return { ...verdictOf(layer, outcome, `seed ${seed}`, failure), seed: Number(seed) };
 }
 
 /** Long tests keep their own time limit. */

@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { commit } from '../sim/commit.ts';
+import { replayListed, searchListed } from './listed/index.ts';
 import {
   drawNodesPlan,
   type NodesLine,
@@ -15,7 +16,8 @@ const usage = `npm run sim:disk -- OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
   --seed S               replays one seed with its trace, a line of JSON an event
   --ends N [--from F]    lets processes end at N pairs of calls of the disk, and opens what is left
-  --canary               with any of these: disks that confirm before they have stored`;
+  --canary               with any of these: disks that confirm before they have stored
+  --listed               with --seeds or --seed: growth by a list, lost stores and duplicate ids`;
 
 const options = {
   seeds: { type: 'string' },
@@ -23,6 +25,7 @@ const options = {
   seed: { type: 'string' },
   ends: { type: 'string' },
   canary: { type: 'boolean' },
+  listed: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
 
@@ -47,6 +50,10 @@ async function main(): Promise<number> {
     throw new UsageError('--seed, --seeds and --ends exclude each other');
   }
   const first = from ?? Math.floor(Date.now() / 1000) * 1000;
+  if (values.listed === true) {
+    if (canary || ends !== undefined) throw new UsageError('--listed excludes --canary and --ends');
+    return seed === undefined ? searchListed(first, seeds ?? 100) : replayListed(seed);
+  }
   if (ends !== undefined) return endProcesses(first, ends);
   if (seed === undefined) return search(first, seeds ?? 100, canary);
   return replay(seed, canary);

@@ -8,6 +8,7 @@ import { ELECTION } from './election.ts';
 import { FILES } from './files.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
+import { LISTED } from './listed.ts';
 import { LIVENESS } from './liveness.ts';
 import { LOCKS } from './locks.ts';
 import { LOG } from './log.ts';
@@ -32,6 +33,7 @@ export const CATALOG: readonly Mutant[] = [
   ...LIVENESS,
   ...MEMBERSHIP,
   ...IDENTITY,
+  ...LISTED,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

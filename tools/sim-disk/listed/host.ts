@@ -1,0 +1,188 @@
+// A machine of a run: a disk, and processes that come and go on it. Each process starts as
+// `openCluster` starts one, from its disk and a list of members.
+import { startMember } from '../../../src/cluster/membership/start-member.ts';
+import type { LogWrite, MemberId, Storage } from '../../../src/contracts/index.ts';
+import type { CoxswainError } from '../../../src/errors.ts';
+import { KvMachine } from '../../../src/kv/index.ts';
+import type { MemoryNetwork } from '../../../src/memory/index.ts';
+import { RaftNode } from '../../../src/node/index.ts';
+import { SimulatedDisk } from '../../../src/testkit/disk/index.ts';
+import type { ManualClock } from '../../../src/testkit/manual-clock.ts';
+import { type Node, OwnClock, openStorage } from '../nodes/index.ts';
+import { ELECTION_MS, HEARTBEAT_MS, type ListedPlan, REPLACE_AFTER_MS } from './plan.ts';
+import { RoutedTransport } from './routed-transport.ts';
+
+/** What a host needs from its run, and what it reports. */
+export interface HostSite {
+  readonly plan: ListedPlan;
+  readonly clock: ManualClock;
+  readonly network: MemoryNetwork;
+  /** The list with which processes are started now. */
+  readonly list: readonly MemberId[];
+  resolve(id: MemberId): string;
+  say(what: string, member: string, detail?: string): void;
+  /** It logs that it founds, joins, adds or replaces. */
+  decides(host: Host): void;
+  applied(host: Host, index: number, command: unknown): void;
+  wrote(host: Host, batch: LogWrite): void;
+  /** Its process did not start, or stopped by itself. */
+  stopped(host: Host, error: CoxswainError): void;
+}
+
+interface HostProcess {
+  readonly clock: OwnClock;
+  readonly list: readonly MemberId[];
+  transport?: RoutedTransport;
+  node?: Node;
+  machine?: KvMachine;
+}
+
+export class Host {
+  readonly id: MemberId;
+  /** The id, with a number after it for a second process under that id. */
+  readonly endpoint: string;
+  /** The address that its own list has for it. */
+  readonly address: string;
+  /** The incarnation of its store. Undefined until a node has been opened on this disk. */
+  store: number | undefined;
+  /** It is never started again. */
+  isRetired = false;
+  /** The warnings of its present process. */
+  warnings: string[] = [];
+  process: HostProcess | undefined;
+  readonly #site: HostSite;
+  #disk: SimulatedDisk;
+  #starts = 0;
+
+  constructor(site: HostSite, endpoint: string, address: string) {
+    this.id = endpoint.charAt(0);
+    this.endpoint = endpoint;
+    this.#site = site;
+    this.address = address;
+    this.#disk = this.#newDisk();
+  }
+
+  get node(): Node | undefined {
+    return this.process?.node;
+  }
+
+  start(): void {
+    if (this.process !== undefined || this.isRetired) return;
+    const process = { clock: new OwnClock(this.#site.clock), list: this.#site.list };
+    this.process = process;
+    this.warnings = [];
+    this.#starts++;
+    this.#run(process).catch((error) => this.#stopped(process, error));
+  }
+
+  /** Ends the process at once. In a power cut, data that was not synced can be lost. */
+  end(cutsPower: boolean): void {
+    this.process?.clock.end();
+    void this.process?.transport?.close();
+    this.process = undefined;
+    if (cutsPower) this.#disk.cutPower();
+    else this.#disk.kill();
+  }
+
+  loseDisk(): void {
+    this.end(true);
+    this.#disk = this.#newDisk();
+    this.store = undefined;
+  }
+
+  async #run(process: HostProcess): Promise<void> {
+    const { plan } = this.#site;
+    const { clock } = process;
+    const self = { id: this.id, address: this.address };
+    const storage = this.#watched(await openStorage(plan.storage, this.#disk));
+    const warn = (_: object, message: string) => {
+      this.warnings.push(message);
+      this.#site.say('warns', this.endpoint, message);
+      this.#site.decides(this);
+    };
+    const machine = await this.#newMachine();
+    process.machine = machine;
+    const started = await startMember({
+      name: 'keys',
+      self,
+      listed: process.list.map((id) => (id === this.id ? self : { id, address: id })),
+      clock,
+      logger: { debug() {}, info: () => this.#site.decides(this), warn, error: warn },
+      pollMs: HEARTBEAT_MS,
+      replaceAfterMs: REPLACE_AFTER_MS,
+      storage,
+      createTransport: () => this.#newTransport(process),
+      signal: new AbortController().signal,
+      openNode: async (options) => {
+        const node = await RaftNode.open({
+          ...options,
+          stateMachine: machine,
+          clock,
+          checkInvariants: true,
+          heartbeatMs: HEARTBEAT_MS,
+          electionTimeoutMs: [ELECTION_MS, 2 * ELECTION_MS],
+          requestTimeoutMs: 2 * ELECTION_MS,
+          snapshot: { everyEntries: plan.snapshotEvery, expansionFactor: 0, keepEntries: 3 },
+          seed: this.#seed,
+        });
+        process.node = node;
+        node.on('fault', (error) => this.#stopped(process, error));
+        return node;
+      },
+    });
+    await started.node;
+  }
+
+  #stopped(process: HostProcess, error: CoxswainError): void {
+    if (this.process === process) this.#site.stopped(this, error);
+  }
+
+  async #newMachine(): Promise<KvMachine> {
+    const machine = await KvMachine.create();
+    const apply = machine.apply.bind(machine);
+    machine.apply = (command, context) => {
+      this.#site.applied(this, context.index, command);
+      return apply(command, context);
+    };
+    return machine;
+  }
+
+  #newTransport(process: HostProcess): RoutedTransport {
+    const isCurrent = this.process === process;
+    process.transport = new RoutedTransport({
+      network: this.#site.network,
+      // The promises of a process that has ended may still run, and must reach nobody.
+      endpoint: isCurrent ? this.endpoint : `${this.endpoint} ended ${this.#starts}`,
+      resolve: (id) => this.#site.resolve(id),
+      opened: ({ incarnation }) => {
+        if (this.process === process) this.store = Number.parseInt(incarnation, 16) || undefined;
+      },
+    });
+    return process.transport;
+  }
+
+  #watched(storage: Storage): Storage {
+    const { log } = storage;
+    const write = log.write.bind(log);
+    log.write = (batch) => {
+      this.#site.wrote(this, batch);
+      return write(batch);
+    };
+    return storage;
+  }
+
+  #newDisk(): SimulatedDisk {
+    const { clock } = this.#site;
+    // Calls that take time leave room for faults between a decision and its record.
+    const hook = (call: { readonly name: string }, when: string) =>
+      when === 'begin' && /sync/i.test(call.name)
+        ? new Promise<void>((resolve) => void clock.after(2, resolve))
+        : undefined;
+    return new SimulatedDisk({ clock, hook, seed: this.#seed });
+  }
+
+  get #seed(): number {
+    const host = 10 * (this.id.charCodeAt(0) - 97) + this.endpoint.length;
+    return (this.#site.plan.seed % 1e9) * 1e5 + this.#starts * 100 + host;
+  }
+}

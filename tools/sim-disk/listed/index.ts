@@ -1,0 +1,3 @@
+export { drawListedPlan } from './plan.ts';
+export { simulateListed } from './run.ts';
+export { replayListed, searchListed } from './search.ts';

@@ -1,0 +1,157 @@
+// Runs members that are started from a list: mishaps for a while, and then an operator who only
+// stops duplicates and does what the log says. In the end every listed member must vote.
+import { KvClient } from '../../../src/kv/index.ts';
+import { loadChecksum } from '../../../src/lib/checksum.ts';
+import type { BrokenRule, NodesLine } from '../nodes/index.ts';
+import type { Host } from './host.ts';
+import { Mishaps } from './mishaps.ts';
+import { HEARTBEAT_MS, type ListedPlan, REPLACE_AFTER_MS } from './plan.ts';
+import { ListedSite } from './site.ts';
+
+const NAMESPACE = 'writes';
+const WRITE_EVERY_MS = 300;
+const HEALING_MS = 10 * REPLACE_AFTER_MS;
+
+export interface ListedReport {
+  readonly plan: ListedPlan;
+  readonly broken: BrokenRule | undefined;
+  readonly simulatedMs: number;
+  /** The number of confirmed writes that every member had in the end. */
+  readonly checked: number;
+  /** How often each kind of line was in the trace. */
+  readonly counts: ReadonlyMap<string, number>;
+}
+
+export async function simulateListed(
+  plan: ListedPlan,
+  trace?: (line: NodesLine) => void,
+): Promise<ListedReport> {
+  await loadChecksum();
+  const counts = new Map<string, number>();
+  const site = new ListedSite(plan, (line) => {
+    counts.set(line.what, (counts.get(line.what) ?? 0) + 1);
+    trace?.(line);
+  });
+  const checked = await new ListedRun(site).toTheEnd();
+  for (const host of site.hosts) host.end(false);
+  return { plan, broken: site.judge.broken, simulatedMs: site.clock.now(), checked, counts };
+}
+
+class ListedRun {
+  readonly #site: ListedSite;
+  #writes = 0;
+  #isWriting = true;
+
+  constructor(site: ListedSite) {
+    this.#site = site;
+  }
+
+  /** Resolves with the number of writes that were checked. */
+  async toTheEnd(): Promise<number> {
+    const site = this.#site;
+    const { judge, plan } = site;
+    const mishaps = new Mishaps(site);
+    for (const host of site.lengthen(plan.sizes[0] as number)) site.startLater(host, 300);
+    this.#write();
+    if (!plan.isEarly && !(await this.#until(() => judge.config !== undefined, HEALING_MS))) {
+      judge.fail('the first members found no cluster');
+    }
+    mishaps.start();
+    await this.#until(() => false, plan.durationMs);
+    mishaps.stop();
+    this.#isWriting = false;
+    this.#tidyUp();
+    if (await this.#until(() => this.#followAdvice() && this.#isWhole(), HEALING_MS)) {
+      return this.#checkWrites();
+    }
+    if (judge.broken !== undefined) return 0;
+    if (judge.config === undefined) site.say('never began', '');
+    else if (plan.isReckless) site.say('waits for lost stores', '');
+    else judge.fail(`not every listed member votes: ${this.#describe()}`);
+    return 0;
+  }
+
+  #write(): void {
+    const { clock, draw, hosts, judge } = this.#site;
+    if (!this.#isWriting) return;
+    const proposer = draw.pick(hosts).node;
+    const key = `key-${this.#writes++}`;
+    if (proposer !== undefined) {
+      const written = new KvClient<number>({ proposer, namespace: NAMESPACE }).set(key, 1);
+      written.then(
+        () => judge.confirmed.push(key),
+        () => undefined,
+      );
+    }
+    clock.after(draw.exponential(WRITE_EVERY_MS), () => this.#write());
+  }
+
+  /** Stops one of two processes under an id, and starts all others with the latest list. */
+  #tidyUp(): void {
+    const site = this.#site;
+    site.say('calm', '');
+    const hosts = site.draw.shuffle(site.hosts);
+    const kept = site.list.map(
+      (id) => hosts.find((host) => host.id === id && host.address === id) as Host,
+    );
+    for (const host of hosts) {
+      host.isRetired = !kept.includes(host);
+      if (host.isRetired || host.process?.list !== site.list) host.end(false);
+      if (!host.isRetired) site.addresses.set(host.id, host.endpoint);
+      host.start();
+    }
+    site.hosts = kept;
+  }
+
+  /** Empties the folder of a process when the leader's log says so. */
+  #followAdvice(): true {
+    const site = this.#site;
+    for (const warning of site.leader()?.warnings.splice(0) ?? []) {
+      const [, id] =
+        /^(\w) answers with a store that this cluster does not use/.exec(warning) ?? [];
+      const host = site.hosts.find((one) => one.id === id);
+      if (host === undefined || site.judge.votes(host)) continue;
+      site.say('is emptied', host.endpoint);
+      host.loseDisk();
+      host.start();
+    }
+    return true;
+  }
+
+  #isWhole(): boolean {
+    const { hosts, judge } = this.#site;
+    const last = this.#site.leader()?.node?.status().last;
+    return hosts.every((host) => judge.votes(host) && host.node?.status().applied === last && last);
+  }
+
+  #checkWrites(): number {
+    const { hosts, judge } = this.#site;
+    for (const { endpoint, process } of hosts) {
+      const lacks = (key: string) =>
+        process?.machine?.query({ type: 'get', namespace: NAMESPACE, key }).versions[0] ===
+        undefined;
+      const lost = judge.confirmed.find(lacks);
+      if (lost !== undefined) judge.fail(`a confirmed write is lost: ${endpoint} lacks ${lost}`);
+    }
+    return judge.confirmed.length;
+  }
+
+  #describe(): string {
+    const { hosts, judge } = this.#site;
+    const describe = (host: Host) =>
+      `${host.endpoint} is ${host.node?.status().role ?? 'without a node'}` +
+      `${judge.votes(host) ? '' : ' without a vote'}`;
+    return hosts.map(describe).join(', ');
+  }
+
+  /** Resolves to false if the time is over, or a rule is broken. */
+  async #until(isSo: () => boolean, limitMs: number): Promise<boolean> {
+    const { clock, judge } = this.#site;
+    for (const endMs = clock.now() + limitMs; clock.now() < endMs && judge.broken === undefined; ) {
+      await clock.advance(HEARTBEAT_MS);
+      judge.look(this.#site.statuses());
+      if (isSo()) return judge.broken === undefined;
+    }
+    return false;
+  }
+}
