@@ -12,6 +12,7 @@ import { clockAt, openMembers, openSites } from './services.ts';
 describe.each([
   ['5c687ee', '5c687ee'],
   ['KvMachine version 7', 'kv-7'],
+  ['KvMachine version 8', 'kv-8'],
 ])('what %s has stored', (_, archive) => {
   let root: string;
   const expected = () => JSON.parse(readFileSync(join(root, 'expected.json'), 'utf8'));
