@@ -50,6 +50,11 @@ export class ChangeLog {
     this.rehashAfter(first.revision);
   }
 
+  /** Takes the history hashes from a snapshot. They must reach the last revision. */
+  restoreHashes(hashes: HistoryHashes): void {
+    this.#hashes = hashes;
+  }
+
   /** Recomputes the history hashes after `revision`, because those versions have changed. */
   rehashAfter(revision: number): void {
     this.#read = undefined;
@@ -67,8 +72,13 @@ export class ChangeLog {
    * `end`.
    */
   push(id: number, row: RowCursor, end: number): void {
-    this.#written.push(id);
     this.#hashes?.push(row);
+    this.restore(id, end);
+  }
+
+  /** Like `push`, without a history hash. `hashFrom` or `restoreHashes` must follow the last. */
+  restore(id: number, end: number): void {
+    this.#written.push(id);
     const revision = this.#last;
     this.#ends.push(end);
     if (end !== revision) this.#hash.end(1, revision, end);

@@ -47,9 +47,20 @@ export class HistoryHashes {
     const version = row.isPlain ? undefined : row.version();
     const site = version?.stamp.dot.site ?? row.traits.site;
     if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
-    const mark = nextHash(this.last, this.#hash, row, version);
+    this.append(nextHash(this.last, this.#hash, row, version));
+  }
+
+  /** Adds the hash for the next revision. */
+  append(mark: number): void {
     if (this.#to - this.#from + 1 === this.#ring.length) this.#grow();
     this.#set(++this.#to, mark);
+  }
+
+  /** A copy of all hashes after the first one. */
+  later(): Float64Array {
+    const marks = new Float64Array(this.#to - this.#from);
+    for (let at = 0; at < marks.length; at++) marks[at] = this.#get(this.#from + 1 + at);
+    return marks;
   }
 
   /** Drops the hashes before `revision`. */

@@ -9,7 +9,7 @@ import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
 import type { Upload } from './chunks.ts';
 import type { Expiry } from './expiries.ts';
-import type { FirstHistoryHash } from './history-hashes.ts';
+import { type FirstHistoryHash, HistoryHashes } from './history-hashes.ts';
 import { nameOf } from './key-name.ts';
 import type { KvState } from './kv-state.ts';
 import type { StoredLocks } from './lock-table.ts';
@@ -28,6 +28,9 @@ import type { Forgotten } from './tombstones.ts';
 /** Machine versions 1 to 4, 7 and 8 each have a new format, which older releases cannot read. */
 const NEWEST_FORMAT = 6;
 const EXPIRIES_PER_BLOCK = 1024;
+const HASHES_PER_BLOCK = 16_384;
+/** A history hash is stored as a big-endian double. */
+const HASH_BYTES = 8;
 const LENGTH_BYTES = 4;
 
 interface KvSnapshotHeader {
@@ -60,7 +63,7 @@ interface HeaderOfFormat2 extends Pick<KvState, 'adopted' | 'machineVersion' | '
 
 interface HeaderOfFormat3 {
   readonly epochs: Epochs;
-  /** The first history hash. The later ones follow from the versions. */
+  /** The first history hash. Before format 6, the later ones are computed from the versions. */
   readonly mark: FirstHistoryHash | undefined;
   readonly forgotten: Forgotten;
 }
@@ -82,7 +85,8 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
     dueMs: state.leases.nextMs,
     ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
   };
-  return blocks(head, pins, state.expiries.all(), state.rows.capture());
+  const hashes = head.format < 6 ? undefined : log.hashes?.later();
+  return blocks(head, pins, state.expiries.all(), hashes, state.rows.capture());
 }
 
 function formatOf(machineVersion: number): number {
@@ -111,6 +115,7 @@ function* blocks(
   head: KvSnapshotHeader,
   pins: readonly Pin[],
   expiries: readonly Expiry[],
+  hashes: Float64Array | undefined,
   rows: Iterable<RowCursor>,
 ): Generator<Uint8Array, void, undefined> {
   yield block(head);
@@ -118,8 +123,37 @@ function* blocks(
   for (let at = 0; at < expiries.length; at += EXPIRIES_PER_BLOCK) {
     yield block(expiries.slice(at, at + EXPIRIES_PER_BLOCK));
   }
+  if (hashes !== undefined) yield* hashBlocks(hashes);
   if (head.format < 6) yield* inBlocks(versionsOf(rows), (version) => version);
   else for (const rowBlock of toRowBlocks(rows)) yield block(rowBlock);
+}
+
+/** Computing them again would block the end of a restore for as long as it takes to visit rows. */
+function* hashBlocks(hashes: Float64Array): Generator<Uint8Array> {
+  for (let first = 0; first < hashes.length; first += HASHES_PER_BLOCK) {
+    const some = hashes.subarray(first, first + HASHES_PER_BLOCK);
+    const bytes = Buffer.alloc(some.length * HASH_BYTES);
+    for (const [at, hash] of some.entries()) bytes.writeDoubleBE(hash, at * HASH_BYTES);
+    yield block(bytes);
+  }
+}
+
+async function readHashes(
+  first: FirstHistoryHash,
+  lastRevision: number,
+  nextBlock: () => Promise<unknown>,
+): Promise<HistoryHashes> {
+  const hashes = new HistoryHashes(first);
+  for (let left = lastRevision - first.revision; left > 0; left -= HASHES_PER_BLOCK) {
+    const bytes = await nextBlock();
+    const length = Math.min(left, HASHES_PER_BLOCK) * HASH_BYTES;
+    if (!(bytes instanceof Uint8Array) || bytes.length !== length) {
+      throw new CoxswainError('ERR_STORE_CORRUPT', 'the key snapshot lacks history hashes');
+    }
+    const view = new DataView(bytes.buffer, bytes.byteOffset);
+    for (let at = 0; at < length; at += HASH_BYTES) hashes.append(view.getFloat64(at));
+  }
+  return hashes;
 }
 
 function* versionsOf(rows: Iterable<RowCursor>): Generator<Version> {
@@ -170,10 +204,14 @@ export async function readState(
     for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
   }
   const sites = head.format > 2 ? head.more?.sites : undefined;
+  const hashes =
+    head.format > 5 && sites?.mark ? await readHashes(sites.mark, head.revision, next) : undefined;
   const restored = await readVersions(state, head, values);
   state.revision = head.revision;
   state.clock = new HybridClock(head.clock);
-  state.log = logOf(state, head, restored, sites?.mark);
+  state.log = logOf(state, head, restored);
+  if (hashes !== undefined) state.log.restoreHashes(hashes);
+  else if (sites?.mark !== undefined) state.log.hashFrom(sites.mark);
   if (sites !== undefined) readSites(state, sites, restored);
   for (const [lease, names] of head.leases) {
     state.leases.put(lease);
@@ -187,9 +225,8 @@ export async function readState(
 
 /** Collected while versions are read, so that no pass over all keys is needed at the end. */
 interface RestoredKeys {
-  /** For each revision after the floor, its key and its row. No row moves during a restore. */
+  /** For each revision after the floor, its key. */
   readonly ids: Uint32Array;
-  readonly addresses: Uint32Array;
   /** The keys that have a deletion among their versions. */
   readonly deleted: readonly number[];
 }
@@ -200,7 +237,6 @@ async function readVersions(
   blocks: AsyncIterable<unknown>,
 ): Promise<RestoredKeys> {
   const ids = new Uint32Array(revision - floor);
-  const addresses = new Uint32Array(revision - floor);
   const deleted: number[] = [];
   let recent = 0;
   const { table } = state.rows;
@@ -211,11 +247,10 @@ async function readVersions(
       const at = version.revision - floor - 1;
       if (at < 0) continue;
       ids[at] = id;
-      addresses[at] = table.latest(id);
       recent++;
     }
   }
-  if (recent === ids.length) return { ids, addresses, deleted };
+  if (recent === ids.length) return { ids, deleted };
   const message = `the key snapshot has ${recent} of its ${ids.length} latest versions`;
   throw new CoxswainError('ERR_STORE_CORRUPT', message);
 }
@@ -232,17 +267,12 @@ function readSites(state: KvState, sites: HeaderOfFormat3, { deleted }: Restored
 function logOf(
   { hash, rows }: KvState,
   { ends, floor }: KvSnapshotHeader,
-  { addresses, ids }: RestoredKeys,
-  firstHash: FirstHistoryHash | undefined,
+  { ids }: RestoredKeys,
 ): ChangeLog {
   const log = new ChangeLog(hash, rows, floor);
   const endOf = new Map(ends);
-  if (firstHash?.revision === floor) log.hashFrom(firstHash);
-  for (const [at, id] of ids.entries()) {
-    const revision = floor + at + 1;
-    log.push(id, rows.rowAt(addresses[at] as number), endOf.get(revision) ?? revision);
-    if (firstHash?.revision === revision) log.hashFrom(firstHash);
-  }
+  let revision = floor;
+  for (const id of ids) log.restore(id, endOf.get(++revision) ?? revision);
   return log;
 }
 

@@ -45,6 +45,15 @@ test('a restored machine has every version, and goes on like the original', asyn
   expect(copy.list()).toEqual(site.list());
 });
 
+test('a restored machine has the history hash of every revision that can be read', async () => {
+  const site = await TestMachine.create({ keepRevisions: 17_000 });
+  for (let at = 0; at < 18_000; at++) site.set(`${at % 50}`, `${at}`);
+  const marksOf = ({ machine }: TestMachine) =>
+    Array.from({ length: 18_001 }, (_, revision) => machine.siteLog.markAt(revision));
+  expect(new Set(marksOf(site)).size).toBeGreaterThan(17_000);
+  expect(marksOf(await site.copy({}, 100_000))).toEqual(marksOf(site));
+});
+
 test('equal states give equal snapshots, whatever their past and their kind of bytes', async () => {
   const site = await mixed();
   let count = 0;
@@ -54,10 +63,10 @@ test('equal states give equal snapshots, whatever their past and their kind of b
   expect(bytesOf(await mixed(alternating)).equals(bytesOf(site))).toBe(true);
 });
 
-test('a short version takes less than 60 bytes beside its name and content', async () => {
+test('a short version takes less than 70 bytes beside its name and content', async () => {
   const site = await TestMachine.create();
   for (let at = 1000; at < 3000; at++) site.set(`${at}`, 'text');
-  expect(bytesOf(site).length / 2000 - 'n/1000text'.length).toBeLessThan(60);
+  expect(bytesOf(site).length / 2000 - 'n/1000text'.length).toBeLessThan(70);
 });
 
 test('a content that was damaged in a snapshot changes the digest', async () => {
