@@ -110,8 +110,10 @@ test('a follower warns once near a quota and once at it, and has metrics for it'
 test('a member stops with ERR_STATE_MACHINE if a quota has a misspelt field', async () => {
   const { leader, machine, world } = await start();
   machine.quotas = () => [{ name: 'text', used: 1, limitBytes: 1, advice: '' }];
-  const reason = { code: 'ERR_STATE_MACHINE', message: expect.stringContaining('usedBytes') };
-  expect(await world.settled(leader.propose('x'))).toMatchObject({ reason });
+  const fault = new Promise((resolve) => leader.once('fault', resolve));
+  await world.settled(leader.propose('x'));
+  const message = expect.stringContaining('usedBytes');
+  expect(await world.value(fault)).toMatchObject({ code: 'ERR_STATE_MACHINE', message });
 });
 
 test('a full part of a combined machine does not stop the other parts', async () => {

@@ -42,6 +42,8 @@ const [WARNING_SHARE, CLEAR_SHARE] = [0.8, 0.7];
 export class Admission<C> {
   readonly #parts: AdmissionParts<C>;
   #lookedAt = 0;
+  /** The quotas at that index, if all were far from their limits. */
+  #roomy: readonly Quota[] | undefined;
   #warned: 'near' | 'reached' | undefined;
 
   constructor(parts: AdmissionParts<C>) {
@@ -56,7 +58,7 @@ export class Admission<C> {
   /** Refuses proposals that exceed a quota, and returns how many of the rest may be logged now. */
   admit(): number {
     const { applied, proposals, state } = this.#parts;
-    const quotas = this.#quotas();
+    const quotas = (applied.index === this.#lookedAt && this.#roomy) || this.#quotas();
     const fullest = fullestOf(quotas);
     if (fullest === undefined) return Number.POSITIVE_INFINITY;
     // Until the snapshot is restored, the quotas describe another state.
@@ -86,9 +88,11 @@ export class Admission<C> {
     const { applied, logger } = this.#parts;
     if (applied.index === this.#lookedAt) return;
     this.#lookedAt = applied.index;
-    const quota = this.fullest();
+    const quotas = this.#quotas();
+    const quota = fullestOf(quotas);
+    const share = quota === undefined ? 0 : shareOf(quota);
+    this.#roomy = share < CLEAR_SHARE ? quotas : undefined;
     if (quota === undefined) return;
-    const share = shareOf(quota);
     if (share < CLEAR_SHARE && this.#warned !== undefined) {
       this.#warned = undefined;
       logger.info(fieldsOf(quota), 'the state is well below its quotas again');
