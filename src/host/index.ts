@@ -2,6 +2,7 @@ export { checkSecrets } from './check-secrets.ts';
 export { pause, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';
+export { bearerCheck, checkToken, hostOf, isLocalRequest } from './http-access.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export { isTimeout } from './is-timeout.ts';
 export {
@@ -16,6 +17,7 @@ export {
 } from './option-checks.ts';
 export { claimMachine, markExclusive, markParts } from './running-machines.ts';
 export { silentLogger } from './silent-logger.ts';
+export { type Address, isLoopback, parseAddress } from './socket-address.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
 export { isThenable } from './thenable.ts';

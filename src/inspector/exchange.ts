@@ -1,12 +1,6 @@
 // Hides the few differences between the requests and responses of `node:http` and those of the
 // `node:http2` compatibility API.
-import type { IncomingMessage, ServerResponse } from 'node:http';
-
-/** HTTP/2 has `:authority` instead of `host`. HTTP/1 rejects a header of that name. */
-export function hostOf({ headers }: IncomingMessage): string | undefined {
-  const authority = headers[':authority'];
-  return typeof authority === 'string' ? authority : headers.host;
-}
+import type { ServerResponse } from 'node:http';
 
 /**
  * Returns the object that knows whether a response is closed or congested: in HTTP/2, its stream.

@@ -7,6 +7,7 @@ import {
   checkKnown,
   checkObject,
   checkText,
+  checkToken,
   invalidOption,
 } from '../host/index.ts';
 import type { AlertManager, SyncMonitor } from '../monitor/index.ts';
@@ -93,7 +94,6 @@ const NAMES: readonly string[] = [
   'actions',
   'clock',
 ];
-const TOKEN = /^[\x21-\x7e]{16,1024}$/;
 const MAX_TEXT = 1024;
 /** Paths are checked as if they were on this host. */
 const BASE = 'http://localhost';
@@ -135,9 +135,8 @@ function checkNodes(nodes: unknown): void {
 function checkAccess(access: InspectorOptions['access']): void {
   if (access === undefined || access === 'loopback' || typeof access === 'function') return;
   if (typeof access === 'object' && access !== null && 'token' in access) {
-    if (typeof access.token === 'string' && TOKEN.test(access.token)) return;
-    const accepted = 'a random string of 16 characters or more, in ASCII without spaces';
-    throw invalidOption('access.token', '(not shown)', accepted);
+    checkToken('access.token', access.token);
+    return;
   }
   throw invalidOption('access', '(not shown)', "'loopback', { token } or a function");
 }

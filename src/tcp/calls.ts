@@ -2,7 +2,7 @@
 // they may take.
 import type { Socket } from 'node:net';
 import type { MemberId, Peer } from '../contracts/index.ts';
-import { parseAddress } from './address.ts';
+import { parseAddress } from '../host/index.ts';
 import { type CallParts, OutgoingCall } from './call.ts';
 import { Connection } from './connection.ts';
 import { Gate } from './gate.ts';

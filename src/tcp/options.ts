@@ -9,10 +9,10 @@ import {
   checkObject,
   guardLogger,
   invalidOption,
+  parseAddress,
   systemClock,
 } from '../host/index.ts';
 import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
-import { parseAddress } from './address.ts';
 import {
   type CertificateSource,
   type Certificates,

@@ -3,8 +3,7 @@
 import { connect, type Socket } from 'node:net';
 import type { MemberId } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { whenAborted } from '../host/index.ts';
-import { type Address, isLoopback } from './address.ts';
+import { type Address, isLoopback, whenAborted } from '../host/index.ts';
 
 export interface Security {
   /** May members exchange messages with this host? */

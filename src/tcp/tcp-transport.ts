@@ -10,8 +10,7 @@ import type {
   TransportSupports,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { invalidOption } from '../host/index.ts';
-import { type Address, parseAddress } from './address.ts';
+import { type Address, invalidOption, parseAddress } from '../host/index.ts';
 import { isRefusalOfNamesake } from './call.ts';
 import { Calls, PLAIN_HOSTS } from './calls.ts';
 import { type PeerStatus, TcpLink } from './link.ts';

@@ -1,7 +1,7 @@
 // Options of TcpTransport: the error names the wrong option, and never shows a secret.
 import { TcpTransport, type TcpTransportOptions } from 'coxswain/tcp';
 import { describe, expect, test } from 'vitest';
-import { parseAddress } from '../../../src/tcp/address.ts';
+import { parseAddress } from '../../../src/host/socket-address.ts';
 import { Authority } from '../../support/tcp/authority.ts';
 import { Party, until } from '../../support/tcp/party.ts';
 

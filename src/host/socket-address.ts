@@ -1,6 +1,6 @@
 // Addresses of members, written as `host:port`, or as `[host]:port` for IPv6.
 import { isIP } from 'node:net';
-import { invalidOption } from '../host/index.ts';
+import { invalidOption } from './option-checks.ts';
 
 export interface Address {
   readonly host: string;
