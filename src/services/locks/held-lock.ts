@@ -13,7 +13,8 @@ export interface HeldLock extends AsyncDisposable {
    */
   readonly token: number;
   /**
-   * A condition for `proposeWrites`: the transaction is refused once the lock is no longer held.
+   * A condition for `KvClient.set` and `proposeWrites`: the write is refused once the lock is no
+   * longer held.
    */
   readonly condition: LockCondition;
   /** The id of its lease. Keys that are written with it are deleted when the lock is released. */

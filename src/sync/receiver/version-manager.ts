@@ -151,7 +151,8 @@ export class VersionManager<V> {
     checkWait('rollbackVersion', options, {
       ifRevision: wholeNumber(0),
       reason: TEXT,
-      // The write itself checks these two.
+      // The write itself checks these three.
+      condition: ANYTHING,
       labels: ANYTHING,
       lease: ANYTHING,
     });
