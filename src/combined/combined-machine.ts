@@ -183,7 +183,7 @@ export class CombinedMachine<P extends Parts>
 }
 
 /** The same entry, for a part whose version has another number. */
-function contextOf(context: ApplyContext, machineVersion: number): ApplyContext {
+export function contextOf(context: ApplyContext, machineVersion: number): ApplyContext {
   if (context.machineVersion === machineVersion) return context;
   const { index, session, term, timeMs, wallMs = timeMs } = context;
   return { index, term, timeMs, wallMs, session, machineVersion, random: () => context.random() };

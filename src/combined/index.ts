@@ -1,5 +1,6 @@
 export { combineMachines, type PartNames, type PartProposer, partOf } from './combine-machines.ts';
-export { CombinedMachine } from './combined-machine.ts';
+export { CombinedMachine, contextOf } from './combined-machine.ts';
+export { PartsReader, packParts } from './combined-snapshot.ts';
 export type {
   AnswerOf,
   AnyMachine,

@@ -15,6 +15,18 @@ export interface OptionsTable {
 
 export const OPTIONS_TABLES: readonly OptionsTable[] = [
   {
+    title: 'openCluster',
+    about:
+      'A whole member in one call. Most options can also ' +
+      'be [variables](../guide/cluster.md#options-and-variables).',
+    type: 'ClusterOptions',
+  },
+  {
+    title: 'cluster.every',
+    about: 'A recurring job.',
+    type: 'EveryOptions',
+  },
+  {
     title: 'RaftNode.open',
     about: 'One member of a cluster.',
     type: 'RaftNodeOptions',

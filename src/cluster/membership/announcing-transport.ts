@@ -14,6 +14,7 @@ import type {
   Transport,
   TransportSupports,
 } from '../../contracts/index.ts';
+import { areVersions } from '../machines/commands.ts';
 import type { Announcement } from '../rules/index.ts';
 
 export interface AnnouncingParts {
@@ -87,6 +88,12 @@ export class AnnouncingTransport implements Transport {
     return this.#parts.transport.reachability?.().find((peer) => peer.id === id)?.fault;
   }
 
+  /** The processes whose cluster has the same name, but began with other members. */
+  inOtherClusters(): readonly MemberId[] {
+    const peers = this.#parts.transport.reachability?.() ?? [];
+    return peers.filter(({ isInOtherCluster }) => isInOtherCluster).map(({ id }) => id);
+  }
+
   close(): Promise<void> {
     return this.#parts.transport.close();
   }
@@ -119,10 +126,10 @@ export class AnnouncingTransport implements Transport {
     const announcement = decodeAnnouncement(frame);
     if (announcement === undefined) return;
     if (frame[3] === 1) this.#announce(from, false);
-    if (!listed.some(({ id }) => id === from)) return;
+    if (!this.#isNamed(from) && !listed.some(({ id }) => id === from)) return;
     const before = this.#heard.get(from)?.announcement;
     this.#heard.set(from, { announcement, atMs: clock.now() });
-    if (before?.phase !== announcement.phase || before.store !== announcement.store) changed();
+    if (JSON.stringify(before) !== JSON.stringify(announcement)) changed();
   }
 }
 
@@ -138,13 +145,20 @@ function withListedAddress(peer: Peer, listed: readonly Member[]): Peer {
 function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
   if (frame[2] !== FORMAT) return undefined;
   try {
-    const { address, founders, isJoiner, phase, store } = JSON.parse(
-      Buffer.from(frame.subarray(HEADER_BYTES)).toString(),
-    );
+    const {
+      address,
+      founders,
+      isJoiner,
+      machines = [],
+      phase,
+      store,
+    } = JSON.parse(Buffer.from(frame.subarray(HEADER_BYTES)).toString());
     const texts: unknown[] = [address, store ?? '', ...founders];
     const isValid = Array.isArray(founders) && texts.every((text) => typeof text === 'string');
     if (!isValid || !PHASES.includes(phase)) return undefined;
-    return { phase, address, founders, store: store ?? undefined, isJoiner: isJoiner === true };
+    if (!areVersions(machines)) return undefined;
+    const own = { store: store ?? undefined, isJoiner: isJoiner === true };
+    return { phase, address, founders, ...own, machines };
   } catch {
     return undefined;
   }

@@ -1,7 +1,7 @@
 // Finds out whether a process with an empty store founds a cluster or joins one. It asks the others
 // on its list before any node exists, so the store stays empty until the answer is known, and a
 // mistake in the list can be corrected by a restart. `rules/founding.ts` decides.
-import type { Member, Transport } from '../../contracts/index.ts';
+import type { Identity, Member, Transport } from '../../contracts/index.ts';
 import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
 import { decideFounding } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
@@ -12,6 +12,12 @@ import { Wakeup } from './wakeup.ts';
 const FIRST_WARNING_POLLS = 30;
 const LONGEST_PAUSE_MS = 600_000;
 const NO_INCARNATION = '0'.repeat(14);
+
+/** How a process without a store introduces itself. Every cluster of this name accepts it. */
+export function identityWithoutStore(name: string, self: Member): Identity {
+  const clusterId = joinerClusterId(name);
+  return { ...self, clusterId, incarnation: NO_INCARNATION, protocolVersion: PROTOCOL_VERSION };
+}
 
 export class Discovery {
   readonly #list: MemberList;
@@ -35,9 +41,7 @@ export class Discovery {
   /** Begins to listen. Rejects with ERR_TRANSPORT. */
   async open(): Promise<void> {
     const { name, self } = this.#list;
-    const clusterId = joinerClusterId(name);
-    const identity = { clusterId, incarnation: NO_INCARNATION, protocolVersion: PROTOCOL_VERSION };
-    await this.#transport.open({ ...self, ...identity }, () => undefined);
+    await this.#transport.open(identityWithoutStore(name, self), () => undefined);
     this.#transport.callListed(true);
   }
 

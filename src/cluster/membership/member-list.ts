@@ -1,5 +1,6 @@
 // What discovery and reconciliation both know about this process and its list of members.
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
+import type { MachineVersions } from '../machines/commands.ts';
 
 export interface MemberList {
   /** The name of the cluster. */
@@ -13,6 +14,11 @@ export interface MemberList {
   readonly pollMs: number;
   /** How long a store must have been silent before an empty one may take its id. */
   readonly replaceAfterMs: number;
+  /** The versions of own machines that this code has, and those in force on this member. */
+  readonly machineVersions?: {
+    readonly supported: MachineVersions;
+    readonly versions: MachineVersions;
+  };
 }
 
 /** An announcement counts for this many times `pollMs`. */

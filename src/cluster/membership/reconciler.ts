@@ -1,9 +1,11 @@
-// Runs on every member. On the leader, it carries out the steps that `rules/growth.ts` plans.
+// Runs on every member. On the leader, it carries out the steps that `rules/growth.ts` plans, and
+// raises the versions of own machines.
 import type { Membership } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { NodeStatus, RaftNode } from '../../node/index.ts';
-import { type LeaderView, type MembersStep, planMembers } from '../rules/index.ts';
+import type { ClusterProposer } from '../machines/commands.ts';
+import { type LeaderView, type MembersStep, planMembers, planVersions } from '../rules/index.ts';
 import type { AnnouncingTransport } from './announcing-transport.ts';
 import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
 import { MemberRecords, type StoredRecords } from './member-records.ts';
@@ -66,12 +68,31 @@ export class Reconciler {
     const { ask, refusals, step } = planMembers(this.#viewOf(status, effective, known));
     for (const id of ask) transport.ask(id);
     for (const refusal of refusals) this.#warn(refusal);
-    if (step === undefined) return ask.length > 0;
+    for (const id of transport.inOtherClusters()) this.#warn(splitBrain(id));
+    if (step === undefined) return (await this.#raiseMachines(effective, signal)) || ask.length > 0;
     if (step.records !== undefined) {
       this.#known = { ...(await records.write(step.records, known.revision, signal)), term };
     }
     if (step.change !== undefined) await this.#change(step.change, version, signal);
     wakeup.wake();
+    return true;
+  }
+
+  /** Returns false if this member's code has nothing newer than the versions in force. */
+  async #raiseMachines(
+    { learners, voters }: Membership['effective'],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { list, node, transport } = this.#parts;
+    const { supported = [], versions: inForce = [] } = list.machineVersions ?? {};
+    const others = [...voters, ...learners].map(({ id }) => id).filter((id) => id !== list.self.id);
+    const heard = transport.heard(ANNOUNCEMENT_POLLS * list.pollMs);
+    const versions = planVersions({ supported, inForce, others, heard });
+    if (versions === undefined) return false;
+    for (const id of others) transport.ask(id);
+    if (versions.length === 0) return true;
+    await (node as ClusterProposer).propose({ type: 'raise-machines', versions }, { signal });
+    list.logger.info({ versions }, 'new versions of own machines are in force');
     return true;
   }
 
@@ -112,4 +133,11 @@ export class Reconciler {
     this.#warned.add(message);
     this.#parts.list.logger.warn({}, message);
   }
+}
+
+function splitBrain(id: string): string {
+  return (
+    `${id} is listed, but belongs to another cluster of this name, with data of its own. ` +
+    'Decide which cluster to keep, and start the members of the other one with empty folders'
+  );
 }

@@ -26,6 +26,8 @@ export interface StartOptions<N extends ListedNode> extends MemberList {
   /** Creates a transport. Discovery has one of its own, which is closed before the node's opens. */
   readonly createTransport: () => Transport;
   readonly openNode: (options: ListedOptions) => Promise<N>;
+  /** Reconciliation writes keys, so it begins only when this has resolved. Default: at once. */
+  readonly writable?: Promise<void>;
   /** Ends discovery and reconciliation. The caller closes the node. */
   readonly signal: AbortSignal;
 }
@@ -33,6 +35,8 @@ export interface StartOptions<N extends ListedNode> extends MemberList {
 export interface StartedMember<N> {
   /** Resolves with the node, or with undefined if `signal` has ended discovery. */
   readonly node: Promise<N | undefined>;
+  /** True if an earlier process has left entries in the store. */
+  readonly hadData: boolean;
   /** Undefined if the node was opened at once. */
   readonly discovery: Pick<Discovery, 'explain'> | undefined;
 }
@@ -52,7 +56,7 @@ export async function startMember<N extends ListedNode>(
   if (stored.meta !== undefined || listed.length === 1) {
     // On a store with data, `join` has no effect, while `bootstrap` refuses a longer list.
     const node = await open(stored.meta === undefined ? 'found' : 'join');
-    return { node: Promise.resolve(node), discovery: undefined };
+    return { node: Promise.resolve(node), hadData: stored.last.index > 0, discovery: undefined };
   }
   const discovery = new Discovery(options, createTransport());
   await discovery.open().catch(closeAfter);
@@ -61,7 +65,7 @@ export async function startMember<N extends ListedNode>(
     await storage.close();
     return undefined;
   }, closeAfter);
-  return { node, discovery };
+  return { node, hadData: false, discovery };
 }
 
 async function openListed<N extends ListedNode>(
@@ -71,17 +75,19 @@ async function openListed<N extends ListedNode>(
 ): Promise<N> {
   const { clock, createTransport, listed, name, openNode, self, signal } = options;
   const wakeup = new Wakeup(clock);
+  const machines = options.machineVersions?.supported ?? [];
   let node: N | undefined;
   const transport = new AnnouncingTransport({
     transport: createTransport(),
     clock,
     listed,
-    announce: (identity) => node && announcementOf(node, identity),
+    announce: (identity) => node && { ...announcementOf(node, identity), machines },
     changed: wakeup.wake,
   });
   const begin = how === 'found' ? { bootstrap: listed } : { join: true };
   node = await openNode({ cluster: name, ...self, ...begin, storage, transport });
-  void new Reconciler({ list: options, node, transport, wakeup }).run(signal);
+  const reconciler = new Reconciler({ list: options, node, transport, wakeup });
+  void Promise.resolve(options.writable).then(() => reconciler.run(signal));
   return node;
 }
 

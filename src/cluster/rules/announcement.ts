@@ -21,4 +21,6 @@ export interface Announcement {
   readonly store?: string | undefined;
   /** True if its store was created to join a cluster, and not together with one. */
   readonly isJoiner: boolean;
+  /** The versions of the host's own machines that its code has. */
+  readonly machines?: readonly (readonly [name: string, version: number])[];
 }

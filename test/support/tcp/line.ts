@@ -1,7 +1,7 @@
 // A proxy before a member that a test can break, freeze and reset.
 import { connect, createServer, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { parseAddress } from '../../../src/tcp/address.ts';
+import { parseAddress } from '../../../src/host/socket-address.ts';
 import { freePort } from './members.ts';
 
 export class Line {

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Identity, Logger } from 'coxswain';
 import { TcpTransport, type TcpTransportOptions } from 'coxswain/tcp';
 import { onTestFinished } from 'vitest';
-import { parseAddress } from '../../../src/tcp/address.ts';
+import { parseAddress } from '../../../src/host/socket-address.ts';
 import { decodeRefusal, KINDS } from '../../../src/tcp/messages.ts';
 import { freePort, identity } from './members.ts';
 

@@ -150,3 +150,14 @@ test('new addresses in the list become the addresses of the members', async () =
   const { committed } = (await world.untilVoters('abc')).members();
   expect(committed.voters.map(({ address }) => address)).toEqual(['a2', 'b2', 'c2']);
 });
+
+test('two clusters of one that are given a common list stay apart, and both say so', async () => {
+  const { world } = await founded('a');
+  await world.start('b', 'b');
+  await world.stop('ab');
+  await world.start('ab', 'ab');
+  await world.clock.advance(1000);
+  expect([...world.nodes.values()].map((node) => node.status().voters)).toEqual([['a'], ['b']]);
+  expect(world.warnings.join()).toContain('a: b is listed, but belongs to another cluster');
+  expect(world.warnings.join()).toContain('b: a is listed, but belongs to another cluster');
+});

@@ -1,0 +1,153 @@
+// Everything that a cluster offers on top of a backend, and the order in which it closes.
+import type { WaitOptions } from '../contracts/index.ts';
+import type { AnyDefinedMachine } from '../defined/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { withDeadline } from '../host/index.ts';
+import { KvClient } from '../kv/index.ts';
+import {
+  ANYTHING,
+  checkArgument,
+  checkOptions,
+  FUNCTION,
+  type Rule,
+} from '../lib/check-arguments.ts';
+import { Locks, ServiceRegistry } from '../services/index.ts';
+import type { Backend, ChangeFeed } from './backend.ts';
+import type { Cluster, KeysOptions } from './cluster.ts';
+import { closingFeed } from './data/closing-feed.ts';
+import { type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
+import type { JobWork } from './jobs/job.ts';
+import { type EveryOptions, Jobs } from './jobs/jobs.ts';
+import { OwnProposer } from './machines/own-proposer.ts';
+import type { OwnMachines } from './options/options.ts';
+
+/** What only a member has. */
+export type MemberExtras = Pick<Cluster, 'handler' | 'node' | 'sync'>;
+
+/** Work that ignores its signal, or a cluster that cannot be reached, delays closing this long. */
+const JOBS_GRACE_MS = 10_000;
+const SERVICES_GRACE_MS = 2000;
+
+/** Writes refuse other namespaces too, but reads would find nothing, or the keys of another. */
+const NAMESPACE: Rule = {
+  accepted: "a string of 1 to 1024 bytes without '/'",
+  accepts: (value) =>
+    typeof value === 'string' && /^[^/]+$/.test(value) && Buffer.byteLength(value) <= 1024,
+};
+
+// The methods are bound, so that `const { keys, close } = await openCluster()` works.
+export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
+  readonly machines: Cluster<M>['machines'];
+  readonly locks: Locks;
+  readonly services: ServiceRegistry;
+  readonly handler: Cluster['handler'];
+  readonly proposer: Cluster['proposer'];
+  readonly sync: Cluster['sync'];
+  readonly signal: AbortSignal;
+  readonly closed: Promise<void>;
+  readonly #backend: Backend;
+  readonly #extras: MemberExtras;
+  readonly #feed: ChangeFeed;
+  readonly #jobs: Jobs;
+  readonly #closing = new AbortController();
+  /** Aborts when the host has drained. */
+  readonly #drained = new AbortController();
+  #shutDown: Promise<void> | undefined;
+  #fault: Error | undefined;
+  #settleClosed: () => void = () => undefined;
+
+  constructor(
+    backend: Backend,
+    machines: ReadonlyMap<string, AnyDefinedMachine>,
+    extras: MemberExtras,
+  ) {
+    const { clock, feed, logger, proposer } = backend;
+    this.#backend = backend;
+    this.#extras = extras;
+    this.signal = this.#closing.signal;
+    this.#feed = closingFeed(feed, this.signal, () => this.#fault);
+    this.#jobs = new Jobs(backend, this.#feed, this.signal);
+    this.proposer = proposer;
+    this.handler = extras.handler;
+    this.sync = extras.sync;
+    this.locks = new Locks({ proposer, grants: feed, clock, logger });
+    this.services = new ServiceRegistry({ proposer, machine: feed, clock });
+    const calls = [...machines].map(([name, machine]) => {
+      return [name, machine.on(new OwnProposer(name, proposer, clock))] as const;
+    });
+    this.machines = Object.fromEntries(calls) as Cluster<M>['machines'];
+    this.closed = new Promise((resolve, reject) => {
+      this.#settleClosed = () => (this.#fault === undefined ? resolve() : reject(this.#fault));
+    });
+    void backend.fault.then((fault) => {
+      this.#fault = fault;
+      return this.close();
+    });
+  }
+
+  get node(): Cluster['node'] {
+    return this.#extras.node;
+  }
+
+  readonly keys = <V>(namespace: string, options: KeysOptions<V> = {}): KvClient<V> => {
+    checkArgument('keys: namespace', namespace, NAMESPACE);
+    checkOptions('keys', options, { by: ANYTHING, codec: ANYTHING });
+    return new KvClient({ ...options, proposer: this.proposer, machine: this.#feed, namespace });
+  };
+
+  readonly live = async <V>(
+    namespace: string,
+    options: LiveOptions<V> = {},
+  ): Promise<LiveKeys<V>> => {
+    checkArgument('live: namespace', namespace, NAMESPACE);
+    const signals = { closing: this.signal, ended: this.#drained.signal };
+    return LiveMap.open(this.#backend, namespace, options, signals);
+  };
+
+  readonly every = (
+    name: string,
+    schedule: string | number,
+    work: JobWork,
+    options: EveryOptions = {},
+  ): void => this.#jobs.add(name, schedule, work, options);
+
+  readonly ready = (options: WaitOptions = {}): Promise<void> => this.#backend.ready(options);
+
+  readonly close = async (given?: () => unknown): Promise<void> => {
+    // `process.once('SIGTERM', cluster.close)` passes the name of the signal.
+    const drain = typeof given === 'string' ? undefined : given;
+    if (drain !== undefined) checkArgument('close: drain', drain, FUNCTION);
+    // These two start in microtasks, so after the signal, whose listeners may call `close` again.
+    const draining = Promise.resolve().then(() => drain?.());
+    const drained = draining.catch(() => undefined);
+    this.#shutDown ??= Promise.resolve().then(() => this.#closeAfter(drained));
+    this.#backend.beginClosing();
+    const details = { outcome: 'not-applied' } as const;
+    this.#closing.abort(
+      this.#fault ?? new CoxswainError('ERR_CLOSED', 'the cluster was closed', details),
+    );
+    await this.#shutDown;
+    await draining;
+  };
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #closeAfter(drained: Promise<unknown>): Promise<void> {
+    const graceMs = this.#fault === undefined ? JOBS_GRACE_MS : 0;
+    await Promise.all([drained, this.#within(graceMs, 'a job', this.#jobs.ended())]);
+    this.#drained.abort();
+    await this.#within(SERVICES_GRACE_MS, 'a deregistration', this.services.close());
+    await this.#backend.close();
+    this.#settleClosed();
+  }
+
+  async #within(ms: number, what: string, work: Promise<void>): Promise<void> {
+    const { clock, logger } = this.#backend;
+    const late = () => new Error(`closing no longer waits for ${what}, after ${ms} ms`);
+    await withDeadline({ clock, ms, late }, () => work).catch(({ message }: Error) => {
+      if (this.#fault === undefined) logger.warn({}, message);
+    });
+  }
+}

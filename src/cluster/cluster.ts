@@ -1,0 +1,99 @@
+// The public shape of a cluster.
+import type { NodeHandler } from '../carriers/index.ts';
+import type { WaitOptions } from '../contracts/index.ts';
+import type { CallsOf } from '../defined/index.ts';
+import type {
+  KvAnswer,
+  KvClient,
+  KvClientOptions,
+  KvCommand,
+  KvProposer,
+  KvQuery,
+  KvResult,
+} from '../kv/index.ts';
+import type { RaftNode } from '../node/index.ts';
+import type { Locks, ServiceRegistry } from '../services/index.ts';
+import type { SyncEngine } from '../sync/index.ts';
+import type { LiveKeys, LiveOptions } from './data/live-keys.ts';
+import type { JobWork } from './jobs/job.ts';
+import type { EveryOptions } from './jobs/jobs.ts';
+import type { OwnMachines } from './options/options.ts';
+
+/** The options of `Cluster.keys`: the author of all writes, and a codec instead of JSON. */
+export type KeysOptions<V> = Pick<KvClientOptions<V>, 'by' | 'codec'>;
+
+/** A cluster as one process uses it. `openCluster` creates it, and `M` are its own machines. */
+export interface Cluster<M extends OwnMachines = Record<never, never>> extends AsyncDisposable {
+  /** Returns a client for the keys of a namespace. Its watches end when `signal` aborts. */
+  keys<V = unknown>(namespace: string, options?: KeysOptions<V>): KvClient<V>;
+
+  /**
+   * Loads a namespace into memory, and follows its changes. Resolves when it has all keys. A member
+   * that finds no majority within three seconds starts from its disk. A new member has nothing
+   * there, and waits.
+   *
+   * Rejects with ERR_INVALID_OPTION, ERR_TIMEOUT, ERR_ABORTED or ERR_CLOSED.
+   */
+  live<V = unknown>(namespace: string, options?: LiveOptions<V>): Promise<LiveKeys<V>>;
+
+  /** The commands and queries of each machine in the option `machines`. */
+  readonly machines: { readonly [N in keyof M]: CallsOf<M[N]> };
+
+  /** Locks with fencing tokens, leader election, and jobs that run once. */
+  readonly locks: Locks;
+
+  /** Service discovery. Closing the cluster deregisters the nodes of this process. */
+  readonly services: ServiceRegistry;
+
+  /**
+   * Runs `work` at each planned time, in one of the processes that have made this call. `schedule`
+   * is a cron expression, or a period in ms that counts from 1970. Runs of one job never overlap.
+   * A run that throws or whose process dies is repeated, so `work` may start more than once for a
+   * planned time. The run is recorded once, together with the writes that `work` returns.
+   *
+   * Throws ERR_INVALID_OPTION or ERR_CLOSED.
+   */
+  every(name: string, schedule: string | number, work: JobWork, options?: EveryOptions): void;
+
+  /**
+   * Resolves when this process can write for the first time. Writes wait for that by themselves.
+   * Without `timeoutMs` it waits for as long as it takes.
+   */
+  ready(options?: WaitOptions): Promise<void>;
+
+  /**
+   * Serves `/live`, `/ready`, `/metrics`, `/inspector/` and, with `peers`, `/sync`. It is a
+   * listener for `node:http`, and middleware for Express. Requests for other paths go to `next`.
+   */
+  readonly handler: NodeHandler;
+
+  /** The proposer of keys, for `proposeWrites`, `changeSettings` and the other classes. */
+  readonly proposer: KvProposer;
+
+  /**
+   * The node of this member, for backups, its status and changes of the members. Undefined while a
+   * member with an empty folder waits for the others. It exists once `ready` has resolved.
+   */
+  readonly node: RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
+
+  /** The engine that replicates with other sites. Undefined without `peers`. */
+  readonly sync: SyncEngine | undefined;
+
+  /** Aborts when closing begins. Pass it to work that should end then. */
+  readonly signal: AbortSignal;
+
+  /**
+   * Resolves when the cluster is closed. Rejects if a fault has stopped the member. Unless that
+   * rejection is handled, it ends the process, which a process manager can then start again.
+   */
+  readonly closed: Promise<void>;
+
+  /**
+   * Closes in this order: `/ready` fails, `signal` aborts, watches end, `drain` runs while jobs
+   * end, services are deregistered, locks are released, leadership is handed over, and the ports
+   * close. Close your server in `drain`: until it has settled, reads and writes still work.
+   *
+   * Rejects only with the error of `drain`, after everything is closed. It may be called again.
+   */
+  close(drain?: () => unknown): Promise<void>;
+}

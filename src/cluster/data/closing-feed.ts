@@ -1,0 +1,32 @@
+// A feed that ends when the cluster begins to close, which is before its member does. A watch that
+// feeds a response would otherwise keep the host's server from draining, and a job would learn too
+// late that it should stop.
+import { whenAborted } from '../../host/index.ts';
+import type { ChangeFeed } from '../backend.ts';
+
+/** `faultOf` returns the fault that has caused the closing, if one has. */
+export function closingFeed(
+  feed: ChangeFeed,
+  closing: AbortSignal,
+  faultOf: () => Error | undefined,
+): ChangeFeed {
+  return {
+    get revision() {
+      return feed.revision;
+    },
+    get isEnded() {
+      return closing.aborted;
+    },
+    changeAfter: (revision, watched) => feed.changeAfter(revision, watched),
+    onChange: (watched, wake) => {
+      const cancel = feed.onChange(watched, wake);
+      const leave = whenAborted(closing, () => wake(0, { fault: faultOf() }));
+      return () => {
+        cancel();
+        leave();
+      };
+    },
+    onGrant: (lease, wake) => feed.onGrant(lease, wake),
+    onClosing: (listener) => whenAborted(closing, () => void listener()),
+  };
+}

@@ -1,0 +1,213 @@
+// A namespace in memory, which follows every change.
+//
+// It reads all keys at one revision, and watches from there. When the changes after its revision
+// are no longer stored, it reads all keys again into a new map, and swaps the maps only when the
+// new one is complete and not older. So readers never see half a state, or an earlier one.
+import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause, whenAborted, withWaitOptions } from '../../host/index.ts';
+import { KvClient, type KvVersion, type ValueCodec } from '../../kv/index.ts';
+import { type Rules, WAIT, withMethods } from '../../lib/check-arguments.ts';
+import type { Backend } from '../backend.ts';
+
+/** The options of `Cluster.live`. `signal` and `timeoutMs` limit only the wait for the keys. */
+export interface LiveOptions<V> extends WaitOptions {
+  /** How bytes become values. Default: JSON. */
+  readonly codec?: ValueCodec<V> | undefined;
+}
+
+/** Says where the values of a `LiveKeys` are from, and how old they are. */
+export interface LiveState {
+  /** `disk`: the member started without a majority, and has only what it had stored before. */
+  readonly source: 'cluster' | 'disk';
+  /**
+   * The time since the cluster last confirmed that the values were current, in ms. It stays below
+   * about a second while the cluster is reachable. It is `Infinity` while the source is `disk`.
+   */
+  readonly ageMs: number;
+  /** The revision up to which the values include every change. */
+  readonly revision: number;
+}
+
+/**
+ * The keys of a namespace, in memory. Reading never waits and never fails. The values of one
+ * transaction appear together. Readers share the values, so they must not change them.
+ */
+export interface LiveKeys<V> extends Iterable<[string, V]> {
+  get(key: string): V | undefined;
+  has(key: string): boolean;
+  readonly size: number;
+  readonly state: LiveState;
+  /** Stops following changes, and keeps the last values. Closing the cluster does that too. */
+  close(): void;
+}
+
+/** A member with stored keys waits this long for a majority before it starts from them. */
+const MAJORITY_WAIT_MS = 3000;
+const CONFIRM_EVERY_MS = 1000;
+const RETRY_MS = 100;
+const RULES: Rules = { ...WAIT, codec: withMethods('encode', 'decode') };
+
+export class LiveMap<V> implements LiveKeys<V> {
+  readonly #backend: Backend;
+  readonly #namespace: string;
+  readonly #keys: KvClient<V>;
+  readonly #stopping = new AbortController();
+  readonly #leave: () => void;
+  #values = new Map<string, V>();
+  #revision = 0;
+  #confirmedMs = Number.NEGATIVE_INFINITY;
+
+  /** `closing` ends the wait. `ended` ends the following, after the host has drained. */
+  static async open<V>(
+    backend: Backend,
+    namespace: string,
+    options: LiveOptions<V>,
+    { closing, ended }: { readonly closing: AbortSignal; readonly ended: AbortSignal },
+  ): Promise<LiveKeys<V>> {
+    let live: LiveMap<V> | undefined;
+    let failure: unknown;
+    const limits = { clock: backend.clock, closing, rules: RULES, cause: () => failure };
+    try {
+      return await withWaitOptions('live', options, limits, async () => {
+        const opened = new LiveMap(backend, namespace, options.codec, ended);
+        live = opened;
+        await opened.#start((error) => (failure = error));
+        void opened.#follow();
+        void opened.#confirm();
+        return opened;
+      });
+    } catch (error) {
+      live?.close();
+      throw error;
+    }
+  }
+
+  private constructor(
+    backend: Backend,
+    namespace: string,
+    codec: ValueCodec<V> | undefined,
+    ended: AbortSignal,
+  ) {
+    const { feed: machine, proposer } = backend;
+    this.#backend = backend;
+    this.#namespace = namespace;
+    this.#keys = new KvClient({ proposer, machine, namespace, ...(codec && { codec }) });
+    this.#leave = whenAborted(ended, () => this.#stopping.abort());
+  }
+
+  get(key: string): V | undefined {
+    return this.#values.get(key);
+  }
+
+  has(key: string): boolean {
+    return this.#values.has(key);
+  }
+
+  get size(): number {
+    return this.#values.size;
+  }
+
+  [Symbol.iterator](): Iterator<[string, V]> {
+    return this.#values[Symbol.iterator]();
+  }
+
+  get state(): LiveState {
+    const ageMs = this.#backend.clock.now() - this.#confirmedMs;
+    return { source: Number.isFinite(ageMs) ? 'cluster' : 'disk', ageMs, revision: this.#revision };
+  }
+
+  close(): void {
+    this.#leave();
+    this.#stopping.abort();
+  }
+
+  async #start(failed: (error: unknown) => void): Promise<void> {
+    const { clock, hasStoredState } = this.#backend;
+    const { signal } = this.#stopping;
+    for (; !signal.aborted; await pause(clock, RETRY_MS, signal)) {
+      try {
+        const askedMs = clock.now();
+        await this.#load({ timeoutMs: MAJORITY_WAIT_MS });
+        this.#confirmedMs = askedMs;
+        return;
+      } catch (error) {
+        if (!mayPass(error)) throw error;
+        failed(error);
+      }
+      // A new member has applied nothing, which does not mean that the keys do not exist.
+      if (!hasStoredState) continue;
+      await this.#load({ consistency: 'local' }).catch(failed);
+      if (this.#revision > 0) return;
+    }
+  }
+
+  /** Replaces the values with all keys at one revision, unless that is an earlier one. */
+  async #load(read: ReadOptions): Promise<void> {
+    const { signal } = this.#stopping;
+    const list = this.#keys.list('', { ...read, signal });
+    const revision = await list.revision();
+    const values = new Map<string, V>();
+    for await (const version of list) this.#take(values, version);
+    if (signal.aborted || revision < this.#revision) return;
+    this.#values = values;
+    this.#revision = revision;
+  }
+
+  async #follow(): Promise<void> {
+    const { clock } = this.#backend;
+    const { signal } = this.#stopping;
+    for (; !signal.aborted; await pause(clock, RETRY_MS, signal)) {
+      try {
+        const changes = this.#keys.watch({ prefix: '' }, { after: this.#revision, signal });
+        for await (const { revision, versions } of changes) {
+          for (const version of versions) this.#take(this.#values, version);
+          this.#revision = revision;
+        }
+      } catch {
+        // The changes are no longer stored, or the member has ended. `ageMs` shows a failure.
+        await this.#load({}).catch(() => undefined);
+      }
+    }
+  }
+
+  /** Asks the cluster for its revision from time to time, and notes when nothing is missing. */
+  async #confirm(): Promise<void> {
+    const { clock, feed, proposer } = this.#backend;
+    const { signal } = this.#stopping;
+    const query = { type: 'list', namespace: this.#namespace, prefix: '', limit: 0 } as const;
+    for (await pause(clock, CONFIRM_EVERY_MS, signal); !signal.aborted; ) {
+      const askedMs = clock.now();
+      const answer = await proposer.read(query, { signal }).catch(() => undefined);
+      if (answer !== undefined && feed.revision >= answer.revision) {
+        if (this.#includes(answer.revision)) this.#confirmedMs = askedMs;
+      }
+      await pause(clock, CONFIRM_EVERY_MS, signal);
+    }
+  }
+
+  /** True if the values have every change of this namespace up to that revision. */
+  #includes(revision: number): boolean {
+    try {
+      const watched = { name: `${this.#namespace}/`, isPrefix: true };
+      const next = this.#backend.feed.changeAfter(this.#revision, watched);
+      return next === undefined || next.revision > revision;
+    } catch {
+      return false;
+    }
+  }
+
+  /** A value that cannot be decoded does not look like a deletion: the key keeps its last value. */
+  #take(values: Map<string, V>, { content, deleted, error, key }: KvVersion<V>): void {
+    if (deleted) values.delete(key);
+    else if (error === undefined) values.set(key, content as V);
+    else {
+      if (this.#values.has(key)) values.set(key, this.#values.get(key) as V);
+      this.#backend.logger.warn({ err: error }, 'live ignores a value that it cannot decode');
+    }
+  }
+}
+
+function mayPass(error: unknown): boolean {
+  return error instanceof CoxswainError && (error.retryable || error.code === 'ERR_COMPACTED');
+}

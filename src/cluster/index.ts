@@ -1,0 +1,23 @@
+/**
+ * A whole member in one call: {@link openCluster} gives keys, locks, services, recurring jobs, your
+ * own machines, other sites, probes and metrics. It is built from the other entry points.
+ *
+ * ```ts
+ * import { openCluster } from 'coxswain/cluster';
+ *
+ * const cluster = await openCluster({ data: ':memory:' });
+ * await cluster.locks.run('banner', ({ condition }) => {
+ *   return cluster.keys('flags').set('banner', 'Closed on Monday', { condition });
+ * });
+ * await cluster.close();
+ * ```
+ *
+ * @module coxswain/cluster
+ */
+
+export type { Cluster, KeysOptions } from './cluster.ts';
+export type { LiveKeys, LiveOptions, LiveState } from './data/live-keys.ts';
+export type { JobWork } from './jobs/job.ts';
+export type { EveryOptions } from './jobs/jobs.ts';
+export { openCluster } from './open-cluster.ts';
+export type { ClusterOptions, OwnMachines } from './options/options.ts';

@@ -1,0 +1,160 @@
+// Runs one recurring job. Every process runs this loop, and they agree through three things:
+//
+// - The lock `.every/NAME`, so that a slow run and the next one never overlap.
+// - `Locks.once` under the name and the planned time, which records a run together with its writes.
+// - A checkpoint: the planned time of the last run. It begins with the time at which the cluster
+//   first saw the job, so a new job does not catch up on a run from before it existed. It also
+//   outlasts the records of `once`, which expire.
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import { KvClient } from '../../kv/index.ts';
+import type { HeldLock, Locks } from '../../services/index.ts';
+import type { Backend } from '../backend.ts';
+import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
+import type { JobSchedule } from './schedule.ts';
+
+/**
+ * The work of one run of a job. `dueAt` is the planned time of the run, and `held.signal` aborts
+ * when the work should stop. It may return a list of writes, as for `Locks.once`.
+ */
+export type JobWork = (dueAt: Date, held: HeldLock) => unknown;
+
+export interface JobParts {
+  readonly name: string;
+  readonly schedule: JobSchedule;
+  readonly work: JobWork;
+  readonly catchUp: boolean;
+  readonly maxHoldMs: number | undefined;
+  readonly locks: Locks;
+  readonly backend: Pick<Backend, 'clock' | 'logger' | 'proposer'>;
+  readonly signal: AbortSignal;
+}
+
+/** Each process starts the work of one run this often, after pauses that double. */
+const MAX_ATTEMPTS = 5;
+const FIRST_RETRY_MS = 1000;
+/** The wall clock may be set, or the machine suspended, so no pause is longer. */
+const LONGEST_PAUSE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const MAX_KEEP_MS = 366 * 24 * HOUR_MS;
+
+export class Job {
+  readonly #parts: JobParts;
+  readonly #checkpoints: KvClient<number>;
+  readonly #key: string;
+  readonly #beganMs: number;
+  /** No run up to this planned time is left to this process. Undefined until it is read. */
+  #doneMs: number | undefined;
+  /** The run whose work this process has started last, and how often. */
+  #tried = { dueMs: 0, attempts: 0 };
+  #lastWarning = '';
+
+  constructor(parts: JobParts) {
+    const { backend, name } = parts;
+    this.#parts = parts;
+    this.#checkpoints = new KvClient({ proposer: backend.proposer, namespace: CLUSTER_NAMESPACE });
+    this.#key = `jobs/${name}`;
+    this.#beganMs = backend.clock.wallMs();
+  }
+
+  /** Resolves when `signal` has aborted and the work has ended. It never rejects. */
+  async run(): Promise<void> {
+    const { backend, schedule, signal } = this.#parts;
+    const { clock } = backend;
+    while (!signal.aborted) {
+      const [nowMs, before] = [clock.wallMs(), this.#tried];
+      let pauseMs: number;
+      try {
+        if (this.#isDue(schedule.latest(nowMs))) await this.#runLatest();
+        this.#lastWarning = '';
+        pauseMs = Number.POSITIVE_INFINITY;
+      } catch (error) {
+        if (signal.aborted) return;
+        pauseMs = this.#tried === before ? this.#notStarted(error) : this.#failed(error);
+      }
+      const untilNextMs = schedule.next(nowMs) - clock.wallMs();
+      await pause(clock, Math.max(1, Math.min(pauseMs, untilNextMs, LONGEST_PAUSE_MS)), signal);
+    }
+  }
+
+  #isDue(dueMs: number): boolean {
+    return this.#doneMs === undefined || dueMs > this.#doneMs;
+  }
+
+  async #runLatest(): Promise<void> {
+    const { backend, locks, maxHoldMs, name, schedule, signal } = this.#parts;
+    const latest = () => schedule.latest(backend.clock.wallMs());
+    await this.#readCheckpoint();
+    if (!this.#isDue(latest())) return;
+    const exclusively = async () => {
+      await this.#readCheckpoint();
+      // The wait for the lock may have been long, so the planned time is read only now.
+      const dueMs = latest();
+      if (this.#isDue(dueMs)) await this.#runOnce(dueMs);
+    };
+    await locks.run(`.every/${name}`, exclusively, { signal, maxHoldMs });
+  }
+
+  async #runOnce(dueMs: number): Promise<void> {
+    const { locks, maxHoldMs, name, schedule, signal, work } = this.#parts;
+    const attempt = (held: HeldLock) => {
+      const earlier = this.#tried.dueMs === dueMs ? this.#tried.attempts : 0;
+      this.#tried = { dueMs, attempts: earlier + 1 };
+      return work(new Date(dueMs), held);
+    };
+    // The record matters only until the checkpoint is written, or the next run is due.
+    const keepMs = Math.min(MAX_KEEP_MS, HOUR_MS + schedule.next(dueMs) - dueMs);
+    const run = `${name} ${new Date(dueMs).toISOString()}`;
+    await locks.once(run, attempt, { keepMs, maxHoldMs, signal });
+    this.#doneMs = dueMs;
+    await this.#checkpoints.set(this.#key, dueMs);
+  }
+
+  async #readCheckpoint(): Promise<void> {
+    const { backend, catchUp, name, signal } = this.#parts;
+    const stored = (await this.#checkpoints.get(this.#key, { signal }))?.content;
+    if (stored === undefined) {
+      const first = this.#checkpoints.set(this.#key, this.#beganMs, { ifRevision: 0, signal });
+      await first.catch((error: CoxswainError) => {
+        if (error.code !== 'ERR_CONDITION') throw error;
+      });
+      return this.#readCheckpoint();
+    }
+    if (stored > backend.clock.wallMs() + HOUR_MS) {
+      const when = new Date(stored).toISOString();
+      const advice = `Check the clocks, delete ${CLUSTER_NAMESPACE}/${this.#key}, and restart`;
+      backend.logger.warn(
+        { job: name },
+        `the last run of a job was planned for ${when}. ${advice}`,
+      );
+    }
+    this.#doneMs = Math.max(stored, this.#doneMs ?? (catchUp ? 0 : this.#beganMs));
+  }
+
+  /** Returns the pause before the next attempt. */
+  #failed(err: unknown): number {
+    const { backend, name } = this.#parts;
+    const { attempts, dueMs } = this.#tried;
+    // Only the checkpoint is missing. The next run, or the next process, writes it.
+    if (!this.#isDue(dueMs)) return Number.POSITIVE_INFINITY;
+    const fields = { err, job: name, dueAt: new Date(dueMs).toISOString(), attempts };
+    if (attempts < MAX_ATTEMPTS) {
+      backend.logger.warn(fields, 'a run of a job failed, and will be repeated');
+      return FIRST_RETRY_MS * 2 ** (attempts - 1);
+    }
+    backend.logger.error(fields, 'a run of a job failed, and this process does not repeat it');
+    this.#doneMs = dueMs;
+    return Number.POSITIVE_INFINITY;
+  }
+
+  /** The member itself reports a cluster without a leader, so only other causes are logged. */
+  #notStarted(err: unknown): number {
+    if (err instanceof CoxswainError && err.retryable) return FIRST_RETRY_MS;
+    const { backend, name } = this.#parts;
+    if (String(err) !== this.#lastWarning) {
+      backend.logger.warn({ err, job: name }, 'a job could not be started');
+    }
+    this.#lastWarning = String(err);
+    return LONGEST_PAUSE_MS;
+  }
+}

@@ -1,0 +1,76 @@
+// The snapshot of a cluster in which own machines are in force: a prefix, and then named parts in
+// the format of combined machines. The parts are `versions` as JSON, `keys`, and `machine/NAME`.
+//
+// The prefix is the first block of a key snapshot whose format is 100. No `KvMachine` writes that
+// format, and each one refuses it with ERR_STORE_FORMAT instead of misreading the rest.
+import { PartsReader, packParts } from '../../combined/index.ts';
+import type { SnapshotSource } from '../../contracts/index.ts';
+import type { MachineVersions } from './commands.ts';
+
+/** The length 9, and `{ format: 100 }` in MessagePack. */
+const PREFIX = Buffer.from('\x00\x00\x00\x09\x81\xa6format\x64', 'latin1');
+const MACHINE = 'machine/';
+
+export interface SnapshotReaders {
+  readonly versions: (versions: MachineVersions) => void;
+  readonly keys: (chunks: AsyncIterable<Uint8Array>) => unknown;
+  readonly machine: (name: string, chunks: AsyncIterable<Uint8Array>) => unknown;
+}
+
+export async function* writeSnapshot(
+  versions: MachineVersions,
+  keys: SnapshotSource,
+  machines: readonly (readonly [name: string, source: SnapshotSource])[],
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield Uint8Array.from(PREFIX);
+  yield* packParts(1, [
+    ['versions', Buffer.from(JSON.stringify(versions))],
+    ['keys', keys],
+    ...machines.map(([name, source]) => [MACHINE + name, source] as const),
+  ]);
+}
+
+/** Also reads the snapshot of a plain `KvMachine`, which has no versions and no machines. */
+export async function readSnapshot(
+  chunks: AsyncIterable<Uint8Array>,
+  readers: SnapshotReaders,
+): Promise<void> {
+  const rest = chunks[Symbol.asyncIterator]();
+  const head = await readAtLeast(rest, PREFIX.length);
+  if (!PREFIX.equals(head.subarray(0, PREFIX.length))) {
+    readers.versions([]);
+    await readers.keys(joined(head, rest));
+    return;
+  }
+  const parts = new PartsReader(joined(head.subarray(PREFIX.length), rest));
+  await parts.machineVersion();
+  for (let name = await parts.next(); name !== undefined; name = await parts.next()) {
+    const own = parts.chunks();
+    if (name === 'versions') {
+      readers.versions(JSON.parse((await readAtLeast(own, Number.POSITIVE_INFINITY)).toString()));
+    } else if (name === 'keys') await readers.keys(joined(undefined, own));
+    else await readers.machine(name.slice(MACHINE.length), joined(undefined, own));
+    // A machine need not read to the end.
+    for await (const _ of own);
+  }
+}
+
+async function readAtLeast(chunks: AsyncIterator<Uint8Array>, bytes: number): Promise<Buffer> {
+  const read: Uint8Array[] = [];
+  for (let length = 0; length < bytes; ) {
+    const { done, value } = await chunks.next();
+    if (done === true) break;
+    read.push(value);
+    length += value.length;
+  }
+  return Buffer.concat(read);
+}
+
+/** A reader that stops early does not end `rest`. */
+async function* joined(
+  head: Uint8Array | undefined,
+  rest: AsyncIterator<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  if (head !== undefined && head.length > 0) yield head;
+  for (let next = await rest.next(); next.done !== true; next = await rest.next()) yield next.value;
+}

@@ -1,0 +1,75 @@
+// The proposer behind the calls of one own machine. A machine comes into force a moment after its
+// cluster has begun, or after the last member was upgraded, so the first calls wait for that. The
+// calls themselves wait for later versions.
+import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
+import type { MachineCall, MachineReply } from '../../defined/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import type { ClusterProposer, MachineVersions } from './commands.ts';
+
+/** A call waits at most this long for its machine. A rolling upgrade may take hours. */
+const MACHINE_WAIT_MS = 2000;
+const FIRST_PAUSE_MS = 5;
+
+export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineCall, MachineReply> {
+  readonly #machine: string;
+  readonly #proposer: ClusterProposer;
+  readonly #clock: Clock;
+  /** A machine that is in force stays in force. */
+  #isInForce = false;
+
+  constructor(machine: string, proposer: ClusterProposer, clock: Clock) {
+    this.#machine = machine;
+    this.#proposer = proposer;
+    this.#clock = clock;
+  }
+
+  propose(call: MachineCall, options?: WaitOptions): Promise<Proposed<MachineReply>> {
+    if (!this.#isInForce)
+      return this.#awaitMachine(options).then((left) => this.propose(call, left));
+    const command = { type: 'machine', machine: this.#machine, call } as const;
+    return this.#proposer.propose(command, options) as Promise<Proposed<MachineReply>>;
+  }
+
+  read(call: MachineCall, options?: ReadOptions): Promise<MachineReply> {
+    if (!this.#isInForce) return this.#awaitMachine(options).then((left) => this.read(call, left));
+    const query = { type: 'machine', machine: this.#machine, call } as const;
+    return this.#proposer.read(query, options) as Promise<MachineReply>;
+  }
+
+  /** Resolves with the options for the call itself, less the time that has passed. */
+  async #awaitMachine(options: ReadOptions | undefined): Promise<ReadOptions | undefined> {
+    const clock = this.#clock;
+    const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options ?? {};
+    const dueMs = clock.now() + timeoutMs;
+    const left = () =>
+      options?.timeoutMs === undefined
+        ? options
+        : { ...options, timeoutMs: Math.max(1, Math.ceil(dueMs - clock.now())) };
+    // A local read must work without a leader. But only a leader can say that a machine is missing.
+    if (await this.#look({ ...options, consistency: 'local' })) return left();
+    let untilMs: number | undefined;
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs *= 2) {
+      if (await this.#look({ ...left(), consistency: 'linearizable' })) return left();
+      untilMs ??= Math.min(clock.now() + MACHINE_WAIT_MS, dueMs);
+      // The last read needs some time of its own.
+      if (clock.now() + 2 * pauseMs > untilMs) throw this.#notInForce();
+      await pause(clock, pauseMs, signal);
+    }
+  }
+
+  async #look(options: ReadOptions): Promise<boolean> {
+    const versions = await this.#proposer.read({ type: 'machine-versions' }, options);
+    const isListed = (versions as MachineVersions).some(([name]) => name === this.#machine);
+    if (isListed) this.#isInForce = true;
+    return this.#isInForce;
+  }
+
+  #notInForce(): CoxswainError {
+    const message =
+      `the machine '${this.#machine}' is not in force yet: it will be once every member is ` +
+      'running, with that name in its option machines';
+    const details = { outcome: 'not-applied', retryable: true } as const;
+    return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
+  }
+}

@@ -1,0 +1,78 @@
+// What a member answers over HTTP: probes, metrics, the inspector, and the requests of other sites.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { NodeHandler } from '../../carriers/index.ts';
+import { bearerCheck, isLocalRequest } from '../../host/index.ts';
+import { createInspector, type Inspector } from '../../inspector/index.ts';
+import { nodeMetrics, prometheusText, prometheusType } from '../../monitor/index.ts';
+import type { MemberNode } from './member-proposer.ts';
+import type { Sites } from './sites.ts';
+
+export interface EndpointsParts {
+  readonly node: () => MemberNode | undefined;
+  readonly isLive: () => boolean;
+  /** Returns why the member is not ready, or undefined if it is. */
+  readonly obstacle: () => string | undefined;
+  readonly sites: Sites | undefined;
+  readonly token: string | undefined;
+}
+
+const PLAIN_TEXT = 'text/plain; charset=utf-8';
+const ELSEWHERE = 'Only requests from this machine are accepted. The option `token` changes that.';
+
+export class Endpoints {
+  readonly #parts: EndpointsParts;
+  readonly #isAllowed: (request: IncomingMessage) => boolean;
+  readonly #inspector: Inspector;
+
+  constructor(parts: EndpointsParts) {
+    const { node, sites, token } = parts;
+    this.#parts = parts;
+    this.#isAllowed = token === undefined ? isLocalRequest : bearerCheck(token);
+    this.#inspector = createInspector({
+      nodes: () => [node() ?? []].flat(),
+      access: token === undefined ? 'loopback' : { token },
+      sync: sites?.monitor,
+      conflicts: sites?.conflicts,
+    });
+  }
+
+  readonly handler: NodeHandler = (request, response, next) => {
+    const { sites } = this.#parts;
+    const [path = ''] = (request.url ?? '').split('?', 1);
+    const [, first] = path.split('/', 2);
+    if (path === '/live' || path === '/ready' || path === '/metrics') {
+      this.#answer(path, request, response);
+    } else if (first === 'inspector') this.#inspector(request, response);
+    else if (first === 'sync' && sites !== undefined) sites.carrier.handler(request, response);
+    else if (next !== undefined) next();
+    else say(response, 404, 'Not found. The paths are /live, /ready, /metrics and /inspector/.');
+  };
+
+  /** Ends the event streams of open inspector pages. */
+  closeStreams(): void {
+    void this.#inspector.close();
+  }
+
+  #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
+    const { isLive, node, obstacle, sites, token } = this.#parts;
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
+    } else if (path === '/live') {
+      say(response, isLive() ? 200 : 503, isLive() ? 'live' : 'stopped');
+    } else if (path === '/ready') {
+      const why = obstacle();
+      // The reason names members and their addresses.
+      const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
+      say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
+    } else if (this.#isAllowed(request)) {
+      const sources = [...[node() ?? []].flat().map(nodeMetrics), ...[sites?.monitor ?? []].flat()];
+      response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
+    } else if (token === undefined) say(response, 403, ELSEWHERE);
+    else say(response, 401, 'Send the token as a bearer token.', { 'www-authenticate': 'Bearer' });
+  }
+}
+
+function say(response: ServerResponse, status: number, text: string, more = {}): void {
+  const headers = { 'content-type': PLAIN_TEXT, 'x-content-type-options': 'nosniff' };
+  response.writeHead(status, { ...headers, 'cache-control': 'no-store', ...more }).end(`${text}\n`);
+}

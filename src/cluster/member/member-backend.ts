@@ -1,0 +1,204 @@
+// The backend of a process that is a member: it puts storage, transport, node, sites and HTTP
+// together, and takes them apart again.
+import type { Server } from 'node:http';
+import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { FileStorage } from '../../file/index.ts';
+import { KvMachine } from '../../kv/index.ts';
+import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
+import { RaftNode } from '../../node/index.ts';
+import { TcpTransport } from '../../tcp/index.ts';
+import type { Backend } from '../backend.ts';
+import { ClusterMachine } from '../machines/cluster-machine.ts';
+import type { ListedNode } from '../membership/reconciler.ts';
+import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+import { stderrLogger } from '../options/stderr-logger.ts';
+import { closeNode } from './close-node.ts';
+import { Endpoints } from './endpoints.ts';
+import { type MemberNode, MemberProposer } from './member-proposer.ts';
+import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
+import { prepare } from './prepare.ts';
+import { Sites } from './sites.ts';
+
+const POLL_MS = 100;
+const NOT_ADDED =
+  'it waits for the leader to add it, which needs a majority of the members, and this member in ' +
+  "the leader's list. The leader logs why it refuses a member";
+
+export class MemberBackend implements Backend {
+  readonly proposer: Backend['proposer'];
+  readonly feed: KvMachine;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly site: string;
+  readonly peers: readonly string[];
+  readonly fault: Promise<Error>;
+  readonly sites: Sites | undefined;
+  readonly endpoints: Endpoints;
+  hasStoredState = false;
+  node: MemberNode | undefined;
+  readonly #settings: ClusterSettings;
+  readonly #machine: ClusterMachine;
+  readonly #gate: MemberProposer;
+  readonly #stopping = new AbortController();
+  #started: StartedMember<unknown> | undefined;
+  #server: Server | undefined;
+  #state: 'open' | 'closing' | 'stopped' = 'open';
+  #lastFailure: Error | undefined;
+  #reportFault: (fault: Error) => void = () => undefined;
+
+  /** Resolves when the folder and the ports are open. It waits for no other member. */
+  static async open(settings: ClusterSettings): Promise<MemberBackend> {
+    const { isNamed, site } = settings.sites;
+    const keys = await KvMachine.create({ ...settings.kv, ...(isNamed && { site: `${site}@1` }) });
+    const backend = new MemberBackend(settings, keys);
+    try {
+      await backend.#start();
+      return backend;
+    } catch (error) {
+      await backend.close();
+      throw error;
+    }
+  }
+
+  private constructor(settings: ClusterSettings, keys: KvMachine) {
+    const { clock, logger, machines, sites, token } = settings;
+    this.#settings = settings;
+    this.#machine = new ClusterMachine(keys, machines);
+    this.#gate = new MemberProposer(clock, () => this.#explain());
+    // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
+    this.proposer = this.#gate as unknown as Backend['proposer'];
+    this.feed = keys;
+    this.clock = clock;
+    this.logger = logger;
+    this.site = sites.site;
+    this.sites = sites.peers.length > 0 ? new Sites(settings, keys, this.proposer) : undefined;
+    this.peers = sites.peers.map(({ site }) => site);
+    this.fault = new Promise((resolve) => {
+      this.#reportFault = resolve;
+    });
+    this.endpoints = new Endpoints({
+      node: () => this.node,
+      isLive: () => this.#state !== 'stopped',
+      obstacle: () => this.#obstacle(),
+      sites: this.sites,
+      token,
+    });
+  }
+
+  ready(options: WaitOptions): Promise<void> {
+    return this.#gate.ready(options);
+  }
+
+  beginClosing(): void {
+    if (this.#state === 'open') this.#state = 'closing';
+    this.endpoints.closeStreams();
+    // A member that has not become ready by now must not keep the host's requests waiting.
+    if (!this.#gate.isPrepared) this.#stop();
+  }
+
+  async close(): Promise<void> {
+    this.beginClosing();
+    this.#stop();
+    const logged = (err: unknown) => this.logger.error({ err }, 'a part did not close');
+    await this.#started?.node.catch(() => undefined);
+    await this.sites?.engine.close().catch(logged);
+    if (this.node === undefined) this.#machine.memberEnded();
+    else await closeNode(this.node, this.#machine, this.clock).catch(logged);
+    await closeServer(this.#server);
+    this.#state = 'stopped';
+  }
+
+  #stop(): void {
+    this.#stopping.abort();
+    const details = { outcome: 'not-applied' } as const;
+    this.#gate.close(new CoxswainError('ERR_CLOSED', 'the cluster was closed', details));
+  }
+
+  async #start(): Promise<void> {
+    const settings = this.#settings;
+    const { clock, folder, self, tcp } = settings;
+    if (folder !== undefined) await checkMemberPort(settings);
+    this.#server = await listenForHttp(settings, this.endpoints.handler);
+    let caughtUp: () => void = () => undefined;
+    const writable = new Promise<void>((resolve) => {
+      caughtUp = resolve;
+    });
+    const started = await startMember({
+      ...settings,
+      pollMs: POLL_MS,
+      storage: folder === undefined ? new MemoryStorage() : await FileStorage.open(folder),
+      createTransport: () =>
+        folder === undefined
+          ? new MemoryNetwork({ clock }).transport(self.id)
+          : new TcpTransport(tcp),
+      openNode: (options) => this.#openNode(options, caughtUp),
+      writable,
+      machineVersions: this.#machine,
+      signal: this.#stopping.signal,
+    });
+    this.#started = started;
+    this.hasStoredState = started.hadData;
+    started.node.catch((error: Error) => {
+      this.logger.error({ err: error }, 'the member could not start');
+      this.#fail(error);
+    });
+  }
+
+  async #openNode(options: ListedOptions, caughtUp: () => void): Promise<MemberNode & ListedNode> {
+    const { clock, logger, sites } = this;
+    const stateMachine = this.#machine;
+    const nodeLogger = forNode(logger, this.#settings.listed.length);
+    const node = await RaftNode.open({ ...options, stateMachine, clock, logger: nodeLogger });
+    this.node = node;
+    node.on('fault', (error) => this.#fail(error));
+    sites?.opened(node);
+    this.#gate.opened(node);
+    const { signal } = this.#stopping;
+    const failed = (error: Error) => {
+      this.#lastFailure = error;
+    };
+    const parts = { node, keys: this.feed, engine: sites?.engine, clock, logger, signal };
+    void prepare({ ...parts, caughtUp, failed }).then((isDone) => {
+      if (isDone) this.#gate.prepared();
+    });
+    return node as MemberNode & ListedNode;
+  }
+
+  #fail(error: Error): void {
+    this.#state = 'stopped';
+    // The host's logger may be silent, or may lose its buffer when the process ends.
+    if (this.#settings.hasOwnLogger) stderrLogger.error({ err: error }, 'the member has stopped');
+    if (error instanceof CoxswainError) this.#gate.close(error);
+    this.#reportFault(error);
+  }
+
+  #obstacle(): string | undefined {
+    if (this.#state !== 'open') return `this member is ${this.#state}`;
+    if (!this.#gate.isPrepared) return this.#explain();
+    const canCommit = this.node?.metrics().health.cluster.canCommit === true;
+    return canCommit ? undefined : 'no leader with a majority is known';
+  }
+
+  #explain(): string {
+    const { node } = this;
+    if (node === undefined) return this.#started?.discovery?.explain() ?? 'it is starting';
+    const reason = this.#lastFailure?.message ?? 'it waits for a leader';
+    return isWaitingToBeAdded(reason) ? NOT_ADDED : reason;
+  }
+}
+
+/** The node advises a call of `changeMembers`, which the leader makes by itself here. */
+function isWaitingToBeAdded(reason: unknown): boolean {
+  return typeof reason === 'string' && reason.includes('waits to be added');
+}
+
+/** An even number of voters is only a step on the way to a list whose length is odd. */
+function forNode(logger: Logger, listed: number): Logger {
+  const warn = (fields: { readonly reason?: unknown }, message: string) => {
+    if (listed % 2 === 1 && message.startsWith('an even number')) logger.info(fields, message);
+    else logger.warn(isWaitingToBeAdded(fields.reason) ? { reason: NOT_ADDED } : fields, message);
+  };
+  return { ...logger, warn };
+}

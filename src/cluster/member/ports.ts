@@ -1,0 +1,54 @@
+// Opens a member's HTTP port, and checks its other port before its folder is touched.
+import { once } from 'node:events';
+import { createServer, type RequestListener, type Server } from 'node:http';
+import { CoxswainError } from '../../errors.ts';
+import { TcpTransport } from '../../tcp/index.ts';
+import { identityWithoutStore } from '../membership/discovery.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+
+/** Rejects with ERR_TRANSPORT. */
+export async function listenForHttp(
+  { http, logger }: ClusterSettings,
+  handler: RequestListener,
+): Promise<Server | undefined> {
+  if (http === undefined) return undefined;
+  const server = createServer(handler);
+  try {
+    await once(server.listen(http), 'listening');
+  } catch (cause) {
+    const text = `could not listen at ${http.host}:${http.port}: ${(cause as Error).message}`;
+    throw portError(`${text}. Stop the process that has this port, or change http`, cause);
+  }
+  return server.on('error', (err) => logger.error({ err }, 'the HTTP server failed'));
+}
+
+export async function closeServer(server: Server | undefined): Promise<void> {
+  if (server === undefined) return;
+  await new Promise((resolve) => server.close(resolve).closeAllConnections());
+}
+
+/**
+ * A node sets up its store before it listens. If the port were taken, a cluster would have been
+ * founded by a start that failed. Rejects with ERR_INVALID_OPTION or ERR_TRANSPORT.
+ */
+export async function checkMemberPort({ listed, name, self, tcp }: ClusterSettings): Promise<void> {
+  const { logger: _logger, ...silent } = tcp;
+  const transport = new TcpTransport(silent);
+  for (const { address } of listed) transport.checkAddress(address);
+  try {
+    await transport.open(identityWithoutStore(name, self), () => undefined);
+  } catch (error) {
+    if (!(error instanceof CoxswainError) || error.code !== 'ERR_TRANSPORT') throw error;
+    const isTaken = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
+    const advice = isTaken
+      ? `Stop the process that has this port, or give ${self.id} another one in members`
+      : `Check that this machine is ${self.id}. If its address is not on an interface, set listen`;
+    throw portError(`${error.message}. ${advice}`, error.cause);
+  } finally {
+    await transport.close();
+  }
+}
+
+function portError(message: string, cause: unknown): CoxswainError {
+  return new CoxswainError('ERR_TRANSPORT', message, { cause, retryable: true });
+}

@@ -1,0 +1,52 @@
+// Replication with other sites, as the options `peers` and `replicate` describe it.
+import { HttpCarrier } from '../../carriers/index.ts';
+import type { KvMachine, KvProposer } from '../../kv/index.ts';
+import { followEngine, SyncMonitor } from '../../monitor/index.ts';
+import { type ConflictStore, SyncEngine, VersionReceiver } from '../../sync/index.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+import type { MemberNode } from './member-proposer.ts';
+
+export class Sites {
+  readonly carrier: HttpCarrier;
+  readonly engine: SyncEngine;
+  readonly monitor: SyncMonitor = new SyncMonitor();
+  readonly conflicts: readonly ConflictStore<unknown>[];
+  #node: MemberNode | undefined;
+
+  /** Checks peers and namespaces before any node exists. Throws ERR_INVALID_OPTION. */
+  constructor(settings: ClusterSettings, machine: KvMachine, gated: KvProposer) {
+    const { clock, logger, sites } = settings;
+    const { insecure, namespaces, peers } = sites;
+    // The engine writes before the member is prepared, so it goes to the node directly.
+    const target = () => (this.#node as KvProposer | undefined) ?? gated;
+    const proposer: KvProposer = {
+      propose: (command, options) => target().propose(command, options),
+      read: (query, options) => target().read(query, options),
+    };
+    const receivers = namespaces.map(
+      (namespace) => new VersionReceiver({ proposer, machine, namespace }),
+    );
+    const secrets = Object.fromEntries(peers.map((peer) => [peer?.site, sites.secrets]));
+    this.carrier = new HttpCarrier({ secrets, insecure });
+    this.conflicts = receivers.map(({ conflicts }) => conflicts);
+    this.engine = new SyncEngine({
+      proposer: {
+        ...proposer,
+        status: () => this.#node?.status() ?? { cluster: '' },
+        whileLeader: async (work, options) => this.#node?.whileLeader(work, options),
+      },
+      machine,
+      receivers,
+      carrier: this.carrier,
+      peers,
+      clock,
+      logger,
+    });
+  }
+
+  /** Call it before the engine starts. */
+  opened(node: MemberNode): void {
+    this.#node = node;
+    followEngine(this.monitor, this.engine, node);
+  }
+}

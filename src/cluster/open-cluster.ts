@@ -1,0 +1,38 @@
+// One call that opens a member with everything that a service needs.
+import { BackedCluster } from './backed-cluster.ts';
+import type { Cluster } from './cluster.ts';
+import { MemberBackend } from './member/member-backend.ts';
+import { checkClusterOptions } from './options/check-options.ts';
+import type { ClusterOptions, OwnMachines } from './options/options.ts';
+
+/**
+ * Opens this process's member of a cluster. It resolves when the folder and the ports are open, and
+ * waits for no leader: writes and `/ready` do that. The members found, join and repair their
+ * cluster by themselves, from the list in `members`.
+ *
+ * Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT (a port is in use), ERR_WRONG_CLUSTER,
+ * ERR_STORE_LOCKED, or another error of `FileStorage.open`.
+ *
+ * ```ts
+ * import { openCluster } from 'coxswain/cluster';
+ *
+ * const cluster = await openCluster({ data: ':memory:' });
+ * await cluster.keys<boolean>('flags').set('beta', true);
+ * const flags = await cluster.live<boolean>('flags');
+ * console.log(flags.get('beta')); // true
+ * await cluster.close();
+ * ```
+ */
+export async function openCluster<M extends OwnMachines = Record<never, never>>(
+  options: ClusterOptions<M> = {},
+): Promise<Cluster<M>> {
+  const settings = checkClusterOptions(options, process.env);
+  const member = await MemberBackend.open(settings);
+  return new BackedCluster<M>(member, settings.machines, {
+    handler: member.endpoints.handler,
+    sync: member.sites?.engine,
+    get node() {
+      return member.node as Cluster['node'];
+    },
+  });
+}

@@ -1,0 +1,192 @@
+// Merges the options of `openCluster` with the variables, checks them, and fills in the defaults.
+// It opens nothing, so a refusal leaves nothing behind.
+import type { Clock, Logger, Member } from '../../contracts/index.ts';
+import type { AnyDefinedMachine } from '../../defined/index.ts';
+import {
+  checkBoolean,
+  checkInteger,
+  checkSecrets,
+  checkText,
+  checkToken,
+  guardLogger,
+  invalidOption,
+  parseAddress,
+  systemClock,
+} from '../../host/index.ts';
+import {
+  ANYTHING,
+  CLOCK,
+  checkOptions,
+  isPlainObject,
+  LOGGER,
+  MAX_TIMER_MS,
+  type Rules,
+  withMethods,
+} from '../../lib/check-arguments.ts';
+import type { SyncPeer } from '../../sync/index.ts';
+import type { TcpTransportOptions } from '../../tcp/index.ts';
+import { isSiteId } from '../../versions/index.ts';
+import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
+import type { ClusterOptions } from './options.ts';
+import { stderrLogger } from './stderr-logger.ts';
+import {
+  type Environment,
+  invalid,
+  readVariables,
+  VARIABLE_OPTIONS,
+  variableOf,
+} from './variables.ts';
+
+export interface ClusterSettings {
+  /** Undefined for `:memory:`. */
+  readonly folder: string | undefined;
+  readonly name: string;
+  readonly self: Member;
+  readonly listed: readonly Member[];
+  readonly tcp: TcpTransportOptions;
+  readonly http: { readonly host: string; readonly port: number } | undefined;
+  readonly token: string | undefined;
+  readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
+  readonly kv: NonNullable<ClusterOptions['settings']>;
+  readonly sites: SiteSettings;
+  readonly replaceAfterMs: number;
+  readonly logger: Logger;
+  /** False if the log goes to stderr. */
+  readonly hasOwnLogger: boolean;
+  readonly clock: Clock;
+}
+
+export interface SiteSettings {
+  readonly site: string;
+  /** False if the name is only the default. The keys then keep the name that they have. */
+  readonly isNamed: boolean;
+  readonly peers: readonly SyncPeer[];
+  readonly secrets: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly insecure: boolean;
+}
+
+/** Returns what an error calls an option: its variable, if the value came from there. */
+type NameOf = (option: keyof ClusterOptions) => string;
+
+const MEMORY = ':memory:';
+const DEFAULT_ADDRESS = '127.0.0.1:7400';
+const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls'] as const;
+const MAX_MACHINE_NAME_BYTES = 200;
+const RULES: Rules = {
+  ...Object.fromEntries(VARIABLE_OPTIONS.map((option) => [option, ANYTHING])),
+  tls: ANYTHING,
+  machines: { accepted: 'an object such as { bank: Bank }', accepts: isPlainObject },
+  settings: {
+    accepted: 'an object such as { keepVersions: 20 }; site is an option of its own',
+    accepts: (value) => isPlainObject(value) && !('site' in value),
+  },
+  logger: LOGGER,
+  clock: CLOCK,
+};
+
+/** Throws ERR_INVALID_OPTION. */
+export function checkClusterOptions(given: ClusterOptions, env: Environment): ClusterSettings {
+  checkOptions('openCluster', given, RULES);
+  const variables = given.data === MEMORY ? {} : readVariables(env, given);
+  const options = { ...given, ...variables };
+  const nameOf: NameOf = (option) => (option in variables ? variableOf(option) : option);
+  const { clock = systemClock, http, name = 'default', replaceAfterMs = 10_000, token } = options;
+  const { insecure = false, listen, secret, tls } = options;
+  const folder = folderOf(options, nameOf);
+  checkText(nameOf('name'), name, 255);
+  checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
+  checkBoolean('insecure', insecure);
+  if (token !== undefined) checkToken(nameOf('token'), token);
+  if (listen !== undefined) parseAddress(nameOf('listen'), listen);
+  const logger = guardLogger(options.logger ?? stderrLogger);
+  const tcp = {
+    ...(listen !== undefined && { listen }),
+    ...(secret !== undefined && { secret: checkSecrets(nameOf('secret'), secret) }),
+    ...(tls !== undefined && { tls }),
+    insecure: insecure && secret === undefined && tls === undefined,
+    logger,
+    clock,
+  };
+  return {
+    ...membersOf(options, nameOf),
+    folder,
+    name,
+    tcp,
+    http: http === undefined ? undefined : parseAddress(nameOf('http'), http),
+    token,
+    machines: machinesOf(options),
+    kv: options.settings ?? {},
+    sites: sitesOf(options, nameOf),
+    replaceAfterMs,
+    logger,
+    hasOwnLogger: options.logger !== undefined,
+    clock,
+  };
+}
+
+function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {
+  const data: unknown = options.data;
+  if (data === undefined) {
+    const how = `set the option data or COXSWAIN_DATA, to '${MEMORY}' in a test`;
+    throw invalid(`openCluster needs a folder for this member: ${how}`);
+  }
+  // `:memory` would otherwise become a folder, which a test then shares with its next run.
+  if (
+    typeof data !== 'string' ||
+    data === '' ||
+    (data !== MEMORY && /^:mem|^memory:/i.test(data))
+  ) {
+    throw invalidOption(nameOf('data'), data, `the path of a folder, or '${MEMORY}'`);
+  }
+  if (data !== MEMORY) return data;
+  const misplaced = NOT_IN_MEMORY.find((option) => options[option] !== undefined);
+  if (misplaced === undefined) return undefined;
+  throw invalid(`a cluster in '${MEMORY}' opens no port: remove ${nameOf(misplaced)}`);
+}
+
+function membersOf(
+  { id, members }: ClusterOptions,
+  nameOf: NameOf,
+): Pick<ClusterSettings, 'listed' | 'self'> {
+  if (id !== undefined) checkText(nameOf('id'), id, 255);
+  const alone = [{ id: id ?? 'a', address: DEFAULT_ADDRESS }];
+  const listed = members === undefined ? alone : parseMembers(nameOf('members'), members);
+  const self = listed.find(
+    (member) => member.id === id || (id === undefined && listed.length === 1),
+  );
+  if (self !== undefined) return { self, listed };
+  const ids = `one of the ids in ${nameOf('members')}: ${listed.map((one) => one.id).join(', ')}`;
+  if (id !== undefined) throw invalidOption(nameOf('id'), id, ids);
+  throw invalid(`this member has no id: set the option id or COXSWAIN_ID to ${ids}`);
+}
+
+function machinesOf({ machines = {} }: ClusterOptions): ClusterSettings['machines'] {
+  for (const [name, machine] of Object.entries(machines)) {
+    checkText('a name in machines', name, MAX_MACHINE_NAME_BYTES);
+    if (withMethods('create', 'on').accepts(machine)) continue;
+    throw invalidOption(`machines.${name}`, machine, 'the result of defineMachine');
+  }
+  return new Map(Object.entries(machines));
+}
+
+function sitesOf(options: ClusterOptions, nameOf: NameOf): SiteSettings {
+  const { insecure = false, peerSecret, site = 'main' } = options;
+  if (typeof site !== 'string' || !isSiteId(`${site}@1`)) {
+    throw invalidOption(nameOf('site'), site, "1 to 60 characters without '@' and white space");
+  }
+  const peers = parsePeers(nameOf('peers'), options.peers ?? []);
+  const namespaces = parseNamespaces(nameOf('replicate'), options.replicate ?? []);
+  const secrets = peerSecret === undefined ? [] : checkSecrets(nameOf('peerSecret'), peerSecret);
+  if (peers.some((peer) => peer?.site === site)) {
+    throw invalid(`${nameOf('peers')} names this site, ${site}: set site or COXSWAIN_SITE`);
+  }
+  if (peers.length > 0 && secrets.length === 0) {
+    throw invalid('peers need a shared secret: set the option peerSecret or COXSWAIN_PEER_SECRET');
+  }
+  if (peers.length > 0 && namespaces.length === 0) {
+    throw invalid('peers need namespaces to exchange: set the option replicate');
+  }
+  const isNamed = options.site !== undefined || peers.length > 0;
+  return { site, isNamed, peers, secrets, namespaces, insecure };
+}

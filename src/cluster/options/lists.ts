@@ -1,0 +1,76 @@
+// Parses the options that are lists: `members`, `peers` and `replicate`. All throw
+// ERR_INVALID_OPTION. `name` is what the error calls the option.
+import type { Member } from '../../contracts/index.ts';
+import {
+  checkKnown,
+  checkMember,
+  checkText,
+  invalidOption,
+  parseAddress,
+} from '../../host/index.ts';
+import type { SyncPeer } from '../../sync/index.ts';
+import { invalid } from './variables.ts';
+
+const MEMBERS = "a list such as 'a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400'";
+const PEERS = "a list such as 'us=https://us-1.example.org,https://us-2.example.org'";
+const MEMBER = /^(?<id>[^=\s"']+)\s*=\s*(?<address>[^=\s"';/]+)$/;
+const PEER = /^(?:(?<site>[^=\s:/"']+)\s*(?:=\s*(?=\S)|$))?(?<url>https?:\/\/\S+)?$/i;
+
+/** Items are separated by commas or line breaks. */
+function itemsOf(text: string): readonly string[] {
+  return text.split(/[,\r\n]/).flatMap((item) => item.trim() || []);
+}
+
+export function parseMembers(name: string, given: string | readonly Member[]): readonly Member[] {
+  const parse = (item: string): Member => {
+    const { address, id } = MEMBER.exec(item)?.groups ?? {};
+    if (id !== undefined && address !== undefined) return { id, address };
+    throw invalidOption(`an entry of ${name}`, item, `id=host:port, in ${MEMBERS}`);
+  };
+  const members = typeof given === 'string' ? itemsOf(given).map(parse) : given;
+  if (!Array.isArray(members) || members.length === 0) throw invalidOption(name, given, MEMBERS);
+  const [ids, addresses] = [new Set<string>(), new Set<string>()];
+  return members.map((member: Member, at) => {
+    checkMember(`${name}[${at}]`, member);
+    checkKnown(`${name}[${at}].`, member, ['id', 'address']);
+    const { address, id } = member;
+    const { host, port } = parseAddress(`the address of ${id} in ${name}`, address);
+    if (port === 0 || host === '0.0.0.0' || host === '::') {
+      const accepted = 'an address that others can call. To listen on all interfaces, set listen';
+      throw invalidOption(`the address of ${id} in ${name}`, address, accepted);
+    }
+    const twice = ids.has(id) ? `the id ${id}` : addresses.has(address) && `the address ${address}`;
+    if (twice) throw invalid(`${name} has ${twice} twice; each member needs its own`);
+    ids.add(id);
+    addresses.add(address);
+    return { id, address };
+  });
+}
+
+/** An address without a name belongs to the site before it. */
+export function parsePeers(name: string, given: string | readonly SyncPeer[]): readonly SyncPeer[] {
+  if (Array.isArray(given)) return given;
+  if (typeof given !== 'string') throw invalidOption(name, given, PEERS);
+  const addresses = new Map<string, string[]>();
+  let current: string | undefined;
+  for (const item of itemsOf(given)) {
+    const groups = PEER.exec(item)?.groups;
+    current = groups?.['site'] ?? current;
+    // An address may hold a password.
+    if (!groups || current === undefined) throw invalidOption(name, '(not shown)', PEERS);
+    addresses.set(current, [...(addresses.get(current) ?? []), ...[groups['url'] ?? []].flat()]);
+  }
+  return [...addresses].map(([site, all]) =>
+    all.length > 0 ? { site, addresses: all } : { site },
+  );
+}
+
+export function parseNamespaces(
+  name: string,
+  given: string | readonly string[],
+): readonly string[] {
+  const all = typeof given === 'string' ? itemsOf(given) : given;
+  if (!Array.isArray(all)) throw invalidOption(name, given, 'a list of namespaces');
+  for (const namespace of all) checkText(`a namespace in ${name}`, namespace, 1024);
+  return [...new Set<string>(all)];
+}

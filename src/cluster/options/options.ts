@@ -1,0 +1,77 @@
+// The options of `openCluster`, as the host gives them.
+import type { Clock, Logger, Member } from '../../contracts/index.ts';
+import type { AnyDefinedMachine } from '../../defined/index.ts';
+import type { KvSettings } from '../../kv/index.ts';
+import type { SyncPeer } from '../../sync/index.ts';
+import type { CertificateSource, Certificates } from '../../tcp/index.ts';
+
+/** Machines from `defineMachine`, by name. */
+export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
+
+/**
+ * The options of `openCluster`. All but `machines`, `settings`, `tls`, `logger` and `clock` can
+ * also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for `peerSecret`. An
+ * option in code wins. Secrets can also come from a file, whose path is in a variable that ends in
+ * `_FILE`.
+ */
+export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
+  /**
+   * The folder of this member. It is required, here or as a variable. `:memory:` is a cluster of
+   * one for tests, which reads no variables, writes no file and opens no port.
+   */
+  readonly data?: string | undefined;
+  /** The name of the cluster. Default `default`. */
+  readonly name?: string | undefined;
+  /** The id of this member. It is required if `members` has more than one. Default `a`. */
+  readonly id?: string | undefined;
+  /**
+   * All members, as in `a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400`. Give every member the
+   * same list, at every start. Default: this member alone, at `127.0.0.1:7400`.
+   */
+  readonly members?: string | readonly Member[] | undefined;
+  /** The `host:port` to listen at for other members. Default: this member's entry in `members`. */
+  readonly listen?: string | undefined;
+  /**
+   * A random string of 16 characters or more that all members share. To rotate it, give a list, or
+   * a file with one on each line. Members on different machines need this or `tls`.
+   */
+  readonly secret?: string | readonly string[] | undefined;
+  /** Certificates for mutual TLS between members, as for `TcpTransport`. */
+  readonly tls?: Certificates | CertificateSource | undefined;
+  /** True: allows plain text to members and sites on other machines. Default false. */
+  readonly insecure?: boolean | undefined;
+  /** The `host:port` of an HTTP server that serves `cluster.handler`. Default: none. */
+  readonly http?: string | undefined;
+  /**
+   * The bearer token for `/metrics` and `/inspector`: 16 random characters or more, in ASCII.
+   * Default: none, and only requests from this machine are accepted.
+   */
+  readonly token?: string | undefined;
+  /** The host's own machines. A later release may add some, but must not remove or rename any. */
+  readonly machines?: M | undefined;
+  /**
+   * The settings of the keys, such as `keepVersions`, as for `KvMachine.create`. They count when a
+   * cluster begins. After that, `changeSettings` changes them.
+   */
+  readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
+  /** The name of this site. Default `main`. */
+  readonly site?: string | undefined;
+  /**
+   * The other sites, as in `us=https://us-1.example.org,https://us-2.example.org`. A name without
+   * addresses is a site that connects to this one. Default: none.
+   */
+  readonly peers?: string | readonly SyncPeer[] | undefined;
+  /** The secret that this site shares with its peers, in the same forms as `secret`. */
+  readonly peerSecret?: string | readonly string[] | undefined;
+  /** The namespaces that are exchanged with `peers`, as a list or separated by commas. */
+  readonly replicate?: string | readonly string[] | undefined;
+  /**
+   * How long the store of a member must have been silent before an empty one may take its id, in
+   * ms, at least 1000. Default 10 000.
+   */
+  readonly replaceAfterMs?: number | undefined;
+  /** A pino logger fits, and so does `console`. Default: warnings and errors go to stderr. */
+  readonly logger?: Logger | undefined;
+  /** Default: the system clock. Tests use a `ManualClock`. */
+  readonly clock?: Clock | undefined;
+}

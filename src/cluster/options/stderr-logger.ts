@@ -1,0 +1,23 @@
+// The default logger: one line on stderr for each warning and each error.
+import type { Logger } from '../../contracts/index.ts';
+import { printable } from '../../errors.ts';
+
+export const stderrLogger: Logger = {
+  debug: () => undefined,
+  info: () => undefined,
+  warn: writeLine,
+  error: writeLine,
+};
+
+function writeLine(fields: object, message: string): void {
+  const details = Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}: ${textOf(value)}`);
+  const line = details.length === 0 ? message : `${message} (${details.join('; ')})`;
+  process.stderr.write(`coxswain: ${printable(line)}\n`);
+}
+
+function textOf(value: unknown): string {
+  if (value instanceof Error) return `${Reflect.get(value, 'code') ?? value.name} ${value.message}`;
+  return typeof value === 'object' ? JSON.stringify(value) : String(value);
+}

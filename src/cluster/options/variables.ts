@@ -1,0 +1,93 @@
+// Reads the options of `openCluster` from environment variables, and from the files that they name.
+import { readFileSync } from 'node:fs';
+import { CoxswainError } from '../../errors.ts';
+import { invalidOption } from '../../host/index.ts';
+import type { ClusterOptions } from './options.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+const PREFIX = 'COXSWAIN_';
+const SECRETS: readonly string[] = ['secret', 'peerSecret', 'token'];
+export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
+  'data',
+  'name',
+  'id',
+  'members',
+  'listen',
+  'secret',
+  'insecure',
+  'http',
+  'token',
+  'site',
+  'peers',
+  'peerSecret',
+  'replicate',
+  'replaceAfterMs',
+];
+/** Kubernetes sets these in every pod, for each service whose name begins with `coxswain`. */
+const SERVICE_LINK = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_[A-Z]+)?$/;
+const SERVICE_URL = /^(tcp|udp|sctp):\/\//;
+
+export function variableOf(option: string): string {
+  return PREFIX + option.replace(/[A-Z]/g, '_$&').toUpperCase();
+}
+
+/**
+ * Returns the options that `given` lacks and the environment has. An empty variable counts as
+ * absent. Throws ERR_INVALID_OPTION, also for an unknown variable.
+ */
+export function readVariables(env: Environment, given: ClusterOptions): ClusterOptions {
+  checkNames(env);
+  const found = VARIABLE_OPTIONS.flatMap((option) => {
+    const value = given[option] === undefined ? readVariable(env, option) : undefined;
+    return value === undefined ? [] : [[option, value] as const];
+  });
+  return Object.fromEntries(found);
+}
+
+function readVariable(env: Environment, option: string): unknown {
+  const name = variableOf(option);
+  const text = env[name]?.trim() || undefined;
+  const path = env[`${name}_FILE`]?.trim() || undefined;
+  if (path !== undefined) {
+    if (text !== undefined) throw invalid(`${name} and ${name}_FILE are both set; remove one`);
+    const lines = readLines(`${name}_FILE`, path);
+    return lines.length === 1 ? lines[0] : lines;
+  }
+  if (text === undefined) return undefined;
+  if (option === 'replaceAfterMs') return /^\d+$/.test(text) ? Number(text) : text;
+  if (option !== 'insecure') return text;
+  if (/^(true|false|1|0)$/i.test(text)) return /^(true|1)$/i.test(text);
+  throw invalidOption(name, text, 'true or false');
+}
+
+/** Editors add byte order marks and line breaks, and PowerShell writes UTF-16. */
+function readLines(name: string, path: string): readonly string[] {
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    // The "path" may be a secret in the wrong variable, so the message has only the code.
+    throw invalid(`the file in ${name} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+  }
+  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
+  const lines = text.split(/[\r\n]/).flatMap((line) => line.trim() || []);
+  if (lines.length === 0) throw invalid(`the file in ${name} is empty`);
+  return lines;
+}
+
+function checkNames(env: Environment): void {
+  const known = VARIABLE_OPTIONS.flatMap((option) => {
+    const name = variableOf(option);
+    return SECRETS.includes(option) ? [name, `${name}_FILE`] : [name];
+  });
+  for (const [name, value = ''] of Object.entries(env)) {
+    if (!name.toUpperCase().startsWith(PREFIX) || known.includes(name)) continue;
+    if (SERVICE_LINK.test(name) || (name.endsWith('_PORT') && SERVICE_URL.test(value))) continue;
+    throw invalid(`there is no variable ${name}; accepted: ${known.join(', ')}`);
+  }
+}
+
+export function invalid(message: string): CoxswainError {
+  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+}

@@ -1,0 +1,58 @@
+// The folder of one member from `openCluster` of 0.2, and the folders of plain KvMachines.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { MemoryNetwork, RaftNode, systemClock } from 'coxswain';
+import { FileStorage } from 'coxswain/file';
+import { KvClient, KvMachine } from 'coxswain/kv';
+import { expect, onTestFinished, test } from 'vitest';
+import { ClusterMachine } from '../../src/cluster/machines/cluster-machine.ts';
+import { OwnProposer } from '../../src/cluster/machines/own-proposer.ts';
+import { allReady, listOf, open, tempFolder } from '../support/front-door/members.ts';
+import { ledgerOf } from './cluster.ts';
+import { MADE_MS, MEMBERS, readContents, SITE } from './contents.ts';
+
+function unpack(name: string): string {
+  const root = tempFolder();
+  const archive = fileURLToPath(new URL(`${name}.tar.gz`, import.meta.url));
+  execFileSync('tar', ['-xzf', archive, '-C', root]);
+  return root;
+}
+
+test('own machines, and the records of members and jobs, open from a folder of 0.2', async () => {
+  const data = join(unpack('cluster-0.2'), 'a');
+  const Ledger = ledgerOf(2);
+  const node = await RaftNode.open({
+    cluster: 'default',
+    id: 'a',
+    address: 'a',
+    stateMachine: new ClusterMachine(await KvMachine.create(), new Map([['ledger', Ledger]])),
+    storage: await FileStorage.open(data),
+    transport: new MemoryNetwork().transport('a'),
+  });
+  onTestFinished(() => node.close());
+  const keys = (namespace: string) => new KvClient({ proposer: node, namespace });
+  const ledger = Ledger.on(new OwnProposer('ledger', node, systemClock));
+  const local = { consistency: 'local' } as const;
+  const notes = await ledger.notes(undefined, local);
+  expect(notes).toEqual(['release 1', 'migrated', 'release 2']);
+  expect((await keys('flags').get('release', local))?.content).toBe(2);
+  expect((await keys('.cluster').get('jobs/report', local))?.content % 1000).toBe(0);
+  const records = await keys('.cluster').get(`members/${node.status().cluster}`, local);
+  expect(records?.content.members).toContainEqual({ id: 'c', isJoining: false, stores: [] });
+});
+
+test('the folders of plain KvMachines open with openCluster, and get an own machine', async () => {
+  const [root, member] = [unpack('file-1'), await listOf('abc')];
+  const common = { name: 'members', site: SITE.split('@')[0], machines: { ledger: ledgerOf(1) } };
+  // The leases in the folders are still running on that day.
+  const clock = { ...systemClock, wallMs: () => MADE_MS + systemClock.now() };
+  const all = [];
+  for (const { id } of MEMBERS)
+    all.push(await open({ ...member(id), ...common, clock, data: join(root, id) }));
+  const { histories, list } = JSON.parse(readFileSync(join(root, 'members.json'), 'utf8'));
+  await allReady(all);
+  expect(await readContents(all[0].proposer)).toMatchObject({ histories, list });
+  expect(await all[1].machines.ledger.note('first')).toBe(1);
+});

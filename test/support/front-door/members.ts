@@ -1,0 +1,85 @@
+// Members from `openCluster` in this process, with real folders and ports.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { defineMachine } from 'coxswain';
+import { type Cluster, type ClusterOptions, type OwnMachines, openCluster } from 'coxswain/cluster';
+import { ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished } from 'vitest';
+import { freePort } from '../tcp/members.ts';
+
+export const PATIENTLY = { timeout: 30_000, interval: 10 };
+
+const pay = (accounts: Map<string, bigint>, { cents, to }: { to: string; cents: bigint }) => {
+  accounts.set(to, (accounts.get(to) ?? 0n) + cents);
+  return accounts.get(to);
+};
+const first = {
+  state: () => new Map<string, bigint>(),
+  queries: { balance: (accounts: Map<string, bigint>, of: string) => accounts.get(of) ?? 0n },
+};
+export const Bank = defineMachine({ ...first, commands: { pay } });
+/** The next release of `Bank`: it opens an account for fees, and has one more command. */
+export const NewBank = defineMachine({
+  ...first,
+  version: 2,
+  migrate: (accounts) => void accounts.set('fees', 1n),
+  commands: { pay, cancel: { since: 2, run: (accounts, of: string) => accounts.delete(of) } },
+});
+
+export function tempFolder(): string {
+  const root = mkdtempSync(join(tmpdir(), 'coxswain-cluster-'));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  return root;
+}
+
+export const freeAddress = async () => `127.0.0.1:${await freePort()}`;
+
+export function recordingLogger() {
+  const lines: string[] = [];
+  const write = (fields: { err?: unknown }, message: string) =>
+    void lines.push(`${message} ${fields.err ?? JSON.stringify(fields)}`);
+  return { lines, logger: { debug() {}, info() {}, warn: write, error: write } };
+}
+
+/** Opens a cluster that is closed after the test. */
+export async function open<M extends OwnMachines>(options: ClusterOptions<M>) {
+  const cluster = await openCluster({ logger: recordingLogger().logger, ...options });
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
+/** A list of members, and the options of each. */
+export async function listOf(ids: string) {
+  const root = tempFolder();
+  const members = [];
+  for (const id of ids) members.push({ id, address: await freeAddress() });
+  return (id: string) => ({ id, members, data: join(root, id) });
+}
+
+/** Waits until all are ready, without waiting for an election timeout. */
+export async function allReady(clusters: readonly Cluster<OwnMachines>[]): Promise<void> {
+  const hasLeader = () => {
+    clusters[0]?.node?.campaign();
+    return clusters.every(({ node }) => node?.status().leader !== undefined);
+  };
+  await expect.poll(hasLeader, { ...PATIENTLY, interval: 50 }).toBe(true);
+  await Promise.all(clusters.map((cluster) => cluster.ready()));
+}
+
+/** A cluster in memory whose time passes only when the test says so. */
+export async function onManualClock(epochMs?: number, options: ClusterOptions = {}) {
+  const clock = new ManualClock(epochMs);
+  const { lines, logger } = recordingLogger();
+  const cluster = await openCluster({ data: ':memory:', clock, logger, ...options });
+  const settled = async <T>(promise: Promise<T>): Promise<T> => {
+    let isDone = false;
+    const done = () => (isDone = true);
+    promise.then(done, done);
+    await clock.until(() => isDone);
+    return promise;
+  };
+  onTestFinished(() => settled(cluster.close()));
+  await settled(cluster.ready());
+  return { clock, cluster, lines, logger, settled };
+}

@@ -1,0 +1,108 @@
+import { readFileSync } from 'node:fs';
+import { KvMachine } from 'coxswain/kv';
+import { expect, test, vi } from 'vitest';
+import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
+import { Bank, NewBank } from '../../support/front-door/members.ts';
+
+const context = { index: 1, term: 1, timeMs: 0, machineVersion: 8, random: () => 0 };
+const write = { type: 'write', writes: [{ namespace: 'a', key: 'b', content: Buffer.of(1) }] };
+const raise = (version: number) => ({ type: 'raise-machines', versions: [['bank', version]] });
+
+const create = async (machines = {}) =>
+  new ClusterMachine(await KvMachine.create(), new Map(Object.entries(machines)));
+
+function bankOn(machine) {
+  const envelope = (call) => ({ type: 'machine', machine: 'bank', call });
+  return NewBank.on({
+    propose: async (call) => ({
+      result: machine.apply(envelope(call), context),
+      index: 1,
+      term: 1,
+    }),
+    read: async (call) => machine.query(envelope(call)),
+  });
+}
+
+async function bytesOf(machine) {
+  const chunks = [];
+  for await (const chunk of machine.snapshot()) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
+
+async function* byteByByte(bytes: Uint8Array) {
+  for (const byte of bytes) yield Uint8Array.of(byte);
+}
+
+test('until an own machine is in force, the machine equals a plain KvMachine', async () => {
+  const [plain, machine] = [await KvMachine.create(), await create({ bank: Bank })];
+  for (const command of [write, { type: 'machine', machine: 'bank', call: ['pay', 1, 0] }, null]) {
+    expect(machine.apply(command, context)).toEqual(plain.apply(command, context));
+  }
+  expect(machine.digest()).toBe(plain.digest());
+  expect(await bytesOf(machine)).toEqual(await bytesOf(plain));
+});
+
+test('a snapshot restores own machines, and a plain one removes them', async () => {
+  const [from, to] = [await create({ bank: Bank }), await create({ bank: NewBank })];
+  from.apply(write, context);
+  const plain = await bytesOf(from);
+  from.apply(raise(1), context);
+  const unpaid = from.digest();
+  await bankOn(from).pay({ to: 'shop', cents: 5n });
+  expect(from.digest()).not.toBe(unpaid);
+
+  await to.restore(byteByByte(await bytesOf(from)), context);
+  expect([to.digest(), to.versions]).toEqual([from.digest(), [['bank', 1]]]);
+  expect(await bankOn(to).balance('shop')).toBe(5n);
+  await to.restore(byteByByte(plain), context);
+  to.apply(raise(1), context);
+  expect(to.digest()).toBe(unpaid);
+});
+
+test('a raise migrates at its own entry, and a late one never lowers the version', async () => {
+  const machine = await create({ bank: NewBank });
+  for (const version of [1, 2, 1]) machine.apply(raise(version), context);
+  expect(machine.versions).toEqual([['bank', 2]]);
+  expect(await bankOn(machine).balance('fees')).toBe(1n);
+});
+
+test('code that lacks a version in force refuses the log and the snapshot', async () => {
+  const newer = await create({ bank: NewBank });
+  newer.apply(raise(2), context);
+  const restore = async (machine) => machine.restore(byteByByte(await bytesOf(newer)), context);
+  await expect(restore(await create())).rejects.toThrow("'bank', but the option machines lacks it");
+  await expect(restore(await KvMachine.create())).rejects.toMatchObject({
+    code: 'ERR_STORE_FORMAT',
+  });
+  const older = await create({ bank: Bank });
+  expect(() => older.apply(raise(2), context)).toThrow('machines has version 1');
+});
+
+test('every optional method of a StateMachine reaches keys and own machines', async () => {
+  const contract = readFileSync('src/contracts/state-machine.ts', 'utf8');
+  const [body] = /export interface StateMachine<.*?\n}/s.exec(contract);
+  const optional = [...body.matchAll(/^ {2}(?:readonly )?(\w+)\?/gm)].map(([, name]) => name);
+  // Neither kind of machine has the first two, which cannot be passed on for one part of a log.
+  const absent = ['applyBatch', 'lastApplied'];
+  const fields = ['version', 'returnsCopies'];
+  const methods = optional.filter((name) => ![...absent, ...fields].includes(name));
+  expect(methods).toContain('memberEnded');
+
+  const [keys, own] = [await KvMachine.create(), Bank.create()];
+  expect(absent.filter((name) => name in keys || name in own)).toEqual([]);
+  for (const name of methods) for (const part of [keys, own]) part[name] = vi.fn();
+  const full = [{ name: 'heap', usedBytes: 1, limitBytes: 1, advice: '' }];
+  for (const part of [keys, own]) part.quotas.mockReturnValue(full);
+  const machine = new ClusterMachine(keys, new Map([['bank', { ...Bank, create: () => own }]]));
+  machine.memberStarted();
+  machine.apply(raise(1), context);
+  own.ownCommand.mockClear();
+  for (const name of methods.filter((name) => name !== 'memberStarted')) {
+    expect(machine[name], name).toBeTypeOf('function');
+    for (const type of ['get', 'machine']) machine[name]({ ...context, type, machine: 'bank' });
+  }
+  for (const part of [keys, own]) {
+    expect(methods.filter((name) => part[name].mock.calls.length === 0)).toEqual([]);
+  }
+  expect(fields.map((name) => machine[name])).toEqual([keys.version, true]);
+});

@@ -1,0 +1,123 @@
+import { once } from 'node:events';
+import { expect, test } from 'vitest';
+import { parseSchedule } from '../../../src/cluster/jobs/schedule.ts';
+import { backedWorld } from '../../support/front-door/backends.ts';
+
+const DAY_MS = 86_400_000;
+const NIGHTLY = '0 2 * * *';
+
+test('each planned time is run once, by one of three processes whose clocks differ', async () => {
+  const { clock, clusterOn, members, settled } = await backedWorld();
+  const runs: number[] = [];
+  const clusters = members.ids.map((id, at) => clusterOn(id, {}, { ms: -700 * at }));
+  for (const { every } of clusters) {
+    every('report', 2000, (dueAt) => {
+      runs.push(dueAt.getTime());
+      return [{ namespace: 'reports', key: 'count', content: Buffer.from('0') }];
+    });
+  }
+  await clock.until(() => runs.length === 4, 60_000, 100);
+  await clock.advance(1900);
+  expect(runs.map((ms) => ms - (runs[0] ?? 0))).toEqual([0, 2000, 4000, 6000]);
+  expect(await settled(clusters[0].keys('reports').get('count'))).toMatchObject({ version: 4 });
+});
+
+test('a slow run keeps its planned time, and the next one does not overlap it', async () => {
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1 });
+  const steps: string[] = [];
+  for (const { every } of [clusterOn(leader), clusterOn(leader)]) {
+    every('slow', 2000, async (dueAt) => {
+      steps.push(`start ${dueAt.getTime()}`);
+      await new Promise<void>((resolve) => clock.after(5000, resolve));
+      steps.push(`end ${dueAt.getTime()}`);
+    });
+  }
+  await clock.until(() => steps.length >= 3, 60_000, 100);
+  expect(steps).toEqual(['start 2000', 'end 2000', 'start 6000']);
+});
+
+test.each([
+  [true, ['1970-02-10T02:00:00.000Z']],
+  [false, []],
+])('after 40 days without a process, catchUp: %s runs %j', async (catchUp, expected) => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1, epochMs: DAY_MS / 2 });
+  const runs: string[] = [];
+  const work = (dueAt: Date) => void runs.push(dueAt.toISOString());
+  // A new job does not make up for last night.
+  for (const ms of [0, 40 * DAY_MS, 40 * DAY_MS]) {
+    const cluster = clusterOn(leader, {}, { ms });
+    cluster.every('report', NIGHTLY, work, { catchUp });
+    await clock.advance(1000);
+    await settled(cluster.close());
+  }
+  expect(runs).toEqual(expected);
+});
+
+test('a run that throws is repeated five times, and the next run is not affected', async () => {
+  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
+  const runs: number[] = [];
+  clusterOn(leader).every('report', 40_000, (dueAt) => {
+    runs.push(dueAt.getTime());
+    if (dueAt.getTime() === 40_000) throw new Error('no paper');
+  });
+  await clock.advance(85_000);
+  expect(runs).toEqual([...Array(5).fill(40_000), 80_000]);
+  expect(lines.at(-1)).toBe(
+    'a run of a job failed, and this process does not repeat it Error: no paper',
+  );
+});
+
+test('a run that stops early because its process closes is repeated by another', async () => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1 });
+  const runs: number[] = [];
+  const first = clusterOn(leader);
+  first.every('report', 5000, (dueAt, { signal }) => runs.push(+dueAt) && once(signal, 'abort'));
+  await clock.until(() => runs.length === 1, 60_000, 100);
+  clusterOn(leader).every('report', 5000, (dueAt) => void runs.push(+dueAt));
+  await settled(first.close());
+  await clock.advance(500);
+  expect(runs).toEqual([5000, 5000]);
+});
+
+test('with peers, a job must name its site or say that it runs in each', async () => {
+  const { clock, clusterOn, leader } = await backedWorld({ size: 1 });
+  const { every } = clusterOn(leader, { site: 'eu', peers: ['us'] });
+  const ran = new Set<string>();
+  const add = (name: string, options: object) => every(name, 1000, () => ran.add(name), options);
+  expect(() => add('unsaid', {})).toThrow("pass { site: 'eu' } to run it in one, or { inEachSite");
+  expect(() => add('misspelt', { site: 'EU' })).toThrow('this site or a peer: eu, us');
+  add('here', { site: 'eu' });
+  add('there', { site: 'us' });
+  add('each', { inEachSite: true });
+  await clock.advance(2000);
+  expect([...ran].sort()).toEqual(['each', 'here']);
+});
+
+test('every refuses a wrong schedule, time zone, option or name at the call', async () => {
+  const { clusterOn, leader } = await backedWorld({ size: 1 });
+  const { every } = clusterOn(leader);
+  const work = () => undefined;
+  every('taken', NIGHTLY, work);
+  expect(() => every('taken', NIGHTLY, work)).toThrow('a name that no job has');
+  for (const schedule of ['0 25 * * *', '5m', '', '0 0 30 2 *', '2999-01-01T00:00:00', 5, null]) {
+    expect(() => every('job', schedule, work), `${schedule}`).toThrow('every: schedule is');
+  }
+  expect(() => every('job', NIGHTLY, work, { timeZone: 'Berlin' })).toThrow('an IANA name');
+  expect(() => every('job', NIGHTLY, work, { timezone: 'UTC' })).toThrow('accepted: timeZone');
+  expect(() => every('job', 1000, work, { timeZone: 'UTC' })).toThrow('a period has no time zone');
+});
+
+test.each(['2026-03-27', '2026-10-23'])('a nightly job runs once a night from %s on', (day) => {
+  const schedule = parseSchedule('30 2 * * *', 'Europe/Berlin', 0);
+  const [fromMs, seen] = [Date.parse(`${day}T12:00Z`), new Set<number>()];
+  for (let ms = fromMs; ms < fromMs + 3 * DAY_MS; ms += 1_800_000) {
+    seen.add(schedule.latest(ms));
+    expect(schedule.latest(ms)).toBeLessThanOrEqual(ms);
+  }
+  const planned = [...seen];
+  expect(planned.map((ms) => new Date(ms).getUTCDate() - Number(day.slice(8)))).toEqual([
+    0, 1, 2, 3,
+  ]);
+  expect(planned.slice(0, 3).map(schedule.next)).toEqual(planned.slice(1));
+  expect(planned.slice(1).map((ms) => schedule.latest(ms - 1))).toEqual(planned.slice(0, 3));
+});
