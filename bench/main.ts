@@ -1,7 +1,7 @@
 // npm run bench -- [keys] [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync]
 // [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] [failover]
-// [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures and prints tables. It never
-// fails because of a time.
+// [restart] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures and prints
+// tables. It never fails because of a time.
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { balancing } from './balancing.ts';
@@ -21,6 +21,7 @@ import { reads } from './reads.ts';
 import { reconcile } from './reconcile.ts';
 import { registry } from './registry.ts';
 import { formatTable } from './report/table.ts';
+import { restart } from './restart.ts';
 import { RowRunner } from './rows/row-runner.ts';
 import { snapshots } from './snapshots.ts';
 import { store } from './store.ts';
@@ -46,6 +47,7 @@ const benches: readonly Bench[] = [
   machines,
   cluster,
   failover,
+  restart,
 ];
 
 async function main(): Promise<void> {

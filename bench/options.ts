@@ -21,7 +21,7 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync] ' +
   '[reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] ' +
-  '[failover] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
+  '[failover] [restart] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 

@@ -67,6 +67,7 @@ describe('npm run bench -- --smoke', () => {
       'machines',
       'cluster',
       'failover',
+      'restart',
     ]);
     expect(output.options).toMatchObject({ smoke: true, rounds: 1 });
   });
