@@ -40,6 +40,8 @@ export class Upgrades {
   readonly #said = new Map<MemberId, Said>();
   /** When this member last reported, or asked as the leader. */
   #sentMs = Number.NEGATIVE_INFINITY;
+  /** When this member last answered the present leader. */
+  #answeredMs = Number.NEGATIVE_INFINITY;
   /** Since when the present leader is known, and when it last heard nothing from each member. */
   #ledSinceMs = 0;
   readonly #downMs = new Map<MemberId, number>();
@@ -65,14 +67,19 @@ export class Upgrades {
     this.#downMs.clear();
     this.#ledSinceMs = this.#parts.state.now;
     this.#sentMs = Number.NEGATIVE_INFINITY;
+    this.#answeredMs = Number.NEGATIVE_INFINITY;
     if (this.#parts.state.role !== 'leader') this.#parts.entries.stepDown();
   }
 
   receive(from: MemberId, said: Capabilities): void {
-    const { leader, leading, now } = this.#parts.state;
+    const { leader, leading, now, options } = this.#parts.state;
     // A report from the leader is a question. Older builds do not answer it.
     if (leading === undefined && from === leader) {
       this.#said.set(from, { ...said, atMs: now });
+      // A second process under the leader's id may take this member for its leader in turn, and
+      // the two would answer each other without end.
+      if (now - this.#answeredMs < options.heartbeatMs) return;
+      this.#answeredMs = now;
       return this.#send([from]);
     }
     const progress = leading?.progress.get(from);
