@@ -3,8 +3,8 @@ import type { Mutant } from '../mutant.ts';
 
 const FOUNDING = 'src/cluster/rules/founding.ts';
 const GROWTH = 'src/cluster/rules/growth.ts';
-const MEMBERS = 'Raft thesis §4.4';
-const LOST_STORE = 'Raft thesis §3.8';
+const MEMBERS = `the rule in ${FOUNDING}`;
+const LOST_STORE = `the rules in ${GROWTH}`;
 
 export const LISTED: readonly Mutant[] = [
   {
@@ -20,14 +20,19 @@ export const LISTED: readonly Mutant[] = [
     ],
   },
   {
-    name: 'empty-store-founds-at-once',
-    bug: 'a member with an empty store asks nobody, and founds a cluster with its list',
+    name: 'longer-list-founds-a-second-cluster',
+    bug: 'the new members of a longer list ask nobody, and found a cluster of their own',
     source: MEMBERS,
     edits: [
       {
         file: 'src/cluster/membership/start-member.ts',
         find: 'stored.meta !== undefined || listed.length === 1',
         replace: 'true',
+      },
+      {
+        file: 'src/node/startup/founding-gate.ts',
+        find: 'const UNANIMOUS_VOTERS = 3;',
+        replace: 'const UNANIMOUS_VOTERS = 99;',
       },
     ],
   },
@@ -56,24 +61,14 @@ export const LISTED: readonly Mutant[] = [
     edits: [{ file: GROWTH, find: 'members.some((member) => member.id === id) &&', replace: '' }],
   },
   {
-    name: 'empty-store-votes-as-the-lost-one',
-    bug: 'a member that lost its disk starts as a first member, and passes for the old one',
-    source: LOST_STORE,
+    name: 'confirmed-write-misses-a-new-store',
+    bug: 'a member that was sent a snapshot keeps its empty state, and lacks earlier writes',
+    source: 'Raft §7',
     edits: [
       {
-        file: FOUNDING,
-        find: "return { type: 'join', through };",
-        replace: "return { type: 'found' };",
-      },
-      {
-        file: 'src/raft/recognition.ts',
-        find: 'if (bearer !== undefined) return bearer !== incarnation;',
-        replace: 'if (bearer !== undefined) return false;',
-      },
-      {
-        file: 'src/raft/recognition.ts',
-        find: 'isListed && bearer === incarnation',
-        replace: 'isListed',
+        file: 'src/node/machine/host-machine.ts',
+        find: 'machine.restore(chunks, meta)',
+        replace: 'undefined',
       },
     ],
   },

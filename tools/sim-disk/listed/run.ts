@@ -148,7 +148,8 @@ class ListedRun {
   async #until(isSo: () => boolean, limitMs: number): Promise<boolean> {
     const { clock, judge } = this.#site;
     for (const endMs = clock.now() + limitMs; clock.now() < endMs && judge.broken === undefined; ) {
-      await clock.advance(HEARTBEAT_MS);
+      // The clock gives up when members answer each other without end.
+      await clock.advance(HEARTBEAT_MS).catch((error) => judge.fail(String(error)));
       judge.look(this.#site.statuses());
       if (isSo()) return judge.broken === undefined;
     }
