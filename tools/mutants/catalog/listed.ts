@@ -3,14 +3,12 @@ import type { Mutant } from '../mutant.ts';
 
 const FOUNDING = 'src/cluster/rules/founding.ts';
 const GROWTH = 'src/cluster/rules/growth.ts';
-const MEMBERS = `the rule in ${FOUNDING}`;
-const LOST_STORE = `the rules in ${GROWTH}`;
 
 export const LISTED: readonly Mutant[] = [
   {
     name: 'majority-of-the-list-founds',
     bug: 'empty members found a cluster although some listed members are silent',
-    source: MEMBERS,
+    source: 'atomix/copycat#51, hashicorp/raft#122',
     edits: [
       {
         file: FOUNDING,
@@ -22,7 +20,7 @@ export const LISTED: readonly Mutant[] = [
   {
     name: 'longer-list-founds-a-second-cluster',
     bug: 'the new members of a longer list ask nobody, and found a cluster of their own',
-    source: MEMBERS,
+    source: 'hashicorp/consul#1311',
     edits: [
       {
         file: 'src/cluster/membership/start-member.ts',
@@ -39,13 +37,13 @@ export const LISTED: readonly Mutant[] = [
   {
     name: 'duplicate-evicts-at-once',
     bug: 'an empty process under the id of a healthy voter takes its place',
-    source: LOST_STORE,
+    source: 'seed 2 of listed members',
     edits: [{ file: GROWTH, find: 'lost.silentMs >= replaceAfterMs &&', replace: '' }],
   },
   {
     name: 'replaced-store-returns',
     bug: 'two processes under one id replace each other in turn',
-    source: LOST_STORE,
+    source: 'seed 15 of listed members',
     edits: [
       {
         file: GROWTH,
@@ -57,7 +55,7 @@ export const LISTED: readonly Mutant[] = [
   {
     name: 'replacement-ends-after-the-removal',
     bug: 'an id whose lost store was removed counts as removed on purpose, and stays out',
-    source: LOST_STORE,
+    source: 'seed 2 of listed members',
     edits: [{ file: GROWTH, find: 'members.some((member) => member.id === id) &&', replace: '' }],
   },
   {

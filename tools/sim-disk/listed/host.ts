@@ -126,7 +126,8 @@ export class Host {
           seed: this.#seed,
         });
         process.node = node;
-        node.on('fault', (error) => this.#stopped(process, error));
+        // A first member whose id is taken prepares its store for joining while it closes.
+        node.on('fault', (error) => node.once('closed', () => this.#stopped(process, error)));
         return node;
       },
     });
