@@ -37,6 +37,7 @@ class Bench {
       state: this.state,
       options: {
         clock: {
+          now: () => 0,
           after: (_, callback) => {
             callback();
             return () => undefined;
@@ -49,6 +50,7 @@ class Bench {
       sessions: { table: createSessions() },
       record: { identity, repair: (from) => void this.log.push(`record ${from}`) },
       verifier: {
+        digested: () => undefined,
         digestsAt: () => ({}),
         hurry: () => void this.log.push('hurry'),
         receive: () => void this.log.push('report'),
