@@ -35,7 +35,7 @@ export async function openApp(options: ClusterOptions = {}, nightly = '0 2 * * *
   app.addHook('onSend', async (_request, reply) => {
     if (cluster.signal.aborted) reply.header('connection', 'close');
   });
-  app.get('/flags', () => Object.fromEntries(flags));
+  app.get('/flags', () => flags.toJSON());
   app.put<Named>('/flags/:name', ({ body, params }) =>
     cluster.keys('flags').set(params.name, body),
   );

@@ -4,13 +4,7 @@ import type { AnyDefinedMachine } from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { withDeadline } from '../host/index.ts';
 import { KvClient } from '../kv/index.ts';
-import {
-  ANYTHING,
-  checkArgument,
-  checkOptions,
-  FUNCTION,
-  type Rule,
-} from '../lib/check-arguments.ts';
+import { ANYTHING, checkArgument, checkOptions, FUNCTION } from '../lib/check-arguments.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysOptions } from './cluster.ts';
@@ -19,6 +13,7 @@ import { type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, Jobs } from './jobs/jobs.ts';
 import { OwnProposer } from './machines/own-proposer.ts';
+import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
 
 /** What only a member has. */
@@ -27,13 +22,6 @@ export type MemberExtras = Pick<Cluster, 'handler' | 'node' | 'sync'>;
 /** Work that ignores its signal, or a cluster that cannot be reached, delays closing this long. */
 const JOBS_GRACE_MS = 10_000;
 const SERVICES_GRACE_MS = 2000;
-
-/** Writes refuse other namespaces too, but reads would find nothing, or the keys of another. */
-const NAMESPACE: Rule = {
-  accepted: "a string of 1 to 1024 bytes without '/'",
-  accepts: (value) =>
-    typeof value === 'string' && /^[^/]+$/.test(value) && Buffer.byteLength(value) <= 1024,
-};
 
 // The methods are bound, so that `const { keys, close } = await openCluster()` works.
 export class BackedCluster<M extends OwnMachines> implements Cluster<M> {

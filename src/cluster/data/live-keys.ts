@@ -38,6 +38,8 @@ export interface LiveKeys<V> extends Iterable<[string, V]> {
   has(key: string): boolean;
   readonly size: number;
   readonly state: LiveState;
+  /** Returns the keys as an object, so that `JSON.stringify` shows them. */
+  toJSON(): Record<string, V>;
   /** Stops following changes, and keeps the last values. Closing the cluster does that too. */
   close(): void;
 }
@@ -110,6 +112,10 @@ export class LiveMap<V> implements LiveKeys<V> {
 
   [Symbol.iterator](): Iterator<[string, V]> {
     return this.#values[Symbol.iterator]();
+  }
+
+  toJSON(): Record<string, V> {
+    return Object.fromEntries(this.#values);
   }
 
   get state(): LiveState {

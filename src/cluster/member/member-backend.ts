@@ -24,7 +24,8 @@ import { Sites } from './sites.ts';
 const POLL_MS = 100;
 const NOT_ADDED =
   'it waits for the leader to add it, which needs a majority of the members, and this member in ' +
-  "the leader's list. The leader logs why it refuses a member";
+  "the leader's list. The leader logs why it refuses a member. If a majority has lost its " +
+  'disks, use `npx coxswain log recover`';
 
 export class MemberBackend implements Backend {
   readonly proposer: Backend['proposer'];
@@ -43,6 +44,7 @@ export class MemberBackend implements Backend {
   readonly #gate: MemberProposer;
   readonly #stopping = new AbortController();
   #started: StartedMember<unknown> | undefined;
+  #transport: ListedOptions['transport'] | undefined;
   #server: Server | undefined;
   #state: 'open' | 'closing' | 'stopped' = 'open';
   #lastFailure: Error | undefined;
@@ -152,6 +154,7 @@ export class MemberBackend implements Backend {
     const nodeLogger = forNode(logger, this.#settings.listed.length);
     const node = await RaftNode.open({ ...options, stateMachine, clock, logger: nodeLogger });
     this.node = node;
+    this.#transport = options.transport;
     node.on('fault', (error) => this.#fail(error));
     sites?.opened(node);
     this.#gate.opened(node);
@@ -177,6 +180,12 @@ export class MemberBackend implements Backend {
   #obstacle(): string | undefined {
     if (this.#state !== 'open') return `this member is ${this.#state}`;
     if (!this.#gate.isPrepared) return this.#explain();
+    const [other] = this.#transport?.inOtherClusters() ?? [];
+    // Of two clusters with one list, at most one has a majority of it, and only that one may serve.
+    const voters = other === undefined ? undefined : this.node?.status().voters;
+    if (voters !== undefined && voters.length * 2 <= this.#settings.listed.length) {
+      return `${other} is listed, but belongs to another cluster of this name`;
+    }
     const canCommit = this.node?.metrics().health.cluster.canCommit === true;
     return canCommit ? undefined : 'no leader with a majority is known';
   }

@@ -41,8 +41,8 @@ export async function checkMemberPort({ listed, name, self, tcp }: ClusterSettin
     if (!(error instanceof CoxswainError) || error.code !== 'ERR_TRANSPORT') throw error;
     const isTaken = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
     const advice = isTaken
-      ? `Stop the process that has this port, or give ${self.id} another one in members`
-      : `Check that this machine is ${self.id}. If its address is not on an interface, set listen`;
+      ? `Stop the process that has this port, or change the port of '${self.id}' in members`
+      : `Check that this machine is '${self.id}'. If its address is not on an interface, set listen`;
     throw portError(`${error.message}. ${advice}`, error.cause);
   } finally {
     await transport.close();

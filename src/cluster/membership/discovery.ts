@@ -77,8 +77,11 @@ export class Discovery {
     const heard = this.#heard();
     const silent = ({ address, id }: Member) =>
       `${id} at ${address} is silent (${this.#transport.faultOf(id) ?? 'no answer yet'})`;
-    const disagrees = ({ id }: Member) =>
-      `${id} has another list of members (${heard.get(id)?.founders.join(', ')})`;
+    const disagrees = ({ address, id }: Member) => {
+      const { address: own, founders = [] } = heard.get(id) ?? {};
+      if (own !== address) return `${id} is at ${own} in its own list, and at ${address} here`;
+      return `${id} has another list of members (${founders.join(', ')})`;
+    };
     const reasons = [...decision.silent.map(silent), ...decision.disagreeing.map(disagrees)];
     const rule = 'a new cluster begins once every listed member has started with the same list';
     return `this member's folder is empty, and ${rule}: ${reasons.join('; ')}`;

@@ -17,8 +17,8 @@ import { Wakeup } from './wakeup.ts';
 /** The options of `RaftNode.open` that follow from the list and the store. */
 export type ListedOptions = Pick<
   RaftNodeOptions<unknown, unknown>,
-  'address' | 'bootstrap' | 'cluster' | 'id' | 'join' | 'storage' | 'transport'
->;
+  'address' | 'bootstrap' | 'cluster' | 'id' | 'join' | 'storage'
+> & { readonly transport: AnnouncingTransport };
 
 export interface StartOptions<N extends ListedNode> extends MemberList {
   /** It is closed when the start fails or is aborted. After that, the node closes it. */

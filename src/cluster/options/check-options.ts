@@ -139,6 +139,9 @@ function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {
   ) {
     throw invalidOption(nameOf('data'), data, `the path of a folder, or '${MEMORY}'`);
   }
+  if (/^~([/\\]|$)/.test(data)) {
+    throw invalidOption(nameOf('data'), data, "a path without '~', which only a shell expands");
+  }
   if (data !== MEMORY) return data;
   const misplaced = NOT_IN_MEMORY.find((option) => options[option] !== undefined);
   if (misplaced === undefined) return undefined;

@@ -1,13 +1,8 @@
 // Parses the options that are lists: `members`, `peers` and `replicate`. All throw
 // ERR_INVALID_OPTION. `name` is what the error calls the option.
 import type { Member } from '../../contracts/index.ts';
-import {
-  checkKnown,
-  checkMember,
-  checkText,
-  invalidOption,
-  parseAddress,
-} from '../../host/index.ts';
+import { checkKnown, checkMember, invalidOption, parseAddress } from '../../host/index.ts';
+import { checkArgument, isObject, type Rule } from '../../lib/check-arguments.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import { invalid } from './variables.ts';
 
@@ -15,6 +10,13 @@ const MEMBERS = "a list such as 'a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400
 const PEERS = "a list such as 'us=https://us-1.example.org,https://us-2.example.org'";
 const MEMBER = /^(?<id>[^=\s"']+)\s*=\s*(?<address>[^=\s"';/]+)$/;
 const PEER = /^(?:(?<site>[^=\s:/"']+)\s*(?:=\s*(?=\S)|$))?(?<url>https?:\/\/\S+)?$/i;
+
+/** Writes refuse other namespaces too, but reads would find nothing, or the keys of another. */
+export const NAMESPACE: Rule = {
+  accepted: "a string of 1 to 1024 bytes without '/'",
+  accepts: (value) =>
+    typeof value === 'string' && /^[^/]+$/.test(value) && Buffer.byteLength(value) <= 1024,
+};
 
 /** Items are separated by commas or line breaks. */
 function itemsOf(text: string): readonly string[] {
@@ -28,7 +30,9 @@ export function parseMembers(name: string, given: string | readonly Member[]): r
     throw invalidOption(`an entry of ${name}`, item, `id=host:port, in ${MEMBERS}`);
   };
   const members = typeof given === 'string' ? itemsOf(given).map(parse) : given;
-  if (!Array.isArray(members) || members.length === 0) throw invalidOption(name, given, MEMBERS);
+  if (!Array.isArray(members) || members.length === 0 || !members.every(isObject)) {
+    throw invalidOption(name, given, `${MEMBERS} in one string, or of { id, address }`);
+  }
   const [ids, addresses] = [new Set<string>(), new Set<string>()];
   return members.map((member: Member, at) => {
     checkMember(`${name}[${at}]`, member);
@@ -49,8 +53,10 @@ export function parseMembers(name: string, given: string | readonly Member[]): r
 
 /** An address without a name belongs to the site before it. */
 export function parsePeers(name: string, given: string | readonly SyncPeer[]): readonly SyncPeer[] {
-  if (Array.isArray(given)) return given;
-  if (typeof given !== 'string') throw invalidOption(name, given, PEERS);
+  if (Array.isArray(given) && given.every(isObject)) return given;
+  if (typeof given !== 'string') {
+    throw invalidOption(name, '(not shown)', `${PEERS} in one string, or of { site, addresses }`);
+  }
   const addresses = new Map<string, string[]>();
   let current: string | undefined;
   for (const item of itemsOf(given)) {
@@ -71,6 +77,6 @@ export function parseNamespaces(
 ): readonly string[] {
   const all = typeof given === 'string' ? itemsOf(given) : given;
   if (!Array.isArray(all)) throw invalidOption(name, given, 'a list of namespaces');
-  for (const namespace of all) checkText(`a namespace in ${name}`, namespace, 1024);
+  for (const namespace of all) checkArgument(`a namespace in ${name}`, namespace, NAMESPACE);
   return [...new Set<string>(all)];
 }

@@ -16,7 +16,7 @@ export type FoundingDecision =
   | {
       readonly type: 'wait';
       readonly silent: readonly ListedMember[];
-      /** The members that would found the cluster with other ids. */
+      /** The members that would found the cluster with other ids, or are at another address. */
       readonly disagreeing: readonly ListedMember[];
     };
 
@@ -30,9 +30,10 @@ export function decideFounding(
     if (phase === 'member') return { type: 'join', through };
   const others = listed.filter(({ id }) => id !== self);
   const silent = others.filter(({ id }) => !heard.has(id));
-  const disagreeing = others.filter(({ id }) => {
-    const founders = heard.get(id)?.founders;
+  const disagreeing = others.filter(({ address, id }) => {
+    const { address: own, founders } = heard.get(id) ?? {};
     if (founders === undefined) return false;
+    if (own !== address) return true;
     return founders.length !== listed.length || listed.some((one) => !founders.includes(one.id));
   });
   if (silent.length + disagreeing.length === 0) return { type: 'found' };

@@ -176,3 +176,16 @@ test('a site that is named later replays the first write of its cluster unchange
   const named = await open({ ...options, site: 'eu' });
   expect(await named.keys('flags').get('beta')).toEqual(written);
 });
+
+test('two clusters of one that are given a common list both fail /ready', async () => {
+  const member = await listOf('ab');
+  for (const self of member('a').members) {
+    const alone = await open({ ...member(self.id), members: [self] });
+    await alone.ready();
+    await alone.close();
+  }
+  for (const cluster of [await open(member('a')), await open(member('b'))]) {
+    const { url } = await serve(cluster.handler);
+    await expect.poll(() => answerOf(`${url}/ready`), PATIENTLY).toMatch(/^503 .*another cluster/);
+  }
+});

@@ -161,3 +161,15 @@ test('two clusters of one that are given a common list stay apart, and both say 
   expect(world.warnings.join()).toContain('a: b is listed, but belongs to another cluster');
   expect(world.warnings.join()).toContain('b: a is listed, but belongs to another cluster');
 });
+
+test('a wrong address in one list defers founding until it is corrected', async () => {
+  const world = new ListedWorld();
+  await world.start('b', 'ab');
+  await world.start('a', 'ab', { b: 'typo' });
+  await world.clock.advance(2000);
+  expect(world.leader).toBeUndefined();
+  expect(world.warnings[0]).toContain('b is at b in its own list, and at typo here');
+  await world.stop('a');
+  await world.start('a', 'ab');
+  await world.untilVoters('ab');
+});

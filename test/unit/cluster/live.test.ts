@@ -69,7 +69,7 @@ test('a value that live cannot decode is logged, and the key keeps its last valu
   const live = await settled(cluster.live('flags'));
   await settled(cluster.keys('flags', { codec: byteValues() }).set('limit', Buffer.from('{')));
   await clock.advance(10);
-  expect(live.get('limit')).toBe(5);
+  expect(JSON.stringify(live)).toBe('{"limit":5}');
   expect(lines.join()).toContain('flags/limit cannot be decoded');
 });
 
