@@ -26,6 +26,7 @@ function placesOf(path: string, code: string): readonly string[] {
 describe('purity', () => {
   it('is asked of these parts', () => {
     expect(PURE.sort()).toEqual([
+      'cluster/rules',
       'conflicts',
       'errors.ts',
       'inspector/messages.ts',

@@ -42,7 +42,7 @@ export async function checkMemberPort({ listed, name, self, tcp }: ClusterSettin
     const isTaken = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
     const advice = isTaken
       ? `Stop the process that has this port, or change the port of '${self.id}' in members`
-      : `Check that this machine is '${self.id}'. If its address is not on an interface, set listen`;
+      : `Check that this machine is '${self.id}'. If its address is translated, set listen`;
     throw portError(`${error.message}. ${advice}`, error.cause);
   } finally {
     await transport.close();

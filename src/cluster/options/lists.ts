@@ -30,7 +30,7 @@ export function parseMembers(name: string, given: string | readonly Member[]): r
     throw invalidOption(`an entry of ${name}`, item, `id=host:port, in ${MEMBERS}`);
   };
   const members = typeof given === 'string' ? itemsOf(given).map(parse) : given;
-  if (!Array.isArray(members) || members.length === 0 || !members.every(isObject)) {
+  if (!Array.isArray(members) || members.length === 0 || members.some((one) => !isObject(one))) {
     throw invalidOption(name, given, `${MEMBERS} in one string, or of { id, address }`);
   }
   const [ids, addresses] = [new Set<string>(), new Set<string>()];
@@ -53,7 +53,7 @@ export function parseMembers(name: string, given: string | readonly Member[]): r
 
 /** An address without a name belongs to the site before it. */
 export function parsePeers(name: string, given: string | readonly SyncPeer[]): readonly SyncPeer[] {
-  if (Array.isArray(given) && given.every(isObject)) return given;
+  if (Array.isArray(given) && !given.some((one) => !isObject(one))) return given;
   if (typeof given !== 'string') {
     throw invalidOption(name, '(not shown)', `${PEERS} in one string, or of { site, addresses }`);
   }
