@@ -5,6 +5,8 @@
 // In format 1 that is the value itself. In format 2 it contains escapes (escapes.ts).
 //
 // `msgpackr/pack` does not load msgpackr's native part, but uses it if the host has loaded it.
+// Its declarations do not resolve, so the type comes from the main entry point.
+import type { Packr as Packer } from 'msgpackr';
 import { Packr } from 'msgpackr/pack';
 import type { Codec, MachineCodec } from '../contracts/index.ts';
 import { escapeValue } from './escape-value.ts';
@@ -17,8 +19,8 @@ const RESERVE_ONE_BYTE = 2048 | 1;
 
 const OPTIONS = { moreTypes: true, useBigIntExtension: true, copyBuffers: true, useToJSON: false };
 /** Both write the same bytes for a value without shared references, and the first is faster. */
-const trees = /* @__PURE__ */ new Packr({ ...OPTIONS });
-const graphs = /* @__PURE__ */ new Packr({ ...OPTIONS, structuredClone: true });
+const trees: Packer = /* @__PURE__ */ new Packr({ ...OPTIONS });
+const graphs: Packer = /* @__PURE__ */ new Packr({ ...OPTIONS, structuredClone: true });
 
 /**
  * Returns bytes that never change. Equal values with the same order of keys get the same bytes.
