@@ -115,7 +115,7 @@ export class MemoryNetwork {
   }
 
   /** For the transports in this folder. */
-  attach(id: MemberId, receive: FrameReceiver, clusterId = ''): void {
+  attach(id: MemberId, receive: (from: MemberId, frame: Uint8Array) => void, clusterId = ''): void {
     if (this.#open.has(id)) {
       throw new CoxswainError('ERR_TRANSPORT', `member ${id} is on this network already`);
     }

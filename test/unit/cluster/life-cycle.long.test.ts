@@ -189,3 +189,22 @@ test('two clusters of one that are given a common list both fail /ready', async 
     await expect.poll(() => answerOf(`${url}/ready`), PATIENTLY).toMatch(/^503 .*another cluster/);
   }
 });
+
+test('members need a common secret to meet, and later start alone from their disks', async () => {
+  const [member, secret] = [await listOf('ab'), 'the secret of this cluster'];
+  const a = await open({ ...member('a'), secret });
+  const wrong = await open({ ...member('b'), secret: 'the secret of another cluster' });
+  const why = () => a.ready({ timeoutMs: 1 }).catch(String);
+  await expect.poll(why, PATIENTLY).toMatch(/b at .* is silent \(.*secret/);
+  await wrong.close();
+  const b = await open({ ...member('b'), secret: [secret, 'the next secret of this cluster'] });
+  await allReady([a, b]);
+  await a.keys('flags').set('beta', true);
+  await a.keys('flags').get('beta');
+  await Promise.all([a.close(), b.close()]);
+
+  // Without a majority, a member starts from its disk.
+  const live = await (await open({ ...member('a'), secret })).live('flags');
+  expect(live.state.source).toBe('disk');
+  expect(live.get('beta')).toBe(true);
+});
