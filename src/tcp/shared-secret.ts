@@ -48,7 +48,7 @@ export function createSharedSecret(given: string | readonly string[]): Security 
       const sure = { checkServerIdentity, rejectUnauthorized: true };
       const socket = connect({ ...at, ...tls13, ...sure, pskCallback });
       track(socket, name);
-      return plain(await ready(socket, 'secureConnect', signal));
+      return plain(await ready(socket, 'secureConnect', signal).catch(explainAlert));
     },
     accept: async (caller) => {
       const pskCallback = (socket: Socket, name: string) => {
@@ -59,6 +59,12 @@ export function createSharedSecret(given: string | readonly string[]): Security 
       return plain(await acceptTls(createServer({ ...tls13, pskCallback }), caller));
     },
   };
+}
+
+/** OpenSSL says only that the other side has ended the handshake. */
+function explainAlert(error: NodeJS.ErrnoException): never {
+  if (!/alert handshake failure/.test(error.message)) throw error;
+  throw lost('the other side has refused the handshake: it has another secret, or uses tls');
 }
 
 function keyOf(secret: string): Key {
