@@ -7,10 +7,13 @@
 // - A lost store is replaced under the same id. An empty store under the id of a member does not
 //   prove a loss, because a second process may have been started by mistake. So the old store must
 //   have been silent for `replaceAfterMs`, and the other voters must be a live majority. A store
-//   that was replaced never returns, so two processes cannot replace each other in turn.
+//   that was replaced never displaces another, so two processes cannot replace each other in turn.
 //
 // A replacement is a removal and an addition, and leadership may change between them. The record
 // that is written before both tells the next leader that this removal was not meant to last.
+//
+// A node adds an id, and takes whichever store answers for it. If the address is led to an earlier
+// store at that very moment, that store is added. It catches up as a learner, so nothing is lost.
 import type { Announcement, ListedMember } from './announcement.ts';
 
 /** What the cluster remembers about an id. It is replicated. */

@@ -4,7 +4,8 @@
 // - One cluster: all leaders have one cluster id, a term has one leader, an index has one command.
 // - No confirmed write is lost.
 // - A voter that follows its leader is not removed.
-// - A store that has lost its vote to another store under the same id never votes again.
+// - A store that has lost its vote to another store under the same id never votes again,
+//   unless its address is led back to it between a removal and the addition of another store.
 import { isDeepStrictEqual } from 'node:util';
 import type { LogWrite, MemberId } from '../../../src/contracts/index.ts';
 import { decodeMembers } from '../../../src/formats/index.ts';
@@ -47,6 +48,8 @@ export class ListJudge {
   readonly #openSpans = new Map<Host, FollowingSpan>();
   /** By id: the stores that have voted under it, in order. */
   readonly #voted = new Map<MemberId, number[]>();
+  /** The ids whose address has led to another process since their last removal. */
+  readonly #rerouted = new Set<MemberId>();
   #configIndex = 0;
   #cluster: string | undefined;
 
@@ -58,6 +61,10 @@ export class ListJudge {
   /** Reports a broken rule. Only the first one counts. */
   fail(message: string): void {
     this.broken ??= { atMs: this.#now(), message };
+  }
+
+  rerouted(id: MemberId): void {
+    this.#rerouted.add(id);
   }
 
   applied({ endpoint }: Host, index: number, command: unknown): void {
@@ -138,7 +145,9 @@ export class ListJudge {
       const store = storeOf(config.incarnations.get(id));
       const stores = this.#voted.get(id) ?? [];
       if (stores.at(-1) === store) continue;
-      if (stores.includes(store)) this.fail(`two stores take turns: a replaced ${id} votes again`);
+      if (stores.includes(store) && !this.#rerouted.has(id)) {
+        this.fail(`two stores take turns: a replaced ${id} votes again`);
+      }
       if (before !== undefined) this.#say(stores.length === 0 ? 'added' : 'replaced', id);
       this.#voted.set(id, [...stores, store]);
     }
@@ -146,6 +155,7 @@ export class ListJudge {
 
   #removed(id: MemberId, store: number, atMs: number): void {
     this.#say('removed', id);
+    this.#rerouted.delete(id);
     const sinceMs = atMs - REPLACE_AFTER_MS;
     const wasHealthy = this.#spans.some(
       (span) =>

@@ -122,6 +122,7 @@ export class Mishaps {
     if (reachable.length === 0) return;
     const chosen = draw.pick(reachable);
     site.say('rerouted', chosen.endpoint);
+    site.judge.rerouted(chosen.id);
     addresses.set(chosen.id, chosen.endpoint);
     for (const host of hosts) if (draw.chance(0.8)) host.process?.transport?.hangUp(chosen.id);
     if (draw.chance(0.3)) this.#kill(draw.pick(twins));
