@@ -45,6 +45,7 @@ export {
   type ValueCodec,
 } from './client/value-codec.ts';
 export type { KvEvent, WatchedMachine } from './client/watch.ts';
+export { checkCommand } from './commands/check-command.ts';
 export type {
   ComposedContent,
   Condition,

@@ -173,6 +173,16 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['defined'],
     packages: ['croner', 'node:*'],
   },
+  config: {
+    imports: ['kv', 'versions', ...LEAVES],
+    types: ['contracts'],
+    packages: ['node:buffer', 'node:fs', 'node:path'],
+    filePackages: {
+      'formats/env.ts': ['dotenv'],
+      'formats/json.ts': ['jsonc-parser'],
+      'formats/yaml.ts': ['yaml'],
+    },
+  },
   'cluster/rules': { pure: true, imports: [], packages: [] },
   testkit: { imports: 'anything', packages: 'anything' },
 };

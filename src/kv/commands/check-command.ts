@@ -51,6 +51,8 @@ const NEWEST = 8;
 /**
  * Throws ERR_INVALID_OPTION for a command that every member would refuse, whatever its state. The
  * message names the key and the field.
+ *
+ * @internal
  */
 export function checkCommand(command: KvCommand): void {
   const fault = findFault(command, NEWEST);

@@ -1,0 +1,33 @@
+// Turns a file into text with LF line ends, however an editor or a shell has saved it.
+import { isUtf8 } from 'node:buffer';
+import { LineError } from './tree.ts';
+
+const ADVICE = 'save the file as UTF-8';
+
+export function decodeText(content: string | Uint8Array): string {
+  const decoded = typeof content === 'string' ? content : decodeBytes(Buffer.from(content));
+  const text = decoded.replace(/^\ufeff+/, '').replace(/\r\n?/g, '\n');
+  const at = text.search(/\0|\p{Surrogate}/u);
+  if (at === -1) return text;
+  throw new LineError(lastLine(text.slice(0, at)), `this is not UTF-8 or UTF-16 text; ${ADVICE}`);
+}
+
+/** Without a byte order mark, the zero byte of the first character reveals UTF-16. */
+function decodeBytes(bytes: Buffer): string {
+  const [first, second] = bytes;
+  if (bytes.length % 2 === 0) {
+    if ((first === 0xff && second === 0xfe) || second === 0) return bytes.toString('utf16le');
+    if ((first === 0xfe && second === 0xff) || first === 0) {
+      return bytes.swap16().toString('utf16le');
+    }
+  }
+  const text = bytes.toString();
+  if (isUtf8(bytes)) return text;
+  // The bytes do not tell which legacy code page was meant.
+  const line = lastLine(text.slice(0, text.indexOf('\ufffd')));
+  throw new LineError(line, `this is not UTF-8 or UTF-16 text; ${ADVICE}`);
+}
+
+function lastLine(text: string): number {
+  return text.split(/\r\n?|\n/).length;
+}

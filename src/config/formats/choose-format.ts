@@ -1,0 +1,36 @@
+// Finds the format of a file by its name, and loads the parser.
+import { basename } from 'node:path';
+import type { Rule } from '../../lib/check-arguments.ts';
+import { invalid } from '../tree.ts';
+import type { ConfigFormat, FileSyntax } from './format.ts';
+
+const LOADERS: Readonly<Record<ConfigFormat, () => Promise<FileSyntax>>> = {
+  json: () => import('./json.ts'),
+  yaml: () => import('./yaml.ts'),
+  env: () => import('./env.ts'),
+};
+
+const EXTENSIONS: ReadonlyMap<string, ConfigFormat> = new Map([
+  ['json', 'json'],
+  ['jsonc', 'json'],
+  ['yaml', 'yaml'],
+  ['yml', 'yaml'],
+  ['env', 'env'],
+]);
+
+export const FORMAT: Rule = {
+  accepted: "'json', 'yaml' or 'env'",
+  accepts: (value) => typeof value === 'string' && Object.hasOwn(LOADERS, value),
+};
+
+/** The last known extension counts, as in `.env.local` and `flags.json.txt`. */
+export function formatOf(file: string): ConfigFormat {
+  const extensions = basename(file).toLowerCase().split('.').slice(1);
+  const format = extensions.flatMap((extension) => EXTENSIONS.get(extension) ?? []).at(-1);
+  if (format !== undefined) return format;
+  throw invalid(`the format of ${file} is unknown: set format to ${FORMAT.accepted}`);
+}
+
+export function loadSyntax(format: ConfigFormat): Promise<FileSyntax> {
+  return LOADERS[format]();
+}

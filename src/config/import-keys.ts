@@ -1,0 +1,166 @@
+// Imports a configuration file: validates all of it, compares it with the stored keys, and writes
+// the difference in as few transactions as possible.
+import { CoxswainError } from '../errors.ts';
+import { type KeyCondition, proposeWrites } from '../kv/index.ts';
+import { BOOLEAN, FUNCTION, type Rules, TEXT } from '../lib/check-arguments.ts';
+import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
+import { type ConfigSource, type ContentWrite, readWrites } from './read-writes.ts';
+
+/** The options of `importKeys`. */
+export interface ImportOptions extends ConfigKeys, ConfigSource {
+  /** True: replaces keys that exist with another value. Default false: they are kept. */
+  readonly overwrite?: boolean | undefined;
+  /** True: returns what would change, and writes nothing. Default false. */
+  readonly dryRun?: boolean | undefined;
+  /** The author, for the history. Default: no name. */
+  readonly by?: string | undefined;
+  /** The reason, for the history. Default: none. */
+  readonly reason?: string | undefined;
+  /** Is called after each transaction, with the number of keys written and to write in all. */
+  readonly onProgress?: ((written: number, total: number) => void) | undefined;
+}
+
+/** The keys of an imported file, by what happened to them. */
+export interface ImportResult {
+  /** Keys that did not exist. */
+  readonly added: readonly string[];
+  /** Keys whose value was replaced, with `overwrite`. */
+  readonly changed: readonly string[];
+  /** Keys that keep a value other than the file's, without `overwrite`. */
+  readonly kept: readonly string[];
+  /** Keys that already had the file's value. They get no new version. */
+  readonly unchanged: readonly string[];
+}
+
+interface ImportWrite {
+  readonly write: ContentWrite;
+  /** The revision at which the key was compared, or 0 if it did not exist. */
+  readonly revision: number;
+}
+
+interface ImportBatch {
+  readonly writes: ContentWrite[];
+  readonly conditions: KeyCondition[];
+  bytes: number;
+}
+
+const MAX_BATCH_WRITES = 1024;
+/** Leaves room for the author and the reason below the default `maxCommandBytes` of 1 MiB. */
+const MAX_BATCH_BYTES = 1000 * 1024;
+/** An upper bound for the field names and the revision in a write and its condition. */
+const WRITE_OVERHEAD_BYTES = 128;
+
+const RULES: Rules = {
+  content: {
+    accepted: 'a string, bytes, or a stream of bytes',
+    accepts: (value) =>
+      typeof value === 'string' ||
+      ArrayBuffer.isView(value) ||
+      Symbol.asyncIterator in Object(value),
+  },
+  overwrite: BOOLEAN,
+  dryRun: BOOLEAN,
+  by: TEXT,
+  reason: TEXT,
+  onProgress: FUNCTION,
+};
+
+/**
+ * Writes the values of a JSON, YAML or `.env` file as keys. Nested names are joined with dots. It
+ * never deletes a key. Up to 1,024 writes and about 1 MB are one transaction.
+ *
+ * - ERR_INVALID_OPTION: the file is unreadable, invalid or ambiguous. The message names the line,
+ *   and nothing is written.
+ * - ERR_CONDITION: somebody wrote one of the keys during the import. That write is kept.
+ * - Any error of `proposeWrites`. If earlier transactions were applied, the outcome is `unknown`,
+ *   and the message counts their keys. Importing the file again writes the rest.
+ */
+export async function importKeys(options: ImportOptions): Promise<ImportResult> {
+  checkConfigOptions('importKeys', options, RULES);
+  const { planned, result } = await plan(await readWrites(options), options);
+  if (options.dryRun !== true) await writeAll(planned, options);
+  return result;
+}
+
+async function plan(
+  writes: readonly ContentWrite[],
+  options: ImportOptions,
+): Promise<{ planned: readonly ImportWrite[]; result: ImportResult }> {
+  const absent = new Map(writes.map((write) => [write.key, write]));
+  const planned: ImportWrite[] = [];
+  const [changed, kept, unchanged]: [string[], string[], string[]] = [[], [], []];
+  for await (const { content, contentType, key, revision } of listStored(options)) {
+    const write = absent.get(key);
+    if (write === undefined || content === undefined) continue;
+    absent.delete(key);
+    const isSame = contentType === write.contentType && !Buffer.compare(content, write.content);
+    if (isSame) unchanged.push(key);
+    else if (options.overwrite !== true) kept.push(key);
+    else {
+      changed.push(key);
+      planned.push({ write, revision });
+    }
+  }
+  for (const write of absent.values()) planned.push({ write, revision: 0 });
+  return { planned, result: { added: [...absent.keys()], changed, kept, unchanged } };
+}
+
+/** The largest comes first: if the members accept no command of its size, nothing is written. */
+function batchesOf(planned: readonly ImportWrite[]): readonly ImportBatch[] {
+  const batches: ImportBatch[] = [];
+  for (const { revision, write } of planned) {
+    const { content, contentType = '', key, namespace } = write;
+    const names = 2 * Buffer.byteLength(namespace + key) + Buffer.byteLength(contentType);
+    const bytes = content.length + names + WRITE_OVERHEAD_BYTES;
+    let batch = batches.at(-1);
+    if (
+      !batch ||
+      batch.writes.length === MAX_BATCH_WRITES ||
+      batch.bytes + bytes > MAX_BATCH_BYTES
+    ) {
+      batch = { writes: [], conditions: [], bytes: 0 };
+      batches.push(batch);
+    }
+    batch.writes.push(write);
+    batch.conditions.push({ namespace, key, revision });
+    batch.bytes += bytes;
+  }
+  return batches.sort((a, b) => b.bytes - a.bytes);
+}
+
+async function writeAll(planned: readonly ImportWrite[], options: ImportOptions): Promise<void> {
+  const { by, onProgress, proposer, reason, signal, timeoutMs } = options;
+  const origin = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
+  let written = 0;
+  for (const { conditions, writes } of batchesOf(planned)) {
+    try {
+      await proposeWrites(proposer, { writes, conditions, ...origin }, { signal, timeoutMs });
+    } catch (error) {
+      throw error instanceof CoxswainError
+        ? stopped(error, writes, written, planned.length)
+        : error;
+    }
+    written += writes.length;
+    onProgress?.(written, planned.length);
+  }
+}
+
+function stopped(
+  cause: CoxswainError,
+  batch: readonly ContentWrite[],
+  written: number,
+  total: number,
+): CoxswainError {
+  const isUnsure = cause.outcome === 'unknown';
+  const more = isUnsure ? `, and perhaps ${batch.length} more` : '';
+  const where = batch.length === 1 ? ` at the key '${batch[0]?.key}'` : '';
+  const isUntouched = written === 0 && !isUnsure;
+  const state = isUntouched
+    ? 'Nothing was written'
+    : `${written} of ${total} keys were written${more}. Import the file again to write the rest`;
+  return new CoxswainError(cause.code, `the import stopped${where}: ${cause.message}. ${state}`, {
+    cause,
+    outcome: isUntouched ? 'not-applied' : 'unknown',
+    retryable: isUntouched && cause.retryable,
+  });
+}

@@ -1,0 +1,89 @@
+// The contents of a file in any format, with the line of each name, and the rules that all formats
+// share.
+import { CoxswainError } from '../errors.ts';
+import type { JsonValue } from '../versions/index.ts';
+
+export type Tree = TreeLeaf | TreeList | TreeMap;
+
+export interface TreeLeaf {
+  readonly kind: 'leaf';
+  readonly value: string | number | boolean | null;
+}
+
+export interface TreeList {
+  readonly kind: 'list';
+  readonly items: Tree[];
+}
+
+export interface TreeMap {
+  readonly kind: 'map';
+  readonly fields: Map<string, TreeField>;
+}
+
+export interface TreeField {
+  readonly line: number;
+  readonly tree: Tree;
+}
+
+export const MAX_DEPTH = 100;
+export const MAX_FILE_BYTES: number = 64 * 1024 * 1024;
+
+/** A fault in a file. `importKeys` adds the name of the file. Values may be secret: show none. */
+export class LineError extends Error {
+  readonly line: number;
+
+  constructor(line: number, message: string) {
+    super(message);
+    this.line = line;
+  }
+}
+
+export function invalid(message: string, cause?: unknown): CoxswainError {
+  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied', cause });
+}
+
+/** Quotes a name for a message, and shortens a long one. */
+export function quoted(name: string): string {
+  return `'${name.length > 80 ? `${name.slice(0, 80)}…` : name}'`;
+}
+
+export function emptyMap(): TreeMap {
+  return { kind: 'map', fields: new Map() };
+}
+
+export function addField({ fields }: TreeMap, name: string, field: TreeField): void {
+  const first = fields.get(name);
+  if (first !== undefined) {
+    const message = `${quoted(name)} is already set in line ${first.line}; remove one of the two`;
+    throw new LineError(field.line, message);
+  }
+  fields.set(name, field);
+}
+
+export function checkDepth(depth: number, line: number): void {
+  if (depth > MAX_DEPTH) throw new LineError(line, `values are nested over ${MAX_DEPTH} deep`);
+}
+
+export function plainValue(tree: Tree): JsonValue {
+  if (tree.kind === 'leaf') return tree.value;
+  if (tree.kind === 'list') return tree.items.map(plainValue);
+  // An assignment would lose a field named `__proto__`.
+  return Object.fromEntries([...tree.fields].map(([name, one]) => [name, plainValue(one.tree)]));
+}
+
+/** Converts a decimal number. Throws if a reader in JavaScript would get other digits. */
+export function exactNumber(text: string, line: number): number {
+  const value = Number(text);
+  if (Number.isFinite(value) && digitsOf(String(value)) === digitsOf(text)) return value;
+  const advice = 'put it in quotes to store it as text';
+  throw new LineError(line, `the number ${quoted(text)} cannot be stored exactly; ${advice}`);
+}
+
+/** The significant digits. Rounding cannot change the exponent without changing these too. */
+function digitsOf(decimal: string): string {
+  const [mantissa = ''] = decimal.split(/e/i, 1);
+  const digits = mantissa.replace(/\D/g, '').replace(/^0+/, '');
+  let end = digits.length;
+  while (digits[end - 1] === '0') end--;
+  return digits.slice(0, end);
+}

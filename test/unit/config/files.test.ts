@@ -1,0 +1,153 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { openCluster } from '../../../src/cluster/index.ts';
+import { importKeys } from '../../../src/config/index.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'coxswain-config-'));
+const cluster = await openCluster({ data: ':memory:' });
+const { proposer } = cluster;
+afterAll(async () => {
+  await cluster.close();
+  rmSync(folder, { recursive: true });
+});
+
+let count = 0;
+async function keysOf(namespace: string) {
+  const pairs = [];
+  for await (const { content, key } of cluster.keys(namespace).list()) pairs.push([key, content]);
+  return Object.fromEntries(pairs);
+}
+
+async function imported(name: string, content: string | Uint8Array, namespace = `n${count++}`) {
+  writeFileSync(join(folder, name), content);
+  await importKeys({ proposer, namespace, file: join(folder, name) });
+  return keysOf(namespace);
+}
+
+const SAMPLES = {
+  json: '// shop\n{\n  "db": { "host": "Zürich" },\n  "note": "a\\nb", /* two lines */\n}\n',
+  yaml: '# shop\ndb:\n  host: Zürich # near\nnote: |-\n  a\n  b\n',
+  env: '# shop\nexport db.host = Zürich # near\n   \nnote="a\nb"\n',
+};
+const utf16 = (text: string) => Buffer.from(text, 'utf16le');
+const SAVED: Record<string, (text: string) => string | Uint8Array> = {
+  'as UTF-8': (text) => text,
+  'with a byte order mark': (text) => `\ufeff${text}`,
+  'with CRLF': (text) => text.replaceAll('\n', '\r\n'),
+  'with CR': (text) => text.replaceAll('\n', '\r'),
+  'without a final line end': (text) => text.trimEnd(),
+  'as UTF-16LE': (text) => utf16(`\ufeff${text}`),
+  'as UTF-16BE': (text) => utf16(`\ufeff${text}`).swap16(),
+  'as UTF-16LE without a mark': utf16,
+  'as UTF-16BE without a mark': (text) => utf16(text).swap16(),
+};
+
+describe.each(Object.entries(SAMPLES))('importing a %s file', (format, text) => {
+  const expected = { 'db.host': 'Zürich', note: 'a\nb' };
+
+  it.each(Object.entries(SAVED))('gives the same keys if it is saved %s', async (_, save) => {
+    expect(await imported(`a.${format}`, save(text))).toEqual(expected);
+  });
+
+  it('finds the format in capitals, and before another extension', async () => {
+    expect(await imported(`B.${format.toUpperCase()}`, text)).toEqual(expected);
+    expect(await imported(`.${format}.local`, text)).toEqual(expected);
+  });
+
+  it('gives no keys if it is empty or has only a comment', async () => {
+    for (const empty of ['', '\ufeff', ' \n', text.split('\n')[0] ?? '']) {
+      expect(await imported(`a.${format}`, empty)).toEqual({});
+    }
+  });
+
+  it('refuses a legacy code page, and names the line', async () => {
+    await expect(imported(`a.${format}`, Buffer.from(text, 'latin1'))).rejects.toThrow(
+      /line [23]: this is not UTF-8/,
+    );
+  });
+});
+
+describe('an import', () => {
+  it.each<[string, string, object]>([
+    ['json', '{"a":[{"b":1}],"c":{},"d":null}', { a: [{ b: 1 }], c: {}, d: null }],
+    ['json', '{"a":1.50,"b":1E3,"c":9007199254740992}', { a: 1.5, b: 1000, c: 2 ** 53 }],
+    ['json', '{"a":{"$value":{"b":1}},"$schema":"x"}', { a: { b: 1 }, $schema: 'x' }],
+    ['json', '{"foo/":"","foo/bar":"","foo":1}', { 'foo/': '', 'foo/bar': '', foo: 1 }],
+    ['json', '{"__proto__":{"a":1}}', { '__proto__.a': 1 }],
+    ['yaml', '1.10: a\n007: b\nno: "no"\n~: c', { '1.10': 'a', '007': 'b', no: 'no', '~': 'c' }],
+    [
+      'yaml',
+      'a: 2001-01-23\nb: 22:22\nc: 0x1F\nd:',
+      { a: '2001-01-23', b: '22:22', c: 31, d: null },
+    ],
+    ['yaml', 'a: 12.10\nb: "12.10"\nc: !!str 007', { a: 12.1, b: '12.10', c: '007' }],
+    ['yaml', '%YAML 1.1\n---\na: 0666\nb: no', { a: 438, b: false }],
+    ['yaml', '---\na: 1\n---\n', { a: 1 }],
+    ['yaml', 'a: &a {x: 1, y: 2}\nb: {y: 3, <<: *a}', { 'a.x': 1, 'a.y': 2, 'b.x': 1, 'b.y': 3 }],
+    ['env', 'A=007\nB=\nC=a=b\nD= # none', { A: '007', B: '', C: 'a=b', D: '' }],
+    ['env', `A='C:\\new\\'\nB='$x#y'\nC=C:\\new`, { A: 'C:\\new\\', B: '$x#y', C: 'C:\\new' }],
+    ['env', 'A="x\\ny" # "z"\nB={"a": 1}', { A: 'x\ny', B: '{"a": 1}' }],
+  ])('reads the %s text %j', async (format, text, expected) => {
+    expect(await imported(`a.${format}`, text)).toEqual(expected);
+  });
+
+  const laughs = Array.from({ length: 12 }, (_, at) => {
+    return `a${at + 1}: &a${at + 1} [${`*a${at},`.repeat(9)}]`;
+  });
+  it.each<[string, string, RegExp]>([
+    ['json', '{"a":1,\n"a":2}', /line 2: 'a' is already set in line 1/],
+    ['json', '{"a":[{"b":1,\r"b":2}]}', /line 2: 'b' is already set in line 1/],
+    ['json', '{"a.b":1,\n"a":{"b":2}}', /line 2: line 1 also results in the key 'a.b'/],
+    ['json', '{"a":1,\n"b":1795292668348461057}', /line 2: the number .* exactly/],
+    ['json', '{"a":0.12345678901234567891}', /line 1: the number/],
+    ['json', '{"a":1e-400}', /line 1: the number/],
+    ['json', '{"a":1\n"b":2}', /line 2: invalid JSON at column 1: comma expected/],
+    ['json', '{"a":1}\n{"b":2}', /line 2: invalid JSON/],
+    ['json', '{"a":1,\n"b":', /line 2: invalid JSON/],
+    ['json', '[{"key":"a","value":"NQ=="}]', /line 1: .* it has a list/],
+    ['json', '{"a":1,\n"":2}', /line 2: .*a key is a text of 1 to/],
+    ['json', '{"a":{"$base64":"*"}}', /line 1: the value is not valid base64/],
+    ['json', '{"a":{"$value":1,"b":2}}', /line 1: .*remove 'b'/],
+    ['json', `{"a":${'['.repeat(100_000)}`, /line 1: values are nested over 100 deep/],
+    ['json', `{"a":1,\n"${'k'.repeat(2000)}":2}`, /line 2: .*a key is a text of 1 to/],
+    ['yaml', 'a: 1\n"a": 2', /line 2: 'a' is already set in line 1/],
+    ['yaml', 'a:\n  b: 1\na.b: 2', /line 3: line 2 also results in/],
+    ['yaml', 'a: 1\nb: 1795292668348461057', /line 2: the number/],
+    ['yaml', 'sha: 4225332178759948e04347560002921719079454', /line 1: the number/],
+    ['yaml', 'a: .nan', /line 1: the number/],
+    ['yaml', 'a: 1\nmode: 0666', /line 2: '0666' may be octal/],
+    ['yaml', 'countries:\n- SE\n- NO', /line 3: NO is a boolean in YAML 1.1/],
+    ['yaml', 'a: 1\n---\nb: 2', /line 2: a second YAML document/],
+    ['yaml', 'a: !secret db', /line 1: the tag '!secret'/],
+    ['yaml', 'a: &a [*a]', /line 1: no value with the anchor 'a'/],
+    ['yaml', 'a:\n\tb: 1', /line 2: invalid YAML/],
+    ['yaml', 'a: {{ b }}', /line 1: a name must be text/],
+    ['yaml', `a0: &a0 x\n${laughs.join('\n')}`, /line 8: the aliases expand/],
+    ['env', 'A=1\nA=2', /line 2: 'A' is already set in line 1/],
+    ['env', 'A=1\nB', /line 2: expected NAME=value/],
+    ['env', 'A=\n\n"hello\nworld"', /line 3: expected NAME=value/],
+    ['env', 'A=pass#word', /line 1: # may begin a comment/],
+    ['env', 'A=1\nB=$A/x', /line 2: \$ may refer to a variable/],
+    ['env', 'DIR="C:\\\\Users\\\\"\nB=1', /line 1: a backslash/],
+    ['env', 'A="x\nB=2', /line 1: the value has no closing "/],
+    ['env', 'A="x\nB="2"', /line 1: text follows the closing " in line 2/],
+    ['toml', 'a = 1', /the format of .*a.toml is unknown/],
+  ])('refuses %s case %#, names the cause and writes nothing', async (format, text, message) => {
+    const namespace = `n${count++}`;
+    await expect(imported(`a.${format}`, text, namespace)).rejects.toMatchObject({
+      code: 'ERR_INVALID_OPTION',
+      outcome: 'not-applied',
+      message: expect.stringMatching(message),
+    });
+    expect(await keysOf(namespace)).toEqual({});
+  });
+
+  it('names a file that does not exist', async () => {
+    const file = join(folder, 'absent.json');
+    await expect(importKeys({ proposer, namespace: 'a', file })).rejects.toThrow(
+      /absent.json cannot be read: ENOENT/,
+    );
+  });
+});

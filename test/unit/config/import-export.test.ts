@@ -1,0 +1,194 @@
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { openCluster } from '../../../src/cluster/index.ts';
+import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';
+import { byteValues, jsonValues, type KvProposer, proposeWrites } from '../../../src/kv/index.ts';
+
+const cluster = await openCluster({ data: ':memory:' });
+const { proposer } = cluster;
+afterAll(() => cluster.close());
+
+function load(namespace: string, values: object, more: Partial<ImportOptions> = {}) {
+  const content = JSON.stringify(values);
+  return importKeys({ proposer, namespace, content, format: 'json', ...more });
+}
+
+async function stored(namespace: string) {
+  const all = [];
+  for await (const one of cluster.keys(namespace, { codec: byteValues() }).list()) {
+    all.push([one.key, one.contentType, Buffer.from(one.content ?? []).toString('hex')]);
+  }
+  return all;
+}
+
+const many = (count: number, value: unknown = 1) =>
+  Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${at}`, value]));
+
+/** Runs `before` ahead of each transaction. */
+function intercepted(before: (number: number) => Promise<unknown> | false): KvProposer {
+  let number = 0;
+  return Object.assign(Object.create(null), {
+    read: proposer.read.bind(proposer),
+    propose: async (...call: Parameters<KvProposer['propose']>) => {
+      await before(++number);
+      return proposer.propose(...call);
+    },
+  });
+}
+
+describe('importKeys', () => {
+  it('keeps existing keys, and replaces only those that differ with overwrite', async () => {
+    const keys = cluster.keys('plan');
+    await keys.set('same', [{ b: 1, a: 2 }]);
+    await keys.set('other', 1);
+    await keys.set('own', 1);
+    const file = { same: [{ b: 1, a: 2 }], other: 2, fresh: 3 };
+    const before = await stored('plan');
+    expect(await load('plan', file, { dryRun: true, overwrite: true })).toEqual({
+      added: ['fresh'],
+      changed: ['other'],
+      kept: [],
+      unchanged: ['same'],
+    });
+    expect(await stored('plan')).toEqual(before);
+    expect(await load('plan', file)).toMatchObject({ added: ['fresh'], kept: ['other'] });
+    expect(await keys.get('other')).toMatchObject({ content: 1 });
+    await load('plan', file, { overwrite: true, by: 'ops', reason: 'release' });
+    expect(await keys.get('other')).toMatchObject({
+      content: 2,
+      createdBy: 'ops',
+      reason: 'release',
+    });
+    expect(await keys.get('same')).toMatchObject({ version: 1 });
+    expect(await keys.get('own')).toMatchObject({ content: 1 });
+  });
+
+  it('splits by the number of keys and by their size, and reports progress', async () => {
+    const steps: number[] = [];
+    await load('many', many(1030), { onProgress: (written) => steps.push(written) });
+    expect(steps).toEqual([1024, 1030]);
+    await load('large', many(5, 'x'.repeat(400_000)));
+    expect(await stored('large')).toHaveLength(5);
+  });
+
+  it.each([
+    ['a key that is too long', { ['k'.repeat(2000)]: 1 }, /line 1: the key/],
+    ['a value that no command holds', { big: 'x'.repeat(1_100_000) }, /'big'.*Nothing was written/],
+  ])('writes nothing if %s follows 1,024 other keys', async (_, last, message) => {
+    await expect(load('refused', { ...many(1030), ...last })).rejects.toThrow(message);
+    expect(await stored('refused')).toEqual([]);
+  });
+
+  it('writes nothing if somebody writes a key between the comparison and the import', async () => {
+    const racing = intercepted(() => cluster.keys('race').set('k1', 'theirs'));
+    await expect(
+      load('race', many(3), { proposer: racing, overwrite: true }),
+    ).rejects.toMatchObject({ code: 'ERR_CONDITION', outcome: 'not-applied' });
+    expect(await stored('race')).toHaveLength(1);
+  });
+
+  it('counts the written keys if a later transaction fails, and can be repeated', async () => {
+    const racing = intercepted((number) => number === 2 && cluster.keys('late').set('k1029', 0));
+    await expect(load('late', many(1030), { proposer: racing })).rejects.toMatchObject({
+      outcome: 'unknown',
+      message: expect.stringContaining('1024 of 1030 keys were written'),
+    });
+    const again = await load('late', many(1030));
+    expect([again.added.length, again.kept]).toEqual([5, ['k1029']]);
+  });
+
+  it.each([{ dryrun: true }, { overwrite: 'false' }, { format: 'xml' }, { namespace: 'a/b' }])(
+    'refuses the options %j',
+    async (options) => {
+      await expect(load('options', { a: 1 }, options as object)).rejects.toMatchObject({
+        code: 'ERR_INVALID_OPTION',
+      });
+    },
+  );
+});
+
+describe('exportKeys', () => {
+  const odd = ['$value', '$text', '$type', '<<', '__proto__', 'no', '007', '.', '/', '#', '$', ' '];
+  const marks = ['\n', '\r', '\\', '"', "'", '`', 'n', '\ufeff', '\u2028', '\u0085', '\0', '\t'];
+  const text = fc.oneof(
+    fc.string({ unit: 'binary' }),
+    fc.string({ unit: fc.constantFrom(...odd, ...marks), maxLength: 4 }),
+  );
+  const value = fc.oneof(
+    text,
+    fc.double({ noNaN: true, noDefaultInfinity: true }),
+    fc.jsonValue({ maxDepth: 3 }),
+    fc.dictionary(text, text, { maxKeys: 3 }).map((one) => JSON.parse(JSON.stringify(one))),
+    fc.constantFrom('\ud800', JSON.parse(`${'['.repeat(150)}${']'.repeat(150)}`)),
+  );
+  const asJson = (one: unknown) => ({
+    content: jsonValues().encode(one),
+    contentType: 'application/json',
+  });
+  const content = fc.oneof(
+    { arbitrary: value.map(asJson), weight: 3 },
+    fc.record(
+      {
+        content: fc.oneof(
+          fc.uint8Array(),
+          fc.oneof(text, fc.constant('1795292668348461057')).map((one) => Buffer.from(one)),
+        ),
+        contentType: fc.constantFrom('text/plain', 'application/json'),
+      },
+      { requiredKeys: ['content'], noNullPrototype: true },
+    ),
+  );
+  const runs = {
+    seed: Number(process.env['SEED'] ?? 1),
+    numRuns: Number(process.env['RUNS'] ?? 60),
+  };
+  let count = 0;
+
+  it.each(['json', 'yaml'] as const)('writes %s that imports as the same bytes', async (format) => {
+    const pair = fc.tuple(text.filter(Boolean), content);
+    const pairs = fc.uniqueArray(pair, { minLength: 1, selector: ([key]) => key });
+    const property = fc.asyncProperty(pairs, async (all) => {
+      const namespace = `from${count++}`;
+      await proposeWrites(proposer, {
+        writes: all.map(([key, one]) => ({ namespace, key, ...one })),
+      });
+      const file = Buffer.from(await exportKeys({ proposer, namespace, format }));
+      await importKeys({ proposer, namespace: `to-${namespace}`, content: file, format });
+      expect(await stored(`to-${namespace}`)).toEqual(await stored(namespace));
+    });
+    await fc.assert(property, runs);
+  });
+
+  it('writes a .env file that imports as the same strings, or refuses the key', async () => {
+    const property = fc.asyncProperty(text, async (one) => {
+      const namespace = `from${count++}`;
+      await load(namespace, { A: one, ['__proto__']: 'last' });
+      const file = await exportKeys({ proposer, namespace, file: '.env' }).catch((error) => error);
+      if (file instanceof Error) {
+        expect([one, file.message]).toEqual([
+          expect.stringMatching(/['\0\r]/),
+          expect.stringContaining("cannot hold the key 'A'"),
+        ]);
+        return;
+      }
+      await importKeys({ proposer, namespace: `to-${namespace}`, content: file, format: 'env' });
+      expect(await stored(`to-${namespace}`)).toEqual(await stored(namespace));
+    });
+    await fc.assert(property, runs);
+  });
+
+  it('refuses to turn a number into the string of a .env file', async () => {
+    await load('number', { PORT: 80 });
+    await expect(exportKeys({ proposer, namespace: 'number', format: 'env' })).rejects.toThrow(
+      /'PORT': its value is not a JSON string/,
+    );
+  });
+
+  it('removes the prefix that an import adds', async () => {
+    await load('prefix', { a: 1 }, { prefix: 'eu/' });
+    await load('prefix', { a: 2 });
+    expect(await cluster.keys('prefix').get('eu/a')).toMatchObject({ content: 1 });
+    const text = await exportKeys({ proposer, namespace: 'prefix', prefix: 'eu/' });
+    expect(JSON.parse(text)).toEqual({ a: 1 });
+  });
+});
