@@ -1,10 +1,12 @@
-// Runs one recurring job. Every process runs this loop, and they agree through three things:
+// Runs one recurring job. Every process runs this loop, and they agree through four things:
 //
 // - The lock `.every/NAME`, so that a slow run and the next one never overlap.
 // - `Locks.once` under the name and the planned time, which records a run together with its writes.
 // - A checkpoint: the planned time of the last run. It begins with the time at which the cluster
 //   first saw the job, so a new job does not catch up on a run from before it existed. It also
 //   outlasts the records of `once`, which expire.
+// - The schedule, with the time since which it holds. A nightly job that is moved from 2:00 to 3:00
+//   at noon has not missed a run at 3:00, and must not run a second time that day.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { KvClient } from '../../kv/index.ts';
@@ -28,6 +30,11 @@ export interface JobParts {
   readonly locks: Locks;
   readonly backend: Pick<Backend, 'clock' | 'logger' | 'proposer'>;
   readonly signal: AbortSignal;
+}
+
+interface StoredSchedule {
+  readonly text: string;
+  readonly sinceMs: number;
 }
 
 /** Each process starts the work of one run this often, after pauses that double. */
@@ -96,7 +103,7 @@ export class Job {
   }
 
   async #runOnce(dueMs: number): Promise<void> {
-    const { locks, maxHoldMs, name, schedule, signal, work } = this.#parts;
+    const { backend, locks, maxHoldMs, name, schedule, signal, work } = this.#parts;
     const attempt = (held: HeldLock) => {
       const earlier = this.#tried.dueMs === dueMs ? this.#tried.attempts : 0;
       this.#tried = { dueMs, attempts: earlier + 1 };
@@ -105,7 +112,11 @@ export class Job {
     // The record matters only until the checkpoint is written, or the next run is due.
     const keepMs = Math.min(MAX_KEEP_MS, HOUR_MS + schedule.next(dueMs) - dueMs);
     const run = `${name} ${new Date(dueMs).toISOString()}`;
-    await locks.once(run, attempt, { keepMs, maxHoldMs, signal });
+    await locks.once(run, attempt, { keepMs, maxHoldMs, signal }).catch((err: unknown) => {
+      if (!isRecordedWithoutWrites(err, run)) throw err;
+      const message = 'the writes of a job were refused, and the run is not repeated';
+      backend.logger.error({ err, job: name }, message);
+    });
     this.#doneMs = dueMs;
     await this.#checkpoints.set(this.#key, dueMs);
   }
@@ -128,7 +139,24 @@ export class Job {
         `the last run of a job was planned for ${when}. ${advice}`,
       );
     }
-    this.#doneMs = Math.max(stored, this.#doneMs ?? (catchUp ? 0 : this.#beganMs));
+    if (this.#doneMs === undefined) {
+      const sinceMs = await this.#recordSchedule();
+      this.#doneMs = catchUp ? sinceMs : this.#beganMs;
+    }
+    this.#doneMs = Math.max(stored, this.#doneMs);
+  }
+
+  /** Resolves with the time since which the job has this schedule, or 0 if it is its first. */
+  async #recordSchedule(): Promise<number> {
+    const { backend, name, schedule, signal } = this.#parts;
+    const { proposer } = backend;
+    const schedules = new KvClient<StoredSchedule>({ proposer, namespace: CLUSTER_NAMESPACE });
+    const key = `schedules/${name}`;
+    const stored = (await schedules.get(key, { signal }))?.content;
+    if (stored?.text === schedule.text) return stored.sinceMs;
+    const sinceMs = stored === undefined ? 0 : this.#beganMs;
+    await schedules.set(key, { text: schedule.text, sinceMs }, { signal });
+    return sinceMs;
   }
 
   /** Returns the pause before the next attempt. */
@@ -157,4 +185,10 @@ export class Job {
     this.#lastWarning = String(err);
     return LONGEST_PAUSE_MS;
   }
+}
+
+/** The error has the code of the refusal, so only its message tells it from other errors. */
+function isRecordedWithoutWrites(error: unknown, run: string): boolean {
+  const start = `the job '${run}' was done and is recorded`;
+  return error instanceof CoxswainError && error.message.startsWith(start);
 }

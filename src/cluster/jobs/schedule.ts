@@ -5,6 +5,8 @@ import { invalidOption } from '../../host/index.ts';
 
 /** Times are in ms since 1970. */
 export interface JobSchedule {
+  /** Schedules with the same text have the same planned times. */
+  readonly text: string;
   /** The last planned time up to and including `nowMs`; -Infinity if there is none. */
   latest(nowMs: number): number;
   /** The first planned time after `nowMs`; Infinity if there is none. */
@@ -27,7 +29,7 @@ export function parseSchedule(
     throw invalidOption('every: timeZone', timeZone, 'none, because a period has no time zone');
   }
   const latest = (ms: number) => Math.floor(ms / given) * given;
-  return { latest, next: (ms) => latest(ms) + given };
+  return { text: String(given), latest, next: (ms) => latest(ms) + given };
 }
 
 function cronSchedule(pattern: string, timezone: string, nowMs: number): JobSchedule {
@@ -47,6 +49,7 @@ function cronSchedule(pattern: string, timezone: string, nowMs: number): JobSche
   if (cron.getOnce() !== null) throw refused(pattern, 'for a single run, use locks.once');
   if (!Number.isFinite(next(nowMs))) throw refused(pattern, 'this one has no run in the future');
   return {
+    text: `${pattern} ${timezone}`,
     next,
     latest: (ms) =>
       cron.previousRuns(1, new Date(ms + 1))[0]?.getTime() ?? Number.NEGATIVE_INFINITY,

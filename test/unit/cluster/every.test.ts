@@ -121,3 +121,31 @@ test.each(['2026-03-27', '2026-10-23'])('a nightly job runs once a night from %s
   expect(planned.slice(0, 3).map(schedule.next)).toEqual(planned.slice(1));
   expect(planned.slice(1).map((ms) => schedule.latest(ms - 1))).toEqual(planned.slice(0, 3));
 });
+
+test('a changed schedule makes up only for runs that were missed after the change', async () => {
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1, epochMs: DAY_MS / 2 });
+  const runs: string[] = [];
+  const starts = [
+    [0, NIGHTLY],
+    [1, NIGHTLY],
+    [1, '0 3 * * *'],
+    [1, '0 3 * * *'],
+    [2, '0 3 * * *'],
+  ] as const;
+  for (const [day, schedule] of starts) {
+    const cluster = clusterOn(leader, {}, { ms: day * DAY_MS });
+    cluster.every('invoices', schedule, (dueAt) => void runs.push(dueAt.toISOString()));
+    await clock.advance(1000);
+    await settled(cluster.close());
+  }
+  expect(runs).toEqual(['1970-01-02T02:00:00.000Z', '1970-01-03T03:00:00.000Z']);
+});
+
+test('a run whose writes are refused is logged as final, and is not repeated', async () => {
+  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
+  let runs = 0;
+  clusterOn(leader).every('report', 20_000, () => [{ namespace: 'a', key: 'b', content: ++runs }]);
+  await clock.advance(30_000);
+  expect(runs).toBe(1);
+  expect(lines).toEqual([expect.stringMatching(/^the writes of a job were refused.*a\/b/)]);
+});
