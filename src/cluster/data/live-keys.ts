@@ -167,6 +167,8 @@ export class LiveMap<V> implements LiveKeys<V> {
       try {
         const changes = this.#keys.watch({ prefix: '' }, { after: this.#revision, signal });
         for await (const { revision, versions } of changes) {
+          // `#confirm` may have loaded a later state meanwhile.
+          if (revision <= this.#revision) continue;
           for (const version of versions) this.#take(this.#values, version);
           this.#revision = revision;
         }
@@ -185,22 +187,28 @@ export class LiveMap<V> implements LiveKeys<V> {
     for (await pause(clock, CONFIRM_EVERY_MS, signal); !signal.aborted; ) {
       const askedMs = clock.now();
       const answer = await proposer.read(query, { signal }).catch(() => undefined);
-      if (answer !== undefined && feed.revision >= answer.revision) {
-        if (this.#includes(answer.revision)) this.#confirmedMs = askedMs;
+      if (answer !== undefined && !signal.aborted && feed.revision >= answer.revision) {
+        if (await this.#advanceTo(answer.revision)) this.#confirmedMs = askedMs;
       }
       await pause(clock, CONFIRM_EVERY_MS, signal);
     }
   }
 
-  /** True if the values have every change of this namespace up to that revision. */
-  #includes(revision: number): boolean {
+  /**
+   * Resolves with true if the values have every change of this namespace up to that revision. The
+   * watch sleeps while only other namespaces change, so its position may have been compacted.
+   */
+  async #advanceTo(revision: number): Promise<boolean> {
     try {
       const watched = { name: `${this.#namespace}/`, isPrefix: true };
       const next = this.#backend.feed.changeAfter(this.#revision, watched);
-      return next === undefined || next.revision > revision;
-    } catch {
-      return false;
+      if (next !== undefined && next.revision <= revision) return false;
+      this.#revision = Math.max(this.#revision, revision);
+    } catch (error) {
+      if ((error as CoxswainError).code !== 'ERR_COMPACTED') return false;
+      await this.#load({}).catch(() => undefined);
     }
+    return this.#revision >= revision;
   }
 
   /** A value that cannot be decoded does not look like a deletion: the key keeps its last value. */

@@ -80,3 +80,17 @@ test('live refuses a wrong namespace or option at once', async () => {
     await expect(settled(call())).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
   }
 });
+
+test('live stays current while writes to other namespaces compact the changes', async () => {
+  const settings = { keepRevisions: 5 };
+  const { clock, clusterOn, leader, settled } = await backedWorld({ size: 1, settings });
+  const cluster = clusterOn(leader);
+  await settled(cluster.keys('flags').set('beta', true));
+  const live = await settled(cluster.live('flags'));
+  for (let at = 0; at < 100; at++) await settled(cluster.keys('orders').set(`${at}`, at));
+  await clock.advance(10_000);
+  expect(live.state.ageMs).toBeLessThan(2000);
+  await settled(cluster.keys('flags').set('gamma', true));
+  await clock.advance(10);
+  expect(live.toJSON()).toEqual({ beta: true, gamma: true });
+});
