@@ -22,6 +22,10 @@ export type MemberExtras = Pick<Cluster, 'handler' | 'node' | 'sync'>;
 /** Work that ignores its signal, or a cluster that cannot be reached, delays closing this long. */
 const JOBS_GRACE_MS = 10_000;
 const SERVICES_GRACE_MS = 2000;
+const SLOW_DRAIN_MS = 10_000;
+const SLOW_DRAIN =
+  `closing still waits for drain, after ${SLOW_DRAIN_MS} ms. Check for open connections, and ` +
+  'that drain does not wait for close or closed, as in a hook of the server';
 
 // The methods are bound, so that `const { keys, close } = await openCluster()` works.
 export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
@@ -40,6 +44,8 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly #closing = new AbortController();
   /** Aborts when the host has drained. */
   readonly #drained = new AbortController();
+  /** The drains of all calls of `close` that have not been awaited yet. They never reject. */
+  readonly #drains: Promise<unknown>[] = [];
   #shutDown: Promise<void> | undefined;
   #fault: Error | undefined;
   #settleClosed: () => void = () => undefined;
@@ -99,7 +105,10 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     options: EveryOptions = {},
   ): void => this.#jobs.add(name, schedule, work, options);
 
-  readonly ready = (options: WaitOptions = {}): Promise<void> => this.#backend.ready(options);
+  readonly ready = async (options: WaitOptions = {}): Promise<void> => {
+    if (this.#drained.signal.aborted) this.signal.throwIfAborted();
+    await this.#backend.ready(options);
+  };
 
   readonly close = async (given?: () => unknown): Promise<void> => {
     // `process.once('SIGTERM', cluster.close)` passes the name of the signal.
@@ -107,8 +116,8 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     if (drain !== undefined) checkArgument('close: drain', drain, FUNCTION);
     // These two start in microtasks, so after the signal, whose listeners may call `close` again.
     const draining = Promise.resolve().then(() => drain?.());
-    const drained = draining.catch(() => undefined);
-    this.#shutDown ??= Promise.resolve().then(() => this.#closeAfter(drained));
+    this.#drains.push(draining.catch(() => undefined));
+    this.#shutDown ??= Promise.resolve().then(() => this.#closeAfterDrains());
     this.#backend.beginClosing();
     const details = { outcome: 'not-applied' } as const;
     this.#closing.abort(
@@ -122,9 +131,16 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     return this.close();
   }
 
-  async #closeAfter(drained: Promise<unknown>): Promise<void> {
+  async #closeAfterDrains(): Promise<void> {
     const graceMs = this.#fault === undefined ? JOBS_GRACE_MS : 0;
-    await Promise.all([drained, this.#within(graceMs, 'a job', this.#jobs.ended())]);
+    const { clock, logger } = this.#backend;
+    const jobs = this.#within(graceMs, 'a job', this.#jobs.ended());
+    do {
+      const cancel = clock.after(SLOW_DRAIN_MS, () => logger.warn({}, SLOW_DRAIN));
+      await Promise.all(this.#drains.splice(0));
+      cancel();
+      await jobs;
+    } while (this.#drains.length > 0);
     this.#drained.abort();
     await this.#within(SERVICES_GRACE_MS, 'a deregistration', this.services.close());
     await this.#backend.close();

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { onManualClock } from '../../support/front-door/members.ts';
+
+test('a drain that does not settle is logged, and closing still waits for it', async () => {
+  const { clock, cluster, lines, settled } = await onManualClock();
+  let finish = () => {};
+  const closing = cluster.close(() => new Promise<void>((resolve) => (finish = resolve)));
+  await clock.advance(30_000);
+  const [logged, running] = [lines.join(), cluster.node?.status().running];
+  finish();
+  await settled(closing);
+  expect(logged).toContain('closing still waits for drain');
+  expect(running).toBe(true);
+});
+
+test('the drain of a second close can still write while the first one drains', async () => {
+  const { clock, cluster, settled } = await onManualClock();
+  const after = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
+  const first = cluster.close(() => after(100));
+  const second = cluster.close(() => after(5000).then(() => cluster.keys('a').set('last', 1)));
+  await expect(settled(Promise.all([first, second]))).resolves.toHaveLength(2);
+});
+
+test('ready rejects with ERR_CLOSED after the cluster was closed', async () => {
+  const { cluster, settled } = await onManualClock();
+  await settled(cluster.close());
+  await expect(cluster.ready()).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+});
