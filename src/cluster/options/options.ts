@@ -50,8 +50,9 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /** The host's own machines. A later release may add some, but must not remove or rename any. */
   readonly machines?: M | undefined;
   /**
-   * The settings of the keys, such as `keepVersions`, as for `KvMachine.create`. They count when a
-   * cluster begins. After that, `changeSettings` changes them.
+   * The settings of the keys, such as `keepVersions`, as for `KvMachine.create`. A cluster begins
+   * with them. Later, a raised limit takes effect when a member that has it leads. To lower one in
+   * a cluster of several members, use `changeSettings`.
    */
   readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
   /** The name of this site. Default `main`. */
