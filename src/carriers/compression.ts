@@ -1,8 +1,10 @@
 // Compresses bodies with Brotli, in the Node.js thread pool. Quality 1 makes a batch of versions
 // three to four times smaller; higher qualities cost more time than they save on the network.
+
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
 import { CoxswainError } from '../errors.ts';
+import { tooLarge } from '../host/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { HttpError } from './http-error.ts';
 import type { EncodedBody } from './messages.ts';
@@ -72,9 +74,4 @@ async function decompressWith(
 /** Does this `accept-encoding` include Brotli? */
 export function acceptsBrotli(acceptEncoding: string | undefined): boolean {
   return /(?:^|,)\s*br\s*(?:$|,|;\s*q=(?!0(?:\.0*)?\s*(?:$|,)))/i.test(acceptEncoding ?? '');
-}
-
-export function tooLarge(what: string, maxBytes: number): CoxswainError {
-  const text = `the ${what} is longer than ${maxBytes} bytes, which is the limit`;
-  return new CoxswainError('ERR_COMMAND_TOO_LARGE', text);
 }

@@ -1,6 +1,6 @@
 // An HTTP client that uses the host's `fetch`, which may be set up with a proxy or certificates.
+import { readWebStream } from '../host/index.ts';
 import type { HttpClient } from './messages.ts';
-import { readWebStream } from './read-stream.ts';
 
 export function createFetchClient(call: typeof fetch): HttpClient {
   return {

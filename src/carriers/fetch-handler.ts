@@ -1,14 +1,14 @@
 // The adapter for servers with the Fetch API, which pass a `Request` and expect a `Response`.
-import { systemClock } from '../host/index.ts';
-import { errorResponse, HttpError } from './http-error.ts';
 import {
   type BodyLimits,
   headersOf,
-  type IncomingRequest,
   type OutgoingResponse,
-} from './messages.ts';
+  readWebStream,
+  systemClock,
+} from '../host/index.ts';
+import { errorResponse, HttpError } from './http-error.ts';
+import type { IncomingRequest } from './messages.ts';
 import { notFound } from './node-handler.ts';
-import { readWebStream } from './read-stream.ts';
 import { findRoute } from './routes.ts';
 
 /**

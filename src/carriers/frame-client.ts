@@ -1,8 +1,9 @@
 // The client side of TransportCarrier: sends requests and matches responses to them by number.
+
 import { randomInt } from 'node:crypto';
 import type { Clock, Member, MemberId } from '../contracts/index.ts';
-import { whenAborted } from '../host/index.ts';
-import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
+import { tooLarge, whenAborted } from '../host/index.ts';
+import { MAX_MESSAGE_BYTES } from './compression.ts';
 import { type FrameSender, unreachable } from './frame-sender.ts';
 import { type MessageFragment, Reassembler } from './frames.ts';
 import { readError } from './http-error.ts';

@@ -1,5 +1,6 @@
 // Sends the frames of TransportCarrier, with backoff while the transport is busy, and keeps the
 // transport's peer list up to date.
+
 import type { Cancel, Clock, Member, MemberId, Transport } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { pause } from '../host/index.ts';

@@ -1,9 +1,10 @@
 // The server side of TransportCarrier: tracks each incoming request from its first fragment until
 // its response has been sent.
+
 import type { Cancel, Clock, MemberId, SyncAnswer } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { whenAborted } from '../host/index.ts';
-import { MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
+import { RequestBudget, type Reservation, tooLarge, whenAborted } from '../host/index.ts';
+import { MAX_MESSAGE_BYTES } from './compression.ts';
 import type { FrameSender } from './frame-sender.ts';
 import {
   type ControlFrame,
@@ -14,7 +15,6 @@ import {
 import { errorResponse } from './http-error.ts';
 import { siteOfMember } from './member-address.ts';
 import { OpenCalls } from './open-calls.ts';
-import { RequestBudget, type Reservation } from './request-budget.ts';
 
 /**
  * Pending requests per member, each up to 8 MiB. A site sends two at a time, and those of a

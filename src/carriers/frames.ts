@@ -3,8 +3,8 @@
 //
 // fragment: kind u8 · number u53 · ms u32 · length u32 · at u32 · bytes
 // control:  kind u8 · number u53
+import { tooLarge } from '../host/index.ts';
 import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
-import { tooLarge } from './compression.ts';
 
 export type MessageKind = 'request' | 'response' | 'error';
 

@@ -1,7 +1,9 @@
 // Carries requests and responses between sites over plain HTTP, so that proxies, load balancers and
 // curl work with it.
+
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import type { NodeHandler } from '../host/index.ts';
 import { parsePeerAddress } from './address.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
 import { createFetchClient } from './fetch-client.ts';
@@ -9,7 +11,7 @@ import { handleFetch } from './fetch-handler.ts';
 import { HttpResponder } from './http-responder.ts';
 import type { HttpClient } from './messages.ts';
 import { NodeHttpClient } from './node-client.ts';
-import { createNodeHandler, type NodeHandler } from './node-handler.ts';
+import { createNodeHandler } from './node-handler.ts';
 import { OpenCalls } from './open-calls.ts';
 import { checkCarrierOptions, DEFAULT_PATH, type HttpCarrierOptions } from './options.ts';
 import { Secrets } from './secrets.ts';

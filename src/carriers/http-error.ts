@@ -1,8 +1,9 @@
 // Error responses: the status gives the kind of error, and the body is JSON. `errorResponse`
 // encodes an error, and `readError` decodes it.
+
 import { CoxswainError, type ErrorCode } from '../errors.ts';
+import type { HttpHeaders, OutgoingResponse } from '../host/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
-import type { HttpHeaders, OutgoingResponse } from './messages.ts';
 
 /** A site's errors are short. A proxy's error page may be long, and is of no use. */
 export const MAX_ERROR_BYTES: number = 64 * 1024;

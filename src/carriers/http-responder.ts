@@ -1,13 +1,20 @@
 // The server side of HttpCarrier, independent of the web framework: authenticates a request, reads
 // and decompresses its body, calls the site's handler, and builds the response.
+
 import type { SyncAnswer } from '../contracts/index.ts';
-import { backgroundClock, whenAborted } from '../host/index.ts';
-import { acceptsBrotli, compress, decompress, MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
+import {
+  backgroundClock,
+  type OutgoingResponse,
+  RequestBudget,
+  type Reservation,
+  tooLarge,
+  whenAborted,
+} from '../host/index.ts';
+import { acceptsBrotli, compress, decompress, MAX_MESSAGE_BYTES } from './compression.ts';
 import { errorResponse, HttpError, unavailable } from './http-error.ts';
-import type { EncodedBody, IncomingRequest, OutgoingResponse } from './messages.ts';
+import type { EncodedBody, IncomingRequest } from './messages.ts';
 import { OpenCalls } from './open-calls.ts';
 import { mediaTypeOf, parseGet, parsePost, wrongMethod } from './parse-request.ts';
-import { RequestBudget, type Reservation } from './request-budget.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
 
 /** A request is rejected if no byte of its body arrives for this long. */

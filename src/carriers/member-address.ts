@@ -1,5 +1,6 @@
 // The names and addresses of members of other sites, for TransportCarrier: `a@10.1.0.1:7100` at the
 // site `eu` is the member `eu/a`, which the transport finds at `10.1.0.1:7100`.
+
 import type { Member, MemberId } from '../contracts/index.ts';
 import { checkMember, invalidOption } from '../host/index.ts';
 import { checkSite, isSite } from './site-name.ts';

@@ -1,6 +1,5 @@
 // The carrier's view of HTTP requests and responses, independent of any server or client library.
-
-export type HttpHeaders = Readonly<Record<string, string>>;
+import type { BodyLimits, HttpHeaders } from '../host/index.ts';
 
 /** A request that a server has received. */
 export interface IncomingRequest {
@@ -16,14 +15,6 @@ export interface IncomingRequest {
   readonly ended: Promise<void>;
 }
 
-export interface BodyLimits {
-  readonly maxBytes: number;
-  /** Called with the length of each chunk. It throws to reject the body. */
-  readonly onChunk?: (bytes: number) => void;
-  /** Aborts the read with its reason. */
-  readonly signal?: AbortSignal;
-}
-
 /** The part of the path that follows the carrier's mount path. */
 export type SyncRoute = '' | '/pull' | '/push';
 
@@ -31,23 +22,6 @@ export interface EncodedBody {
   readonly bytes: Uint8Array;
   /** Undefined if the bytes were not compressed, or are already decompressed. */
   readonly encoding: string | undefined;
-}
-
-export interface OutgoingResponse {
-  readonly status: number;
-  readonly headers: HttpHeaders;
-  readonly body: Uint8Array;
-}
-
-/** Returns the response's own headers, plus those that every response has. */
-export function headersOf({ body, headers }: OutgoingResponse): HttpHeaders {
-  return {
-    'content-length': String(body.length),
-    'cache-control': 'no-store',
-    // Otherwise a browser might sniff the type, and render the body as a page.
-    'x-content-type-options': 'nosniff',
-    ...headers,
-  };
 }
 
 /** Sends HTTP requests to other sites. */

@@ -1,4 +1,5 @@
 // An HTTP client that uses node:http and node:https, with keep-alive connections.
+
 import {
   type ClientRequest,
   Agent as HttpAgent,
@@ -6,9 +7,8 @@ import {
   type IncomingMessage,
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { systemClock } from '../host/index.ts';
-import type { HttpClient, HttpHeaders, IncomingResponse } from './messages.ts';
-import { readStream } from './read-stream.ts';
+import { type HttpHeaders, readStream, systemClock } from '../host/index.ts';
+import type { HttpClient, IncomingResponse } from './messages.ts';
 
 /** A later reset has another cause, such as a proxy's idle timeout, and must be reported. */
 const STALE_MS = 400;

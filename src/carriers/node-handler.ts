@@ -1,26 +1,17 @@
 // The adapter for node:http, Express and other servers that pass on Node.js requests.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import {
+  type BodyLimits,
+  Connections,
+  type FrameworkRequest,
+  type NodeHandler,
+  type OutgoingResponse,
+  readStream,
+  sendResponse,
+} from '../host/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { errorResponse, HttpError, unavailable } from './http-error.ts';
-import type { BodyLimits, EncodedBody, IncomingRequest, OutgoingResponse } from './messages.ts';
-import { Connections, send } from './node-connection.ts';
-import { readStream } from './read-stream.ts';
+import type { EncodedBody, IncomingRequest } from './messages.ts';
 import { findRoute } from './routes.ts';
-
-/** A request with the fields that frameworks add. */
-interface FrameworkRequest extends IncomingMessage {
-  /** The URL before the mount path was stripped. */
-  readonly originalUrl?: string;
-  /** The result of a body parser. */
-  readonly body?: unknown;
-}
-
-/** A request listener for `createServer` from node:http, which is also Express middleware. */
-export type NodeHandler = (
-  request: IncomingMessage,
-  response: ServerResponse,
-  next?: (error?: unknown) => void,
-) => void;
 
 export function createNodeHandler(
   path: string,
@@ -30,14 +21,14 @@ export function createNodeHandler(
   return (request: FrameworkRequest, response, next) => {
     const target = findRoute(path, request.url ?? '', request.originalUrl);
     if (target === undefined) {
-      if (next === undefined) send(request, response, errorResponse(notFound(path)));
+      if (next === undefined) sendResponse(request, response, errorResponse(notFound(path)));
       else next();
       return;
     }
     const gone = new AbortController();
     if (response.destroyed) gone.abort();
     const cancel = connections.whenClosing(request, () => {
-      send(request, response, errorResponse(unavailable('the server is closing')));
+      sendResponse(request, response, errorResponse(unavailable('the server is closing')));
       gone.abort();
     });
     const ended = connections.ended(request, response).then(() => {
@@ -53,7 +44,7 @@ export function createNodeHandler(
       ended,
     };
     respond(incoming)
-      .then((outgoing) => send(request, response, outgoing))
+      .then((outgoing) => sendResponse(request, response, outgoing))
       // Earlier middleware has changed the response. That must not crash the process.
       .catch(() => void response.destroy());
   };

@@ -1,5 +1,6 @@
 // Aborts pending requests: when their caller cancels, when they time out, or when the carrier
 // closes.
+
 import type { AskOptions, Clock } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { checkObject, systemClock, withDeadline } from '../host/index.ts';

@@ -1,7 +1,7 @@
 // Authenticates sites by shared secrets, which are sent as bearer tokens.
-import { createHash } from 'node:crypto';
+
 import { CoxswainError } from '../errors.ts';
-import { checkSecrets, invalidOption } from '../host/index.ts';
+import { bearerDigest, checkSecrets, invalidOption, secretDigest } from '../host/index.ts';
 import { isObject } from '../lib/check-arguments.ts';
 import { HttpError } from './http-error.ts';
 import { checkSite } from './site-name.ts';
@@ -11,7 +11,6 @@ export const SITE_HEADER = 'coxswain-site';
 
 /** Matches a secret that is valid in any header. */
 const PLAIN = /^[\x21-\x7e]{1,1024}$/;
-const BEARER = /^bearer +(?=\S)/i;
 
 type SecretsBySite = Readonly<Record<string, string | readonly string[]>>;
 
@@ -34,7 +33,7 @@ export class Secrets {
       tokens.set(site, [...new Set(list.map(tokenOf))]);
       // A curl user sends the secret verbatim, even one with spaces.
       for (const text of list.flatMap((secret) => [secret, tokenOf(secret)])) {
-        const digest = digestOf(text, 'utf8');
+        const digest = secretDigest(text);
         sites.set(digest, (sites.get(digest) ?? new Set<string>()).add(site));
       }
     }
@@ -60,10 +59,8 @@ export class Secrets {
    * needed because several sites may share a secret. Throws an error with status 401 or 403.
    */
   siteOf(authorization: string | undefined, named: string | undefined, self: string): string {
-    const scheme = BEARER.exec(authorization ?? '')?.[0];
-    const given = scheme && authorization?.slice(scheme.length).replace(/(?<! ) +$/, '');
-    // Servers decode headers as Latin-1: one character per byte.
-    const known = given === undefined ? undefined : this.#sites.get(digestOf(given, 'latin1'));
+    const given = bearerDigest(authorization);
+    const known = given === undefined ? undefined : this.#sites.get(given);
     if (known === undefined) {
       const reason = given === undefined ? 'the request has no secret' : 'the secret is unknown';
       const text = `${reason}; accepted: 'authorization: Bearer SECRET', with the secret of a site`;
@@ -86,9 +83,5 @@ export class Secrets {
 
 /** A secret that might not survive in a header is sent as its hash. */
 function tokenOf(secret: string): string {
-  return PLAIN.test(secret) ? secret : digestOf(`coxswain http 1 ${secret}`, 'utf8');
-}
-
-function digestOf(text: string, encoding: 'latin1' | 'utf8'): string {
-  return createHash('sha256').update(text, encoding).digest('hex');
+  return PLAIN.test(secret) ? secret : secretDigest(`coxswain http 1 ${secret}`);
 }

@@ -1,7 +1,9 @@
 // The client side of HttpCarrier: sends a request to another site and interprets the response,
 // which may come from a proxy or an unrelated server instead.
+
 import { CoxswainError, type ErrorDetails } from '../errors.ts';
-import { compress, decompressResponse, MAX_MESSAGE_BYTES, tooLarge } from './compression.ts';
+import { tooLarge } from '../host/index.ts';
+import { compress, decompressResponse, MAX_MESSAGE_BYTES } from './compression.ts';
 import { MAX_ERROR_BYTES, readError, readRetryAfter } from './http-error.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';

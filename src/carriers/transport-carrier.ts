@@ -1,5 +1,6 @@
 // Carries requests and responses over persistent connections, between clusters whose members can
 // reach each other directly.
+
 import type {
   AskOptions,
   Clock,

@@ -1,10 +1,11 @@
 // The two rules by which HTTP endpoints let a request in: it is from this machine, or has a token.
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import type { TLSSocket } from 'node:tls';
 import { invalidOption } from './option-checks.ts';
 
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
-const BEARER = /^bearer +(?<token>\S+) *$/i;
+const BEARER = /^bearer +(?=\S)/i;
 const LOOPBACK_SOCKET = /^(::ffff:)?127\.\d+\.\d+\.\d+$|^::1$/;
 const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i;
 /** Behind a proxy every visitor seems to be on this machine. */
@@ -29,13 +30,24 @@ export function isLocalRequest(request: IncomingMessage): boolean {
   );
 }
 
-/** Returns a check for this bearer token, which takes the same time for every wrong one. */
+/** False if the request has crossed a network without TLS. A Unix socket has no address. */
+export function isConfidential({ socket }: IncomingMessage): boolean {
+  const { encrypted, remoteAddress = '::1' }: Partial<TLSSocket> = socket;
+  return encrypted === true || LOOPBACK_SOCKET.test(remoteAddress);
+}
+
+/** Returns a check for this bearer token, whose timing reveals nothing about it. */
 export function bearerCheck(token: string): (request: IncomingMessage) => boolean {
-  const digest = digestOf(token);
-  return ({ headers }) => {
-    const given = BEARER.exec(headers.authorization ?? '')?.groups?.['token'] ?? '';
-    return timingSafeEqual(digestOf(given), digest);
-  };
+  const digest = secretDigest(token);
+  return ({ headers }) => bearerDigest(headers.authorization) === digest;
+}
+
+/** The digest of the bearer token in an `authorization` header. Undefined if there is none. */
+export function bearerDigest(authorization: string | undefined): string | undefined {
+  const scheme = BEARER.exec(authorization ?? '')?.[0];
+  const given = scheme && authorization?.slice(scheme.length).replace(/(?<! ) +$/, '');
+  // Servers decode headers as Latin-1: one character per byte.
+  return given === undefined ? undefined : secretDigest(given, 'latin1');
 }
 
 /** Throws ERR_INVALID_OPTION, which does not show the token. */
@@ -45,6 +57,7 @@ export function checkToken(name: string, token: unknown): void {
   throw invalidOption(name, '(not shown)', accepted);
 }
 
-function digestOf(token: string): Buffer {
-  return createHash('sha256').update(token).digest();
+/** SHA-256, in hex. Secrets are compared by their digests, so the timing reveals nothing. */
+export function secretDigest(secret: string, encoding: 'latin1' | 'utf8' = 'utf8'): string {
+  return createHash('sha256').update(secret, encoding).digest('hex');
 }

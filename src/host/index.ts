@@ -2,7 +2,27 @@ export { checkSecrets } from './check-secrets.ts';
 export { pause, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';
-export { bearerCheck, checkToken, hostOf, isLocalRequest } from './http-access.ts';
+export {
+  bearerCheck,
+  bearerDigest,
+  checkToken,
+  hostOf,
+  isConfidential,
+  isLocalRequest,
+  secretDigest,
+} from './http-access.ts';
+export { type BodyLimits, readStream, readWebStream, tooLarge } from './http-body.ts';
+export { RequestBudget, type Reservation } from './http-budget.ts';
+export { Connections, sendResponse } from './http-connections.ts';
+export { type FrameworkRequest, type NodeHandler, pathUnder } from './http-mount.ts';
+export {
+  type HttpHeaders,
+  headersOf,
+  isOver,
+  type OutgoingResponse,
+  outputOf,
+} from './http-response.ts';
+export { parseHttpUrl } from './http-url.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export { isTimeout } from './is-timeout.ts';
 export {

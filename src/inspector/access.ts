@@ -1,4 +1,5 @@
 // Access control: decides which requests may see the data.
+
 import type { IncomingMessage } from 'node:http';
 import { bearerCheck, isLocalRequest } from '../host/index.ts';
 import type { InspectorOptions } from './options.ts';

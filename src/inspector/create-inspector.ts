@@ -1,4 +1,5 @@
 // A live status page for a cluster, which can be mounted in any Node.js server.
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { backgroundClock } from '../host/index.ts';

@@ -1,8 +1,8 @@
 // Handles the page's requests. Only `act` changes anything, and only by POST.
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { hostOf } from '../host/index.ts';
+import { hostOf, isOver } from '../host/index.ts';
 import type { Guard } from './access.ts';
-import { isOver } from './exchange.ts';
 import { FORMAT, type InspectorHello } from './messages.ts';
 import type { Observer } from './observer.ts';
 import type { InspectorAction } from './options.ts';

@@ -1,5 +1,6 @@
 // Samples the nodes of this process twice a second, and keeps the last minutes for pages that are
 // opened later. Everything that it keeps is bounded.
+
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { HostMistakes, silentLogger } from '../host/index.ts';
 import {

@@ -1,4 +1,5 @@
 // The options of the inspector and their validation.
+
 import type { IncomingMessage } from 'node:http';
 import type { EventEmitter } from 'eventemitter3';
 import type { Clock } from '../contracts/index.ts';

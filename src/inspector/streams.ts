@@ -1,7 +1,8 @@
 // The open event streams, with backpressure: a page that does not read must not use up memory.
+
 import type { ServerResponse } from 'node:http';
 import type { Cancel, Clock } from '../contracts/index.ts';
-import { outputOf } from './exchange.ts';
+import { outputOf } from '../host/index.ts';
 import type { Messages } from './messages.ts';
 
 const MAX_STREAMS = 16;

@@ -2,7 +2,7 @@
 // client has not read yet. Each client name has its own quota, so one reader cannot starve the
 // peers.
 import { CoxswainError } from '../errors.ts';
-import { systemClock } from '../host/index.ts';
+import { systemClock } from './system-clock.ts';
 
 const MIB = 1024 * 1024;
 /** Enough for the longest message, both compressed and decompressed, plus some others. */

@@ -2,8 +2,9 @@
 // reading a rejected body, and disconnects a client that does not read its response.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cancel } from '../contracts/index.ts';
-import { backgroundClock, whenAborted } from '../host/index.ts';
-import { headersOf, type OutgoingResponse } from './messages.ts';
+import { headersOf, type OutgoingResponse } from './http-response.ts';
+import { backgroundClock } from './system-clock.ts';
+import { whenAborted } from './when-aborted.ts';
 
 /** A server emits no event when `close` is called, so a pending request polls at this interval. */
 const POLL_MS = 1000;
@@ -63,7 +64,7 @@ export class Connections {
   }
 }
 
-export function send(
+export function sendResponse(
   request: IncomingMessage,
   response: ServerResponse,
   outgoing: OutgoingResponse,

@@ -1,9 +1,15 @@
 // Reads a whole body, up to a size limit. Reading stops as soon as the body is rejected.
 import type { Readable } from 'node:stream';
 import { CoxswainError } from '../errors.ts';
-import { whenAborted } from '../host/index.ts';
-import { tooLarge } from './compression.ts';
-import type { BodyLimits } from './messages.ts';
+import { whenAborted } from './when-aborted.ts';
+
+export interface BodyLimits {
+  readonly maxBytes: number;
+  /** Called with the length of each chunk. It throws to reject the body. */
+  readonly onChunk?: (bytes: number) => void;
+  /** Aborts the read with its reason. */
+  readonly signal?: AbortSignal;
+}
 
 /** Copies chunks into one buffer. In a list, a 1-byte chunk would cost about 100 bytes. */
 class BodyBuffer {
@@ -97,4 +103,9 @@ export async function readWebStream(
   } finally {
     unsubscribe();
   }
+}
+
+export function tooLarge(what: string, maxBytes: number): CoxswainError {
+  const text = `the ${what} is longer than ${maxBytes} bytes, which is the limit`;
+  return new CoxswainError('ERR_COMMAND_TOO_LARGE', text);
 }
