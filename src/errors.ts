@@ -245,8 +245,9 @@ export type ErrorCode =
    */
   | 'ERR_FRAME'
   /**
-   * The transport could not be opened.
+   * The transport could not be opened, or a client's URLs do not lead to a member.
    *
+   * - no command: The message has the URL and its answer. Correct the URL, or the certificate.
    * - no command, retryable: Look at `cause`. Usually the port is in use, or the address is not one
    *   of this machine.
    */
@@ -277,6 +278,15 @@ export type ErrorCode =
    *   name than the one that was configured.
    */
   | 'ERR_PEER_REFUSED'
+  /**
+   * A member refuses a request over HTTP: the token is missing or unknown, or lacks the right.
+   *
+   * - `not-applied`: The message names the right or the namespace. Use another token, or change the
+   *   option `tokens` on every member.
+   * - `unknown`: The token lost its rights while the client was repeating a command. Read the state
+   *   to see whether the command was applied.
+   */
+  | 'ERR_ACCESS_DENIED'
   /**
    * A lease ended, or may have ended, before its holder gave it up. A lock that was held with it
    * may have another holder now.

@@ -3,7 +3,6 @@
 
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
-import { CoxswainError } from '../errors.ts';
 import { tooLarge } from '../host/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { HttpError } from './http-error.ts';

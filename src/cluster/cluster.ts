@@ -30,7 +30,7 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   /**
    * Loads a namespace into memory, and follows its changes. Resolves when it has all keys. A member
    * that finds no majority within three seconds starts from its disk. A new member has nothing
-   * there, and waits.
+   * there, and a worker has no disk: they start from `cache` or `defaults`, or else wait.
    *
    * Rejects with ERR_INVALID_OPTION, ERR_TIMEOUT, ERR_ABORTED or ERR_CLOSED.
    */
@@ -62,8 +62,9 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   ready(options?: WaitOptions): Promise<void>;
 
   /**
-   * Serves `/live`, `/ready`, `/metrics`, `/inspector/` and, with `peers`, `/sync`. It is a
-   * listener for `node:http`, and middleware for Express. Requests for other paths go to `next`.
+   * Serves `/live`, `/ready`, `/metrics`, `/inspector/`, on members `/v1/` and, with `peers`,
+   * `/sync`. It is a listener for `node:http`, and middleware for Express. Requests for other paths
+   * go to `next`.
    */
   readonly handler: NodeHandler;
 
@@ -72,7 +73,8 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
 
   /**
    * The node of this member, for backups, its status and changes of the members. Undefined while a
-   * member with an empty folder waits for the others. It exists once `ready` has resolved.
+   * member with an empty folder waits for the others. It exists once `ready` has resolved. A
+   * worker has none.
    */
   readonly node: RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
 

@@ -2,13 +2,16 @@
 import { BackedCluster } from './backed-cluster.ts';
 import type { Cluster } from './cluster.ts';
 import { MemberBackend } from './member/member-backend.ts';
-import { checkClusterOptions } from './options/check-options.ts';
+import { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 import type { ClusterOptions, OwnMachines } from './options/options.ts';
+import { WorkerBackend } from './worker/worker-backend.ts';
 
 /**
  * Opens this process's member of a cluster. It resolves when the folder and the ports are open, and
  * waits for no leader: writes and `/ready` do that. The members found, join and repair their
  * cluster by themselves, from the list in `members`.
+ *
+ * With `urls` it opens a worker instead, which is not a member, and waits for none.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT (a port is in use), ERR_WRONG_CLUSTER,
  * ERR_STORE_LOCKED, or another error of `FileStorage.open`.
@@ -26,6 +29,12 @@ import type { ClusterOptions, OwnMachines } from './options/options.ts';
 export async function openCluster<M extends OwnMachines = Record<never, never>>(
   options: ClusterOptions<M> = {},
 ): Promise<Cluster<M>> {
+  const ofWorker = checkWorkerOptions(options, process.env);
+  if (ofWorker !== undefined) {
+    const worker = new WorkerBackend(ofWorker);
+    const extras = { handler: worker.endpoints.handler, node: undefined, sync: undefined };
+    return new BackedCluster<M>(worker, ofWorker.machines, extras);
+  }
   const settings = checkClusterOptions(options, process.env);
   const member = await MemberBackend.open(settings);
   return new BackedCluster<M>(member, settings.machines, {

@@ -12,6 +12,13 @@ export type {
   QueryHandlers,
   Versioned,
 } from './definition.ts';
-export { type MachineCall, type MachineReply, MIGRATE } from './envelopes.ts';
+export {
+  DESCRIBE,
+  isCall,
+  type MachineCall,
+  type MachineDescription,
+  type MachineReply,
+  MIGRATE,
+} from './envelopes.ts';
 export { FunctionMachine } from './function-machine.ts';
 export { MachineError } from './machine-error.ts';

@@ -32,7 +32,7 @@ export function isLocalRequest(request: IncomingMessage): boolean {
 
 /** False if the request has crossed a network without TLS. A Unix socket has no address. */
 export function isConfidential({ socket }: IncomingMessage): boolean {
-  const { encrypted, remoteAddress = '::1' }: Partial<TLSSocket> = socket;
+  const { encrypted, remoteAddress = '::1' } = socket as TLSSocket;
   return encrypted === true || LOOPBACK_SOCKET.test(remoteAddress);
 }
 

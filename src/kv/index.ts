@@ -69,8 +69,8 @@ export type {
 export { contentChecksum } from './commands/content-checksum.ts';
 export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
 export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
-export type { ClosingListener } from './machine/closing-listeners.ts';
-export type { GrantWake } from './machine/grant-waiters.ts';
+export { type ClosingListener, ClosingListeners } from './machine/closing-listeners.ts';
+export { GrantWaiters, type GrantWake } from './machine/grant-waiters.ts';
 export { KvMachine } from './machine/kv-machine.ts';
 export type { Ended, Wake, WatchedNames } from './machine/watchers.ts';
 export type { Transaction } from './state/change-log.ts';

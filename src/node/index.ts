@@ -58,7 +58,7 @@ export {
   type ChangeOptions,
   type CloseOptions,
   RaftNode,
-  type WaitCondition,
 } from './raft-node.ts';
 export type { Successor } from './requests/handover-call.ts';
 export type { Leadership, LeaderWork } from './requests/leaderships.ts';
+export type { WaitCondition } from './requests/wait-condition.ts';

@@ -26,7 +26,6 @@ import {
   invalidOption,
 } from '../host/index.ts';
 import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
-import type { Role } from '../raft/index.ts';
 import { Engine } from './engine.ts';
 import { type BackupTarget, runBackup, watchTarget } from './machine/backing-up.ts';
 import { closingGrace } from './machine/closing-grace.ts';
@@ -40,14 +39,9 @@ import { type CheckedOptions, checkOptions, type RaftNodeOptions } from './optio
 import type { Successor } from './requests/handover-call.ts';
 import type { LeaderWork } from './requests/leaderships.ts';
 import type { Wait } from './requests/requests.ts';
+import type { SessionRelay } from './requests/session-relay.ts';
+import { conditionOf, type WaitCondition } from './requests/wait-condition.ts';
 import { type Startup, startUp } from './startup/startup.ts';
-
-/**
- * Conditions that `waitFor` can wait for.
- *
- * @category Requests and results
- */
-export type WaitCondition = 'leader' | { readonly applied: number } | { readonly role: Role };
 
 /**
  * The options of a membership change.
@@ -91,13 +85,6 @@ const CLOSING_GRACE_MS = 1000;
 /** A large state takes long to store. */
 const BACKUP_MS = 3_600_000;
 
-const roles: readonly string[] = [
-  'follower',
-  'pre-candidate',
-  'candidate',
-  'leader',
-] satisfies Role[];
-
 /**
  * One member of a Raft cluster. The type parameters are those of its state machine: the command `C`
  * and its result `R`, the query `Q` and its answer `A`.
@@ -133,6 +120,7 @@ export class RaftNode<C, R, Q = never, A = never>
   readonly #options: CheckedOptions<C, R, Q, A>;
   readonly #mistakes: HostMistakes;
   #defaultWait: Wait;
+  #relay: SessionRelay<C, R> | undefined;
 
   private constructor(options: CheckedOptions<C, R, Q, A>, startup: Startup) {
     super();
@@ -246,6 +234,18 @@ export class RaftNode<C, R, Q = never, A = never>
     const check = (call: string, more: WaitOptions | undefined) =>
       this.#checkWait(`session.${call}`, more, known);
     return this.#engine.sessions.open(check, wait);
+  }
+
+  /**
+   * Proposes in the sessions of clients in other processes.
+   *
+   * @internal
+   */
+  get relay(): SessionRelay<C, R> {
+    this.#relay ??= this.#engine.sessions.relay((call, options) =>
+      this.#checkWait(`session.${call}`, options, ['signal', 'timeoutMs']),
+    );
+    return this.#relay;
   }
 
   /** The state of this node and, on a leader, of its followers. Also works on a closed node. */
@@ -473,23 +473,4 @@ export class RaftNode<C, R, Q = never, A = never>
 function checkSignal(call: string, signal: unknown): void {
   if (signal === undefined || signal instanceof AbortSignal) return;
   throw invalidOption(`${call}: signal`, signal, 'an AbortSignal');
-}
-
-function conditionOf(
-  what: WaitCondition,
-): (place: Pick<NodeStatus, 'applied' | 'leader' | 'role'>) => boolean {
-  if (what === 'leader') return ({ leader }) => leader !== undefined;
-  const accepted = "'leader', { applied: index } or { role }";
-  if (typeof what !== 'object' || what === null || Object.keys(what).length !== 1) {
-    throw invalidOption('waitFor', what, accepted);
-  }
-  if ('applied' in what && Number.isInteger(what.applied)) {
-    const { applied } = what;
-    return (place) => place.applied >= applied;
-  }
-  if ('role' in what && roles.includes(what.role)) {
-    const { role } = what;
-    return (place) => place.role === role;
-  }
-  throw invalidOption('waitFor', what, accepted);
 }

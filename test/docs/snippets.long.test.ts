@@ -29,6 +29,7 @@ test('the README starts with the two commands', async () => {
 const PAGES = [
   { page: 'README.md', least: 1 },
   { page: 'docs/guide/cluster.md', least: 1 },
+  { page: 'docs/guide/http.md', least: 1 },
   { page: 'docs/guide/testing.md', least: 3 },
   { page: 'docs/guide/membership.md', least: 1 },
   { page: 'docs/concepts/consistency.md', least: 1 },

@@ -150,8 +150,21 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['node'],
     packages: ['eventemitter3', 'lru-cache', 'tarn', 'node:crypto', 'node:async_hooks'],
   },
+  http: {
+    imports: ['http/protocol', 'defined', 'kv', 'formats', 'contracts', 'host', ...LEAVES],
+    types: ['node', 'raft', 'versions'],
+    packages: ['node:buffer', 'node:fs', 'node:http', 'node:stream'],
+  },
+  'http/protocol': { imports: ['msgpack', ...LEAVES], packages: [] },
+  client: {
+    imports: ['http/protocol', 'kv', 'formats', 'raft', 'contracts', 'host', ...LEAVES],
+    types: ['services'],
+    packages: ['node:crypto', 'node:http', 'node:https', 'node:url'],
+  },
   cluster: {
     imports: [
+      'client',
+      'http',
       'cluster/rules',
       'carriers',
       'combined',

@@ -1,7 +1,8 @@
-// What a member answers over HTTP: probes, metrics, the inspector, and the requests of other sites.
+// What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../../carriers/index.ts';
 import { bearerCheck, isLocalRequest } from '../../host/index.ts';
+import { type ApiHandler, refuseUnready } from '../../http/index.ts';
 import { createInspector, type Inspector } from '../../inspector/index.ts';
 import { nodeMetrics, prometheusText, prometheusType } from '../../monitor/index.ts';
 import type { MemberNode } from './member-proposer.ts';
@@ -14,6 +15,7 @@ export interface EndpointsParts {
   readonly obstacle: () => string | undefined;
   readonly sites: Sites | undefined;
   readonly token: string | undefined;
+  readonly isMember: boolean;
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
@@ -23,6 +25,9 @@ export class Endpoints {
   readonly #parts: EndpointsParts;
   readonly #isAllowed: (request: IncomingMessage) => boolean;
   readonly #inspector: Inspector;
+  /** Undefined until the member is prepared for writes. */
+  #api: ApiHandler | undefined;
+  #isClosing = false;
 
   constructor(parts: EndpointsParts) {
     const { node, sites, token } = parts;
@@ -44,12 +49,21 @@ export class Endpoints {
       this.#answer(path, request, response);
     } else if (first === 'inspector') this.#inspector(request, response);
     else if (first === 'sync' && sites !== undefined) sites.carrier.handler(request, response);
+    else if (this.#api !== undefined && first === 'v1') this.#api(request, response, next);
+    else if (this.#parts.isMember && refuseUnready(request, response)) return;
     else if (next !== undefined) next();
-    else say(response, 404, 'Not found. The paths are /live, /ready, /metrics and /inspector/.');
+    else say(response, 404, 'Not found. The paths are /live, /ready, /metrics, /v1/, /inspector/.');
   };
 
-  /** Ends the event streams of open inspector pages. */
+  serveClients(api: ApiHandler): void {
+    this.#api = api;
+    if (this.#isClosing) api.close();
+  }
+
+  /** Ends the event streams of inspector pages and watches, and sends clients elsewhere. */
   closeStreams(): void {
+    this.#isClosing = true;
+    this.#api?.close();
     void this.#inspector.close();
   }
 

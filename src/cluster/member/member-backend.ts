@@ -4,6 +4,7 @@ import type { Server } from 'node:http';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { FileStorage } from '../../file/index.ts';
+import { createHandler } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { RaftNode } from '../../node/index.ts';
@@ -86,6 +87,7 @@ export class MemberBackend implements Backend {
       obstacle: () => this.#obstacle(),
       sites: this.sites,
       token,
+      isMember: true,
     });
   }
 
@@ -164,9 +166,21 @@ export class MemberBackend implements Backend {
     };
     const parts = { node, keys: this.feed, engine: sites?.engine, clock, logger, signal };
     void prepare({ ...parts, caughtUp, failed }).then((isDone) => {
-      if (isDone) this.#gate.prepared();
+      if (!isDone) return;
+      this.#serveClients(node);
+      this.#gate.prepared();
     });
     return node as MemberNode & ListedNode;
+  }
+
+  #serveClients(node: MemberNode): void {
+    const { feed: machine, logger } = this;
+    try {
+      this.endpoints.serveClients(createHandler({ ...this.#settings.api, node, machine, logger }));
+    } catch (error) {
+      // The file of tokens has become unreadable since the options were checked.
+      this.#fail(error as Error);
+    }
   }
 
   #fail(error: Error): void {

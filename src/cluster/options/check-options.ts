@@ -1,5 +1,7 @@
 // Merges the options of `openCluster` with the variables, checks them, and fills in the defaults.
 // It opens nothing, so a refusal leaves nothing behind.
+
+import type { ConnectOptions } from '../../client/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { AnyDefinedMachine } from '../../defined/index.ts';
 import {
@@ -11,8 +13,10 @@ import {
   guardLogger,
   invalidOption,
   parseAddress,
+  parseHttpUrl,
   systemClock,
 } from '../../host/index.ts';
+import { type ApiHandlerOptions, checkTokens } from '../../http/index.ts';
 import {
   ANYTHING,
   CLOCK,
@@ -46,6 +50,7 @@ export interface ClusterSettings {
   readonly tcp: TcpTransportOptions;
   readonly http: { readonly host: string; readonly port: number } | undefined;
   readonly token: string | undefined;
+  readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
   readonly sites: SiteSettings;
@@ -54,6 +59,12 @@ export interface ClusterSettings {
   /** False if the log goes to stderr. */
   readonly hasOwnLogger: boolean;
   readonly clock: Clock;
+}
+
+export interface WorkerSettings extends Pick<ClusterSettings, 'clock' | 'logger' | 'machines'> {
+  readonly connect: ConnectOptions;
+  readonly site: string;
+  readonly peers: readonly string[];
 }
 
 export interface SiteSettings {
@@ -72,6 +83,7 @@ type NameOf = (option: keyof ClusterOptions) => string;
 const MEMORY = ':memory:';
 const DEFAULT_ADDRESS = '127.0.0.1:7400';
 const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls'] as const;
+const OF_WORKERS = ['urls', 'token', 'insecure', 'machines', 'site', 'peers', 'logger', 'clock'];
 const MAX_MACHINE_NAME_BYTES = 200;
 const RULES: Rules = {
   ...Object.fromEntries(VARIABLE_OPTIONS.map((option) => [option, ANYTHING])),
@@ -115,6 +127,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     tcp,
     http: http === undefined ? undefined : parseAddress(nameOf('http'), http),
     token,
+    api: apiOf(options, nameOf),
     machines: machinesOf(options),
     kv: options.settings ?? {},
     sites: sitesOf(options, nameOf),
@@ -123,6 +136,45 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     hasOwnLogger: options.logger !== undefined,
     clock,
   };
+}
+
+/** Returns undefined if the process is to be a member. Throws ERR_INVALID_OPTION. */
+export function checkWorkerOptions(
+  given: ClusterOptions,
+  env: Environment,
+): WorkerSettings | undefined {
+  checkOptions('openCluster', given, RULES);
+  if (given.data !== undefined && given.urls === undefined) return undefined;
+  const options = { ...given, ...readVariables(env, given) };
+  const { clock = systemClock, insecure, site = 'main', token, urls } = options;
+  if (urls === undefined) return undefined;
+  // A worker may share its environment with members, so only a choice left open is refused.
+  const [misplaced] =
+    Object.entries(given).find(
+      ([option, value]) => value !== undefined && !OF_WORKERS.includes(option),
+    ) ?? [];
+  const isOpen = given.urls === undefined && options.data !== undefined;
+  if (misplaced !== undefined || isOpen) {
+    throw invalid(`a process with urls is not a member: remove ${misplaced ?? variableOf('data')}`);
+  }
+  checkText('site', site, 255);
+  return {
+    connect: { urls, token, insecure },
+    machines: machinesOf(options),
+    site,
+    peers: parsePeers('peers', options.peers ?? []).map((peer) => peer.site),
+    logger: guardLogger(options.logger ?? stderrLogger),
+    clock,
+  };
+}
+
+function apiOf(options: ClusterOptions, nameOf: NameOf): ClusterSettings['api'] {
+  const { httpUrls = [], insecure = false, token, tokens } = options;
+  if (tokens !== undefined) checkTokens(tokens);
+  const urls = typeof httpUrls === 'string' ? (httpUrls.match(/[^\s,]+/g) ?? []) : httpUrls;
+  if (!Array.isArray(urls)) throw invalidOption('httpUrls', urls, 'a list of URLs');
+  for (const url of urls) parseHttpUrl(nameOf('httpUrls'), url, insecure);
+  return { insecure, token, tokens, urls };
 }
 
 function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {

@@ -1,6 +1,7 @@
 // The options of `openCluster`, as the host gives them.
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { AnyDefinedMachine } from '../../defined/index.ts';
+import type { AccessToken } from '../../http/index.ts';
 import type { KvSettings } from '../../kv/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { CertificateSource, Certificates } from '../../tcp/index.ts';
@@ -16,10 +17,16 @@ export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**
-   * The folder of this member. It is required, here or as a variable. `:memory:` is a cluster of
+   * The folder of this member. This or `urls` is required. `:memory:` is a cluster of
    * one for tests, which reads no variables, writes no file and opens no port.
    */
   readonly data?: string | undefined;
+  /**
+   * The HTTP URLs of members, as a list or separated by commas. They make this process a worker,
+   * which has no folder and no vote. Its other options are `token`, `insecure`, `machines`, `site`,
+   * `peers`, `logger` and `clock`.
+   */
+  readonly urls?: string | readonly string[] | undefined;
   /** The name of the cluster. Default `default`. */
   readonly name?: string | undefined;
   /** The id of this member. It is required if `members` has more than one. Default `a`. */
@@ -38,15 +45,19 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly secret?: string | readonly string[] | undefined;
   /** Certificates for mutual TLS between members, as for `TcpTransport`. */
   readonly tls?: Certificates | CertificateSource | undefined;
-  /** True: allows plain text to members and sites on other machines. Default false. */
+  /** True: allows plain text to members, sites and clients on other machines. Default false. */
   readonly insecure?: boolean | undefined;
   /** The `host:port` of an HTTP server that serves `cluster.handler`. Default: none. */
   readonly http?: string | undefined;
   /**
-   * The bearer token for `/metrics` and `/inspector`: 16 random characters or more, in ASCII.
-   * Default: none, and only requests from this machine are accepted.
+   * A member accepts this bearer token for `/v1/`, `/metrics` and `/inspector`, and a worker sends
+   * it: 16 random characters or more, in ASCII. Default: none, for requests from this machine only.
    */
   readonly token?: string | undefined;
+  /** More tokens for `/v1/`, with their rights, or the path of a JSON file with such a list. */
+  readonly tokens?: readonly AccessToken[] | string | undefined;
+  /** The HTTP URLs of all members, in the same forms as `urls`. Clients learn them from any one. */
+  readonly httpUrls?: string | readonly string[] | undefined;
   /** The host's own machines. A later release may add some, but must not remove or rename any. */
   readonly machines?: M | undefined;
   /**

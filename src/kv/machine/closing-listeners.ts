@@ -4,6 +4,7 @@ import type { Cancel } from '../../contracts/index.ts';
 /** The member stays open until the promise resolves, but only for a moment. It must not throw. */
 export type ClosingListener = () => PromiseLike<void> | undefined;
 
+/** @internal */
 export class ClosingListeners {
   readonly #listeners = new Set<ClosingListener>();
   #isClosing = false;

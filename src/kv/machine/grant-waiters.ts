@@ -3,6 +3,7 @@
 /** Is called when a lock is granted, with its fencing token. */
 export type GrantWake = (token: number) => void;
 
+/** @internal */
 export class GrantWaiters {
   readonly #waiting = new Map<number, Set<GrantWake>>();
 

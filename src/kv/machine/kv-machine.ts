@@ -10,7 +10,7 @@ import { markExclusive } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
-import type { SiteLog, Version } from '../../versions/index.ts';
+import type { SiteLog } from '../../versions/index.ts';
 import { findFault, findLooseFault } from '../commands/check-command.ts';
 import { checkChangeArguments, checkGrantArguments } from '../commands/check-options.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
@@ -28,19 +28,20 @@ import { expandCommand } from '../commands/version-blocks.ts';
 import { growthOf } from '../quota/growth.ts';
 import { maxBytesQuota } from '../quota/max-bytes.ts';
 import { MemoryQuota } from '../quota/memory-quota.ts';
-import { compacted, type Transaction } from '../state/change-log.ts';
+import type { Transaction } from '../state/change-log.ts';
 import { nameOf } from '../state/key-name.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
 import { KvState } from '../state/kv-state.ts';
 import type { WriteOrigin } from '../state/new-version.ts';
 import { ownContent } from '../state/rows/row.ts';
+import { changeAfter } from './changes.ts';
 import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
 import { composeContents } from './composed-contents.ts';
 import { copyVersion } from './copy-version.ts';
 import { beginEpoch, configureSite } from './epochs.ts';
 import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
 import { prune } from './prune.ts';
-import { answer } from './queries.ts';
+import { answer, namesOfLease } from './queries.ts';
 import { findRefusal } from './refusals.ts';
 import { restamp } from './restamp.ts';
 import { StateLog } from './state-log.ts';
@@ -268,18 +269,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     revision: number,
     watched: WatchedNames,
   ): Transaction | undefined {
-    const { histories, log } = machine.#state;
-    if (!watched.isPrefix) {
-      if (revision < log.floor) throw compacted(revision, log.floor);
-      const version = histories.get(watched.name)?.after(revision);
-      return version && { revision: log.endOf(version.revision), versions: [version] };
-    }
-    for (let next = log.after(revision); next !== undefined; ) {
-      const found = only(next, (each) => nameOf(each).startsWith(watched.name));
-      if (found !== undefined) return found;
-      next = log.after(log.skipOthers(next.revision, watched.name));
-    }
-    return undefined;
+    return changeAfter(machine.#state, revision, watched);
   }
 
   /**
@@ -297,6 +287,16 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
    */
   leaseOf(key: KeyName): number | undefined {
     return this.#state.leases.of(nameOf(key));
+  }
+
+  /** @internal */
+  namesOfLease(lease: number): Iterable<string> {
+    return namesOfLease(this.#state, lease);
+  }
+
+  /** @internal */
+  lockNames(): readonly string[] {
+    return this.#state.locks.names;
   }
 
   /** Tells the node that answers need not be copied: `query` and `changeAfter` return copies. */
@@ -488,13 +488,4 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   #done(): KvResult & { readonly ok: true } {
     return { ok: true, revision: this.#state.revision };
   }
-}
-
-function only(
-  transaction: Transaction | undefined,
-  isWanted: (version: Version) => boolean,
-): Transaction | undefined {
-  if (transaction === undefined || transaction.versions.every(isWanted)) return transaction;
-  const versions = transaction.versions.filter(isWanted);
-  return versions.length === 0 ? undefined : { ...transaction, versions };
 }

@@ -120,3 +120,10 @@ function pastRevisionOf(
 function versionAt(history: KeyHistory | undefined, then: number | undefined): Version | undefined {
   return then === undefined ? history?.latest : history?.at(then);
 }
+
+/** The name of the lock that a lease holds or waits for, and the full names of its keys. */
+export function* namesOfLease({ leases, locks }: KvState, lease: number): Iterable<string> {
+  const claim = locks.ofLease(lease);
+  if (claim !== undefined) yield claim.lock;
+  yield* leases.keysOf(lease);
+}

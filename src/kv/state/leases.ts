@@ -97,6 +97,10 @@ export class Leases {
     return (this.#keysOf.get(id)?.size ?? 0) > 0;
   }
 
+  keysOf(id: number): Iterable<string> {
+    return this.#keysOf.get(id) ?? [];
+  }
+
   /** The lease that a key is tied to. */
   of(name: string): number | undefined {
     return this.#leaseOf.get(name);

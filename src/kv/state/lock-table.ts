@@ -37,6 +37,10 @@ export class LockTable {
     return this.#lastToken;
   }
 
+  get names(): readonly string[] {
+    return [...this.#locks.keys()];
+  }
+
   find(lock: string, claim: string): Claim | undefined {
     return this.#locks.get(lock)?.claims.get(claim);
   }

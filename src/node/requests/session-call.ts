@@ -34,6 +34,8 @@ export interface SessionQuestion<T> {
   readonly read: (answer: Proposed<unknown>) => T;
   /** Called once. `isKnown`: it is certain whether the command was applied. */
   readonly onEnd: (isKnown: boolean) => void;
+  /** True if a client in another process keeps track of the other attempts at this command. */
+  readonly isRelayed?: true;
 }
 
 /** Implemented by `SessionRequests`. */
@@ -127,7 +129,9 @@ export class SessionCall<T> extends PendingCall<T> {
     if (this.settled) return;
     this.#ticket = undefined;
     const known = cause instanceof CoxswainError ? cause : undefined;
-    if (known?.outcome !== 'not-applied') this.#isSure = false;
+    // An entry in an expired session is not applied. The client knows about earlier ones.
+    const isRuledOut = this.#init.isRelayed === true && known?.code === 'ERR_SESSION_EXPIRED';
+    if (known?.outcome !== 'not-applied' && !isRuledOut) this.#isSure = false;
     if (known === undefined) return this.fail(cause);
     const { code, index, message, retryable } = known;
     if (code === 'ERR_QUOTA_EXCEEDED') return this.fail(this.#error(code, message, { cause }));

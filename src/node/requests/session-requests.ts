@@ -7,6 +7,7 @@ import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
 import type { Requests, Wait } from './requests.ts';
 import { SessionCall, type SessionQuestion } from './session-call.ts';
+import { createRelay, type SessionRelay } from './session-relay.ts';
 
 export interface SessionRequestsParts<C, R> {
   readonly requests: Requests<C, R>;
@@ -35,6 +36,15 @@ export class SessionRequests<C, R> {
     const id = await this.call({ entry, sequence: undefined, read, onEnd }, wait);
     const results = options.codec.result;
     return new NodeSession(id, { checkWait, requests, results, calls: this });
+  }
+
+  relay(checkWait: CheckWait): SessionRelay<C, R> {
+    const { options, requests } = this.#parts;
+    const parts = { checkWait, requests, results: options.codec.result, calls: this };
+    return createRelay(
+      parts,
+      async (wait) => (await this.open(checkWait, checkWait('open', wait))).id,
+    );
   }
 
   failAll(error: CoxswainError): void {

@@ -76,7 +76,7 @@ test('a value that live cannot decode is logged, and the key keeps its last valu
 test('live refuses a wrong namespace or option at once', async () => {
   const { clusterOn, leader, settled } = await backedWorld({ size: 1 });
   const { live } = clusterOn(leader);
-  for (const call of [() => live('a/b'), () => live(undefined), () => live('a', { cache: 'x' })]) {
+  for (const call of [() => live('a/b'), () => live(undefined), () => live('a', { cahce: 'x' })]) {
     await expect(settled(call())).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
   }
 });
@@ -93,4 +93,25 @@ test('live stays current while writes to other namespaces compact the changes', 
   await settled(cluster.keys('flags').set('gamma', true));
   await clock.advance(10);
   expect(live.toJSON()).toEqual({ beta: true, gamma: true });
+});
+
+test('live does not skip a change that a remote feed delivers late', async () => {
+  const { clock, clusterOn, leader, members, settled } = await backedWorld();
+  const machine = members.machine(leader);
+  const wakes = [];
+  const feed = {
+    get revision() {
+      return machine.revision;
+    },
+    changeAfter: (...both) => (wakes.length > 0 ? undefined : machine.changeAfter(...both)),
+    onChange: (watched, wake) => machine.onChange(watched, (seen) => wakes.push(() => wake(seen))),
+    onGrant: machine.onGrant.bind(machine),
+  };
+  const cluster = clusterOn(leader, { feed, hasRemoteFeed: true });
+  const live = await settled(cluster.live('flags'));
+  await settled(cluster.keys('flags').set('beta', true));
+  await clock.advance(3000);
+  wakes.pop()();
+  await clock.settle();
+  expect(live.get('beta')).toBe(true);
 });

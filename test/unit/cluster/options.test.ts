@@ -17,7 +17,7 @@ const settingsOf = (env: object, given = {}) =>
 
 test.each([
   [{ member: THREE }, {}, /no option 'member'; accepted: .*members/],
-  [{ urls: 'http://a' }, {}, /no option 'urls'/],
+  [{ url: 'http://a' }, {}, /no option 'url'/],
   [{}, { COXSWAIN_MEMBER: THREE }, /no variable COXSWAIN_MEMBER; accepted: .*COXSWAIN_MEMBERS/],
   [{}, { coxswain_id: 'b' }, /no variable coxswain_id/],
   [{}, { COXSWAIN_PORT: '7400' }, /no variable COXSWAIN_PORT/],

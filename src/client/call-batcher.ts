@@ -1,0 +1,238 @@
+// Sends calls in batches, and sends them again until they settle. The calls of one turn of the
+// event loop share a request. While all requests are in flight, later calls gather for the next.
+import type { Cancel } from '../contracts/index.ts';
+import type { CoxswainError } from '../errors.ts';
+import { systemClock } from '../host/index.ts';
+import {
+  COMMAND,
+  DEFERRED,
+  decodeError,
+  decodeValue,
+  MAX_CALLS,
+  RETURNED,
+  type WireCall,
+  type WireReply,
+} from '../http/protocol/index.ts';
+import { frameError } from '../lib/bytes.ts';
+import { Deque } from '../lib/deque.ts';
+import { retryDelayMs } from '../lib/retry-delay.ts';
+import { ClientSession } from './client-session.ts';
+import { type ClusterLink, isMemberFault } from './cluster-link.ts';
+import type { MemberEndpoint } from './endpoint.ts';
+import type { RemoteCall } from './remote-call.ts';
+
+const MAX_REQUESTS = 4;
+const BATCH_BYTES = 1024 * 1024;
+const MAX_WAITING = 100_000;
+/** A member gets this long for the first attempt, and twice as long for each of the next three. */
+const FIRST_WAIT_MS = 1000;
+/** A member gives up this much earlier than the caller, who then learns the outcome. */
+const MARGIN_MS = 50;
+export const RETRY_DELAYS = { firstMs: 10, maxMs: 250 } as const;
+
+/** Opens a session, and resolves with its id. */
+export type SessionOpener = (timeoutMs: number) => Promise<number>;
+
+export class CallBatcher {
+  /** The session of the commands. Undefined before the first one, and after it has expired. */
+  session: ClientSession | undefined;
+  readonly #link: ClusterLink;
+  readonly #openSession: SessionOpener | undefined;
+  readonly #waiting = new Deque<RemoteCall>();
+  /** They go first, since they hold the sequence numbers that later commands may wait for. */
+  readonly #repeats = new Deque<RemoteCall>();
+  readonly #batches = new Set<readonly RemoteCall[]>();
+  #isScheduled = false;
+  #isOpening = false;
+  #failures = 0;
+  #cancelPause: Cancel | undefined;
+
+  /** A batcher for commands has `openSession`. */
+  constructor(link: ClusterLink, openSession?: SessionOpener) {
+    this.#link = link;
+    this.#openSession = openSession;
+  }
+
+  add(call: RemoteCall): Promise<unknown> {
+    if (this.#waiting.length < MAX_WAITING) this.#waiting.push(call);
+    else call.fail('ERR_QUEUE_FULL', `${MAX_WAITING} calls wait in this client`, true);
+    this.#schedule();
+    return call.promise;
+  }
+
+  /** Rejects all calls. */
+  close(error: CoxswainError): void {
+    this.#cancelPause?.();
+    const calls = [
+      ...this.#waiting.clear(),
+      ...this.#repeats.clear(),
+      ...[...this.#batches].flat(),
+    ];
+    for (const call of calls) call.failWith(error);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    systemClock.soon(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isScheduled = false;
+    while (this.#cancelPause === undefined && this.#batches.size < MAX_REQUESTS) {
+      const first = this.#peek()?.at(0);
+      if (first === undefined) return;
+      if (this.#openSession !== undefined && this.session === undefined) {
+        return void this.#open(this.#openSession, first);
+      }
+      const batch = this.#take();
+      if (batch.length === 0) return;
+      this.#send(batch);
+    }
+  };
+
+  /** Returns the queue whose first call is to be sent next. */
+  #peek(): Deque<RemoteCall> | undefined {
+    while (this.#repeats.at(0)?.isSettled) this.#repeats.shift();
+    if (this.#repeats.length > 0) return this.#repeats;
+    while (this.#waiting.at(0)?.isSettled) this.#waiting.shift();
+    return this.#waiting.length > 0 ? this.#waiting : undefined;
+  }
+
+  #take(): readonly RemoteCall[] {
+    const { session } = this;
+    const batch: RemoteCall[] = [];
+    let bytes = 0;
+    for (let queue = this.#peek(); queue && batch.length < MAX_CALLS; queue = this.#peek()) {
+      const call = queue.at(0) as RemoteCall;
+      bytes += call.body.length;
+      if (bytes > BATCH_BYTES && batch.length > 0) break;
+      if (session !== undefined && call.session !== session) {
+        if (call.mayBeApplied) {
+          const message = 'the session ended before the result arrived; read the state to find it';
+          call.fail('ERR_SESSION_EXPIRED', message, false, call.failure);
+          continue;
+        }
+        if (!session.hasRoom) break;
+        call.session = session;
+        call.sequence = session.next();
+      }
+      queue.shift();
+      batch.push(call);
+    }
+    return batch;
+  }
+
+  #send(batch: readonly RemoteCall[]): void {
+    let [dueMs, attempts] = [Number.POSITIVE_INFINITY, 0];
+    const calls = batch.map((call): WireCall => {
+      dueMs = Math.min(dueMs, call.dueMs);
+      attempts = Math.max(attempts, call.attempts++);
+      call.isSent = true;
+      return [call.kind, call.sequence, call.body];
+    });
+    const leftMs = dueMs - systemClock.now();
+    const longestMs = FIRST_WAIT_MS * 2 ** Math.min(attempts, 3);
+    const waitMs = Math.ceil(
+      Math.max(1, Math.min(longestMs, Math.max(leftMs - MARGIN_MS, leftMs / 2))),
+    );
+    const { floor = 0, id: session = 0 } = this.session ?? {};
+    const { endpoint, replies } = this.#link.send({ waitMs, session, floor, calls });
+    this.#batches.add(batch);
+    replies.then(
+      (bodies) => this.#ended(batch, endpoint, this.#answered(batch, bodies)),
+      (error: CoxswainError) => this.#ended(batch, endpoint, this.#refused(batch, error)),
+    );
+  }
+
+  /** Returns true if the member has failed. */
+  #answered(batch: readonly RemoteCall[], bodies: readonly Uint8Array[]): boolean {
+    let hasFailed = false;
+    for (let at = 0; at < batch.length; at++) {
+      const call = batch[at] as RemoteCall;
+      const [kind, value] = replyIn(bodies[at] as Uint8Array);
+      if (kind === RETURNED) {
+        if (call.kind === COMMAND) this.#link.saw((value as readonly number[])[1] ?? 0);
+        call.resolve(value);
+      } else if (kind === DEFERRED) {
+        call.attempts--;
+        this.#repeats.push(call);
+      } else {
+        const error = decodeError(value) ?? frameError("the member's reply cannot be decoded");
+        call.attemptFailed(error);
+        const isExpired = error.code === 'ERR_SESSION_EXPIRED';
+        if (isExpired && call.session === this.session) this.session = undefined;
+        hasFailed ||= isMemberFault(error);
+        if (isMemberFault(error) || (isExpired && !call.mayBeApplied)) this.#repeat(call);
+        else call.failWith(error);
+      }
+    }
+    return hasFailed;
+  }
+
+  /** The whole request has failed. A refusal is final once as many came as there are members. */
+  #refused(batch: readonly RemoteCall[], error: CoxswainError): true {
+    for (const call of batch) {
+      call.attemptFailed(error);
+      const mayPass = error.retryable || isMemberFault(error) || ++call.refusals < this.#link.size;
+      if (mayPass) this.#repeat(call);
+      else call.failWith(error);
+    }
+    return true;
+  }
+
+  /** An attempt in the last moment could only turn a known outcome into an unknown one. */
+  #repeat(call: RemoteCall): void {
+    const isLate = call.dueMs - systemClock.now() < MARGIN_MS;
+    if (isLate) call.giveUp();
+    else this.#repeats.push(call);
+  }
+
+  #ended(batch: readonly RemoteCall[], endpoint: MemberEndpoint, hasFailed: boolean): void {
+    this.#batches.delete(batch);
+    if (hasFailed) this.#link.avoid(endpoint);
+    this.#failures = hasFailed ? this.#failures + 1 : 0;
+    if (this.#peek() === undefined) return;
+    if (hasFailed) this.#pause();
+    else this.#schedule();
+  }
+
+  #pause(): void {
+    this.#cancelPause ??= systemClock.after(
+      retryDelayMs(this.#failures, RETRY_DELAYS, Math.random()),
+      () => {
+        this.#cancelPause = undefined;
+        this.#flush();
+      },
+    );
+  }
+
+  async #open(open: SessionOpener, first: RemoteCall): Promise<void> {
+    if (this.#isOpening) return;
+    this.#isOpening = true;
+    try {
+      const leftMs = first.dueMs - systemClock.now() - MARGIN_MS / 2;
+      this.session = new ClientSession(await open(Math.max(MARGIN_MS, Math.ceil(leftMs))));
+    } catch (thrown) {
+      const error = thrown as CoxswainError;
+      const mayPass = error.retryable && isMemberFault(error);
+      const calls = [this.#repeats, this.#waiting].flatMap((queue) => queue.slice(0, queue.length));
+      for (const call of calls) {
+        call.failure = error;
+        if (!mayPass) call.failWith(error);
+      }
+    }
+    this.#isOpening = false;
+    this.#schedule();
+  }
+}
+
+/** A reply that cannot be decoded has the kind -1. */
+export function replyIn(body: Uint8Array): WireReply {
+  try {
+    const reply = decodeValue(body, 'member');
+    return Array.isArray(reply) ? (reply as unknown as WireReply) : [-1];
+  } catch {
+    return [-1];
+  }
+}

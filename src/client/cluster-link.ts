@@ -1,0 +1,189 @@
+// Chooses the member to talk to, and remembers what the client has seen of the cluster.
+//
+// The client stays with a member until that one fails. While its member is not the leader, it asks
+// the others in the background, and moves only to one that has answered as the leader. So a leader
+// that this client cannot reach delays no call.
+import { CoxswainError, type ErrorCode } from '../errors.ts';
+import { isSameName } from '../formats/index.ts';
+import { systemClock } from '../host/index.ts';
+import {
+  type CallsRequest,
+  type CallsResponse,
+  decodeResponse,
+  encodeValue,
+} from '../http/protocol/index.ts';
+import { MemberEndpoint } from './endpoint.ts';
+import { type ClientSettings, callsUrlOf } from './options.ts';
+
+/** A member that is silent for this much longer than it was asked to wait counts as failed. */
+const GRACE_MS = 1000;
+const PROBE_EVERY_MS = 1000;
+const NO_CALLS: LinkRequest = { waitMs: 1000, session: 0, floor: 0, calls: [] };
+const MEMBER_FAULTS: readonly ErrorCode[] = [
+  'ERR_NO_LEADER',
+  'ERR_NOT_LEADER',
+  'ERR_LEADERSHIP_LOST',
+  'ERR_TIMEOUT',
+  'ERR_CLOSED',
+  'ERR_DIVERGED',
+];
+
+export type LinkRequest = Omit<CallsRequest, 'cluster' | 'index'>;
+
+export interface LinkExchange {
+  readonly endpoint: MemberEndpoint;
+  /** Rejects with a `CoxswainError`. */
+  readonly replies: Promise<readonly Uint8Array[]>;
+  readonly abort: () => void;
+}
+
+export interface LinkListener {
+  /** The client has turned to another member. */
+  moved(): void;
+  /** The cluster was restored, or has begun anew. Sessions and revisions from before are void. */
+  reset(): void;
+}
+
+/** True if another member, or this one a moment later, may well answer the call. */
+export function isMemberFault({ code }: CoxswainError): boolean {
+  return MEMBER_FAULTS.includes(code);
+}
+
+export class ClusterLink {
+  /** The highest revision that a member has reported. */
+  revision = 0;
+  /** When a member last answered. */
+  contactMs: number = Number.NEGATIVE_INFINITY;
+  readonly #settings: ClientSettings;
+  readonly #listener: LinkListener;
+  readonly #given: readonly MemberEndpoint[];
+  /** The ids of clusters that were replaced. A member that still runs one must not be used. */
+  readonly #former = new Set<string>();
+  #endpoints: readonly MemberEndpoint[];
+  #current: MemberEndpoint;
+  #cluster = '';
+  #index = 0;
+  #resets = 0;
+  #probedMs = Number.NEGATIVE_INFINITY;
+  #isClosed = false;
+
+  constructor(settings: ClientSettings, listener: LinkListener) {
+    this.#settings = settings;
+    this.#listener = listener;
+    this.#given = settings.urls.map((url) => new MemberEndpoint(url, settings.token));
+    this.#endpoints = this.#given;
+    this.#current = this.#given[0] as MemberEndpoint;
+  }
+
+  /** The number of members that the client knows. */
+  get size(): number {
+    return this.#endpoints.length;
+  }
+
+  send(
+    { calls, floor, session, waitMs }: LinkRequest,
+    endpoint: MemberEndpoint = this.#current,
+  ): LinkExchange {
+    const resets = this.#resets;
+    const request: CallsRequest = {
+      cluster: this.#cluster,
+      index: this.#index,
+      waitMs,
+      session,
+      floor,
+      calls,
+    };
+    const { abort, body } = endpoint.post(encodeValue(request), waitMs + GRACE_MS);
+    const replies = body.then((bytes) =>
+      this.#take(decodeResponse(bytes, calls.length), endpoint, resets),
+    );
+    return { endpoint, replies, abort };
+  }
+
+  /** Sends a request without calls, whose response has the revision and the members' URLs. */
+  async greet(): Promise<void> {
+    const { endpoint, replies } = this.send(NO_CALLS);
+    await replies.catch((error: unknown) => {
+      this.avoid(endpoint);
+      throw error;
+    });
+  }
+
+  /** Notes an index that a follower has reported before it has applied the entry itself. */
+  saw(index: number): void {
+    this.#index = Math.max(this.#index, index);
+  }
+
+  /** Turns to the next member, unless the client has left this one already. */
+  avoid(endpoint: MemberEndpoint): void {
+    if (endpoint !== this.#current) return;
+    const next = (this.#endpoints.indexOf(endpoint) + 1) % this.#endpoints.length;
+    this.#moveTo(this.#endpoints[next] as MemberEndpoint);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const endpoint of this.#endpoints) endpoint.close();
+  }
+
+  #take(response: CallsResponse, endpoint: MemberEndpoint, resets: number): readonly Uint8Array[] {
+    const { cluster, index, isLeader, replies, revision, urls } = response;
+    const isOther = this.#cluster !== '' && cluster !== this.#cluster;
+    const outcome = replies === undefined ? 'not-applied' : 'unknown';
+    if (isOther && (this.#former.has(cluster) || !isSameName(cluster, this.#cluster))) {
+      const message = `${endpoint.url.origin} belongs to another cluster than the other members`;
+      throw new CoxswainError('ERR_WRONG_CLUSTER', message, { outcome });
+    }
+    if (replies === undefined || isOther || resets !== this.#resets) {
+      if (resets === this.#resets) this.#reset(response);
+      const message = 'the cluster was restored from a backup, or has begun anew';
+      throw new CoxswainError('ERR_TRANSPORT', message, { outcome, retryable: true });
+    }
+    this.#cluster = cluster;
+    this.saw(index);
+    this.revision = Math.max(this.revision, revision);
+    this.contactMs = systemClock.now();
+    if (urls !== undefined && urls.length > 0) this.#learn(urls);
+    if (isLeader && urls !== undefined) this.#moveTo(endpoint);
+    else if (!isLeader && endpoint === this.#current) this.#findLeader();
+    return replies;
+  }
+
+  #reset({ cluster, index, revision }: CallsResponse): void {
+    if (cluster !== this.#cluster) this.#former.add(this.#cluster);
+    [this.#cluster, this.#index, this.revision] = [cluster, index, revision];
+    this.#resets++;
+    this.#listener.reset();
+  }
+
+  #findLeader(): void {
+    if (this.#isClosed || this.contactMs - this.#probedMs < PROBE_EVERY_MS) return;
+    this.#probedMs = this.contactMs;
+    for (const endpoint of this.#endpoints) {
+      if (endpoint !== this.#current) this.send(NO_CALLS, endpoint).replies.catch(() => undefined);
+    }
+  }
+
+  #moveTo(endpoint: MemberEndpoint): void {
+    if (endpoint === this.#current || !this.#endpoints.includes(endpoint)) return;
+    this.#current = endpoint;
+    this.#listener.moved();
+  }
+
+  /** Keeps the given URLs and the current one, and replaces those that were learned before. */
+  #learn(bases: readonly string[]): void {
+    const { insecure, token } = this.#settings;
+    const kept = new Set([...this.#given, this.#current]);
+    for (const base of bases) {
+      try {
+        const url = callsUrlOf(base, insecure);
+        const known = [...this.#endpoints, ...kept].find((each) => each.url.href === url.href);
+        kept.add(known ?? new MemberEndpoint(url, token));
+      } catch {
+        // The members allow plain text, but this client does not, so it must not send its token.
+      }
+    }
+    for (const endpoint of this.#endpoints) if (!kept.has(endpoint)) endpoint.close();
+    this.#endpoints = [...kept];
+  }
+}

@@ -1,0 +1,205 @@
+// The public client. It checks the arguments of each call, and passes the call on.
+import type { Proposed, Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { pause, systemClock, tooLarge, withDeadline, withWaitOptions } from '../host/index.ts';
+import {
+  CLOSE,
+  COMMAND,
+  encodeValue,
+  MAX_REQUEST_BYTES,
+  OPEN,
+  QUERY,
+} from '../http/protocol/index.ts';
+import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
+import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
+import { retryDelayMs } from '../lib/retry-delay.ts';
+import type { GrantFeed } from '../services/index.ts';
+import { CallBatcher, RETRY_DELAYS } from './call-batcher.ts';
+import { ClusterLink, isMemberFault } from './cluster-link.ts';
+import { type ClientSettings, type ConnectOptions, checkConnectOptions } from './options.ts';
+import { PollingFeed } from './polling-feed.ts';
+import { RemoteCall } from './remote-call.ts';
+
+/** The changes of keys and the grants of locks, as they reach a client. */
+export type RemoteFeed = WatchedMachine & GrantFeed;
+
+/**
+ * A connection to a cluster. It is the `proposer` for `KvClient`, `Locks` and the other classes. By
+ * default it has the types of keys; for a defined machine, connect with `MachineCall` and
+ * `MachineReply`.
+ */
+export interface ClusterClient<C = KvCommand, R = KvResult, Q = KvQuery, A = KvAnswer>
+  extends Proposer<C, R, Q, A>,
+    AsyncDisposable {
+  /**
+   * Sends the command to one member after another, until it has the result or times out. It is
+   * applied at most once, and exactly once if the call resolves. Commands of calls that overlap can
+   * be applied in any order. Rejects like `RaftNode.propose`, and with ERR_ACCESS_DENIED,
+   * ERR_SESSION_EXPIRED or ERR_TRANSPORT.
+   */
+  propose(command: C, options?: WaitOptions): Promise<Proposed<R>>;
+  /** Whatever the `consistency`, the answer includes all that this client has written or read. */
+  read(query: Q, options?: ReadOptions): Promise<A>;
+  /** Pass it as `machine` to `KvClient` and `ServiceRegistry`, and as `grants` to `Locks`. */
+  readonly feed: RemoteFeed;
+  /**
+   * Gives the holders of locks a second to release them. Then it ends watches, rejects waiting
+   * calls with ERR_CLOSED, and closes the session and the connections. It never rejects.
+   */
+  close(): Promise<void>;
+}
+
+const READ: Rules = { ...WAIT, consistency: ANYTHING };
+const NO_BODY = new Uint8Array(0);
+/** Leaves room for the rest of the request. */
+const MAX_CALL_BYTES = MAX_REQUEST_BYTES - 1024;
+const CLOSING_MS = 1000;
+
+/**
+ * Connects to a cluster, and resolves when one of its members has answered. Rejects with
+ * ERR_INVALID_OPTION, ERR_ACCESS_DENIED, ERR_TIMEOUT, or ERR_TRANSPORT if the URLs are not those of
+ * members.
+ */
+export async function connect<C = KvCommand, R = KvResult, Q = KvQuery, A = KvAnswer>(
+  options: ConnectOptions,
+): Promise<ClusterClient<C, R, Q, A>> {
+  const settings = checkConnectOptions(options);
+  const client = new HttpClusterClient<C, R, Q, A>(settings);
+  try {
+    await client.ready({ timeoutMs: settings.requestTimeoutMs });
+    return client;
+  } catch (error) {
+    await client.close();
+    throw error;
+  }
+}
+
+/**
+ * Like `connect`, but waits for no member. `ready` does that.
+ *
+ * @internal
+ */
+export function createClient(
+  options: ConnectOptions,
+): ClusterClient & { ready(options: WaitOptions): Promise<void> } {
+  return new HttpClusterClient(checkConnectOptions(options));
+}
+
+class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
+  readonly feed: PollingFeed;
+  readonly #timeoutMs: number;
+  readonly #link: ClusterLink;
+  /** Reads have their own requests, so that they do not wait for the disk. */
+  readonly #reads: CallBatcher;
+  readonly #writes: CallBatcher;
+  readonly #ended = new AbortController();
+  #isEnded = false;
+  #closing: Promise<void> | undefined;
+
+  constructor(settings: ClientSettings) {
+    this.#timeoutMs = settings.requestTimeoutMs;
+    this.#link = new ClusterLink(settings, {
+      moved: () => this.feed.moved(),
+      reset: () => {
+        this.#writes.session = undefined;
+        this.feed.reset();
+      },
+    });
+    this.feed = new PollingFeed(this.#link);
+    this.#reads = new CallBatcher(this.#link);
+    this.#writes = new CallBatcher(this.#link, (timeoutMs) => {
+      return this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<number>;
+    });
+  }
+
+  async propose(command: C, options?: WaitOptions): Promise<Proposed<R>> {
+    if (options !== undefined) checkOptions('propose', options, WAIT);
+    const reply = await this.#writes.add(this.#callOf(COMMAND, command, options));
+    const [result, index, term] = reply as readonly [R, number, number];
+    return { result, index, term };
+  }
+
+  read(query: Q, options?: ReadOptions): Promise<A> {
+    try {
+      if (options !== undefined) checkOptions('read', options, READ);
+      return this.#reads.add(
+        this.#callOf(QUERY, [query, options?.consistency], options),
+      ) as Promise<A>;
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Resolves when a member has answered. Without `timeoutMs` it waits as long as that takes. */
+  ready(options: WaitOptions): Promise<void> {
+    let failure: CoxswainError | undefined;
+    const limits = { clock: systemClock, closing: this.#ended.signal, cause: () => failure };
+    return withWaitOptions('connect', options, limits, async (signal) => {
+      for (let failures = 1, refusals = 0; !signal.aborted; failures++) {
+        try {
+          return await this.#link.greet();
+        } catch (error) {
+          failure = error as CoxswainError;
+          const mayPass = failure.retryable || isMemberFault(failure);
+          if (!mayPass && ++refusals >= this.#link.size) throw failure;
+        }
+        await pause(systemClock, retryDelayMs(failures, RETRY_DELAYS, Math.random()), signal);
+      }
+    });
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    const error = closed();
+    const briefly = (work: () => unknown) =>
+      withDeadline({ clock: systemClock, ms: CLOSING_MS, late: closed }, work).catch(
+        () => undefined,
+      );
+    await briefly(() => this.feed.beginClosing());
+    this.#isEnded = true;
+    this.#ended.abort(error);
+    this.feed.end();
+    this.#writes.close(error);
+    this.#reads.close(error);
+    const { session } = this.#writes;
+    if (session !== undefined) {
+      // A session that stays open expires by itself.
+      const calls = [[CLOSE, 0, NO_BODY] as const];
+      const request = { waitMs: CLOSING_MS, session: session.id, floor: 0, calls };
+      await briefly(() => this.#link.send(request).replies);
+    }
+    this.#link.close();
+  }
+
+  #callOf(kind: number, value: unknown, options: WaitOptions | undefined): RemoteCall {
+    const { signal, timeoutMs = this.#timeoutMs } = options ?? {};
+    const outcome = 'not-applied';
+    if (this.#isEnded) throw closed();
+    if (signal?.aborted === true) {
+      const details = { outcome, retryable: true, cause: signal.reason } as const;
+      throw new CoxswainError('ERR_ABORTED', 'the signal was aborted before the call', details);
+    }
+    let body: Uint8Array;
+    try {
+      body = encodeValue(value);
+    } catch (cause) {
+      const message = `the call cannot be encoded: ${(cause as Error).message}`;
+      throw new CoxswainError('ERR_COMMAND_ENCODING', message, { outcome, cause });
+    }
+    if (body.length <= MAX_CALL_BYTES) return new RemoteCall(kind, body, timeoutMs, signal);
+    const { code, message } = tooLarge('call', MAX_CALL_BYTES);
+    throw new CoxswainError(code, message, { outcome });
+  }
+}
+
+function closed(): CoxswainError {
+  return new CoxswainError('ERR_CLOSED', 'the client was closed', { outcome: 'not-applied' });
+}

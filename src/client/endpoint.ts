@@ -1,0 +1,110 @@
+// Sends requests to one member, over keep-alive connections. It never repeats a request: only its
+// caller knows whether that is safe.
+import {
+  type ClientRequest,
+  Agent as HttpAgent,
+  request as httpRequest,
+  type IncomingMessage,
+  type RequestOptions,
+} from 'node:http';
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { urlToHttpOptions } from 'node:url';
+import { CoxswainError } from '../errors.ts';
+import { readStream } from '../host/index.ts';
+import { CALLS_TYPE, decodeError } from '../http/protocol/index.ts';
+
+/** A transaction is never split, and may be this long. */
+const RESPONSE_LIMITS = { maxBytes: 1024 * 1024 * 1024 };
+const ERROR_LIMITS = { maxBytes: 64 * 1024 };
+/** With a timeout, an agent also drops an idle connection before the server says that it will. */
+const AGENT = { keepAlive: true, timeout: 60_000 };
+const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
+
+export interface Posted {
+  readonly body: Promise<Uint8Array>;
+  readonly abort: () => void;
+}
+
+export class MemberEndpoint {
+  readonly url: URL;
+  readonly #agent: HttpAgent;
+  readonly #send: (options: RequestOptions) => ClientRequest;
+  readonly #target: RequestOptions;
+  readonly #headers: readonly string[];
+
+  constructor(url: URL, token: string | undefined) {
+    const isSecure = url.protocol === 'https:';
+    this.url = url;
+    this.#agent = isSecure ? new HttpsAgent(AGENT) : new HttpAgent(AGENT);
+    this.#send = isSecure ? httpsRequest : httpRequest;
+    this.#target = urlToHttpOptions(url);
+    const authorization = token === undefined ? [] : ['authorization', `Bearer ${token}`];
+    this.#headers = ['host', url.host, 'content-type', CALLS_TYPE, ...authorization];
+  }
+
+  /**
+   * The body rejects with a `CoxswainError`, also after `silentMs` without a byte. Its outcome is
+   * `not-applied` only if no connection was made, or if the member says so.
+   */
+  post(bytes: Uint8Array, silentMs: number): Posted {
+    const { hostname, path, port } = this.#target;
+    // Node.js writes a list of headers as it is, which is much faster than an object.
+    const headers = [...this.#headers, 'content-length', String(bytes.length)] as never;
+    const options = {
+      hostname,
+      port,
+      path,
+      method: 'POST',
+      headers,
+      agent: this.#agent,
+      timeout: silentMs,
+    };
+    const request = this.#send(options);
+    const body = new Promise<Uint8Array>((resolve, reject) => {
+      const fail = (cause: unknown) => reject(this.#lost(cause as NodeJS.ErrnoException));
+      request.on('error', fail);
+      request.on('timeout', () => request.destroy(new Error(`it was silent for ${silentMs} ms`)));
+      request.on('response', (response) => {
+        const { 'content-length': length, 'content-type': type } = response.headers;
+        if (response.statusCode === 200 && type === CALLS_TYPE) {
+          readStream(response, RESPONSE_LIMITS, length).then(resolve, fail);
+        } else void this.#refusalIn(response).then(reject);
+      });
+      request.end(bytes);
+    });
+    return { body, abort: () => void request.destroy() };
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  #lost(cause: NodeJS.ErrnoException): CoxswainError {
+    // A name with several addresses fails with one error for each.
+    const causes: NodeJS.ErrnoException[] =
+      cause instanceof AggregateError ? cause.errors : [cause];
+    const isUnsent = causes.every(
+      ({ syscall }) => syscall === 'connect' || syscall === 'getaddrinfo',
+    );
+    const message = `no answer from ${this.url.origin}: ${cause.message || cause.code}`;
+    const outcome = isUnsent ? 'not-applied' : 'unknown';
+    const retryable = !UNTRUSTED.test(cause.code ?? '');
+    return new CoxswainError('ERR_TRANSPORT', message, { outcome, retryable, cause });
+  }
+
+  async #refusalIn(response: IncomingMessage): Promise<CoxswainError> {
+    try {
+      const bytes = await readStream(response, ERROR_LIMITS, response.headers['content-length']);
+      const error = decodeError(JSON.parse(Buffer.from(bytes).toString()).error);
+      if (error !== undefined) return error;
+    } catch {
+      response.destroy();
+    }
+    // A proxy has answered, and may have passed the request on before. Redirects are not followed.
+    const { statusCode: status = 0 } = response;
+    const retryable = status >= 500 || status === 408 || status === 429;
+    const advice = retryable ? '' : '; check that this is the URL of a member';
+    const message = `${this.url.href} answered with the status ${status}${advice}`;
+    return new CoxswainError('ERR_TRANSPORT', message, { outcome: 'unknown', retryable });
+  }
+}

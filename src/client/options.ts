@@ -1,0 +1,57 @@
+// The options of `connect`, and their validation.
+import { checkToken, invalidOption, parseHttpUrl } from '../host/index.ts';
+import {
+  ANYTHING,
+  BOOLEAN,
+  checkOptions,
+  MILLISECONDS,
+  type Rules,
+} from '../lib/check-arguments.ts';
+
+/** The options of `connect`. */
+export interface ConnectOptions {
+  /**
+   * The URLs of one or more members, without `/v1`: a list, or separated by commas. The client
+   * learns the others if the members have the option `urls`.
+   */
+  readonly urls: string | readonly string[];
+  /** The bearer token. Default: none, which members without tokens accept from their machine. */
+  readonly token?: string | undefined;
+  /** True: allows plain `http:` to other machines. Default false. */
+  readonly insecure?: boolean | undefined;
+  /** How long `connect` waits, and each call without a `timeoutMs`, in ms. Default 10 000. */
+  readonly requestTimeoutMs?: number | undefined;
+}
+
+export interface ClientSettings {
+  readonly urls: readonly URL[];
+  readonly token: string | undefined;
+  readonly insecure: boolean;
+  readonly requestTimeoutMs: number;
+}
+
+const RULES: Rules = {
+  urls: ANYTHING,
+  token: ANYTHING,
+  insecure: BOOLEAN,
+  requestTimeoutMs: MILLISECONDS,
+};
+
+/** Throws ERR_INVALID_OPTION. */
+export function checkConnectOptions(options: ConnectOptions): ClientSettings {
+  checkOptions('connect', options, RULES);
+  const { insecure = false, requestTimeoutMs = 10_000, token, urls } = options;
+  const list = typeof urls === 'string' ? urls.split(/[\s,]+/).filter((url) => url !== '') : urls;
+  if (!Array.isArray(list) || list.length === 0) {
+    throw invalidOption('urls', urls, "one URL or more, such as 'https://a.example.org:7480'");
+  }
+  if (token !== undefined) checkToken('token', token);
+  return { urls: list.map((url) => callsUrlOf(url, insecure)), token, insecure, requestTimeoutMs };
+}
+
+/** Throws ERR_INVALID_OPTION. */
+export function callsUrlOf(base: string, isInsecureAllowed: boolean): URL {
+  const url = parseHttpUrl('urls', base, isInsecureAllowed);
+  url.pathname = `${url.pathname.replace(/(\/v1)?\/?$/, '')}/v1/calls`;
+  return url;
+}

@@ -1,0 +1,87 @@
+// One call, from the moment when it is made until it settles. It may be sent many times, and keeps
+// track of whether any of those attempts may have been applied.
+import type { Cancel } from '../contracts/index.ts';
+import { CoxswainError, type ErrorCode } from '../errors.ts';
+import { systemClock, whenAborted } from '../host/index.ts';
+import { COMMAND } from '../http/protocol/index.ts';
+import type { ClientSession } from './client-session.ts';
+
+export class RemoteCall {
+  readonly kind: number;
+  readonly body: Uint8Array;
+  readonly dueMs: number;
+  readonly promise: Promise<unknown>;
+  session: ClientSession | undefined;
+  sequence = 0;
+  attempts = 0;
+  /** The members that have refused the whole request, for example its token: a count. */
+  refusals = 0;
+  isSent = false;
+  isSettled = false;
+  /** True once an attempt has ended without a promise that it was not applied. */
+  mayBeApplied = false;
+  /** Why the last attempt failed. */
+  failure: CoxswainError | undefined;
+  #resolve: (value: unknown) => void = noop;
+  #reject: (error: unknown) => void = noop;
+  readonly #cancelTimer: Cancel;
+  readonly #leave: Cancel;
+
+  /** `signal` must not be aborted yet. */
+  constructor(kind: number, body: Uint8Array, timeoutMs: number, signal?: AbortSignal) {
+    this.kind = kind;
+    this.body = body;
+    this.dueMs = systemClock.now() + timeoutMs;
+    this.promise = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+    this.#cancelTimer = systemClock.after(timeoutMs, () => this.giveUp());
+    this.#leave = whenAborted(signal, () => {
+      this.fail('ERR_ABORTED', 'the caller stopped waiting', true, signal?.reason);
+    });
+  }
+
+  resolve(value: unknown): void {
+    if (this.#settle()) this.#resolve(value);
+  }
+
+  /** Notes why an attempt has failed. */
+  attemptFailed(error: CoxswainError): void {
+    this.isSent = false;
+    this.mayBeApplied ||= error.outcome !== 'not-applied';
+    this.failure = error;
+  }
+
+  /** Rejects with an error like this one, whose outcome covers all attempts. */
+  failWith({ cause, code, message, retryable }: CoxswainError): void {
+    this.fail(code, message, retryable, cause);
+  }
+
+  fail(code: ErrorCode, message: string, retryable: boolean, cause?: unknown): void {
+    if (!this.#settle()) return;
+    const isUnknown = this.kind === COMMAND && (this.mayBeApplied || this.isSent);
+    const outcome = isUnknown ? 'unknown' : 'not-applied';
+    this.#reject(new CoxswainError(code, message, { outcome, retryable, cause }));
+  }
+
+  /** Rejects because the time is over. */
+  giveUp(): void {
+    const { failure } = this;
+    const isUnknown = this.kind === COMMAND && (this.mayBeApplied || this.isSent);
+    if (failure?.code === 'ERR_NO_LEADER' && !isUnknown) return this.failWith(failure);
+    const why = failure === undefined ? '' : `; the last attempt: ${failure.message}`;
+    this.fail('ERR_TIMEOUT', `no result in time${why}`, true, failure);
+  }
+
+  #settle(): boolean {
+    if (this.isSettled) return false;
+    this.isSettled = true;
+    this.#cancelTimer();
+    this.#leave();
+    this.session?.settle(this.sequence);
+    return true;
+  }
+}
+
+function noop(): void {}

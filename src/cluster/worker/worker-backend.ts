@@ -1,0 +1,59 @@
+// The backend of a process that is not a member. It has no disk and no vote, and reaches members
+// over HTTP.
+import { createClient } from '../../client/index.ts';
+import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import type { Backend, ChangeFeed } from '../backend.ts';
+import { Endpoints } from '../member/endpoints.ts';
+import type { WorkerSettings } from '../options/check-options.ts';
+
+export class WorkerBackend implements Backend {
+  readonly proposer: Backend['proposer'];
+  readonly feed: ChangeFeed;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly hasStoredState = false;
+  readonly hasRemoteFeed = true;
+  readonly site: string;
+  readonly peers: readonly string[];
+  /** A worker has nothing that could stop it. */
+  readonly fault: Promise<Error> = new Promise(() => undefined);
+  readonly endpoints: Endpoints;
+  readonly #client: ReturnType<typeof createClient>;
+  #isClosing = false;
+
+  /** Waits for no member. Throws ERR_INVALID_OPTION. */
+  constructor({ clock, connect, logger, peers, site }: WorkerSettings) {
+    this.#client = createClient(connect);
+    // Members take the calls of own machines as well, which the client's types cannot say.
+    this.proposer = this.#client as unknown as Backend['proposer'];
+    this.feed = this.#client.feed;
+    this.clock = clock;
+    this.logger = logger;
+    this.site = site;
+    this.peers = peers;
+    this.endpoints = new Endpoints({
+      node: () => undefined,
+      isLive: () => true,
+      // An outage of the cluster must not take every worker out of its load balancer.
+      obstacle: () => (this.#isClosing ? 'this worker is closing' : undefined),
+      sites: undefined,
+      token: undefined,
+      isMember: false,
+    });
+    // The first answer brings the revision at which watches begin. Calls report their own errors.
+    this.#client.ready({ timeoutMs: 10_000 }).catch(() => undefined);
+  }
+
+  ready(options: WaitOptions): Promise<void> {
+    return this.#client.ready(options);
+  }
+
+  beginClosing(): void {
+    this.#isClosing = true;
+    this.endpoints.closeStreams();
+  }
+
+  close(): Promise<void> {
+    return this.#client.close();
+  }
+}

@@ -1,0 +1,98 @@
+// Finds out who has sent a request. Only the `authorization` header counts: a browser adds cookies
+// to the requests of any page, and URLs end up in logs.
+import type { IncomingMessage } from 'node:http';
+import type { Cancel, Clock } from '../../contracts/index.ts';
+import {
+  bearerDigest,
+  checkToken,
+  type HostMistakes,
+  isConfidential,
+  isLocalRequest,
+} from '../../host/index.ts';
+import type { ApiHandlerOptions } from '../options.ts';
+import { StatusError } from '../responses.ts';
+import {
+  type Principal,
+  parseTokenFile,
+  readTokenFile,
+  type TokenTable,
+  tableOf,
+} from './tokens.ts';
+
+const RELOAD_MS = 1000;
+const LOCAL: Principal = { name: undefined, may: 'admin', namespaces: undefined };
+const ELSEWHERE =
+  'this member has no tokens, so it serves only programs on its own machine, and neither ' +
+  'proxies nor web pages; set its option token or tokens';
+const PLAIN_TEXT =
+  'the request came from another machine without TLS; use https:, or set the option insecure on ' +
+  'the member if you trust the whole network path';
+
+export class Authenticator {
+  readonly #hasTokens: boolean;
+  readonly #isInsecure: boolean;
+  readonly #admin: TokenTable;
+  #table: TokenTable;
+  #cancel: Cancel | undefined;
+
+  /** Throws ERR_INVALID_OPTION. */
+  constructor(options: ApiHandlerOptions, clock: Clock, mistakes: HostMistakes) {
+    const { insecure = false, token, tokens } = options;
+    if (token !== undefined) checkToken('createHandler: token', token);
+    this.#hasTokens = token !== undefined || tokens !== undefined;
+    this.#isInsecure = insecure;
+    this.#admin = tableOf(token === undefined ? [] : [{ name: 'admin', token, may: 'admin' }]);
+    if (typeof tokens !== 'string') {
+      this.#table = tableOf(tokens === undefined ? [] : tokens);
+      return;
+    }
+    const bytes = readTokenFile(tokens);
+    this.#table = parseTokenFile(bytes);
+    this.#follow(tokens, bytes, clock, mistakes);
+  }
+
+  /** Throws ERR_ACCESS_DENIED. */
+  principalOf(request: IncomingMessage): Principal {
+    if (!this.#hasTokens) {
+      if (isLocalRequest(request) && !isFromPage(request)) return LOCAL;
+      throw new StatusError(403, 'ERR_ACCESS_DENIED', ELSEWHERE);
+    }
+    if (!this.#isInsecure && !isConfidential(request)) {
+      throw new StatusError(403, 'ERR_ACCESS_DENIED', PLAIN_TEXT);
+    }
+    const digest = bearerDigest(request.headers.authorization) ?? '';
+    const principal = this.#admin.get(digest) ?? this.#table.get(digest);
+    if (principal !== undefined) return principal;
+    const reason = digest === '' ? 'the request has no token' : 'the token is unknown';
+    const message = `${reason}; accepted: the header 'authorization: Bearer TOKEN'`;
+    throw new StatusError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
+  }
+
+  close(): void {
+    this.#cancel?.();
+  }
+
+  /** Polls, because file events miss a swapped symbolic link, which is how Kubernetes updates. */
+  #follow(path: string, first: Buffer, clock: Clock, mistakes: HostMistakes): void {
+    let known = first;
+    let reported = '';
+    const reload = () => {
+      this.#cancel = clock.after(RELOAD_MS, reload);
+      try {
+        const bytes = readTokenFile(path);
+        if (!bytes.equals(known)) this.#table = parseTokenFile(bytes);
+        [known, reported] = [bytes, ''];
+      } catch (error) {
+        const { message } = error as Error;
+        if (message !== reported) mistakes.tell('the previous tokens stay in force', error, {});
+        reported = message;
+      }
+    };
+    this.#cancel = clock.after(RELOAD_MS, reload);
+  }
+}
+
+/** A page may send a form or load a script from any address, also from its visitor's loopback. */
+function isFromPage({ headers }: IncomingMessage): boolean {
+  return headers.origin !== undefined || (headers['sec-fetch-site'] ?? 'none') !== 'none';
+}

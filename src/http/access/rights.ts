@@ -1,0 +1,166 @@
+// Checks rights on a command or a query, whichever path it came by. Everything that it names
+// counts: a condition tells what is in a key, and revoking a lease deletes keys and frees a lock.
+// Whatever is not listed here is refused, so a new command is closed to clients until it is added.
+import { CoxswainError } from '../../errors.ts';
+import type { Condition, KvCommand, KvMachine, KvQuery, Write } from '../../kv/index.ts';
+import { isObject } from '../../lib/check-arguments.ts';
+import type { Principal, Right } from './tokens.ts';
+
+const RANKS: Readonly<Record<Right, number>> = { read: 0, write: 1, admin: 2 };
+const INTERNAL: readonly string[] = ['.sync', '.tables', '.cluster'];
+const JOBS = '.jobs';
+/** The locks, records and checkpoints of a job belong to the namespace that begins its name. */
+const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/jobs)\/(?<namespace>[^/]*)/;
+const NO_LEASES: readonly number[] = [];
+
+export function requireRight(principal: Principal, right: Right): void {
+  if (RANKS[principal.may] >= RANKS[right]) return;
+  throw denied(`the token '${principal.name}' may ${principal.may}, but this needs ${right}`);
+}
+
+/** Leave `key` out for a prefix, or for the whole namespace. */
+export function requireKey(principal: Principal, namespace: unknown, key: unknown = ''): void {
+  if (typeof namespace !== 'string' || namespace === '' || namespace.includes('/')) {
+    throw invalid("a namespace is a string that is not empty, without '/'");
+  }
+  const isOfJob = namespace === JOBS || namespace === '.cluster';
+  const job = isOfJob ? JOB_NAME.exec(`${namespace}/${key}`) : null;
+  if (job === null && INTERNAL.includes(namespace)) {
+    throw denied(`the namespace '${namespace}' is internal`);
+  }
+  requireNamespace(principal, job?.groups?.['namespace'] ?? namespace);
+}
+
+export function requireNamespace({ name, namespaces }: Principal, namespace: string): void {
+  if (namespaces === undefined || namespaces.has(namespace)) return;
+  throw denied(`the token '${name}' has no rights in the namespace '${namespace}'`);
+}
+
+export function requireLock(principal: Principal, lock: unknown): void {
+  if (typeof lock !== 'string') throw invalid('the name of a lock is a string');
+  requireNamespace(principal, namespaceOfLock(lock));
+}
+
+export function namespaceOfLock(lock: string): string {
+  return JOB_NAME.exec(lock)?.groups?.['namespace'] ?? firstSegment(lock);
+}
+
+/** A lease has no owner. It belongs to the namespaces of its lock and its keys on this member. */
+export function requireLease(principal: Principal, machine: KvMachine, lease: number): void {
+  const { name, namespaces } = principal;
+  if (namespaces === undefined) return;
+  // The full name of a key has the same form as the name of a lock.
+  for (const held of machine.namesOfLease(lease)) {
+    if (namespaces.has(namespaceOfLock(held))) continue;
+    throw denied(`lease ${lease} has a key or a lock in which the token '${name}' has no rights`);
+  }
+}
+
+/** Returns the leases in the command. The caller must pass each to `requireLease`. */
+export function checkCommandRights(principal: Principal, command: KvCommand): readonly number[] {
+  requireRight(principal, 'write');
+  switch (command?.type) {
+    case 'write':
+      return checkTransaction(principal, command);
+    case 'grant':
+      return NO_LEASES;
+    case 'renew':
+    case 'revoke': {
+      const { lease, leases = [] }: { lease?: number; leases?: readonly number[] } = command;
+      if (!Array.isArray(leases)) throw invalid('leases is a list');
+      return lease === undefined ? leases : [lease, ...leases];
+    }
+    case 'acquire':
+      requireLock(principal, command.lock);
+      return NO_LEASES;
+    case 'pin':
+    case 'unpin':
+      requireKey(principal, command.namespace, command.key);
+      return NO_LEASES;
+    case 'prune':
+      requireRight(principal, 'admin');
+      requireKey(principal, command.namespace);
+      return NO_LEASES;
+    case 'evict':
+    case 'compact':
+      requireRight(principal, 'admin');
+      return NO_LEASES;
+    default:
+      throw denied(
+        'clients may write, grant, renew, revoke, acquire, evict, pin, ' +
+          'unpin, prune and compact, and nothing else',
+      );
+  }
+}
+
+/** Returns the leases in the query, like `checkCommandRights`. */
+export function checkQueryRights(principal: Principal, query: KvQuery): readonly number[] {
+  switch (query?.type) {
+    case 'get':
+    case 'history':
+      requireKey(principal, query.namespace, query.key);
+      return NO_LEASES;
+    case 'list':
+      requireKey(principal, query.namespace);
+      return NO_LEASES;
+    case 'lock':
+      requireLock(principal, query.lock);
+      return NO_LEASES;
+    case 'lease':
+      return [query.lease];
+    default:
+      throw invalid('a query has the type get, list, history, lock or lease');
+  }
+}
+
+/** Makes the token's name the author. It changes the command, which the handler owns. */
+export function setAuthor({ name }: Principal, command: KvCommand): void {
+  if (name === undefined || command.type !== 'write') return;
+  Object.assign(command, { by: name });
+  for (const write of command.writes) if ('by' in write) Object.assign(write, { by: name });
+}
+
+function checkTransaction(
+  principal: Principal,
+  command: KvCommand & { readonly type: 'write' },
+): readonly number[] {
+  const { conditions = [], writes } = command;
+  if (!isListOfObjects(writes) || !isListOfObjects(conditions)) {
+    throw invalid('writes and conditions are lists of objects');
+  }
+  if ('taken' in command) throw denied('only sites may send versions');
+  for (const write of writes) checkWrite(principal, write);
+  for (const condition of conditions) checkCondition(principal, condition);
+  return principal.namespaces === undefined
+    ? NO_LEASES
+    : writes.flatMap(({ lease }) => lease ?? []);
+}
+
+function checkWrite(principal: Principal, { key, namespace, received }: Write): void {
+  requireKey(principal, namespace, key);
+  if (received !== undefined) throw denied('only sites may send versions');
+  if (namespace.endsWith('.conflicts')) throw denied('only members write records of conflicts');
+}
+
+function checkCondition(principal: Principal, condition: Condition): void {
+  if ('lock' in condition) requireLock(principal, condition.lock);
+  if (!('namespace' in condition)) return;
+  requireKey(principal, condition.namespace, 'key' in condition ? condition.key : '');
+}
+
+function firstSegment(name: string): string {
+  const at = name.indexOf('/');
+  return at < 0 ? name : name.slice(0, at);
+}
+
+function isListOfObjects(value: unknown): boolean {
+  return Array.isArray(value) && value.every(isObject);
+}
+
+export function denied(message: string): CoxswainError {
+  return new CoxswainError('ERR_ACCESS_DENIED', message, { outcome: 'not-applied' });
+}
+
+function invalid(message: string): CoxswainError {
+  return new CoxswainError('ERR_INVALID_OPTION', `refused: ${message}`, { outcome: 'not-applied' });
+}

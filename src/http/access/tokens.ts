@@ -1,0 +1,119 @@
+// Tokens and their rights, from an option or from a file.
+import { readFileSync } from 'node:fs';
+import { CoxswainError } from '../../errors.ts';
+import { checkText, checkToken, invalidOption, secretDigest } from '../../host/index.ts';
+import { checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
+
+/** What a token may do. Each right includes those before it. */
+export type Right = 'read' | 'write' | 'admin';
+
+/** A bearer token and its rights. Give either `token` or `sha256`. */
+export interface AccessToken {
+  /** The author of its writes. To rotate a token, give two entries the same name. */
+  readonly name: string;
+  /** 16 random characters or more, in ASCII without spaces. */
+  readonly token?: string | undefined;
+  /** The SHA-256 digest of the token, in hex, so that members need not store the secret. */
+  readonly sha256?: string | undefined;
+  readonly may: Right;
+  /**
+   * The namespaces that it may use. A lock or a job belongs to the namespace before the first `/`
+   * in its name, and a defined machine to the namespace with its name. Default: all.
+   */
+  readonly namespaces?: readonly string[] | undefined;
+}
+
+/** The sender of a request. */
+export interface Principal {
+  /** Undefined for a local program, if there are no tokens. */
+  readonly name: string | undefined;
+  readonly may: Right;
+  /** Undefined: all. */
+  readonly namespaces: ReadonlySet<string> | undefined;
+}
+
+/** Principals by the digests of their tokens. */
+export type TokenTable = ReadonlyMap<string, Principal>;
+
+const FIELDS: readonly string[] = ['name', 'token', 'sha256', 'may', 'namespaces'];
+const RIGHT = oneOf('read', 'write', 'admin');
+const HIDDEN = '(not shown)';
+
+/**
+ * Checks a list of tokens, or the file at a path. Throws ERR_INVALID_OPTION.
+ *
+ * @internal
+ */
+export function checkTokens(tokens: readonly AccessToken[] | string): void {
+  if (typeof tokens !== 'string') return void tableOf(tokens);
+  parseTokenFile(readTokenFile(tokens));
+}
+
+/** Throws ERR_INVALID_OPTION, which shows no secret. */
+export function tableOf(tokens: unknown): TokenTable {
+  if (!Array.isArray(tokens)) {
+    throw invalidOption('tokens', HIDDEN, 'a list of { name, token, may }, or the path of a file');
+  }
+  const table = new Map<string, Principal>();
+  for (const [at, entry] of tokens.entries()) {
+    const place = `tokens[${at}]`;
+    if (!isPlainObject(entry) || Object.keys(entry).some((field) => !FIELDS.includes(field))) {
+      throw invalidOption(place, HIDDEN, `an object with the fields ${FIELDS.join(', ')}`);
+    }
+    const given = entry as unknown as AccessToken;
+    const digest = digestOf(place, given);
+    if (table.has(digest)) throw invalidOption(place, HIDDEN, 'a token that no other entry has');
+    table.set(digest, principalOf(place, given));
+  }
+  return table;
+}
+
+export function readTokenFile(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    // The "path" may be a token in the wrong option, so the message has only the code.
+    const { code } = error as NodeJS.ErrnoException;
+    throw invalid(`the file in tokens cannot be read (${code}); a single token goes in token`);
+  }
+}
+
+/** Editors add byte order marks, and PowerShell writes UTF-16. */
+export function parseTokenFile(bytes: Buffer): TokenTable {
+  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
+  let tokens: unknown;
+  try {
+    tokens = JSON.parse(text.trim());
+  } catch {
+    // The parser's message quotes the text.
+    throw invalid('the file in tokens is not JSON; it must hold a list of { name, token, may }');
+  }
+  return tableOf(tokens);
+}
+
+function digestOf(place: string, { sha256, token }: AccessToken): string {
+  if (sha256 === undefined) {
+    checkToken(`${place}.token`, token);
+    return secretDigest(token ?? '');
+  }
+  const isDigest = typeof sha256 === 'string' && /^[\da-f]{64}$/i.test(sha256);
+  if (isDigest && token === undefined) return sha256.toLowerCase();
+  throw invalidOption(`${place}.sha256`, HIDDEN, '64 hex digits, in an entry without token');
+}
+
+function principalOf(place: string, { may, name, namespaces }: AccessToken): Principal {
+  checkText(`${place}.name`, name, 255);
+  checkArgument(`${place}.may`, may, RIGHT);
+  if (namespaces === undefined) return { name, may, namespaces };
+  const isName = (each: unknown) =>
+    typeof each === 'string' && /^[^/]+$/.test(each) && each !== '*';
+  if (may === 'admin' || !Array.isArray(namespaces) || !namespaces.every(isName)) {
+    const accepted = "a list of names without '/'; leave it out for all, and for an admin";
+    throw invalidOption(`${place}.namespaces`, namespaces, accepted);
+  }
+  return { name, may, namespaces: new Set(namespaces) };
+}
+
+function invalid(message: string): CoxswainError {
+  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+}

@@ -1,0 +1,84 @@
+// One request, as the paths see it, and the parts of the handler that they use.
+import type { ServerResponse } from 'node:http';
+import type { Clock } from '../contracts/index.ts';
+import {
+  type Connections,
+  type FrameworkRequest,
+  type HostMistakes,
+  type Reservation,
+  readStream,
+  tooLarge,
+} from '../host/index.ts';
+import type { Authenticator } from './access/authenticator.ts';
+import type { Principal } from './access/tokens.ts';
+import type { Gateway } from './gateway.ts';
+import { badRequest, StatusError } from './responses.ts';
+import type { WatcherLimit } from './watcher-limit.ts';
+
+export interface ApiParts {
+  readonly gateway: Gateway;
+  readonly authenticator: Authenticator;
+  readonly watchers: WatcherLimit;
+  readonly connections: Connections;
+  readonly urls: readonly string[];
+  readonly clock: Clock;
+  readonly mistakes: HostMistakes;
+  /** Aborts when the handler is closed. */
+  readonly closing: AbortSignal;
+}
+
+export interface ApiExchange {
+  readonly parts: ApiParts;
+  readonly request: FrameworkRequest;
+  readonly response: ServerResponse;
+  readonly principal: Principal;
+  readonly reservation: Reservation;
+  /** Resolves when the response has been sent, or its connection is closed. */
+  readonly ended: Promise<void>;
+  /** The raw segments of the path, after the name of the resource. */
+  readonly segments: readonly string[];
+  readonly query: string;
+}
+
+export async function readBody(
+  { request, reservation }: ApiExchange,
+  maxBytes: number,
+): Promise<Uint8Array> {
+  const { 'content-encoding': encoding = 'identity', 'content-length': length } = request.headers;
+  if (encoding !== 'identity') {
+    throw new StatusError(415, 'ERR_INVALID_OPTION', 'send the body without content-encoding');
+  }
+  if (!request.readableDidRead && !request.readableEnded) {
+    return readStream(request, { maxBytes, onChunk: reservation.add }, length);
+  }
+  // A parser has read the body. Only bytes are exact: `JSON.parse` has rounded long numbers.
+  if (!(request.body instanceof Uint8Array)) {
+    const message = 'a body parser has read the request; mount the handler before it';
+    throw new StatusError(500, 'ERR_TRANSPORT', message);
+  }
+  if (request.body.length > maxBytes) throw tooLarge('body', maxBytes);
+  return request.body;
+}
+
+/** Reads a short JSON object that has no other fields than `known`. An empty body has none. */
+export async function readFields(
+  exchange: ApiExchange,
+  known: readonly string[],
+): Promise<Readonly<Record<string, unknown>>> {
+  const text = new TextDecoder().decode(await readBody(exchange, 64 * 1024));
+  const refusal = badRequest(`the body must be a JSON object; its fields: ${known.join(', ')}`);
+  let fields: unknown;
+  try {
+    fields = JSON.parse(text || '{}');
+  } catch {
+    throw refusal;
+  }
+  if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) throw refusal;
+  if (Object.keys(fields).some((name) => !known.includes(name))) throw refusal;
+  return fields as Readonly<Record<string, unknown>>;
+}
+
+/** The media type of the body, in lower case and without parameters. */
+export function mediaTypeOf(contentType: string | undefined): string {
+  return contentType?.split(';', 1)[0]?.trim().toLowerCase() ?? '';
+}

@@ -1,0 +1,164 @@
+// Authenticates a request, reserves memory for it, and passes it to its path.
+import type { ServerResponse } from 'node:http';
+import { CoxswainError } from '../errors.ts';
+import {
+  backgroundClock,
+  Connections,
+  type FrameworkRequest,
+  guardLogger,
+  HostMistakes,
+  type NodeHandler,
+  type OutgoingResponse,
+  pathUnder,
+  RequestBudget,
+  sendResponse,
+  silentLogger,
+} from '../host/index.ts';
+import { Authenticator } from './access/authenticator.ts';
+import { CallServer } from './calls/call-server.ts';
+import type { ApiExchange, ApiParts } from './exchange.ts';
+import { Gateway } from './gateway.ts';
+import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
+import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
+import {
+  changeMembers,
+  evictHolders,
+  getBackup,
+  getLeader,
+  getLocks,
+  getMembers,
+  getStatus,
+  transferLeadership,
+} from './paths/operators.ts';
+import { watchKeys } from './paths/watch.ts';
+import { errorResponse, StatusError, unavailable } from './responses.ts';
+import { WatcherLimit } from './watcher-limit.ts';
+
+/** A request listener for `node:http` and `node:http2`, which is also Express middleware. */
+export interface ApiHandler extends NodeHandler {
+  /**
+   * Ends all watches, and answers later requests with 503, so that clients turn to other members.
+   * Call it before you close the server.
+   */
+  close(): void;
+}
+
+/** Resolves with undefined if it has written the response itself. */
+type PathMethod = (exchange: ApiExchange) => Promise<OutgoingResponse | undefined>;
+type PathTable = ReadonlyMap<string, Readonly<Record<string, PathMethod>>>;
+
+const PATHS = /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup)\b/;
+
+/**
+ * Creates the handler for the paths under `/v1/`. Requests for other paths go to `next`, if the
+ * framework passes it. Mount it before any body parser. Throws ERR_INVALID_OPTION.
+ */
+export function createHandler(options: ApiHandlerOptions): ApiHandler {
+  checkHandlerOptions(options);
+  const { clock = backgroundClock, logger, maxWatchers, urls = [] } = options;
+  const closing = new AbortController();
+  const mistakes = new HostMistakes(logger === undefined ? silentLogger : guardLogger(logger));
+  const parts: ApiParts = {
+    gateway: new Gateway(options),
+    authenticator: new Authenticator(options, clock, mistakes),
+    watchers: new WatcherLimit(maxWatchers),
+    connections: new Connections(),
+    urls: [...urls],
+    clock,
+    mistakes,
+    closing: closing.signal,
+  };
+  const router = new ApiRouter(parts);
+  const handler: NodeHandler = (request, response, next) => router.handle(request, response, next);
+  const close = () => {
+    parts.authenticator.close();
+    closing.abort();
+  };
+  return Object.assign(handler, { close });
+}
+
+/**
+ * Answers with 503 on behalf of a handler that does not exist yet. Returns false, and does nothing,
+ * if the path is not one of a handler's.
+ *
+ * @internal
+ */
+export function refuseUnready(request: FrameworkRequest, response: ServerResponse): boolean {
+  if (!PATHS.test(request.url ?? '')) return false;
+  sendResponse(request, response, errorResponse(unavailable('this member is not ready yet')));
+  return true;
+}
+
+class ApiRouter {
+  readonly #parts: ApiParts;
+  readonly #budget = new RequestBudget();
+  readonly #paths: PathTable;
+
+  constructor(parts: ApiParts) {
+    const calls = new CallServer(parts);
+    this.#parts = parts;
+    this.#paths = new Map<string, Readonly<Record<string, PathMethod>>>([
+      ['calls', { POST: (exchange) => calls.answer(exchange) }],
+      ['keys', { GET: getKeys, HEAD: getKeys, PUT: putKey, DELETE: deleteKey }],
+      ['history', { GET: getHistory }],
+      ['rollback', { POST: rollBack }],
+      ['watch', { GET: watchKeys }],
+      ['status', { GET: getStatus }],
+      ['members', { GET: getMembers, POST: changeMembers }],
+      ['leader', { GET: getLeader, POST: transferLeadership }],
+      ['locks', { GET: getLocks, DELETE: evictHolders }],
+      ['backup', { GET: getBackup }],
+    ]);
+  }
+
+  handle(request: FrameworkRequest, response: ServerResponse, next?: () => void): void {
+    const mounted = pathUnder('/v1', request.url ?? '', request.originalUrl);
+    const [before, name = '', ...segments] = mounted?.rest.split('/') ?? [];
+    const methods = before === '' ? this.#paths.get(name) : undefined;
+    if (methods === undefined && next !== undefined) return next();
+    const send = (outgoing: OutgoingResponse | undefined) => {
+      if (outgoing !== undefined) sendResponse(request, response, outgoing);
+    };
+    this.#answer(methods, { request, response, segments, query: mounted?.query ?? '' })
+      .then(send, (error: unknown) => send(this.#failed(error)))
+      // Earlier middleware has changed the response. That must not crash the process.
+      .catch(() => void response.destroy());
+  }
+
+  async #answer(
+    methods: Readonly<Record<string, PathMethod>> | undefined,
+    {
+      query,
+      request,
+      response,
+      segments,
+    }: Pick<ApiExchange, 'query' | 'request' | 'response' | 'segments'>,
+  ): Promise<OutgoingResponse | undefined> {
+    const parts = this.#parts;
+    if (methods === undefined) {
+      const accepted = [...this.#paths.keys()].map((name) => `/v1/${name}`).join(', ');
+      throw new StatusError(404, 'ERR_INVALID_OPTION', `unknown path; accepted: ${accepted}`);
+    }
+    if (parts.closing.aborted) throw unavailable('this member is closing; use another one');
+    const principal = parts.authenticator.principalOf(request);
+    const method = methods[request.method ?? ''];
+    if (method === undefined) {
+      const allow = Object.keys(methods).join(', ');
+      throw new StatusError(405, 'ERR_INVALID_OPTION', `this path accepts ${allow}`, { allow });
+    }
+    const reservation = this.#budget.open(principal.name ?? 'this machine');
+    const ended = parts.connections.ended(request, response).then(reservation.release);
+    const exchange = { parts, request, response, principal, reservation, ended, segments, query };
+    const outgoing = await method(exchange);
+    reservation.hold(outgoing?.body.length ?? 0);
+    return outgoing;
+  }
+
+  #failed(error: unknown): OutgoingResponse {
+    const isHangUp = (error as NodeJS.ErrnoException | undefined)?.code === 'ECONNRESET';
+    if (!(error instanceof CoxswainError || isHangUp)) {
+      this.#parts.mistakes.tell('an HTTP request failed', error, {});
+    }
+    return errorResponse(error);
+  }
+}

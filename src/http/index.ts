@@ -1,0 +1,21 @@
+/**
+ * Serves a member's keys, locks and machines over HTTP: to `coxswain/client`, to curl, and to
+ * programs in other languages.
+ *
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import { createMemoryCluster } from 'coxswain';
+ * import { createHandler } from 'coxswain/http';
+ * import { KvMachine } from 'coxswain/kv';
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
+ * const handler = createHandler({ node: cluster.node('a'), machine: cluster.machine('a') });
+ * createServer(handler).listen(7480, '127.0.0.1');
+ * ```
+ *
+ * @module coxswain/http
+ */
+export type { NodeHandler } from '../host/index.ts';
+export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
+export { type ApiHandler, createHandler, refuseUnready } from './handler.ts';
+export type { ApiHandlerOptions, ServedNode } from './options.ts';

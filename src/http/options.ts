@@ -1,0 +1,83 @@
+// The options of `createHandler`, and their validation.
+import type { Clock, Logger } from '../contracts/index.ts';
+import { parseHttpUrl } from '../host/index.ts';
+import {
+  ANYTHING,
+  BOOLEAN,
+  CLOCK,
+  checkArgument,
+  checkOptions,
+  LOGGER,
+  type Rules,
+  wholeNumber,
+  withMethods,
+} from '../lib/check-arguments.ts';
+import type { RaftNode } from '../node/index.ts';
+import type { AccessToken } from './access/tokens.ts';
+
+/** The methods of a `RaftNode` that the handler calls. */
+export type ServedNode = Pick<
+  RaftNode<never, unknown, never, unknown>,
+  | 'backup'
+  | 'changeMembers'
+  | 'members'
+  | 'propose'
+  | 'read'
+  | 'relay'
+  | 'status'
+  | 'transferLeadership'
+>;
+
+/** The options of `createHandler`. */
+export interface ApiHandlerOptions {
+  /** The node of this member. */
+  readonly node: ServedNode;
+  /** The state machine of that node: a `KvMachine`, or one from `defineMachine`. */
+  readonly machine: object;
+  /** A token with all rights, whose name is `admin`: 16 random characters or more, in ASCII. */
+  readonly token?: string | undefined;
+  /**
+   * Tokens and their rights, or the path of a JSON file with such a list, which is read again every
+   * second. Give every member the same. Without `token` and `tokens`, only programs on this machine
+   * are served, and they have all rights.
+   */
+  readonly tokens?: readonly AccessToken[] | string | undefined;
+  /** The URLs at which clients reach all members. A client that knows one learns the others. */
+  readonly urls?: readonly string[] | undefined;
+  /** True: accepts plain `http:` from other machines, such as a proxy that ends TLS. */
+  readonly insecure?: boolean | undefined;
+  /**
+   * How many watches and claims to locks may wait on this member. One token may use half of them.
+   * Default 40 000.
+   */
+  readonly maxWatchers?: number | undefined;
+  /** Receives warnings and unexpected errors. Default: they are emitted as process warnings. */
+  readonly logger?: Logger | undefined;
+  /** Default: the system clock. Tests use a `ManualClock`. */
+  readonly clock?: Clock | undefined;
+}
+
+const NODE = withMethods('propose', 'read', 'status', 'members');
+const MACHINE = withMethods('apply', 'query');
+const RULES: Rules = {
+  node: NODE,
+  machine: MACHINE,
+  // Their own checks show no secret in an error.
+  token: ANYTHING,
+  tokens: ANYTHING,
+  urls: { accepted: 'a list of URLs', accepts: Array.isArray },
+  insecure: BOOLEAN,
+  maxWatchers: wholeNumber(2),
+  logger: LOGGER,
+  clock: CLOCK,
+};
+
+/** Throws ERR_INVALID_OPTION. */
+export function checkHandlerOptions(options: ApiHandlerOptions): void {
+  checkOptions('createHandler', options, RULES);
+  checkArgument('createHandler: node', options.node, NODE);
+  checkArgument('createHandler: machine', options.machine, MACHINE);
+  for (const url of options.urls ?? []) {
+    parseHttpUrl('createHandler: urls', url, options.insecure === true);
+  }
+}

@@ -1,0 +1,76 @@
+// Contents in requests and responses. JSON is checked, but never parsed and written again, so a
+// number that JavaScript would round keeps its digits.
+import { isUtf8 } from 'node:buffer';
+import type { Version } from '../../versions/index.ts';
+import { mediaTypeOf } from '../exchange.ts';
+import { badRequest } from '../responses.ts';
+
+const JSON_TYPE = 'application/json';
+/** Curl and Python's urllib send the type of a form unless they are told another one. */
+const MEANS_JSON: readonly string[] = [JSON_TYPE, '', 'application/x-www-form-urlencoded'];
+
+export function contentOf(
+  body: Uint8Array,
+  type: string | undefined,
+): { readonly content: Uint8Array; readonly contentType: string } {
+  if (!MEANS_JSON.includes(mediaTypeOf(type))) return { content: body, contentType: type ?? '' };
+  const hasByteOrderMark = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
+  const content = hasByteOrderMark ? body.subarray(3) : body;
+  if (jsonTextOf(content) !== undefined) return { content, contentType: JSON_TYPE };
+  throw badRequest(
+    'the body is not JSON in UTF-8; put a string in double quotes, or send another type, ' +
+      "such as 'content-type: text/plain'",
+  );
+}
+
+/** A version as JSON on one line. Its content is in `value` (JSON), `text` or `base64`. */
+export function versionJson(version: Version): string {
+  const { content, contentType, createdAt, createdBy, deleted, key, labels, reason } = version;
+  const { revision, rolledBackTo } = version;
+  const fields = {
+    key,
+    version: version.version,
+    revision,
+    deleted,
+    contentType,
+    createdAt,
+    createdBy,
+    reason,
+    labels,
+    rolledBackTo,
+  };
+  const json = JSON.stringify(fields);
+  return content === undefined
+    ? json
+    : `${json.slice(0, -1)},${contentField(content, contentType)}}`;
+}
+
+export function versionsJson(versions: readonly Version[]): string {
+  return `[${versions.map(versionJson).join(',')}]`;
+}
+
+function contentField(content: Uint8Array, contentType: string | undefined): string {
+  const type = mediaTypeOf(contentType);
+  const json = type === JSON_TYPE ? jsonTextOf(content) : undefined;
+  // In valid JSON, a line break can only be white space.
+  if (json !== undefined) return `"value":${json.trim().replace(/[\r\n]/g, ' ')}`;
+  const bytes = bufferOf(content);
+  if (type.startsWith('text/') && isUtf8(bytes))
+    return `"text":${JSON.stringify(bytes.toString())}`;
+  return `"base64":"${bytes.toString('base64')}"`;
+}
+
+function jsonTextOf(content: Uint8Array): string | undefined {
+  if (!isUtf8(content)) return undefined;
+  const text = bufferOf(content).toString();
+  try {
+    JSON.parse(text);
+    return text;
+  } catch {
+    return undefined;
+  }
+}
+
+function bufferOf({ buffer, byteLength, byteOffset }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, byteLength);
+}

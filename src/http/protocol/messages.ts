@@ -1,0 +1,132 @@
+// The messages of `POST /v1/calls`, in MessagePack. One request carries many calls, and its
+// response has one reply for each, in the same order.
+//
+// Each call and each reply is encoded on its own. So a value that cannot be encoded fails only its
+// own call, a call is sent again with the same bytes, and the size of a batch is known in advance.
+// Readers ignore fields that they do not know, so later releases can add some.
+import { frameError } from '../../lib/bytes.ts';
+import { isPlainObject } from '../../lib/check-arguments.ts';
+import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
+
+/** A web page cannot send this type to another origin without that origin's consent. */
+export const CALLS_TYPE = 'application/vnd.coxswain.calls';
+export const MAX_CALLS = 256;
+export const MAX_REQUEST_BYTES: number = 8 * 1024 * 1024;
+export const MAX_WAIT_MS = 60_000;
+/** The watches and leases in one poll: a count. */
+export const MAX_POLL_ITEMS = 10_000;
+
+/** The body is a command. The value is `[result, index, term]`. */
+export const COMMAND = 0;
+/** The body is `[query, consistency]`. The value is the answer. */
+export const QUERY = 1;
+/** Opens a session. The value is its id. */
+export const OPEN = 2;
+/** Closes the session of the request. */
+export const CLOSE = 3;
+/** A long poll. The body is a `PollQuestion`, and the value a `PollAnswer`. */
+export const POLL = 4;
+
+export const RETURNED = 0;
+export const FAILED = 1;
+/** The response had no room for the answer to this query. The client sends it again. */
+export const DEFERRED = 2;
+
+/** Only a command has a sequence number. The others have 0. */
+export type WireCall = readonly [kind: number, sequence: number, body: Uint8Array];
+export type WireReply = readonly [kind: number, value?: unknown];
+
+export interface CallsRequest {
+  /** The cluster id that the client has seen, or the empty string. */
+  readonly cluster: string;
+  /** The highest log index that the client has seen. No answer is from an earlier state. */
+  readonly index: number;
+  readonly waitMs: number;
+  readonly session: number;
+  /** The client will not send the commands up to this sequence number again. */
+  readonly floor: number;
+  readonly calls: readonly WireCall[];
+}
+
+export interface CallsResponse {
+  readonly cluster: string;
+  /** The log index and the revision that the member has applied. */
+  readonly index: number;
+  readonly revision: number;
+  readonly isLeader: boolean;
+  /** The URLs of all members, in response to a request without calls. */
+  readonly urls: readonly string[] | undefined;
+  /** Undefined if this cluster lacks the history that the client has seen. No call was made. */
+  readonly replies: readonly Uint8Array[] | undefined;
+}
+
+export type PollItem = readonly [name: string, isPrefix: boolean, after: number];
+
+/** A poll ends the previous one with the same `id`, so that its connection can be used again. */
+export type PollQuestion = readonly [
+  id: string,
+  watches: readonly PollItem[],
+  leases: readonly number[],
+];
+
+/**
+ * A watch has `[RETURNED, [revision, transactions]]`: all its changes up to that revision. A lease
+ * has `[RETURNED, token]`, with 0 while its claim waits. Each may have `[FAILED, error]` instead.
+ */
+export type PollAnswer = readonly [watches: readonly WireReply[], leases: readonly WireReply[]];
+
+/** A byte can announce an object, which takes fifty times as much memory. */
+const MAX_ITEMS = 2 ** 18;
+
+const writer = new MsgpackWriter();
+const limitedReader = new MsgpackReader(MAX_ITEMS);
+const reader = new MsgpackReader();
+
+/** Throws a TypeError or a RangeError for a value that is not plain data. */
+export function encodeValue(value: unknown): Uint8Array {
+  return writer.write(value);
+}
+
+/** Throws ERR_FRAME. */
+export function decodeValue(bytes: Uint8Array, from: 'client' | 'member'): unknown {
+  try {
+    return (from === 'client' ? limitedReader : reader).read(bytes);
+  } catch (cause) {
+    throw frameError(`the ${from}'s message cannot be decoded: ${(cause as Error).message}`, cause);
+  }
+}
+
+/** Throws ERR_FRAME. */
+export function decodeRequest(bytes: Uint8Array): CallsRequest {
+  const value = decodeValue(bytes, 'client');
+  const { calls, cluster, floor, index, session, waitMs } = isPlainObject(value)
+    ? value
+    : NO_FIELDS;
+  const hasHead = typeof cluster === 'string' && [index, session, floor, waitMs].every(isCount);
+  if (hasHead && Array.isArray(calls) && calls.length <= MAX_CALLS && calls.every(isWireCall)) {
+    return value as CallsRequest;
+  }
+  throw frameError(`the body is not a request with at most ${MAX_CALLS} calls`);
+}
+
+/** Throws ERR_FRAME. `count` is the number of calls in the request. */
+export function decodeResponse(bytes: Uint8Array, count: number): CallsResponse {
+  const value = decodeValue(bytes, 'member');
+  const { cluster, index, replies, revision, urls = [] } = isPlainObject(value) ? value : NO_FIELDS;
+  const hasHead = typeof cluster === 'string' && isCount(index) && isCount(revision);
+  const hasReplies = replies === undefined || (Array.isArray(replies) && replies.length === count);
+  if (hasHead && hasReplies && Array.isArray(urls)) return value as CallsResponse;
+  throw frameError('the body is not a response to these calls');
+}
+
+const NO_FIELDS: Readonly<Record<string, unknown>> = {};
+
+function isWireCall(call: unknown): boolean {
+  return (
+    Array.isArray(call) && isCount(call[0]) && isCount(call[1]) && call[2] instanceof Uint8Array
+  );
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}

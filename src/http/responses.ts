@@ -1,0 +1,54 @@
+// JSON responses, and the status of each error.
+import { CoxswainError, type ErrorCode } from '../errors.ts';
+import type { HttpHeaders, OutgoingResponse } from '../host/index.ts';
+import { encodeError } from './protocol/index.ts';
+
+const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
+  ERR_INVALID_OPTION: 400,
+  ERR_FRAME: 400,
+  ERR_COMMAND_ENCODING: 400,
+  ERR_ACCESS_DENIED: 403,
+  ERR_CONDITION: 409,
+  ERR_IDENTITY_TAKEN: 409,
+  ERR_MEMBERS_CHANGED: 409,
+  ERR_COMPACTED: 410,
+  ERR_COMMAND_TOO_LARGE: 413,
+  ERR_QUEUE_FULL: 429,
+  ERR_CLOSED: 503,
+  ERR_DISK_FULL: 507,
+  ERR_QUOTA_EXCEEDED: 507,
+};
+
+/** Refuses a request with a status other than the usual one for its code. Nothing was applied. */
+export class StatusError extends CoxswainError {
+  readonly status: number;
+  readonly headers: HttpHeaders;
+
+  constructor(status: number, code: ErrorCode, message: string, headers: HttpHeaders = {}) {
+    super(code, message, { outcome: 'not-applied', retryable: status === 503 || status === 429 });
+    this.status = status;
+    this.headers = headers;
+  }
+}
+
+export function badRequest(message: string): StatusError {
+  return new StatusError(400, 'ERR_INVALID_OPTION', message);
+}
+
+export function unavailable(message: string): StatusError {
+  // A keep-alive connection would prevent the server from closing.
+  return new StatusError(503, 'ERR_CLOSED', message, { connection: 'close' });
+}
+
+export function jsonResponse(json: string, status = 200, more: HttpHeaders = {}): OutgoingResponse {
+  const headers = { 'content-type': 'application/json', ...more };
+  return { status, headers, body: Buffer.from(`${json}\n`) };
+}
+
+export function errorResponse(thrown: unknown): OutgoingResponse {
+  const error = encodeError(thrown);
+  // Every error that may follow a proposal has an outcome.
+  const json = JSON.stringify({ error: { ...error, outcome: error.outcome ?? 'not-applied' } });
+  if (thrown instanceof StatusError) return jsonResponse(json, thrown.status, thrown.headers);
+  return jsonResponse(json, STATUSES[error.code] ?? (error.retryable ? 503 : 500));
+}

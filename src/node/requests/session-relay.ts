@@ -1,0 +1,54 @@
+// Sessions of clients in other processes. Such a client numbers its commands itself, and may send
+// the same one through any member, so a member keeps nothing about the session but the log's table.
+import type { Codec, Proposed, WaitOptions } from '../../contracts/index.ts';
+import {
+  encodeSessionClose,
+  encodeSessionCommand,
+  type SessionAnswer,
+} from '../../formats/index.ts';
+import type { SequenceName } from '../../raft/index.ts';
+import type { NodeSessionParts } from './node-session.ts';
+
+/** @internal */
+export interface SessionRelay<C, R> {
+  /** Resolves with the id of a new session. */
+  open(options: WaitOptions): Promise<number>;
+  /** The outcome of an error is that of this call alone, not of others with the same name. */
+  propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
+  close(session: number, options: WaitOptions): Promise<void>;
+}
+
+/** The methods throw for invalid arguments, and when the node has ended. */
+export function createRelay<C, R>(
+  { calls, checkWait, requests, results }: NodeSessionParts<C, R>,
+  open: SessionRelay<C, R>['open'],
+): SessionRelay<C, R> {
+  const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer, results);
+  return {
+    open,
+    propose: (name, command, options) => {
+      const wait = checkWait('propose', options);
+      const body = encodeSessionCommand(name, requests.encode(command).bytes);
+      const entry = { kind: 'session-command', body } as const;
+      return calls.call(
+        { entry, sequence: undefined, read, onEnd: nothing, isRelayed: true },
+        wait,
+      );
+    },
+    close: (session, options) => {
+      const entry = { kind: 'session-close', body: encodeSessionClose(session) } as const;
+      const wait = checkWait('close', options);
+      return calls.call({ entry, sequence: undefined, read: nothing, onEnd: nothing }, wait);
+    },
+  };
+}
+
+/** Decodes a copy: a codec may return views of the bytes, which belong to the session table. */
+function proposedOf<R>(answer: SessionAnswer, results: Pick<Codec<R>, 'decode'>): Proposed<R> {
+  const { index, result = [], term } = answer;
+  return { result: results.decode(new Uint8Array(result)), index, term };
+}
+
+function nothing(): undefined {
+  return undefined;
+}

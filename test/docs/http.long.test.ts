@@ -1,0 +1,39 @@
+// Every curl line and the Python program in the guide run, and print what their comments say.
+import { execFile, spawnSync } from 'node:child_process';
+import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { served } from '../support/http/served.ts';
+
+const guide = await readFile(new URL('../../docs/guide/http.md', import.meta.url), 'utf8');
+
+/** The environment has no proxy settings, so requests go straight to the test's server. */
+function run(program, args, url, cwd) {
+  const env = { PATH: process.env.PATH, URL: url };
+  return new Promise((resolve) =>
+    execFile(program, args, { env, cwd }, (_, stdout) => resolve(stdout)),
+  );
+}
+
+const isMissing = (program) => spawnSync(program, ['--version']).status !== 0;
+
+test('every curl line in the guide to HTTP prints what its comment says', async ({ skip }) => {
+  skip(isMissing('curl'), 'curl is not installed');
+  const { url } = await served();
+  const folder = await mkdtemp(join(tmpdir(), 'curl-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const lines = guide.match(/^curl .*/gm);
+  expect(lines.length).toBeGreaterThan(15);
+  for (const line of lines) {
+    expect(await run('sh', ['-c', line], url, folder), line).toContain(line.split(' # ')[1]);
+  }
+  expect((await stat(join(folder, 'backup.bin'))).size).toBeGreaterThan(100);
+});
+
+test('the Python program in the guide to HTTP writes, reads and watches', async ({ skip }) => {
+  skip(isMissing('python3'), 'Python is not installed');
+  const [, program] = /```python\n([\s\S]*?)```/.exec(guide);
+  const expected = [...program.matchAll(/ {2}# (.*\n)/g)].map(([, line]) => line).join('');
+  expect(await run('python3', ['-c', program], (await served()).url)).toBe(expected);
+});

@@ -1,0 +1,121 @@
+// A cluster in memory whose members each have an HTTP server on loopback.
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { createMemoryCluster } from 'coxswain';
+import { connect } from 'coxswain/client';
+import { createHandler } from 'coxswain/http';
+import { KvMachine } from 'coxswain/kv';
+import { onTestFinished, vi } from 'vitest';
+
+export const until = (check) => vi.waitFor(check, { timeout: 20_000, interval: 5 });
+
+export async function listen(listener) {
+  const server = createServer(listener).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => stop(server));
+  return { server, url: `http://127.0.0.1:${server.address().port}` };
+}
+
+export function stop(server) {
+  server.close();
+  server.closeAllConnections();
+}
+
+export async function served({ size = 1, handler = {}, ...options } = {}) {
+  const cluster = await createMemoryCluster({
+    size,
+    stateMachine: () => KvMachine.create(),
+    electionTimeoutMs: size === 1 ? [40, 60] : [150, 300],
+    heartbeatMs: 10,
+    ...options,
+  });
+  const members = {};
+  for (const id of cluster.ids) {
+    const own = await listen((...both) => {
+      members[id].requests++;
+      members[id].handler(...both);
+    });
+    members[id] = { ...own, requests: 0 };
+  }
+  const urls = cluster.ids.map((id) => members[id].url);
+  const mount = (id) => {
+    members[id].handler?.close();
+    members[id].handler = createHandler({
+      node: cluster.node(id),
+      machine: cluster.machine(id),
+      urls,
+      ...handler,
+    });
+  };
+  for (const id of cluster.ids) mount(id);
+  onTestFinished(async () => {
+    for (const member of Object.values(members)) member.handler.close();
+    await cluster.close();
+  });
+  const leader = await cluster.leader();
+  await until(
+    () => leader.status().machineUpgrade === undefined || Promise.reject(new Error('no version')),
+  );
+  return { cluster, members, urls, url: urls[0], mount, leader };
+}
+
+export async function connected(options) {
+  const client = await connect(options);
+  onTestFinished(() => client.close());
+  return client;
+}
+
+/** Sends the path as it is. `fetch` would resolve dots in it. */
+export async function open(url, line, { body, token, headers } = {}) {
+  const [method, path] = line.split(' ');
+  const all = { ...(token && { authorization: `Bearer ${token}` }), ...headers };
+  const sent = request(url, { method, path, headers: all, agent: false }).end(body);
+  const [response] = await once(sent, 'response');
+  sent.on('error', () => undefined);
+  response.on('error', () => undefined);
+  return response;
+}
+
+export async function ask(url, line, options) {
+  const response = await open(url, line, options);
+  const bytes = await buffer(response);
+  const { headers, statusCode: status } = response;
+  return { status, headers, bytes, text: String(bytes), json: () => JSON.parse(bytes) };
+}
+
+export async function stream(url, path, options) {
+  const response = await open(url, `GET ${path}`, options);
+  const seen = {
+    response,
+    text: '',
+    events: () =>
+      [...seen.text.matchAll(/event: (\w+)\nid: (.*)\ndata: (.*)\n\n/g)].map(
+        ([, event, id, data]) => ({ event, id, ...JSON.parse(data) }),
+      ),
+  };
+  response.setEncoding('utf8').on('data', (chunk) => {
+    seen.text += chunk;
+  });
+  return seen;
+}
+
+/** Passes requests on to `target()`, and drops the answer whenever `drops()` says so. */
+export function proxy(target, drops) {
+  return listen(async (incoming, outgoing) => {
+    try {
+      const { host: _host, ...headers } = incoming.headers;
+      const answer = await ask(target(), `POST ${incoming.url}`, {
+        body: await buffer(incoming),
+        headers,
+      });
+      if (await drops()) outgoing.destroy();
+      else
+        outgoing
+          .writeHead(answer.status, { 'content-type': answer.headers['content-type'] })
+          .end(answer.bytes);
+    } catch {
+      outgoing.writeHead(502).end('Bad Gateway');
+    }
+  });
+}

@@ -1,0 +1,208 @@
+import { createHash } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createHandler } from 'coxswain/http';
+import { KvClient } from 'coxswain/kv';
+import { ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { ask, connected, listen, open, served, stream, until } from '../../support/http/served.ts';
+
+const secret = (name) => `${name}-0123456789abcdef`;
+const tokens = [
+  { name: 'other', token: secret('other'), may: 'write', namespaces: ['other'] },
+  {
+    name: 'reader',
+    sha256: createHash('sha256').update(secret('reader')).digest('hex'),
+    may: 'read',
+  },
+  { name: 'app', token: secret('app'), may: 'write', namespaces: ['app'] },
+  { name: 'admin', token: secret('admin'), may: 'admin' },
+];
+const [READ, WRITE, ADMIN] = ['reader app admin', 'app admin', 'admin'];
+const name = { namespace: 'app', key: 'k' };
+const content = Buffer.from('1');
+
+test('each path admits exactly the tokens that have its right', async () => {
+  const { url } = await served({ handler: { tokens } });
+  const paths = [
+    ['PUT /v1/keys/app/k', WRITE, '1'],
+    ['GET /v1/keys/app/k', READ],
+    ['HEAD /v1/keys/app/k', READ],
+    ['GET /v1/keys/app/', READ],
+    ['GET /v1/history/app/k', READ],
+    ['POST /v1/rollback/app/k', WRITE, '{"version":1}'],
+    ['DELETE /v1/keys/app/k', WRITE],
+    ['GET /v1/watch/app', READ],
+    ['GET /v1/locks', `other ${READ}`],
+    ['GET /v1/locks/app/x', READ],
+    ['DELETE /v1/locks/app/x', ADMIN],
+    ['GET /v1/status', ADMIN],
+    ['GET /v1/members', ADMIN],
+    ['POST /v1/members', ADMIN],
+    ['GET /v1/leader', ADMIN],
+    ['POST /v1/leader', ADMIN, '{"to":"z"}'],
+    ['GET /v1/backup', ADMIN],
+    ['POST /v1/calls', `other ${READ}`],
+    ['GET /v1/keys/.cluster/', ''],
+    ['GET /v1/watch/.sync', ''],
+    ['PUT /v1/keys/app.conflicts/k', '', '1'],
+  ];
+  for (const [line, expected, body] of paths) {
+    const admitted = [];
+    for (const who of ['', 'unknown', ...tokens.map((each) => each.name)]) {
+      const response = await open(url, line, { body, token: who && secret(who) });
+      response.destroy();
+      expect(response.statusCode, line).toBeLessThan(500);
+      expect(response.statusCode === 401, line).toBe(who === '' || who === 'unknown');
+      if (![401, 403].includes(response.statusCode)) admitted.push(who);
+    }
+    expect(admitted.join(' '), line).toBe(expected);
+  }
+});
+
+test('rights are checked on each key, condition, lock and lease in a call', async () => {
+  const { leader, url } = await served({ handler: { tokens } });
+  const leaseOf = async (command) => (await leader.propose(command)).result.lease;
+  const keyLease = await leaseOf({ type: 'grant', ttlMs: 60_000 });
+  const lockLease = await leaseOf({ type: 'acquire', lock: 'app/held', claim: 'c', ttlMs: 60_000 });
+  await leader.propose({
+    type: 'write',
+    writes: [{ ...name, key: 'leased', content, lease: keyLease }],
+  });
+  const own = { namespace: 'other', key: 'k', content };
+  const write = (writes, more) => ({ type: 'write', writes, ...more });
+  const calls = [
+    ['propose', write([{ ...name, content }]), WRITE],
+    ['propose', write([own, { ...name, content }]), ADMIN],
+    ['propose', write([own], { conditions: [{ ...name, revision: 1 }] }), ADMIN],
+    ['propose', write([own], { conditions: [{ namespace: 'app', fewerThan: 1 }] }), ADMIN],
+    ['propose', write([own], { conditions: [{ lock: 'app/held', token: 1 }] }), ADMIN],
+    [
+      'propose',
+      write([{ ...own, lease: keyLease }], { conditions: [{ namespace: 'other', fewerThan: 0 }] }),
+      ADMIN,
+    ],
+    ['propose', write([{ namespace: '.jobs', key: 'app/job', content }]), WRITE],
+    ['propose', write([{ ...name, received: {} }]), ''],
+    ['propose', write([], { taken: {} }), ''],
+    ['propose', { type: 'grant', ttlMs: 60_000 }, `other ${WRITE}`],
+    ['propose', { type: 'renew', leases: [keyLease] }, WRITE],
+    ['read', { type: 'lease', lease: lockLease }, READ],
+    ['propose', { type: 'revoke', lease: lockLease }, WRITE],
+    ['propose', { type: 'acquire', lock: '.jobs/app/job', claim: 'c', ttlMs: 60_000 }, WRITE],
+    ['propose', { type: 'pin', ...name, version: 1, tag: 't' }, WRITE],
+    ['propose', { type: 'prune', namespace: 'app', policy: { maxVersions: 9 } }, ADMIN],
+    ['propose', { type: 'compact', revision: 1 }, ADMIN],
+    ['propose', { type: 'machine', machine: 'app', call: ['x', 1, 0] }, WRITE],
+    ...['configure', 'epoch', 'restamp', 'forget', 'chunk', 'compose', 'raise-machines'].map(
+      (type) => ['propose', { type }, ''],
+    ),
+    ['read', { type: 'get', ...name }, READ],
+    ['read', { type: 'lock', lock: 'app' }, READ],
+    ['read', { type: 'list', namespace: '.jobs', prefix: '', limit: 1 }, 'reader admin'],
+  ];
+  const clients = await Promise.all(
+    tokens.map((each) => connected({ urls: url, token: secret(each.name) })),
+  );
+  for (const [method, value, expected] of calls) {
+    const admitted = [];
+    for (const [at, client] of clients.entries()) {
+      const { code } = await client[method](value).catch((error) => error);
+      if (code !== 'ERR_ACCESS_DENIED') admitted.push(tokens[at].name);
+    }
+    expect(admitted.join(' '), JSON.stringify(value)).toBe(expected);
+  }
+  const foreign = new KvClient({
+    proposer: clients[0],
+    machine: clients[0].feed,
+    namespace: 'app',
+  });
+  await expect(foreign.watch({ prefix: '' }, { after: 0 }).next()).rejects.toMatchObject({
+    code: 'ERR_ACCESS_DENIED',
+  });
+  await clients[2].propose(write([{ ...name, content, by: 'boss' }], { by: 'boss' }));
+  expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
+});
+
+test('without tokens, foreign hosts, proxies and web pages are refused', async () => {
+  const { url } = await served();
+  expect((await ask(url, 'GET /v1/status')).status).toBe(200);
+  for (const headers of [
+    { host: 'a.invalid' },
+    { 'x-forwarded-for': '192.0.2.1' },
+    { origin: 'https://a.invalid' },
+    { 'sec-fetch-site': 'cross-site' },
+  ]) {
+    expect((await ask(url, 'GET /v1/status', { headers })).status).toBe(403);
+  }
+});
+
+test('remote plain text needs insecure, and tokens in URLs and cookies are refused', async () => {
+  const { cluster, leader } = await served();
+  const token = secret('admin');
+  for (const [insecure, status] of [
+    [false, 403],
+    [true, 200],
+  ]) {
+    const handler = createHandler({ node: leader, machine: cluster.machine('a'), token, insecure });
+    const { url } = await listen((request, response) => {
+      Object.defineProperty(request.socket, 'remoteAddress', { value: '192.0.2.1' });
+      handler(request, response);
+    });
+    expect((await ask(url, 'GET /v1/status', { token })).status).toBe(status);
+    const answer = await ask(url, `GET /v1/status?token=${token}`, {
+      headers: { cookie: `token=${token}` },
+    });
+    expect(answer.json().error.code).toBe('ERR_ACCESS_DENIED');
+    expect(answer.text).not.toContain(token);
+  }
+});
+
+test('a changed token file takes effect, also on streams, unless it is broken', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tokens-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'tokens.json');
+  await writeFile(path, `\ufeff${JSON.stringify(tokens)}\r\n`, 'utf16le');
+  const [clock, logged] = [new ManualClock(), []];
+  const log = ({ err }) => logged.push(err.message);
+  const { url } = await served({
+    handler: { tokens: path, clock, logger: { debug: log, info: log, warn: log, error: log } },
+  });
+  const token = secret('app');
+  const watch = await stream(url, '/v1/watch/app', { token });
+  await writeFile(path, `[${token}`);
+  await clock.advance(3000);
+  expect(logged).toEqual([expect.not.stringContaining('0123')]);
+  expect((await ask(url, 'GET /v1/keys/app/', { token })).status).toBe(200);
+  await writeFile(path, JSON.stringify(tokens.slice(3)));
+  await clock.advance(1000);
+  expect((await ask(url, 'GET /v1/keys/app/', { token })).status).toBe(401);
+  await ask(url, 'PUT /v1/keys/app/k', { token: secret('admin'), body: '1' });
+  await until(() => expect(watch.response.complete).toBe(true));
+  expect(watch.text).not.toContain('change');
+});
+
+test('mistakes in tokens are refused without showing a secret', async () => {
+  const { cluster, leader } = await served();
+  const [entry] = tokens;
+  for (const given of [
+    secret('x'),
+    [secret('x')],
+    null,
+    [entry, entry],
+    [{ ...entry, namespace: 'a' }],
+    [{ ...entry, may: 'all' }],
+    [{ ...entry, may: 'admin' }],
+    [{ ...entry, namespaces: 'app' }],
+  ]) {
+    expect(() =>
+      createHandler({ node: leader, machine: cluster.machine('a'), tokens: given }),
+    ).toThrow(
+      expect.objectContaining({
+        code: 'ERR_INVALID_OPTION',
+        message: expect.not.stringContaining('0123'),
+      }),
+    );
+  }
+});
