@@ -21,3 +21,4 @@ export type { JobWork } from './jobs/job.ts';
 export type { EveryOptions } from './jobs/jobs.ts';
 export { openCluster } from './open-cluster.ts';
 export type { ClusterOptions, OwnMachines } from './options/options.ts';
+export { readVariables } from './options/variables.ts';

@@ -7,6 +7,7 @@ const ADVICE = 'save the file as UTF-8';
 export function decodeText(content: string | Uint8Array): string {
   const decoded = typeof content === 'string' ? content : decodeBytes(Buffer.from(content));
   const text = decoded.replace(/^\ufeff+/, '').replace(/\r\n?/g, '\n');
+  if (text.startsWith('```')) throw new LineError(1, 'remove the Markdown fence around the text');
   const at = text.search(/\0|\p{Surrogate}/u);
   if (at === -1) return text;
   throw new LineError(lastLine(text.slice(0, at)), `this is not UTF-8 or UTF-16 text; ${ADVICE}`);

@@ -80,7 +80,11 @@ const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
 
 class UsageError extends Error {}
 
-/** Runs a command. Results go to `print`, and errors to `complain`. */
+/**
+ * Runs a command. Results go to `print`, and errors to `complain`.
+ *
+ * @internal
+ */
 export async function runCommandLine(
   args: readonly string[],
   print: Print,

@@ -13,6 +13,7 @@
  */
 
 export { backup } from './backup.ts';
+export { runCommandLine } from './command-line.ts';
 export { type Conversion, type ConvertOptions, convert } from './convert.ts';
 export { type DumpedEntry, type DumpOptions, dump } from './dump.ts';
 export type { Finding } from './findings.ts';

@@ -12,7 +12,7 @@ import { PATIENTLY } from '../support/front-door/members.ts';
 import { prepareExample } from '../support/run-example.ts';
 
 const EXAMPLE = 'examples/18-flag-service';
-const built = await bundle([`${EXAMPLE}/server.ts`, 'src/maintenance/cli.ts']);
+const built = await bundle([`${EXAMPLE}/server.ts`, 'src/cli/main.ts']);
 const earlier = await bundleEarlierRelease();
 const runExample = await prepareExample('example:18');
 
@@ -28,7 +28,7 @@ async function bundleEarlierRelease() {
 }
 
 const coxswain = (...args: string[]) =>
-  promisify(execFile)(process.execPath, [join(built, 'src/maintenance/cli.mjs'), ...args]);
+  promisify(execFile)(process.execPath, [join(built, 'src/cli/main.mjs'), ...args]);
 
 async function expectFlags(fleet: Fleet, id: string, names: readonly string[]) {
   const missing = async () => {

@@ -196,6 +196,20 @@ export const IMPORT_TABLE: ImportTable = {
       'formats/yaml.ts': ['yaml'],
     },
   },
+  cli: {
+    imports: [
+      'client',
+      'cluster',
+      'config',
+      'host',
+      'http/protocol',
+      'kv',
+      'maintenance',
+      ...LEAVES,
+    ],
+    types: ['contracts', 'node', 'versions'],
+    packages: ['node:*'],
+  },
   'cluster/rules': { pure: true, imports: [], packages: [] },
   testkit: { imports: 'anything', packages: 'anything' },
 };

@@ -38,6 +38,8 @@ export function variableOf(option: string): string {
 /**
  * Returns the options that `given` lacks and the environment has. An empty variable counts as
  * absent. Throws ERR_INVALID_OPTION, also for an unknown variable.
+ *
+ * @internal
  */
 export function readVariables(env: Environment, given: ClusterOptions): ClusterOptions {
   checkNames(env);

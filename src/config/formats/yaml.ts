@@ -28,6 +28,7 @@ import {
 } from '../tree.ts';
 
 const KNOWN_TAG = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq))$/;
+const NO_BREAK_SPACE = 'the line has a no-break space; replace it with a space';
 const OLD_BOOLEAN = /^(yes|no|on|off)$/i;
 const DECIMAL = /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i;
 /** What a value counts towards the size of the file, besides its text. */
@@ -40,7 +41,11 @@ export function parse(text: string): Tree {
   const documents = parseAllDocuments(text, options);
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
   const [error] = 'empty' in documents ? documents.errors : documents.flatMap((one) => one.errors);
-  if (error) throw new LineError(lineAt(error.pos[0]), `invalid YAML: ${error.message}`);
+  if (error !== undefined) {
+    const line = lineAt(error.pos[0]);
+    const hint = text.split('\n')[line - 1]?.includes('\u00a0') ? `; ${NO_BREAK_SPACE}` : '';
+    throw new LineError(line, `invalid YAML: ${error.message}${hint}`);
+  }
   const [document, second] = documents.filter((one) => !isEmpty(one));
   if (second !== undefined) {
     const message = 'a second YAML document begins; put each into a file of its own';
@@ -133,6 +138,9 @@ class YamlReader {
       if (!isScalar(key)) throw new LineError(line, 'a name must be text; put it in quotes');
       // The source is the name as it is spelt: `1.10` and `007` stay as they are.
       const name = key.source;
+      // An indentation from a web page would become a part of the name.
+      if (key.type === 'PLAIN' && name.startsWith('\u00a0'))
+        throw new LineError(line, NO_BREAK_SPACE);
       this.#bytes += name.length;
       const isMerge = name === '<<' && key.type === 'PLAIN';
       addField(isMerge ? merges : map, name, { line, tree: this.read(value, depth + 1) });

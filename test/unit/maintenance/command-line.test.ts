@@ -181,7 +181,7 @@ describe('npx coxswain log', () => {
   });
 });
 
-const cli = join(await bundle(['src/maintenance/cli.ts']), 'src/maintenance/cli.mjs');
+const cli = join(await bundle(['src/cli/main.ts']), 'src/cli/main.mjs');
 
 describe('the process', () => {
   function spawn(...args: readonly string[]): Promise<Said> {
@@ -198,7 +198,7 @@ describe('the process', () => {
     const vote = join(damaged, 'vote');
     await writeFile(vote, new Uint8Array((await readFile(vote)).length));
     const [help, found, usage] = await Promise.all([
-      spawn('--help'),
+      spawn('log', '--help'),
       spawn('log', 'verify', damaged),
       spawn('log'),
     ]);

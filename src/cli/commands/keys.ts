@@ -1,0 +1,198 @@
+// The commands that read, write and watch keys.
+import { buffer } from 'node:stream/consumers';
+import { CoxswainError, printable } from '../../errors.ts';
+import { byteValues, jsonValues, KvClient, type ValueCodec, type Written } from '../../kv/index.ts';
+import type { Version } from '../../versions/index.ts';
+import {
+  type CliCommand,
+  CommandUsageError,
+  type Flags,
+  type Invocation,
+  wholeNumberIn,
+} from '../command.ts';
+import { CONNECTION_FLAGS, withClient } from '../connection.ts';
+import { isJson, JSON_TYPE, jsonOf, preview, table, textOf, versionLine } from '../output.ts';
+
+const WRITE_FLAGS: Flags = {
+  'if-revision': { value: 'N', help: 'only if the key is at this revision; 0: if it is absent' },
+  reason: { value: 'TEXT', help: 'the reason, for the history' },
+  ...CONNECTION_FLAGS,
+};
+
+function withKeys<T>(
+  call: Invocation,
+  work: (keys: KvClient<Uint8Array>) => Promise<T>,
+  codec: ValueCodec<Uint8Array> = byteValues(),
+): Promise<T> {
+  const { namespace } = call.prefix();
+  return withClient(call, (proposer) => {
+    return work(new KvClient({ proposer, namespace, codec, machine: proposer.feed }));
+  });
+}
+
+function writeOptions(call: Invocation): {
+  ifRevision: number | undefined;
+  reason: string | undefined;
+} {
+  return { ifRevision: call.number('if-revision'), reason: call.text('reason') };
+}
+
+function reportWrite(call: Invocation, { revision, version }: Written): Promise<undefined> {
+  const text = `${printable(call.args[0] ?? '')}: version ${version}, revision ${revision}`;
+  return call.report({ ...call.key(), version, revision }, text);
+}
+
+function absent(what: string): CoxswainError {
+  return new CoxswainError('ERR_CONDITION', `${what} does not exist`, { outcome: 'not-applied' });
+}
+
+export const get: CliCommand = {
+  takes: 'NAMESPACE/KEY',
+  summary: 'prints the value of a key; a JSON string is printed without quotes',
+  flags: { at: { value: 'VERSION', help: 'an earlier version of the key' }, ...CONNECTION_FLAGS },
+  async run(call) {
+    const [{ key }, version] = [call.key(), call.number('at')];
+    const found = await withKeys(call, (keys) => keys.get(key, { version }));
+    if (found?.content === undefined) {
+      const earlier = version === undefined ? '' : `a value at version ${version} of `;
+      throw absent(`${earlier}the key ${call.args[0]}`);
+    }
+    const { isInteractive, print } = call.terminal;
+    const json = jsonOf(found);
+    const text = json?.startsWith('"') ? (JSON.parse(json) as string) : json;
+    if (call.has('json')) await print(versionLine(found));
+    else if (!isInteractive) await print(text === undefined ? found.content : `${text}\n`);
+    else {
+      const lines = (text ?? textOf(found) ?? preview(found)).split(/\r?\n/);
+      await print(`${lines.map((line) => printable(line)).join('\n')}\n`);
+    }
+  },
+};
+
+export const set: CliCommand = {
+  takes: 'NAMESPACE/KEY VALUE',
+  summary: 'writes a key; VALUE is JSON or plain words, and - reads it from stdin',
+  flags: {
+    string: { help: 'stores a string, even if VALUE looks like a number or other JSON' },
+    type: { value: 'TYPE', help: 'stores the bytes as they are, with this content type' },
+    ...WRITE_FLAGS,
+  },
+  async run(call) {
+    const [{ key }, options, contentType] = [call.key(), writeOptions(call), call.text('type')];
+    if (contentType !== undefined && call.has('string')) {
+      throw new CommandUsageError('use either --string or --type, not both');
+    }
+    const [, value = ''] = call.args;
+    const bytes = value === '-' ? await buffer(call.terminal.stdin()) : Buffer.from(value);
+    const content = contentType === undefined ? jsonFrom(bytes, call) : bytes;
+    const codec = { ...byteValues(), contentType: contentType ?? JSON_TYPE };
+    return reportWrite(
+      call,
+      await withKeys(call, (keys) => keys.set(key, content, options), codec),
+    );
+  },
+};
+
+function jsonFrom(bytes: Buffer, call: Invocation): Uint8Array {
+  let text: string;
+  try {
+    text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw new CommandUsageError('the value is not UTF-8: add --type to store its bytes');
+  }
+  // `echo` and editors end their text with a line break.
+  if (call.args[1] === '-') text = text.replace(/\r?\n$/, '');
+  if (call.has('string')) return jsonValues().encode(text);
+  if (isJson(text)) {
+    // Parsing could round a number with many digits or a large exponent.
+    const mayRound = /[\d.]{16}|\de[-+]?\d{3}/i.test(text);
+    return mayRound ? Buffer.from(text.trim()) : jsonValues().encode(JSON.parse(text));
+  }
+  if (!/^\s*[[{"]/.test(text)) return jsonValues().encode(text);
+  throw new CommandUsageError(
+    'the value begins like JSON, but is not: correct it, or add --string',
+  );
+}
+
+export const remove: CliCommand = {
+  takes: 'NAMESPACE/KEY',
+  summary: 'deletes a key, and keeps its history',
+  flags: WRITE_FLAGS,
+  async run(call) {
+    const [{ key }, options] = [call.key(), writeOptions(call)];
+    return reportWrite(call, await withKeys(call, (keys) => keys.delete(key, options)));
+  },
+};
+
+export const rollback: CliCommand = {
+  takes: 'NAMESPACE/KEY VERSION',
+  summary: 'writes the value of an earlier version again',
+  flags: WRITE_FLAGS,
+  async run(call) {
+    const [{ key }, options] = [call.key(), writeOptions(call)];
+    const version = wholeNumberIn('VERSION', call.args[1] ?? '');
+    return reportWrite(call, await withKeys(call, (keys) => keys.rollback(key, version, options)));
+  },
+};
+
+export const list: CliCommand = {
+  takes: 'NAMESPACE[/PREFIX]',
+  summary: 'lists keys with the beginning of their values',
+  flags: CONNECTION_FLAGS,
+  run: (call) =>
+    withKeys(call, async (keys): Promise<undefined> => {
+      const rows: (string | number)[][] = [['KEY', 'VERSION', 'REVISION', 'VALUE']];
+      for await (const one of keys.list(call.prefix().key)) {
+        if (call.has('json')) await call.terminal.print(versionLine(one));
+        else rows.push([one.key, one.version, one.revision, preview(one)]);
+      }
+      if (!call.has('json')) await call.terminal.print(`${table(rows)}\n`);
+    }),
+};
+
+export const history: CliCommand = {
+  takes: 'NAMESPACE/KEY',
+  summary: 'lists the versions of a key, the latest first',
+  flags: {
+    limit: { value: 'N', help: 'the number of versions; default 100' },
+    before: { value: 'VERSION', help: 'only versions before this one' },
+    ...CONNECTION_FLAGS,
+  },
+  async run(call) {
+    const { key } = call.key();
+    const range = { limit: call.number('limit'), before: call.number('before') };
+    const versions = await withKeys(call, (keys) => keys.history(key, range));
+    if (versions.length === 0) throw absent(`such a version of the key ${call.args[0]}`);
+    const rowOf = (one: Version) => {
+      const time = new Date(one.createdAt).toISOString();
+      return [one.version, time, one.createdBy, one.reason ?? '', preview(one)];
+    };
+    const rows = [['VERSION', 'TIME', 'BY', 'REASON', 'VALUE'], ...versions.map(rowOf)];
+    const text = call.has('json') ? versions.map(versionLine).join('') : `${table(rows)}\n`;
+    await call.terminal.print(text);
+  },
+};
+
+export const watch: CliCommand = {
+  takes: 'NAMESPACE[/PREFIX]',
+  summary: 'prints the current keys, and then each change until it is interrupted',
+  flags: {
+    after: { value: 'REVISION', help: 'begins with the changes after this revision instead' },
+    ...CONNECTION_FLAGS,
+  },
+  run: (call) =>
+    withKeys(call, async (keys): Promise<undefined> => {
+      const [after, signal] = [call.number('after'), call.terminal.catchSignals()];
+      const options = { after, sendInitialEvents: after === undefined, signal };
+      const lineOf = call.has('json')
+        ? versionLine
+        : (one: Version) => `${table([[one.revision, one.key, preview(one)]])}\n`;
+      try {
+        for await (const { versions } of keys.watch({ prefix: call.prefix().key }, options)) {
+          await call.terminal.print(versions.map(lineOf).join(''));
+        }
+      } catch (error) {
+        if (!signal.aborted) throw error;
+      }
+    }),
+};

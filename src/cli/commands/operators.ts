@@ -1,0 +1,87 @@
+// The commands that show and change the cluster itself: status, locks and members.
+import type { Membership } from '../../contracts/index.ts';
+import { printable } from '../../errors.ts';
+import type { LockState } from '../../kv/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { CliCommand, Invocation } from '../command.ts';
+import { CONNECTION_FLAGS, requestJson } from '../connection.ts';
+import { table } from '../output.ts';
+
+type NamedLock = LockState & { readonly name: string };
+
+interface LockPage {
+  readonly locks: readonly NamedLock[];
+  readonly more: boolean;
+}
+
+export const status: CliCommand = {
+  takes: '',
+  summary: 'shows the role, the leader and the progress of a member',
+  flags: CONNECTION_FLAGS,
+  async run(call) {
+    const found = await requestJson<NodeStatus & { readonly revision: number }>(call, 'status');
+    const { cluster, commit, id, leader = '(none)', revision, role, term } = found;
+    const shown = { member: id, cluster, role, leader, term, commit, revision };
+    return call.report(found, table(Object.entries(shown)));
+  },
+};
+
+export const locks: CliCommand = {
+  takes: '',
+  summary: 'lists the locks in use, with their holders and waiters',
+  flags: CONNECTION_FLAGS,
+  async run(call) {
+    const all: NamedLock[] = [];
+    for (let more = true; more; ) {
+      const after = encodeURIComponent(all.at(-1)?.name ?? '');
+      const page = await requestJson<LockPage>(call, after ? `locks?after=${after}` : 'locks');
+      all.push(...page.locks);
+      more = page.more;
+    }
+    const rows = all.flatMap(({ holders, name, waiting }) => {
+      if (holders.length === 0) return [[name, '', waiting, '']];
+      return holders.map(({ about = '', token }) => [name, token, waiting, about]);
+    });
+    return call.report(all, table([['LOCK', 'TOKEN', 'WAITING', 'HOLDER'], ...rows]));
+  },
+};
+
+async function reportMembers(call: Invocation, change?: object): Promise<undefined> {
+  const membership = await requestJson<Membership>(call, 'members', change);
+  const { learners, voters } = membership.effective;
+  const rows = Object.entries({ voter: voters, learner: learners }).flatMap(([role, all]) => {
+    return all.map(({ address, id }) => [id, address, role]);
+  });
+  return call.report(membership, table([['ID', 'ADDRESS', 'ROLE'], ...rows]));
+}
+
+export const members: CliCommand = {
+  takes: '',
+  summary: 'lists the members',
+  flags: CONNECTION_FLAGS,
+  run: (call) => reportMembers(call),
+};
+
+export const addMember: CliCommand = {
+  takes: 'ID HOST:PORT',
+  summary: 'adds a running member, which votes once it has caught up',
+  flags: CONNECTION_FLAGS,
+  run: (call) => reportMembers(call, { add: [{ id: call.args[0], address: call.args[1] }] }),
+};
+
+export const removeMember: CliCommand = {
+  takes: 'ID',
+  summary: 'removes a member',
+  flags: CONNECTION_FLAGS,
+  run: (call) => reportMembers(call, { remove: call.args }),
+};
+
+export const transfer: CliCommand = {
+  takes: '[ID]',
+  summary: 'transfers leadership; --url must include the leader',
+  flags: CONNECTION_FLAGS,
+  async run(call) {
+    const found = await requestJson<{ leader: string }>(call, 'leader', { to: call.args[0] });
+    return call.report(found, `${printable(found.leader)} is the leader`);
+  },
+};

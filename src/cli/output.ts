@@ -1,0 +1,62 @@
+// Tables for people, and versions as JSON. Control characters in stored text are escaped, so that
+// a value cannot send commands to a terminal.
+import { isUtf8 } from 'node:buffer';
+import { printable } from '../errors.ts';
+import type { Version } from '../versions/index.ts';
+
+export const JSON_TYPE = 'application/json';
+const MAX_SHOWN = 100;
+
+export function table(rows: readonly (readonly (string | number)[])[]): string {
+  const cells = rows.map((row) => row.map((cell) => printable(String(cell))));
+  const widths: number[] = [];
+  for (const row of cells) {
+    for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
+  }
+  const lineOf = (row: readonly string[]) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0));
+  return cells.map((row) => lineOf(row).join('  ').trimEnd()).join('\n');
+}
+
+export function textOf({ content }: Version): string | undefined {
+  return content !== undefined && isUtf8(content) ? Buffer.from(content).toString() : undefined;
+}
+
+/** The content as it is stored, if it is JSON. Parsing it would round long numbers. */
+export function jsonOf(version: Version): string | undefined {
+  const text = version.contentType === JSON_TYPE ? textOf(version) : undefined;
+  return text !== undefined && isJson(text) ? text.trim().replace(/[\r\n]/g, ' ') : undefined;
+}
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The beginning of a value, for a table. */
+export function preview(version: Version): string {
+  if (version.content === undefined) return '(deleted)';
+  const text = jsonOf(version) ?? textOf(version) ?? `(${version.content.length} bytes)`;
+  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text;
+}
+
+/** One line of JSON. The content is in `value`, `text` or `base64`. */
+export function versionLine(version: Version): string {
+  const { content, contentType, createdAt, createdBy, deleted, key, reason, revision } = version;
+  const about = { key, version: version.version, revision, deleted, contentType };
+  const fields = { ...about, createdAt, createdBy, reason, labels: version.labels };
+  const json = jsonOf(version);
+  if (json !== undefined) return `${JSON.stringify(fields).slice(0, -1)},"value":${json}}\n`;
+  const text = contentType?.startsWith('text/') ? textOf(version) : undefined;
+  const base64 =
+    text === undefined && content ? Buffer.from(content).toString('base64') : undefined;
+  return `${JSON.stringify({ ...fields, text, base64 })}\n`;
+}
+
+/** Quotes a word in a command that is printed for copying. */
+export function shellWord(word: string): string {
+  return /^[\w./:=,@-]+$/.test(word) ? word : `'${printable(word).replaceAll("'", "'\\''")}'`;
+}

@@ -1,0 +1,32 @@
+// Writes a file that appears whole or not at all, and that only its owner can read.
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { CommandUsageError } from './command.ts';
+
+/** `write` also gets the temporary path, at which it can check the result. */
+export async function writeNewFile(
+  path: string,
+  write: (handle: FileHandle, partial: string) => Promise<void>,
+): Promise<void> {
+  const checkAbsent = (): void => {
+    if (existsSync(path)) throw new CommandUsageError(`${path} exists: remove it, or name another`);
+  };
+  checkAbsent();
+  const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
+  const handle = await open(partial, 'wx', 0o600);
+  try {
+    await write(handle, partial)
+      .then(() => handle.sync())
+      .finally(() => handle.close());
+    checkAbsent();
+    await rename(partial, path);
+  } finally {
+    await rm(partial, { force: true });
+  }
+  // Windows cannot open a folder.
+  if (process.platform === 'win32') return;
+  const folder = await open(dirname(path), 'r');
+  await folder.sync().finally(() => folder.close());
+}

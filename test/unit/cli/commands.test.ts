@@ -1,0 +1,245 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { KvClient } from 'coxswain/kv';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { COMMANDS } from '../../../src/cli/run.ts';
+import { start } from '../../support/cli.ts';
+import { connected, listen, served, until } from '../../support/http/served.ts';
+
+function scratch() {
+  const folder = mkdtempSync(join(tmpdir(), 'coxswain-cli-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function centre(options = {}) {
+  const world = await served(options);
+  const env = { COXSWAIN_URLS: world.urls.join() };
+  const run = (line: string | string[], more = {}) =>
+    start(typeof line === 'string' ? line.split(' ') : line, { env, ...more }).ended;
+  const out = async (line: string | string[], more = {}) => {
+    const said = await run(line, more);
+    expect(said).toMatchObject({ code: 0, complaint: '' });
+    return said.out;
+  };
+  return { ...world, env, run, out };
+}
+
+describe('the commands for keys', () => {
+  it('write, read, list, roll back and delete a key', async () => {
+    const { out, run } = await centre();
+    expect(await out('set shop/eu/note open')).toMatch(/^shop\/eu\/note: version 1, revision/);
+    await out('set shop/eu/note closed --reason storm');
+    await out('set shop/us 1');
+    expect(await out('get shop/eu/note')).toBe('closed\n');
+    expect(await out('get shop/eu/note --at 1')).toBe('open\n');
+    expect(await out('history shop/eu/note')).toMatch(/\n2 .* storm +"closed"\n1 .*"open"\n$/);
+    expect(JSON.parse(await out('history shop/eu/note --json --limit 1')).version).toBe(2);
+    expect(JSON.parse(await out('history shop/eu/note --json --before 2')).version).toBe(1);
+    await out('rollback shop/eu/note 1');
+    expect(await out('list shop/eu/')).toMatch(/^KEY.*\neu\/note +3 +\d+ +"open"\n$/);
+    expect((await run('set shop/eu/note x --if-revision 0')).code).toBe(1);
+    await out('delete shop/eu/note');
+    expect(await run('get shop/eu/note')).toMatchObject({ code: 1, out: '' });
+    expect(JSON.parse(await out('list shop --json'))).toMatchObject({ key: 'us', value: 1 });
+  });
+
+  it('keep long numbers, bytes and strings that look like numbers', async () => {
+    const { out, run } = await centre();
+    await out('set a/id 1795292668348461057');
+    expect(await out('get a/id --json')).toContain('"value":1795292668348461057}');
+    await out('set a/v 1.10 --string');
+    expect(JSON.parse(await out('get a/v --json')).value).toBe('1.10');
+    const stdin = Buffer.from([0xff, 0, 10]);
+    await out('set a/b - --type image/png', { stdin });
+    expect((await run('get a/b')).bytes).toEqual(stdin);
+    expect((await run('set a/b -', { stdin })).complaint).toContain('add --type');
+    expect((await run('set a/c {"a":1')).complaint).toContain('begins like JSON');
+  });
+
+  it('escape control characters on a terminal', async () => {
+    const { out } = await centre();
+    await out(['set', 'a/\x1b[2J', 'x\x1b[2J']);
+    expect(await out('list a')).not.toContain('\x1b');
+    expect(await out('get a/\x1b[2J', { isInteractive: true })).not.toContain('\x1b');
+  });
+
+  it('watch the current keys and later changes, and end at an interrupt', async () => {
+    const { env, out } = await centre();
+    const { revision } = JSON.parse(await out('set a/x 1 --json'));
+    const watch = start(['watch', 'a'], { env });
+    await until(() => expect(watch.out()).toMatch(/x +1\n/));
+    await out('delete a/x');
+    await until(() => expect(watch.out()).toMatch(/x +\(deleted\)\n/));
+    const resumed = start(['watch', 'a', '--json', `--after=${revision}`], { env });
+    await until(() => expect(JSON.parse(resumed.out()).deleted).toBe(true));
+    for (const each of [watch, resumed]) {
+      each.interrupt();
+      expect(await each.ended).toMatchObject({ code: 0, complaint: '' });
+    }
+  });
+
+  it('import a file, and export one that imports as the same keys', async () => {
+    const { out, run } = await centre();
+    const [file, copy] = [join(scratch(), 'A.YML'), join(scratch(), 'copy.yaml')];
+    writeFileSync(file, 'db:\r\n  port: 1\r\n  host: x\r\n');
+    await out('set a/db.port 2');
+    const into = ['import', file, '--into', 'a'];
+    expect(await out([...into, '--dry-run'])).toMatch(/add +db.host\nkeep +db.port\nDry run/);
+    expect((await run('get a/db.host')).code).toBe(1);
+    expect(await out([...into, '--overwrite'])).toContain('1 added, 1 changed');
+    await out(['export', 'a', '--to', copy]);
+    expect((await run(['export', 'a', '--to', copy])).complaint).toContain('exists');
+    await out(['import', copy, '--into', 'b/eu/']);
+    await out('import - --into b/eu/ --format env', { stdin: Buffer.from('A=1') });
+    expect(JSON.parse(await out('export b/eu/'))).toEqual({ A: '1', 'db.host': 'x', 'db.port': 1 });
+  });
+});
+
+describe('the commands for operators', () => {
+  it('show the status and the locks', async () => {
+    const { out, url } = await centre();
+    const client = await connected({ urls: url });
+    await client.propose({ type: 'acquire', lock: 'a/b', claim: 'c', ttlMs: 60_000, about: 'me' });
+    expect(await out('status')).toMatch(/role +leader\n/);
+    expect(await out('locks')).toMatch(/\na\/b +\d+ +0 +me\n$/);
+  });
+
+  it('transfer leadership, remove a member and add it again', async () => {
+    const { cluster, leader, members, out } = await centre({ size: 3 });
+    const [to, other] = cluster.ids.filter((id) => id !== leader.id);
+    expect(await out(`members transfer ${to}`)).toBe(`${to} is the leader\n`);
+    const url = `--url ${members[to].url}`;
+    const { voters } = JSON.parse(await out(`members --json ${url}`)).effective;
+    const { address } = voters.find(({ id }) => id === other);
+    expect(await out(`members remove ${other} ${url}`)).not.toContain(`\n${other} `);
+    expect(await out(`members add ${other} ${address} ${url}`)).toMatch(
+      RegExp(`\n${other} .*voter`),
+    );
+  });
+
+  it('restore a backup into a new folder, and keep no backup that is damaged', async () => {
+    const { out, run } = await centre();
+    const folder = scratch();
+    await out('set a/x 1');
+    await out(['backup', join(folder, 'b')]);
+    const data = join(folder, 'data');
+    expect(await out(['restore', join(folder, 'b'), '--data', data, '--name', 'new'])).toContain(
+      '--name new --members a=127.0.0.1:7400',
+    );
+    await out(['log', 'verify', data]);
+    const { url } = await listen((_, response) => response.end('<html>'));
+    expect((await run(['backup', join(folder, 'c'), '--url', url])).code).toBe(2);
+    expect(readdirSync(folder).sort()).toEqual(['b', 'data']);
+  });
+
+  it('exit with 3 and ask no other member if the answer to a change is lost', async () => {
+    let requests = 0;
+    const { url } = await listen((request) => {
+      requests++;
+      request.socket.destroy();
+    });
+    const said = await start(['members', 'remove', 'b', '--url', `${url},${url}`]).ended;
+    expect([said.code, requests]).toEqual([3, 1]);
+  });
+});
+
+describe('rights', () => {
+  const secret = (name: string) => `${name}-0123456789abcdef`;
+  const tokens = [
+    { name: 'read', may: 'read' },
+    { name: 'write', may: 'write' },
+    { name: 'admin', may: 'admin' },
+    { name: 'elsewhere', may: 'write', namespaces: ['other'] },
+  ].map((one) => ({ ...one, token: secret(one.name) }));
+  const [readers, writers] = [
+    ['read', 'write', 'admin'],
+    ['write', 'admin'],
+  ];
+  const TABLE: Record<string, [string, string[]]> = {
+    status: ['', ['admin']],
+    get: ['a/x', readers],
+    set: ['a/x 2', writers],
+    delete: ['a/x', writers],
+    list: ['a', readers],
+    history: ['a/x', readers],
+    rollback: ['a/x 1', writers],
+    watch: ['a', readers],
+    import: ['- --format env --into a --overwrite', writers],
+    export: ['a', readers],
+    locks: ['', [...readers, 'elsewhere']],
+    members: ['', ['admin']],
+    'members add': ['a elsewhere', ['admin']],
+    'members remove': ['a', ['admin']],
+    'members transfer': ['z', ['admin']],
+    backup: ['FILE', ['admin']],
+  };
+
+  it('are tested for every command that calls a member', () => {
+    expect([...COMMANDS.keys()].filter((name) => !TABLE[name] && name !== 'serve')).toEqual([
+      'restore',
+    ]);
+  });
+
+  it.each(Object.entries(TABLE))('decide which tokens may run %s', async (name, [rest, may]) => {
+    const { env, leader } = await centre({ handler: { tokens } });
+    const file = join(scratch(), 'backup');
+    const args = `${name} ${rest}`.trim().split(' ');
+    for (const kind of ['none', 'unknown', ...tokens.map((one) => one.name)]) {
+      await new KvClient({ proposer: leader, namespace: 'a' }).set('x', 1);
+      const all = { ...env, COXSWAIN_TOKEN: kind === 'none' ? '' : secret(kind) };
+      const typed = args.map((arg) => (arg === 'FILE' ? file + kind : arg));
+      const command = start(typed, { env: all, stdin: Buffer.from('x=2') });
+      if (name === 'watch' && may.includes(kind)) {
+        await until(() => expect(command.out()).not.toBe(''));
+        command.interrupt();
+      }
+      const { code, complaint } = await command.ended;
+      // A cluster of one refuses these changes, after it has checked the rights.
+      const allowed = name.startsWith('members ') ? [2, 'ERR_INVALID_OPTION'] : [0, ''];
+      const expected = may.includes(kind) ? allowed : [2, 'ERR_ACCESS_DENIED'];
+      expect([kind, code, complaint.split(':')[0]]).toEqual([kind, ...expected]);
+      expect(complaint).not.toContain(secret(kind));
+    }
+  });
+
+  it('come from --token before the variables, and from a token file', async () => {
+    const { env, out } = await centre({ handler: { tokens } });
+    const file = join(scratch(), 'token');
+    writeFileSync(file, `${secret('write')}\r\n`);
+    const more = { env: { ...env, COXSWAIN_TOKEN_FILE: file } };
+    await out('set a/x 1', more);
+    await out(`set a/x 2 --token ${secret('admin')}`, more);
+    expect(await out('history a/x', more)).toMatch(/\n2 .* admin .*\n1 .* write /);
+  });
+});
+
+describe('usage', () => {
+  it.each([...COMMANDS.keys()])('is printed by %s --help and by help', async (name) => {
+    const said = await start([...name.split(' '), '--help']).ended;
+    expect(said).toMatchObject({ code: 0, out: expect.stringMatching(`^npx coxswain ${name} `) });
+    expect((await start(['help', ...name.split(' ')]).ended).out).toBe(said.out);
+  });
+
+  it.each([
+    ['put a/b 1', "use 'set'"],
+    ['verify data', "use 'log verify'"],
+    ['--json', 'the command is missing'],
+    ['get beta', 'needs a namespace and a key'],
+    ['get /beta', 'must begin with a namespace'],
+    ['set a/b', 'VALUE is missing'],
+    ['set a/b two words', "'words' is one argument too many"],
+    ['rollback a/b last', 'VERSION takes a whole number'],
+    ['import a.json', '--into is missing'],
+    ['list a --dry-run', "Unknown option '--dry-run'"],
+    ['status --timeout 0', '--timeout takes 1 to'],
+  ])('errors name the cause of: %s', async (line, cause) => {
+    const { url } = await listen((_, response) => response.writeHead(404).end());
+    expect(await start(line.split(' '), { env: { COXSWAIN_URLS: url } }).ended).toMatchObject({
+      code: 2,
+      out: '',
+      complaint: expect.stringContaining(cause),
+    });
+  });
+});
