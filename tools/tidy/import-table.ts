@@ -169,6 +169,7 @@ export const IMPORT_TABLE: ImportTable = {
       'carriers',
       'combined',
       'contracts',
+      'disk',
       'file',
       'formats',
       'host',

@@ -15,6 +15,7 @@ import type { ListedNode } from '../membership/reconciler.ts';
 import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
+import { keepBackups } from './backups.ts';
 import { closeNode } from './close-node.ts';
 import { Endpoints } from './endpoints.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
@@ -48,6 +49,7 @@ export class MemberBackend implements Backend {
   #transport: ListedOptions['transport'] | undefined;
   #server: Server | undefined;
   #state: 'open' | 'closing' | 'stopped' = 'open';
+  #backingUp: Promise<void> | undefined;
   #lastFailure: Error | undefined;
   #reportFault: (fault: Error) => void = () => undefined;
 
@@ -107,6 +109,7 @@ export class MemberBackend implements Backend {
     this.#stop();
     const logged = (err: unknown) => this.logger.error({ err }, 'a part did not close');
     await this.#started?.node.catch(() => undefined);
+    await this.#backingUp;
     await this.sites?.engine.close().catch(logged);
     if (this.node === undefined) this.#machine.memberEnded();
     else await closeNode(this.node, this.#machine, this.clock).catch(logged);
@@ -169,6 +172,9 @@ export class MemberBackend implements Backend {
       if (!isDone) return;
       this.#serveClients(node);
       this.#gate.prepared();
+      const { backups } = this.#settings;
+      const loop = { node, incarnation: options.transport.incarnation, clock, logger, signal };
+      if (backups) this.#backingUp = keepBackups({ ...backups, ...loop });
     });
     return node as MemberNode & ListedNode;
   }

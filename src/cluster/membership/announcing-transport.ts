@@ -46,6 +46,11 @@ export class AnnouncingTransport implements Transport {
     this.supports = parts.transport.supports;
   }
 
+  /** The incarnation of this process's store. Undefined until the transport is opened. */
+  get incarnation(): string | undefined {
+    return this.#self?.incarnation;
+  }
+
   open(self: Identity, receive: (from: MemberId, frame: Uint8Array) => void): Promise<void> {
     this.#self = self;
     return this.#parts.transport.open(self, (from, frame) => {

@@ -30,6 +30,7 @@ import {
 import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
+import { checkBackups } from './check-backups.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterOptions } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
@@ -54,6 +55,7 @@ export interface ClusterSettings {
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
   readonly sites: SiteSettings;
+  readonly backups: ClusterOptions['backups'];
   readonly replaceAfterMs: number;
   readonly logger: Logger;
   /** False if the log goes to stderr. */
@@ -88,6 +90,7 @@ const MAX_MACHINE_NAME_BYTES = 200;
 const RULES: Rules = {
   ...Object.fromEntries(VARIABLE_OPTIONS.map((option) => [option, ANYTHING])),
   tls: ANYTHING,
+  backups: ANYTHING,
   machines: { accepted: 'an object such as { bank: Bank }', accepts: isPlainObject },
   settings: {
     accepted: 'an object such as { keepVersions: 20 }; site is an option of its own',
@@ -131,6 +134,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     machines: machinesOf(options),
     kv: options.settings ?? {},
     sites: sitesOf(options, nameOf),
+    backups: checkBackups(options.backups, folder),
     replaceAfterMs,
     logger,
     hasOwnLogger: options.logger !== undefined,

@@ -10,10 +10,10 @@ import type { CertificateSource, Certificates } from '../../tcp/index.ts';
 export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
 
 /**
- * The options of `openCluster`. All but `machines`, `settings`, `tls`, `logger` and `clock` can
- * also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for `peerSecret`. An
- * option in code wins. Secrets can also come from a file, whose path is in a variable that ends in
- * `_FILE`.
+ * The options of `openCluster`. All but `machines`, `settings`, `backups`, `tls`, `logger` and
+ * `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for
+ * `peerSecret`. An option in code wins. Secrets can also come from a file, whose path is in a
+ * variable that ends in `_FILE`.
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**
@@ -66,6 +66,13 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * a cluster of several members, use `changeSettings`.
    */
   readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
+  /**
+   * Backs up this member into `folder` once in every `everyMs`, at least 1000, and keeps its newest
+   * `keep` backups. Default: none.
+   */
+  readonly backups?:
+    | { readonly folder: string; readonly everyMs: number; readonly keep: number }
+    | undefined;
   /** The name of this site. Default `main`. */
   readonly site?: string | undefined;
   /**

@@ -1,0 +1,69 @@
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock } from 'coxswain';
+import { openCluster } from 'coxswain/cluster';
+import { FileStorage } from 'coxswain/file';
+import { recover } from 'coxswain/maintenance';
+import { expect, test } from 'vitest';
+import {
+  listOf,
+  open,
+  PATIENTLY,
+  recordingLogger,
+  tempFolder,
+} from '../../support/front-door/members.ts';
+
+const DAY_MS = 86_400_000;
+const onDay = (day: number) => ({
+  ...systemClock,
+  wallMs: () => day * DAY_MS + (systemClock.now() % 1e7),
+});
+
+test('old backups are removed, but those from before a lost disk can be recovered', async () => {
+  const [member, folder] = [(await listOf('a'))('a'), tempFolder()];
+  const backups = { folder, everyMs: DAY_MS, keep: 2 };
+  const names = () =>
+    readdirSync(folder)
+      .map((name) => name.replace(/^a_.*_|T0+Z$/g, ''))
+      .sort();
+  const run = async (day: number, expected: string[]) => {
+    const cluster = await open({ ...member, backups, clock: onDay(day) });
+    await expect.poll(names, PATIENTLY).toEqual([...expected, 'notes']);
+    await cluster.keys('flags').set('day', day);
+    await cluster.close();
+  };
+  mkdirSync(join(folder, 'notes'));
+  await run(1, ['19700102']);
+  await run(2, ['19700102', '19700103']);
+  await run(3, ['19700103', '19700104']);
+  rmSync(member.data, { recursive: true });
+  await run(4, ['19700103', '19700104', '19700105']);
+
+  const last = join(folder, readdirSync(folder).find((name) => name.includes('19700104')) ?? '');
+  const data = join(tempFolder(), 'a');
+  await recover(() => FileStorage.open(last), data, { cluster: 'again', ...member.members[0] });
+  const again = await open({ ...member, data, name: 'again' });
+  expect((await again.keys('flags').get('day'))?.content).toBe(2);
+});
+
+test('a backup that fails is logged, and the member still takes writes', async () => {
+  const folder = join(tempFolder(), 'file');
+  writeFileSync(folder, '');
+  const { lines, logger } = recordingLogger();
+  const backups = { folder, everyMs: DAY_MS, keep: 1 };
+  const cluster = await open({ ...(await listOf('a'))('a'), backups, logger });
+  await expect.poll(() => lines.join(), PATIENTLY).toContain('a backup failed');
+  await expect(cluster.keys('flags').set('beta', true)).resolves.toBeDefined();
+});
+
+test('openCluster refuses wrong backups, and creates nothing', async () => {
+  const data = join(tempFolder(), 'a');
+  const good = { folder: `${data}-backups`, everyMs: DAY_MS, keep: 7 };
+  const wrong = [{ keep: 0 }, { keep: undefined }, { everyMs: '1d' }, { every: 1 }, { folder: '' }];
+  for (const change of [...wrong, { folder: join(data, 'backups') }]) {
+    const backups = { ...good, ...change };
+    await expect(openCluster({ data, backups })).rejects.toThrow(/^backups/);
+  }
+  await expect(openCluster({ data: ':memory:', backups: good })).rejects.toThrow('none, without');
+  expect(existsSync(data)).toBe(false);
+});
