@@ -36,7 +36,7 @@ export function requireNamespace({ name, namespaces }: Principal, namespace: str
   throw denied(`the token '${name}' has no rights in the namespace '${namespace}'`);
 }
 
-export function requireLock(principal: Principal, lock: unknown): void {
+function requireLock(principal: Principal, lock: unknown): void {
   if (typeof lock !== 'string') throw invalid('the name of a lock is a string');
   requireNamespace(principal, namespaceOfLock(lock));
 }
