@@ -10,7 +10,7 @@ const RANKS: Readonly<Record<Right, number>> = { read: 0, write: 1, admin: 2 };
 const INTERNAL: readonly string[] = ['.sync', '.tables', '.cluster'];
 const JOBS = '.jobs';
 /** The locks, records and checkpoints of a job belong to the namespace that begins its name. */
-const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/jobs)\/(?<namespace>[^/]*)/;
+const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|schedules))\/(?<namespace>[^/]*)/;
 const NO_LEASES: readonly number[] = [];
 
 export function requireRight(principal: Principal, right: Right): void {
