@@ -7,7 +7,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { rolldown } from 'rolldown';
 
 const DIST = 'dist';
@@ -47,7 +47,7 @@ const bundle = await rolldown({
 const { output } = await bundle.write({
   dir: DIST,
   // As deep as the folders in `src`: some modules find package.json and the page by a relative path.
-  chunkFileNames: 'chunks/[name].js',
+  chunkFileNames: ({ moduleIds, name }) => `chunks/${mainFolderOf(moduleIds) ?? name}.js`,
   minifyInternalExports: false,
   comments: { jsdoc: false },
   sourcemap: true,
@@ -57,3 +57,11 @@ await bundle.close();
 
 const kept = new Set(output.map(({ fileName }) => join(fileName)));
 for (const name of compiled) if (!kept.has(name)) rmSync(join(DIST, name));
+
+/** Names a large chunk after the folder with most of its modules, for readers of stack traces. */
+function mainFolderOf(paths) {
+  const folders = paths.map((path) => relative(DIST, path).split(sep)[0]);
+  const countOf = (folder) => folders.filter((each) => each === folder).length;
+  const [main] = [...new Set(folders)].sort((a, b) => countOf(b) - countOf(a));
+  return countOf(main) > 2 ? main : undefined;
+}
