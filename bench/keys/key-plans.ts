@@ -20,7 +20,14 @@ type Outline = readonly [
   target?: number,
 ];
 
-const FILL: Outline = ['preparation', 'leader', 'fill', 8, 0];
+/**
+ * Transactions fill a store sooner. But they enlarge a buffer that etcd 3.4 copies for each later
+ * read and condition, so plans that have those fill with single writes.
+ */
+const FILL: Outline = ['preparation', 'leader', 'fill', 256, 0];
+const QUICK_FILL: Outline = ['preparation', 'leader', 'fill', 8, 0];
+/** etcd's limit for a transaction. */
+const QUICK_FILL_WRITES = 128;
 
 /** A conditional set needs the revision of the last write, so writes at a follower come last. */
 const EVERYTHING: readonly Outline[] = [
@@ -43,7 +50,7 @@ const EVERYTHING: readonly Outline[] = [
 function onlySets(seconds: number, target?: number): readonly Outline[] {
   const ratio = target === undefined ? ([] as const) : ([target] as const);
   return [
-    FILL,
+    QUICK_FILL,
     ['preparation', 'leader', 'set', 64, 2],
     ['warm', 'leader', 'set', 64, seconds, ...ratio],
     ['warm', 'leader', 'set', 1024, seconds, ...ratio],
@@ -58,7 +65,8 @@ export function keyPlans(sizes: readonly number[], smoke: boolean): readonly Key
       .map(([phase, at, operation, clients, seconds, target]): KeyStep => {
         const settleMs = phase === 'warm' && !smoke ? 300 : 0;
         const windowMs = smoke ? 10 : seconds * 1000;
-        const load = { operation, keys, valueBytes, clients, settleMs, windowMs };
+        const fillWrites = outlines.includes(QUICK_FILL) ? QUICK_FILL_WRITES : 1;
+        const load = { operation, keys, fillWrites, valueBytes, clients, settleMs, windowMs };
         return { at, load, phase, target };
       });
   const [first = 0, ...others] = sizes;

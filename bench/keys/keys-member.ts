@@ -11,8 +11,6 @@ import type { Act } from '../rows/services.ts';
 import { type KeysLoad, keyName, keyNumber, keyValue, NAMESPACE } from './workload.ts';
 
 const POLL_MS = 50;
-/** etcd's limit for a transaction. */
-const FILL_WRITES = 128;
 
 const [folder = '', address = '', ...addresses] = process.argv.slice(2);
 const machine = await KvMachine.create();
@@ -63,12 +61,12 @@ function actOf({ keys, operation, valueBytes }: KeysLoad): Act {
   };
 }
 
-async function fill({ clients, keys, valueBytes }: KeysLoad): Promise<ProcessResult> {
+async function fill({ clients, fillWrites, keys, valueBytes }: KeysLoad): Promise<ProcessResult> {
   const codec = jsonValues<object>();
   let next = 0;
   const writeSome = async () => {
     while (next < keys) {
-      const length = Math.min(FILL_WRITES, keys - next);
+      const length = Math.min(fillWrites, keys - next);
       const numbers = Array.from({ length }, () => keyNumber(next++, keys));
       const writes = numbers.map((n) => ({
         namespace: NAMESPACE,

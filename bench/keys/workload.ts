@@ -3,12 +3,14 @@ import type { ProcessLoad } from '../processes/messages.ts';
 
 export const NAMESPACE = 'app';
 
-/** `fill` writes every key once, in transactions, however long that takes. */
+/** `fill` writes every key once, however long that takes. */
 export type Operation = 'fill' | 'set' | 'conditional set' | 'get';
 
 export interface KeysLoad extends ProcessLoad {
   readonly operation: Operation;
   readonly keys: number;
+  /** The writes in each transaction of a fill. */
+  readonly fillWrites: number;
   /** The approximate length of a value as JSON. */
   readonly valueBytes: ValueBytes;
 }

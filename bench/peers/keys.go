@@ -19,7 +19,6 @@ type keyClient struct {
 }
 
 const step = 611953
-const fillWrites = 128
 
 func (k *keyClient) measure(l load) (result, error) {
 	if len(k.revisions) < l.Keys {
@@ -70,11 +69,11 @@ func (k *keyClient) fill(l load, value string) error {
 		go func(client *clientv3.Client) {
 			var err error
 			for err == nil {
-				first := int(atomic.AddInt64(&next, fillWrites)) - fillWrites
+				first := int(atomic.AddInt64(&next, int64(l.FillWrites))) - l.FillWrites
 				if first >= l.Keys {
 					break
 				}
-				err = k.putSome(client, first, l.Keys, value)
+				err = k.putSome(client, first, l, value)
 			}
 			ends <- err
 		}(k.clients[client%connections])
@@ -87,9 +86,13 @@ func (k *keyClient) fill(l load, value string) error {
 	return nil
 }
 
-func (k *keyClient) putSome(client *clientv3.Client, first, keys int, value string) error {
+func (k *keyClient) putSome(client *clientv3.Client, first int, l load, value string) error {
+	keys := l.Keys
+	if l.FillWrites == 1 {
+		return k.act(client, "set", keyNumber(first, keys), value)
+	}
 	var puts []clientv3.Op
-	for call := first; call < first+fillWrites && call < keys; call++ {
+	for call := first; call < first+l.FillWrites && call < keys; call++ {
 		puts = append(puts, clientv3.OpPut(keyName(keyNumber(call, keys)), value))
 	}
 	txn, err := client.Txn(context.Background()).Then(puts...).Commit()

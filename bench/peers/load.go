@@ -18,6 +18,7 @@ type load struct {
 	// Only the keys bench gives these.
 	Operation  string `json:"operation"`
 	Keys       int    `json:"keys"`
+	FillWrites int    `json:"fillWrites"`
 	ValueBytes int    `json:"valueBytes"`
 }
 
