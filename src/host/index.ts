@@ -36,6 +36,7 @@ export {
   invalidOption,
 } from './option-checks.ts';
 export { claimMachine, markExclusive, markParts } from './running-machines.ts';
+export { offerShortCommands, type Shorten, shortenerOf } from './short-commands.ts';
 export { silentLogger } from './silent-logger.ts';
 export { type Address, isLoopback, parseAddress } from './socket-address.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';

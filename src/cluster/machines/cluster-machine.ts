@@ -18,7 +18,7 @@ import type {
 } from '../../contracts/index.ts';
 import type { AnyDefinedMachine, MachineCall } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { markParts } from '../../host/index.ts';
+import { markParts, offerShortCommands, shortenerOf } from '../../host/index.ts';
 import type { KvCommand, KvMachine } from '../../kv/index.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import { readSnapshot, writeSnapshot } from './cluster-snapshot.ts';
@@ -60,6 +60,7 @@ export class ClusterMachine
     const all = [keys, ...[...defined.values()].map(({ create }) => create())];
     this.returnsCopies = all.every(({ returnsCopies }) => returnsCopies === true);
     markParts(this, [keys]);
+    offerShortCommands(this, shortenerOf(keys));
   }
 
   /** The versions in force at the last entry that was applied on this member. */

@@ -69,6 +69,12 @@ export function findFault(command: KvCommand, machineVersion: number): string | 
   return unknownFieldInCommand(command, machineVersion) ?? fault;
 }
 
+/** True if a write with a content and no other options is valid, and so is its author. */
+export function isValidWrite(write: Write, by: string | undefined): boolean {
+  const fault = faultOfName(write) ?? faultOfWrite(write, NEWEST);
+  return fault === undefined && (by === undefined || isText(by));
+}
+
 /** Every write is checked on every member, so no part is checked twice. */
 function faultOfTransaction(
   command: KvCommand & { type: 'write' },

@@ -6,12 +6,11 @@ import type {
   SnapshotSource,
   StateMachine,
 } from '../../contracts/index.ts';
-import { markExclusive } from '../../host/index.ts';
+import { markExclusive, offerShortCommands } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
 import type { SiteLog } from '../../versions/index.ts';
-import { findFault, findLooseFault } from '../commands/check-command.ts';
 import { checkChangeArguments, checkGrantArguments } from '../commands/check-options.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type {
@@ -24,7 +23,7 @@ import type {
   WriteCommand,
 } from '../commands/commands.ts';
 import { checkSettings, defined, initialSettings, type KvSettings } from '../commands/settings.ts';
-import { expandCommand } from '../commands/version-blocks.ts';
+import { SHORT_WRITE_VERSION, shortenWrite } from '../commands/short-write.ts';
 import { growthOf } from '../quota/growth.ts';
 import { maxBytesQuota } from '../quota/max-bytes.ts';
 import { MemoryQuota } from '../quota/memory-quota.ts';
@@ -36,10 +35,10 @@ import type { WriteOrigin } from '../state/new-version.ts';
 import { ownContent } from '../state/rows/row.ts';
 import { changeAfter } from './changes.ts';
 import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
-import { composeContents } from './composed-contents.ts';
 import { copyVersion } from './copy-version.ts';
 import { beginEpoch, configureSite } from './epochs.ts';
 import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
+import { openCommand } from './open-command.ts';
 import { prune } from './prune.ts';
 import { answer, namesOfLease } from './queries.ts';
 import { findRefusal } from './refusals.ts';
@@ -110,6 +109,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#checksum = checksum;
     this.#state = new KvState(initialSettings(given), checksum);
     markExclusive(this, 'KvMachine');
+    offerShortCommands(this, (command) =>
+      this.versionInForce < SHORT_WRITE_VERSION ? undefined : shortenWrite(command),
+    );
   }
 
   /** The settings in force. They are the same on every member. */
@@ -132,16 +134,10 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   apply(given: KvCommand, context: ApplyContext): KvResult {
     const { index, machineVersion, timeMs, wallMs = timeMs } = context;
-    const composed = composeContents(this.#state, given, machineVersion);
-    if ('reason' in composed) return { ok: false, ...composed };
-    const opened = expandCommand(composed.command, machineVersion, this.#checksum);
-    if (typeof opened === 'string') return { ok: false, reason: 'invalid', message: opened };
-    const { command, own } = opened;
-    const isLoose = machineVersion < 2;
-    const message = isLoose ? findLooseFault(command) : findFault(command, machineVersion);
-    if (message !== undefined) return { ok: false, reason: 'invalid', message };
-    const dateMs = isLoose ? timeMs : wallMs;
-    const checked: CheckedWrites = { own, names: [], received: [], parts: composed.parts };
+    const checked = openCommand(this.#state, given, machineVersion);
+    if ('reason' in checked) return { ok: false, ...checked };
+    const { command } = checked;
+    const dateMs = machineVersion < 2 ? timeMs : wallMs;
     const refusal = findRefusal(this.#state, command, { dateMs, machineVersion }, checked);
     if (refusal !== undefined) return { ok: false, ...refusal };
     this.#state.begin(context);

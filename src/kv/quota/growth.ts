@@ -4,6 +4,7 @@
 // `maxBytes` uses `growthOfWrite` inside `apply`, so changing it needs a new machine version.
 import { SYNC_NAMESPACE } from '../commands/check-command.ts';
 import type { KvCommand, Write, WriteCommand } from '../commands/commands.ts';
+import { expandWrite } from '../commands/short-write.ts';
 import { expandCommand } from '../commands/version-blocks.ts';
 import type { KvState } from '../state/kv-state.ts';
 
@@ -24,7 +25,9 @@ const MAX_RECORD_BYTES = 4096;
 
 /** The command has not been validated, so this may throw. */
 export function growthOf(state: KvState, given: KvCommand): Growth {
-  const expanded = expandCommand(given, state.machineVersion, state.checksum);
+  const long = Array.isArray(given) ? expandWrite(given) : given;
+  if (long === undefined) return 'data';
+  const expanded = expandCommand(long, state.machineVersion, state.checksum);
   if (typeof expanded === 'string') return 'data';
   const { command } = expanded;
   switch (command.type) {

@@ -2,7 +2,7 @@
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Body } from '../../formats/index.ts';
-import { CopyRoom, encodeAnew, type ForwardedKind } from '../../formats/index.ts';
+import { CopyRoom, encodeCommand, type ForwardedKind } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
@@ -136,11 +136,11 @@ export class Requests<C, R> implements TicketOwner {
 
   /** Throws ERR_COMMAND_ENCODING or ERR_COMMAND_TOO_LARGE. */
   encode(command: C): Body {
-    const { codec, limits } = this.#parts.options;
+    const { codec, limits, stateMachine } = this.#parts.options;
     const { maxCommandBytes } = limits;
     let body: Body;
     try {
-      body = encodeAnew(codec.command, command, this.#copies);
+      body = encodeCommand(codec.command, command, this.#copies, stateMachine.shorten);
     } catch (cause) {
       const text = cause instanceof Error ? cause.message : String(cause);
       const message = `the command does not encode: ${text}`;

@@ -1,0 +1,23 @@
+// Lets one of the library's own state machines have a short form for its most frequent command.
+//
+// Only the node shortens a command, just before it encodes it. So proposers, access checks and
+// other code that looks into commands never meet the short form. Nor does a host's machine that
+// wraps such a machine: it is another object, for which nothing is shortened.
+
+/**
+ * Returns a list with the same effect as `command`, or undefined. The bytes in such a list reach
+ * `apply` as views of the log, so the machine must copy those that it keeps.
+ */
+export type Shorten = (command: unknown) => readonly unknown[] | undefined;
+
+/** A fact about machine objects, not state of the module: each goes with its machine. */
+const SHORTENERS = new WeakMap<object, Shorten>();
+
+export function offerShortCommands(machine: object, shorten: Shorten | undefined): void {
+  if (shorten !== undefined) SHORTENERS.set(machine, shorten);
+}
+
+/** Undefined if the machine has no short commands. */
+export function shortenerOf(machine: object): Shorten | undefined {
+  return SHORTENERS.get(machine);
+}

@@ -1,0 +1,34 @@
+// Turns a command from the log into a valid one in its long form, or into a refusal.
+
+import { findFault, findLooseFault } from '../commands/check-command.ts';
+import type { CheckedWrites } from '../commands/checked-writes.ts';
+import type { KvCommand, KvRefusal } from '../commands/commands.ts';
+import { expandWrite, INVALID_SHORT_WRITE, SHORT_WRITE_VERSION } from '../commands/short-write.ts';
+import { expandCommand } from '../commands/version-blocks.ts';
+import type { KvState } from '../state/kv-state.ts';
+import { composeContents } from './composed-contents.ts';
+
+/** The checks against the state fill in the lists. */
+export interface OpenedCommand extends CheckedWrites {
+  readonly command: KvCommand;
+}
+
+export function openCommand(
+  state: KvState,
+  given: KvCommand,
+  machineVersion: number,
+): OpenedCommand | KvRefusal {
+  if (Array.isArray(given) && machineVersion >= SHORT_WRITE_VERSION) {
+    const command = expandWrite(given);
+    if (command === undefined) return { reason: 'invalid', message: INVALID_SHORT_WRITE };
+    return { command, own: 0, names: [], received: [], parts: undefined };
+  }
+  const composed = composeContents(state, given, machineVersion);
+  if ('reason' in composed) return composed;
+  const expanded = expandCommand(composed.command, machineVersion, state.checksum);
+  if (typeof expanded === 'string') return { reason: 'invalid', message: expanded };
+  const { command, own } = expanded;
+  const message = machineVersion < 2 ? findLooseFault(command) : findFault(command, machineVersion);
+  if (message !== undefined) return { reason: 'invalid', message };
+  return { command, own, names: [], received: [], parts: composed.parts };
+}
