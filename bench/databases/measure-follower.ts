@@ -52,7 +52,8 @@ export async function measureFollower(
   };
   try {
     await from.query(follower.needs);
-    await from.query(inserts(1, rows));
+    // Polling by timestamps would send rows of the last two seconds again with the inserts.
+    await from.query(inserts(1, rows, "now() - interval '1 hour'"));
     const copy = await catchUp(`id = ${rows}`, rows);
     await pause();
     await from.query(inserts(rows + 1, 2 * rows));
@@ -70,11 +71,11 @@ export async function measureFollower(
   }
 }
 
-export function inserts(first: number, last: number): string {
+export function inserts(first: number, last: number, time: string = 'now()'): string {
   return inTransactions(
     first,
     last,
-    `insert into item (id, n, name) select id, 0, ${NAME} from generate_series(low, high) id`,
+    `insert into item select id, 0, ${time}, ${NAME} from generate_series(low, high) id`,
   );
 }
 
