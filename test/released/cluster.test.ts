@@ -53,6 +53,8 @@ test('the folders of plain KvMachines open with openCluster, and get an own mach
     all.push(await open({ ...member(id), ...common, clock, data: join(root, id) }));
   const { histories, list } = JSON.parse(readFileSync(join(root, 'members.json'), 'utf8'));
   await allReady(all);
-  expect(await readContents(all[0].proposer)).toMatchObject({ histories, list });
+  // The revision of the list depends on whether the leader has recorded the members yet.
+  const expected = { histories, list: { versions: list.versions } };
+  expect(await readContents(all[0].proposer)).toMatchObject(expected);
   expect(await all[1].machines.ledger.note('first')).toBe(1);
 });
