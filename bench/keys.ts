@@ -1,6 +1,6 @@
 // Measures what users run: KvClient on three processes with fsync, beside three of etcd with the
 // same keys. Only one cluster runs at a time, and the two take turns to go first. A second table
-// has the memory, snapshots and restores of one machine.
+// has the memory, snapshots and restores of one machine. A round takes about six minutes.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
