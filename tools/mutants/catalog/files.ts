@@ -20,7 +20,11 @@ export const FILES: readonly Mutant[] = [
     bug: 'the vote is stored after the record that has it, and a crash comes between them',
     source: 'hashicorp/raft#661',
     edits: [
-      { file: LOG, find: '    await recordVote(voteFile, hardState);\n', replace: '' },
+      {
+        file: LOG,
+        find: '    if (!hasVote(voteFile, hardState)) await recordVote(voteFile, hardState);\n',
+        replace: '',
+      },
       {
         file: LOG,
         find: '    const place = await this.#segments.write(record);\n',

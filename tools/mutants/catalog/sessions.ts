@@ -172,8 +172,8 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: CALL,
-        find: "    if (known?.outcome !== 'not-applied') this.#isSure = false;\n",
-        replace: "    this.#isSure = known?.outcome === 'not-applied';\n",
+        find: "    if (known?.outcome !== 'not-applied' && !isRuledOut) this.#isSure = false;\n",
+        replace: "    this.#isSure = known?.outcome === 'not-applied' || isRuledOut;\n",
       },
     ],
   },
