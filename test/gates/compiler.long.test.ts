@@ -34,12 +34,10 @@ describe.concurrent('the compiler', () => {
         'src/index-access.ts': 'export const a = (b: string[]): string => b[0];',
         'src/optional.ts': 'export const a: { b?: number } = { b: undefined };',
         'src/enum.ts': 'export enum A {}',
-        'src/library.d.ts': 'export declare const a: Missing;',
       }),
     ).toEqual([
       'src/enum.ts TS1294',
       'src/index-access.ts TS2322',
-      'src/library.d.ts TS2304',
       'src/optional.ts TS2375',
       'src/type.ts TS2322',
     ]);

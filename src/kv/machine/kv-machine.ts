@@ -109,9 +109,11 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#checksum = checksum;
     this.#state = new KvState(initialSettings(given), checksum);
     markExclusive(this, 'KvMachine');
-    offerShortCommands(this, (command) =>
-      this.versionInForce < SHORT_WRITE_VERSION ? undefined : shortenWrite(command),
-    );
+    offerShortCommands(this, (command) => {
+      // A host that has replaced `apply` to observe commands knows only their long form.
+      const isOn = this.versionInForce >= SHORT_WRITE_VERSION && !Object.hasOwn(this, 'apply');
+      return isOn ? shortenWrite(command) : undefined;
+    });
   }
 
   /** The settings in force. They are the same on every member. */

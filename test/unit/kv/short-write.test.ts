@@ -1,7 +1,7 @@
 // The short form of the usual write, which a node logs from machine version 8 on.
 import { createMemoryCluster, msgpackCodec } from 'coxswain';
 import { KvClient, KvMachine } from 'coxswain/kv';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { shortenWrite } from '../../../src/kv/commands/short-write.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 
@@ -64,10 +64,16 @@ test.each(['xxh64', 'sha256'])('with %s, the state keeps no view of the log', as
   expect(site.list()).toEqual(['a=kept@1']);
 });
 
+function spyOnApply() {
+  const apply = vi.spyOn(KvMachine.prototype, 'apply');
+  onTestFinished(() => apply.mockRestore());
+  return apply;
+}
+
 /** The command that reaches the machine for a set, once the newest version is in force. */
 async function appliedBy(wrap: (machine: KvMachine) => object, options: object = {}) {
   const machine = await KvMachine.create();
-  const apply = vi.spyOn(machine, 'apply');
+  const apply = spyOnApply();
   const stateMachine = () => wrap(machine);
   await using cluster = await createMemoryCluster({ size: 1, stateMachine, ...options });
   const keys = new KvClient({ proposer: await cluster.leader(), namespace: 'n' });
@@ -81,7 +87,7 @@ test('a node logs a set in its short form', async () => {
   expect(await appliedBy((machine) => machine)).toEqual(['n', 'a', expect.any(Uint8Array), 0]);
 });
 
-test("a host's own codec, and a machine that wraps a KvMachine, get the long form", async () => {
+test("a host's own codec, and code that wraps a KvMachine, get the long form", async () => {
   const { command, result } = msgpackCodec();
   const codec = { command: { encode: command.encode, decode: command.decode }, result };
   expect(await appliedBy((machine) => machine, { codec })).toMatchObject({ type: 'write' });
@@ -93,11 +99,13 @@ test("a host's own codec, and a machine that wraps a KvMachine, get the long for
     restore: (chunks) => machine.restore(chunks),
   });
   expect(await appliedBy(wrap)).toMatchObject({ type: 'write' });
+  const patch = (machine) => Object.assign(machine, { apply: machine.apply.bind(machine) });
+  expect(await appliedBy(patch)).toMatchObject({ type: 'write' });
 });
 
 test('a node logs the long form while an earlier machine version is in force', async () => {
   const machine = Object.assign(await KvMachine.create(), { version: 7 });
-  const apply = vi.spyOn(machine, 'apply');
+  const apply = spyOnApply();
   await using cluster = await createMemoryCluster({ size: 1, stateMachine: () => machine });
   const keys = new KvClient({ proposer: await cluster.leader(), namespace: 'n' });
   await expect.poll(() => keys.set('a', 1).then(() => machine.versionInForce)).toBe(7);
