@@ -21,8 +21,8 @@ type Outline = readonly [
 ];
 
 /**
- * Transactions fill a store sooner. But they enlarge a buffer that etcd 3.4 copies for each later
- * read and condition, so plans that have those fill with single writes.
+ * Transactions fill a store sooner, but the gets and conditional sets of etcd 3.4 were slower after
+ * them. So plans that have those fill with single writes.
  */
 const FILL: Outline = ['preparation', 'leader', 'fill', 256, 0];
 const QUICK_FILL: Outline = ['preparation', 'leader', 'fill', 8, 0];

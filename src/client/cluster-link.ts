@@ -40,7 +40,7 @@ export interface LinkExchange {
 export interface LinkListener {
   /** The client has turned to another member. */
   moved(): void;
-  /** The cluster was restored, or has begun anew. Sessions and revisions from before are void. */
+  /** The cluster was restored or recreated. Earlier sessions and revisions are no longer valid. */
   reset(): void;
 }
 
@@ -136,7 +136,7 @@ export class ClusterLink {
     }
     if (replies === undefined || isOther || resets !== this.#resets) {
       if (resets === this.#resets) this.#reset(response);
-      const message = 'the cluster was restored from a backup, or has begun anew';
+      const message = 'the cluster was restored from a backup, or was recreated';
       throw new CoxswainError('ERR_TRANSPORT', message, { outcome, retryable: true });
     }
     this.#cluster = cluster;

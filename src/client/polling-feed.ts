@@ -226,6 +226,6 @@ function errorIn(value: unknown): CoxswainError {
 }
 
 function restored(): CoxswainError {
-  const message = 'the cluster was restored from a backup, or has begun anew: read the keys again';
+  const message = 'the cluster was restored from a backup, or was recreated: read the keys again';
   return new CoxswainError('ERR_COMPACTED', message, { outcome: 'not-applied' });
 }

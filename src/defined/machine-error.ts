@@ -25,7 +25,7 @@ export class MachineError extends Error {
 const MAX_TEXT_LENGTH = 4096;
 const MAX_CAUSES = 8;
 const EXHAUSTED = /call stack size exceeded|stack overflow|allocation failed|not allocate memory/i;
-/** JavaScript and Node.js throw errors with these names, and word them anew in some releases. */
+/** JavaScript and Node.js throw errors with these names, and reword them in some releases. */
 const BUILT_IN = /^(Type|Range|Syntax|Reference|URI|Eval|Aggregate|Assertion|DataClone)Error$/;
 const NOT_STORED = 'a session does not store the message of a built-in error; throw an Error';
 

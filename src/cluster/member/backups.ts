@@ -1,7 +1,7 @@
 // Backs up a member once in each period, and removes its oldest backups.
 //
 // A backup gets its name only when it is complete, and old ones are removed only after that. The
-// name has the incarnation of the store: a member that founds its cluster anew after it has lost
+// name has the incarnation of the store: a member that founds its cluster again after it has lost
 // its disk must not push out the earlier backups. The id of the cluster would be the same.
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';

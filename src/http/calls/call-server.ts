@@ -58,7 +58,7 @@ export class CallServer {
     if (isJoinerClusterId(cluster)) throw unavailable('this member has not joined its cluster yet');
     let isOurs = request.cluster === '' || request.cluster === cluster;
     if (isOurs && request.index > applied) {
-      // Either this member lags, or the cluster has begun anew under the same id.
+      // Either this member lags, or the cluster was recreated under the same id.
       await gateway.catchUp(wait);
       isOurs = request.index <= gateway.node.status().applied;
     }

@@ -2,9 +2,9 @@
 //
 //   [namespace, key, content, content type, author]
 //
-// The content type is 0 for JSON, and the last two may be missing. It takes two thirds of the bytes
-// in the log, and a third of the time to decode and to check. The content always fits into a row,
-// which copies it, so it may be a view of the log.
+// The content type is 0 for JSON, and the last two may be missing. A list has no field names to
+// store, decode and check. The content always fits into a row, which copies it, so it may be a view
+// of the log.
 import { isValidWrite, SYNC_NAMESPACE } from './check-command.ts';
 import type { Write, WriteCommand } from './commands.ts';
 

@@ -173,7 +173,7 @@ test('a local read on a lagging member is never older than what the client saw',
   expect((await keys.get('k', { consistency: 'local' })).content).toBe('new');
 });
 
-test('a cluster that has begun anew fails watches, and takes writes again', async () => {
+test('a cluster that was recreated fails watches, and takes writes again', async () => {
   const [old, fresh] = [
     await served({ handler: { urls: [] } }),
     await served({ handler: { urls: [] } }),

@@ -1,5 +1,5 @@
-// The versions in a snapshot of format 6. Plain rows are copied as they are, which takes a fifth of
-// the time of building an object for each. All other versions are objects, as in earlier formats.
+// The versions in a snapshot of format 6. Plain rows are copied as they are, which saves building
+// an object for each. All other versions are objects, as in earlier formats.
 //
 // Equal states must give equal bytes, so nothing that differs between members is written: a row's
 // owner is 0, its traits are numbered within the block, and `isBuffer` is left out.
