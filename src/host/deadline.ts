@@ -1,6 +1,6 @@
 // Pauses, and work that is given up when its time is over or its caller has left. The work may
 // ignore its signal: then it is left behind, and its result is dropped.
-import type { Clock, WaitOptions } from '../contracts/index.ts';
+import type { Cancel, Clock, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError, type Outcome } from '../errors.ts';
 import { checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { whenAborted } from './when-aborted.ts';
@@ -61,6 +61,23 @@ export async function withDeadline<T>(deadline: Deadline, work: Work<T>): Promis
     });
   } finally {
     for (const cancel of cancels) cancel();
+  }
+}
+
+/**
+ * `withDeadline` for work that only `closing` can end. The work gets that signal itself, because a
+ * new one costs as much as a command does.
+ */
+export async function untilClosing<T>(closing: AbortSignal, work: Work<T>): Promise<T> {
+  closing.throwIfAborted();
+  let leave: Cancel | undefined;
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      leave = whenAborted(closing, () => reject(closing.reason));
+      Promise.resolve(work(closing)).then(resolve, reject);
+    });
+  } finally {
+    leave?.();
   }
 }
 

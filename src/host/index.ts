@@ -1,5 +1,5 @@
 export { checkSecrets } from './check-secrets.ts';
-export { pause, withDeadline, withWaitOptions } from './deadline.ts';
+export { pause, untilClosing, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';
 export {

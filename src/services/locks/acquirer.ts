@@ -2,7 +2,7 @@
 // two calls cannot deadlock.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type HostMistakes, systemClock, withDeadline } from '../../host/index.ts';
+import { type HostMistakes, systemClock, untilClosing, withDeadline } from '../../host/index.ts';
 import { type ClaimProgress, Claims, type ClaimWait } from './claims.ts';
 import type { Hold } from './hold.ts';
 import type { AcquireOptions, LocksOptions } from './lock-options.ts';
@@ -68,11 +68,13 @@ export class Acquirer {
       signal,
       closing,
     };
+    const start = (own: AbortSignal) => {
+      working = work(own);
+      return working;
+    };
+    const isUnlimited = signal === undefined && deadline.ms === undefined;
     try {
-      return await withDeadline(deadline, (own) => {
-        working = work(own);
-        return working;
-      });
+      return await (isUnlimited ? untilClosing(closing, start) : withDeadline(deadline, start));
     } finally {
       // A closing member waits until the work has started to release what it acquired.
       void Promise.resolve(working).then(end, end);

@@ -147,10 +147,14 @@ export class Claims {
     try {
       return await new Promise<number | undefined>((resolve) => {
         const giveUp = () => resolve(undefined);
-        cancels.push(whenAborted(signal, giveUp), whenAborted(holding.signal, giveUp));
+        if (holding.lost !== undefined) return giveUp();
+        // The lease's own signal would do, but it is costly to create.
+        holding.onLost = giveUp;
+        cancels.push(whenAborted(signal, giveUp));
         cancels.push(this.#options.grants.onGrant(holding.id, resolve));
       });
     } finally {
+      holding.onLost = undefined;
       for (const cancel of cancels) cancel();
     }
   }

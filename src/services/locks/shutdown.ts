@@ -1,5 +1,6 @@
 // Graceful shutdown: keeps a closing member open until its locks and queued claims are released. It
 // subscribes only while something is in progress, so idle `Locks` can be garbage collected.
+import { setMaxListeners } from 'node:events';
 import type { Cancel } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { GrantFeed } from './lock-options.ts';
@@ -15,7 +16,7 @@ export interface Activity {
 export class Shutdown {
   readonly #feed: GrantFeed;
   readonly #activities = new Set<Activity>();
-  #controller = new AbortController();
+  #controller = sharedController();
   #unsubscribe: Cancel | undefined;
   #drained: (() => void) | undefined;
 
@@ -44,6 +45,13 @@ export class Shutdown {
     this.#unsubscribe?.();
     this.#drained?.();
     // The feed may be reused by another member. If it is not, the next activity aborts at once.
-    if (this.#controller.signal.aborted) this.#controller = new AbortController();
+    if (this.#controller.signal.aborted) this.#controller = sharedController();
   }
+}
+
+/** Many calls pass this signal to the proposer, and a host's own may add a listener for each. */
+function sharedController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
 }
