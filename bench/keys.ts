@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
-import { etcdStarter, type StartKeyCluster, startCoxswain } from './keys/key-clusters.ts';
+import { etcdStarter, startCoxswain } from './keys/key-clusters.ts';
 import { keyPlans } from './keys/key-plans.ts';
 import { callsTable, type KeyRow, type KeyStateRow, stateTable } from './keys/key-tables.ts';
+import { type KeySystem, measureCluster } from './keys/measure-cluster.ts';
 import { findPeers, noPeers } from './processes/peers.ts';
-import { ProcessGroup } from './processes/process-group.ts';
 
-type System = readonly [name: 'coxswain' | 'etcd', start: StartKeyCluster];
+const CALLERS = { title: 'keys: KvClient on', place: "a member's process" };
 
 const IMPORT_SCRIPT = `const startMs = performance.now();
 await Promise.all(['', '/kv', '/file', '/tcp'].map((entry) => import('coxswain' + entry)));
@@ -36,7 +36,7 @@ async function measureAll(context: BenchContext, folder: string): Promise<BenchR
   const { rounds, smoke } = options;
   const sizes = options.keys ?? (smoke ? [2000] : [100_000, 1_000_000]);
   const peers = smoke ? noPeers('a smoke run is without etcd') : await findPeers(folder);
-  const systems: System[] = [['coxswain', startCoxswain]];
+  const systems: KeySystem[] = [['coxswain', startCoxswain]];
   if (peers.etcdClient !== undefined) systems.push(['etcd', etcdStarter(peers.etcdClient)]);
   const plans = keyPlans(sizes, smoke).map((steps) =>
     steps.map((step): KeyRow => ({ step, coxswain: [], etcd: [] })),
@@ -55,28 +55,8 @@ async function measureAll(context: BenchContext, folder: string): Promise<BenchR
     state.results.push({ ...result, importMs: await measureImport() });
   }
   const rows = plans.flat();
-  const tables = [callsTable(rows, peers.missing.socket), stateTable(state)];
+  const tables = [callsTable(CALLERS, rows, peers.missing.socket), stateTable(state)];
   return { tables, records: [...rows, state] };
-}
-
-async function measureCluster(
-  rows: readonly KeyRow[],
-  [name, start]: System,
-  parent: string,
-): Promise<void> {
-  const [group, folder] = [new ProcessGroup(), mkdtempSync(join(parent, name))];
-  try {
-    const cluster = await start(group, folder);
-    for (const row of rows) {
-      const beforeUs = group.cpuUs();
-      const result = await cluster[row.step.at].measure(row.step.load);
-      group.check();
-      row[name].push({ ...result, cpuUs: (group.cpuUs() - beforeUs) / result.answered });
-    }
-  } finally {
-    await group.end();
-    rmSync(folder, { recursive: true, force: true });
-  }
 }
 
 /** Uses a new process without the loader for TypeScript. */

@@ -1,4 +1,4 @@
-// Measures locks through an HTTP door of three processes on disk, beside redlock on one Redis and
+// Measures locks through the client of three processes on disk, beside redlock on one Redis and
 // etcd3 on three etcd, where this machine has them.
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -85,7 +85,7 @@ async function measure(start: StartLocks, rows: readonly Row[]): Promise<void> {
     // New processes are slow until their code is optimised.
     await measureLocks(system, { ...WARM_UP, windowMs: 2 * (rows[0]?.load.windowMs ?? 0) });
     for (const { load, results } of rows) results.push(await measureLocks(system, load));
-    system.close();
+    await system.close();
   } finally {
     await group.end();
     rmSync(root, { recursive: true, force: true });
@@ -129,7 +129,7 @@ function tableOf(
       formatNumber(of(row, ({ longestWaitMs }) => longestWaitMs)),
     ]),
     notes: [
-      'a lock is taken and released; coxswain is asked by HTTP, and all write to disk',
+      'a lock is taken and released; each system is asked by its client, and all write to disk',
       ...missing,
     ],
   };

@@ -1,11 +1,10 @@
-// npm run bench -- [keys] [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync]
-// [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] [failover]
-// [restart] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures and prints
-// tables. It never fails because of a time.
+// npm run bench -- [NAME …] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures
+// and prints tables. It never fails because of a time.
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { balancing } from './balancing.ts';
 import type { Bench, BenchReport } from './bench.ts';
+import { clients } from './clients.ts';
 import { cluster } from './cluster.ts';
 import { core } from './core.ts';
 import { databases } from './databases.ts';
@@ -30,6 +29,7 @@ import { versions } from './versions.ts';
 
 const benches: readonly Bench[] = [
   keys,
+  clients,
   memory,
   reads,
   snapshots,

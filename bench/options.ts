@@ -10,7 +10,7 @@ export interface BenchOptions {
   readonly smoke: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
-  /** The numbers of keys for the benches keys, sync and reconcile. Undefined: their own. */
+  /** The numbers of keys for the benches keys, clients, sync and reconcile. */
   readonly keys: readonly number[] | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
@@ -19,9 +19,10 @@ export interface BenchOptions {
 }
 
 export const USAGE =
-  'npm run bench -- [keys] [memory] [reads] [snapshots] [core] [idle] [store] [versions] [sync] ' +
-  '[reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] [cluster] ' +
-  '[failover] [restart] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]';
+  'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
+  '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
+  '[cluster] [failover] [restart] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] ' +
+  '[--json FILE]';
 
 const MIN_KEYS = 10;
 

@@ -57,23 +57,46 @@ function onlySets(seconds: number, target?: number): readonly Outline[] {
   ];
 }
 
+/** For one client in a process of its own. */
+const THROUGH_CLIENT: readonly Outline[] = [
+  FILL,
+  ['preparation', 'leader', 'set', 1, 6],
+  ['warm', 'leader', 'set', 1, 3, 0.8],
+  ['warm', 'leader', 'set', 64, 3, 2],
+  ['preparation', 'leader', 'get', 64, 1],
+  ['preparation', 'leader', 'get', 1, 2],
+  ['warm', 'leader', 'get', 1, 2, 0.8],
+  ['warm', 'leader', 'get', 64, 2, 2],
+];
+
 /** The first number of keys gets every kind of load, and the others only sets. */
 export function keyPlans(sizes: readonly number[], smoke: boolean): readonly KeyStep[][] {
-  const stepsOf = (outlines: readonly Outline[], keys: number, valueBytes: ValueBytes) =>
-    outlines
-      .filter(([, , , clients]) => clients < keys)
-      .map(([phase, at, operation, clients, seconds, target]): KeyStep => {
-        const settleMs = phase === 'warm' && !smoke ? 300 : 0;
-        const windowMs = smoke ? 10 : seconds * 1000;
-        const fillWrites = outlines.includes(QUICK_FILL) ? QUICK_FILL_WRITES : 1;
-        const load = { operation, keys, fillWrites, valueBytes, clients, settleMs, windowMs };
-        return { at, load, phase, target };
-      });
   const [first = 0, ...others] = sizes;
-  if (smoke) return [stepsOf(EVERYTHING, first, 100)];
+  if (smoke) return [stepsOf(EVERYTHING, first, 100, smoke)];
   return [
-    stepsOf(EVERYTHING, first, 100),
-    stepsOf(onlySets(4), first, 2000),
-    ...others.map((keys) => stepsOf(onlySets(6, 2.5), keys, 100)),
+    stepsOf(EVERYTHING, first, 100, smoke),
+    stepsOf(onlySets(4), first, 2000, smoke),
+    ...others.map((keys) => stepsOf(onlySets(6, 2.5), keys, 100, smoke)),
   ];
+}
+
+export function clientPlan(keys: number, smoke: boolean): readonly KeyStep[] {
+  return stepsOf(THROUGH_CLIENT, keys, 100, smoke);
+}
+
+function stepsOf(
+  outlines: readonly Outline[],
+  keys: number,
+  valueBytes: ValueBytes,
+  smoke: boolean,
+): KeyStep[] {
+  return outlines
+    .filter(([, , , clients]) => clients < keys)
+    .map(([phase, at, operation, clients, seconds, target]): KeyStep => {
+      const settleMs = phase === 'warm' && !smoke ? 300 : 0;
+      const windowMs = smoke ? 10 : seconds * 1000;
+      const fillWrites = outlines.includes(QUICK_FILL) ? QUICK_FILL_WRITES : 1;
+      const load = { operation, keys, fillWrites, valueBytes, clients, settleMs, windowMs };
+      return { at, load, phase, target };
+    });
 }

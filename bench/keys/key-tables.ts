@@ -24,9 +24,16 @@ export interface KeyStateRow {
   readonly results: (KeyStateResult & { readonly importMs: number })[];
 }
 
-export function callsTable(rows: readonly KeyRow[], notes: readonly string[]): Table {
+const COLD_NOTE =
+  'cold: the first calls of a new, empty cluster. snapshots: of that member, in one round';
+
+export function callsTable(
+  { place, title }: { readonly title: string; readonly place: string },
+  rows: readonly KeyRow[],
+  notes: readonly string[],
+): Table {
   return {
-    title: 'keys: KvClient on 3 processes with fsync, beside 3 of etcd; closed loop',
+    title: `${title} 3 processes with fsync, beside 3 of etcd; closed loop`,
     columns: [
       'call',
       'at',
@@ -47,9 +54,9 @@ export function callsTable(rows: readonly KeyRow[], notes: readonly string[]): T
     ],
     rows: rows.filter(({ step }) => step.phase !== 'preparation').map(cellsOf),
     notes: [
-      "coxswain's callers are in a member's process, and encode and decode JSON; etcd's are in a",
+      `coxswain's callers are in ${place}, and encode and decode JSON; etcd's are in a`,
       'Go process beside it, and send bytes of the same length. All gets are linearizable',
-      'cold: the first calls of a new, empty cluster. snapshots: of that member, in one round',
+      ...(rows.some(({ step }) => step.phase === 'cold') ? [COLD_NOTE] : []),
       'cpu: the processor time of all members and clients for one call. ▼: below the target',
       `all data was in ${tmpdir()}; set TMPDIR to use another disk`,
       ...notes,

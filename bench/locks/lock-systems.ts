@@ -1,13 +1,12 @@
 // What the locks bench compares: each system is started on empty folders, and taken by as many
 // clients as a row has.
-import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
-import { Agent, request } from 'node:http';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import { connect } from 'coxswain/client';
+import { Locks } from 'coxswain/services';
+import { startServers } from '../clients/start-servers.ts';
 import { findAddresses, LOOPBACK } from '../processes/addresses.ts';
+import { foldersIn } from '../processes/contenders.ts';
 import { etcdMembers } from '../processes/etcd-members.ts';
 import type { ProcessGroup } from '../processes/process-group.ts';
 
@@ -16,13 +15,11 @@ export type Release = () => Promise<unknown>;
 export interface LockSystem {
   /** Resolves when the lock is taken, however long that takes. */
   take(name: string): Promise<Release>;
-  close(): void;
+  close(): unknown;
 }
 
 export type StartLocks = (group: ProcessGroup, folder: string) => Promise<LockSystem>;
 
-const IDS = ['a', 'b', 'c'];
-const MEMBER = fileURLToPath(new URL('./lock-member.ts', import.meta.url));
 const TTL_MS = 10_000;
 /** etcd3 cannot wait for a lock, so its clients try again after this time. */
 const POLL_MS = 5;
@@ -33,26 +30,14 @@ export const peers: NodeJS.Require = createRequire(
 );
 
 export const startCoxswain: StartLocks = async (group, root) => {
-  const addresses = await findAddresses(IDS.length);
-  const members = foldersIn(root).map((folder, at) => {
-    const args = [...process.execArgv, MEMBER, folder, addresses[at] ?? '', ...addresses];
-    return group.start(process.execPath, args);
-  });
-  const [first] = await Promise.all(members.map((member) => member.ready()));
-  const agent = new Agent({ keepAlive: true });
-  const ask = async (path: string): Promise<string> => {
-    const sent = request({ host: LOOPBACK, port: first?.port, method: 'POST', agent, path }).end();
-    const [response] = await once(sent, 'response');
-    let text = '';
-    for await (const chunk of response.setEncoding('utf8')) text += chunk;
-    return text;
-  };
+  const client = await connect({ urls: await startServers(group, root) });
+  const locks = new Locks({ proposer: client, grants: client.feed });
   return {
     take: async (name) => {
-      const token = await ask(`/acquire/${name}`);
-      return () => ask(`/release/${token}`);
+      const lock = await locks.acquire(name);
+      return () => lock.release();
     },
-    close: () => agent.destroy(),
+    close: () => client.close(),
   };
 };
 
@@ -149,12 +134,4 @@ async function untilReady(client: Etcd): Promise<void> {
       await sleep(50);
     }
   }
-}
-
-function foldersIn(root: string): readonly string[] {
-  return IDS.map((id) => {
-    const folder = join(root, id);
-    mkdirSync(folder);
-    return folder;
-  });
 }

@@ -62,6 +62,7 @@ describe('npm run bench -- --smoke', () => {
     const services = ['reconcile', 'balancing', 'locks', 'registry', 'databases', 'monitor'];
     expect(Object.keys(output.reports)).toEqual([
       'keys',
+      'clients',
       ...names,
       ...services,
       'machines',
@@ -83,6 +84,12 @@ describe('npm run bench -- --smoke', () => {
     );
     expect(calls.notes).toContain('a smoke run is without etcd');
     expect(column(state, 'figure')).not.toContain('–');
+  });
+
+  it('has sets and gets through a client, and a change that many clients watch', () => {
+    const [calls, watches] = tablesOf('clients');
+    expect(column(calls, 'call')).toEqual(['set', 'set', 'get', 'get']);
+    expect(column(watches, 'clients')).toEqual(['10']);
   });
 
   it('has a memory table for each way in and codec, with every number in flight', () => {
