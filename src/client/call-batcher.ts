@@ -9,6 +9,7 @@ import {
   decodeError,
   decodeValue,
   MAX_CALLS,
+  type OpenedSession,
   RETURNED,
   type WireCall,
   type WireReply,
@@ -17,7 +18,7 @@ import { frameError } from '../lib/bytes.ts';
 import { Deque } from '../lib/deque.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { ClientSession } from './client-session.ts';
-import { type ClusterLink, isMemberFault } from './cluster-link.ts';
+import { type ClusterLink, isMemberFault, retryDelaysFor } from './cluster-link.ts';
 import type { MemberEndpoint } from './endpoint.ts';
 import type { RemoteCall } from './remote-call.ts';
 
@@ -28,10 +29,8 @@ const MAX_WAITING = 100_000;
 const FIRST_WAIT_MS = 1000;
 /** A member gives up this much earlier than the caller, who then learns the outcome. */
 const MARGIN_MS = 50;
-export const RETRY_DELAYS = { firstMs: 10, maxMs: 250 } as const;
 
-/** Opens a session, and resolves with its id. */
-export type SessionOpener = (timeoutMs: number) => Promise<number>;
+export type SessionOpener = (timeoutMs: number) => Promise<OpenedSession>;
 
 export class CallBatcher {
   /** The session of the commands. Undefined before the first one, and after it has expired. */
@@ -136,8 +135,8 @@ export class CallBatcher {
     const waitMs = Math.ceil(
       Math.max(1, Math.min(longestMs, Math.max(leftMs - MARGIN_MS, leftMs / 2))),
     );
-    const { floor = 0, id: session = 0 } = this.session ?? {};
-    const { endpoint, replies } = this.#link.send({ waitMs, session, floor, calls });
+    const { floor = 0, id: session = 0, proof } = this.session ?? {};
+    const { endpoint, replies } = this.#link.send({ waitMs, session, proof, floor, calls });
     this.#batches.add(batch);
     replies.then(
       (bodies) => this.#ended(batch, endpoint, this.#answered(batch, bodies)),
@@ -199,7 +198,7 @@ export class CallBatcher {
 
   #pause(): void {
     this.#cancelPause ??= systemClock.after(
-      retryDelayMs(this.#failures, RETRY_DELAYS, Math.random()),
+      retryDelayMs(this.#failures, retryDelaysFor(this.#link.size), Math.random()),
       () => {
         this.#cancelPause = undefined;
         this.#flush();

@@ -1,15 +1,18 @@
 // The client's side of a session in the log (thesis §6.3). A command keeps its sequence number
 // through all attempts, whichever members they reach, so the cluster applies it once.
+import type { OpenedSession } from '../http/protocol/index.ts';
 import { SESSION_WINDOW } from '../raft/index.ts';
 
 export class ClientSession {
   readonly id: number;
+  readonly proof: string;
   readonly #settled = new Set<number>();
   #floor = 0;
   #last = 0;
 
-  constructor(id: number) {
+  constructor([id, proof]: OpenedSession) {
     this.id = id;
+    this.proof = proof;
   }
 
   /** Every command up to here is settled. Once the log has that floor, none of them is applied. */

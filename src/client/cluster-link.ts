@@ -12,6 +12,7 @@ import {
   decodeResponse,
   encodeValue,
 } from '../http/protocol/index.ts';
+import type { RetryDelays } from '../lib/retry-delay.ts';
 import { MemberEndpoint } from './endpoint.ts';
 import { type ClientSettings, callsUrlOf } from './options.ts';
 
@@ -49,6 +50,14 @@ export function isMemberFault({ code }: CoxswainError): boolean {
   return MEMBER_FAULTS.includes(code);
 }
 
+/**
+ * When a majority is back after an outage, the client may first try each member of the minority.
+ * All those pauses together leave it a quarter of a second in which to be live again.
+ */
+export function retryDelaysFor(members: number): RetryDelays {
+  return { firstMs: 10, maxMs: Math.min(250, Math.floor(750 / Math.ceil(members / 2))) };
+}
+
 export class ClusterLink {
   /** The highest revision that a member has reported. */
   revision = 0;
@@ -81,7 +90,7 @@ export class ClusterLink {
   }
 
   send(
-    { calls, floor, session, waitMs }: LinkRequest,
+    { calls, floor, proof, session, waitMs }: LinkRequest,
     endpoint: MemberEndpoint = this.#current,
   ): LinkExchange {
     const resets = this.#resets;
@@ -90,6 +99,7 @@ export class ClusterLink {
       index: this.#index,
       waitMs,
       session,
+      proof,
       floor,
       calls,
     };

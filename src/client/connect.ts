@@ -8,14 +8,15 @@ import {
   encodeValue,
   MAX_REQUEST_BYTES,
   OPEN,
+  type OpenedSession,
   QUERY,
 } from '../http/protocol/index.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import type { GrantFeed } from '../services/index.ts';
-import { CallBatcher, RETRY_DELAYS } from './call-batcher.ts';
-import { ClusterLink, isMemberFault } from './cluster-link.ts';
+import { CallBatcher } from './call-batcher.ts';
+import { ClusterLink, isMemberFault, retryDelaysFor } from './cluster-link.ts';
 import { type ClientSettings, type ConnectOptions, checkConnectOptions } from './options.ts';
 import { PollingFeed } from './polling-feed.ts';
 import { RemoteCall } from './remote-call.ts';
@@ -108,7 +109,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     this.feed = new PollingFeed(this.#link);
     this.#reads = new CallBatcher(this.#link);
     this.#writes = new CallBatcher(this.#link, (timeoutMs) => {
-      return this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<number>;
+      return this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;
     });
   }
 
@@ -143,7 +144,8 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
           const mayPass = failure.retryable || isMemberFault(failure);
           if (!mayPass && ++refusals >= this.#link.size) throw failure;
         }
-        await pause(systemClock, retryDelayMs(failures, RETRY_DELAYS, Math.random()), signal);
+        const delays = retryDelaysFor(this.#link.size);
+        await pause(systemClock, retryDelayMs(failures, delays, Math.random()), signal);
       }
     });
   }
@@ -173,7 +175,13 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     if (session !== undefined) {
       // A session that stays open expires by itself.
       const calls = [[CLOSE, 0, NO_BODY] as const];
-      const request = { waitMs: CLOSING_MS, session: session.id, floor: 0, calls };
+      const request = {
+        waitMs: CLOSING_MS,
+        session: session.id,
+        proof: session.proof,
+        floor: 0,
+        calls,
+      };
       await briefly(() => this.#link.send(request).replies);
     }
     this.#link.close();

@@ -26,9 +26,14 @@ import {
 } from '../kv/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
-import { RETRY_DELAYS, replyIn } from './call-batcher.ts';
+import { replyIn } from './call-batcher.ts';
 import { type ChangeWindow, ChangeWindows, idOf } from './change-windows.ts';
-import { type ClusterLink, isMemberFault, type LinkExchange } from './cluster-link.ts';
+import {
+  type ClusterLink,
+  isMemberFault,
+  type LinkExchange,
+  retryDelaysFor,
+} from './cluster-link.ts';
 
 const POLL_MS = 4000;
 /** An idle client asks for the revision this often, because a new watch begins there. */
@@ -201,7 +206,7 @@ export class PollingFeed {
   }
 
   #pause(): void {
-    const delayMs = retryDelayMs(++this.#failures, RETRY_DELAYS, Math.random());
+    const delayMs = retryDelayMs(++this.#failures, retryDelaysFor(this.#link.size), Math.random());
     this.#cancelPause ??= systemClock.after(delayMs, () => {
       this.#cancelPause = undefined;
       this.#poll();

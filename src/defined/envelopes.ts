@@ -50,6 +50,8 @@ export interface MachineDescription {
   readonly version: number;
   /** The commands in the member's code, in force or not. */
   readonly commands: readonly string[];
+  /** The version that each of those commands needs. */
+  readonly since: readonly number[];
 }
 
 /** Throws ERR_COMMAND_ENCODING. */

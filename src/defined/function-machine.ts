@@ -87,6 +87,7 @@ export class FunctionMachine
       const description: MachineDescription = {
         version: machineVersion,
         commands: [...commands.keys()],
+        since: [...commands.values()].map(({ since }) => since),
       };
       return [RETURNED, description];
     }

@@ -22,6 +22,8 @@ interface Account {
 export interface Reservation {
   /** Throws a retryable ERR_QUEUE_FULL if these bytes exceed a limit. */
   add(bytes: number): void;
+  /** False while a limit is exceeded. */
+  hasRoom(): boolean;
   /** Counts bytes that already exist, such as a response. Only later requests are rejected. */
   hold(bytes: number): void;
   /**
@@ -48,9 +50,11 @@ export class RequestBudget {
       account.bytes += bytes;
       this.#bytes += bytes;
     };
+    const hasRoom = (bytes = 0) =>
+      account.bytes + bytes <=
+      (this.#bytes + bytes > MAX_BYTES ? RESERVED_BYTES : MAX_BYTES_OF_NAME);
     const add = (bytes: number) => {
-      const limit = this.#bytes + bytes > MAX_BYTES ? RESERVED_BYTES : MAX_BYTES_OF_NAME;
-      if (account.bytes + bytes > limit) throw full(name);
+      if (!hasRoom(bytes)) throw full(name);
       hold(bytes);
     };
     const release = () => {
@@ -66,7 +70,7 @@ export class RequestBudget {
     };
     add(REQUEST_BYTES);
     this.#accounts.set(name, account);
-    return { add, hold, inTurn, release };
+    return { add, hasRoom, hold, inTurn, release };
   }
 }
 

@@ -12,6 +12,7 @@ import {
 import type { Authenticator } from './access/authenticator.ts';
 import type { Principal } from './access/tokens.ts';
 import type { Gateway } from './gateway.ts';
+import type { KeyReader } from './key-reader.ts';
 import { badRequest, StatusError } from './responses.ts';
 import type { WatcherLimit } from './watcher-limit.ts';
 
@@ -33,6 +34,7 @@ export interface ApiExchange {
   readonly response: ServerResponse;
   readonly principal: Principal;
   readonly reservation: Reservation;
+  readonly reader: KeyReader;
   /** Resolves when the response has been sent, or its connection is closed. */
   readonly ended: Promise<void>;
   /** The raw segments of the path, after the name of the resource. */

@@ -1,15 +1,15 @@
-// The one way from a request to the node. Every command and query passes its checks here.
+// The one way from a request to the node. Every command passes its checks here, and so does every
+// query of a defined machine. `key-reader.ts` does the same for the queries of keys.
 import type { Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { DESCRIBE, isCall, type MachineCall, type MachineDescription } from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { type KvAnswer, type KvCommand, KvMachine, type KvQuery } from '../kv/index.ts';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { SequenceName } from '../raft/index.ts';
+import { grantResult, ownedGrant, requireLease } from './access/lease-owners.ts';
 import {
   checkCommandRights,
-  checkQueryRights,
   denied,
-  requireLease,
   requireNamespace,
   requireRight,
   setAuthor,
@@ -18,10 +18,8 @@ import type { Principal } from './access/tokens.ts';
 import type { ApiHandlerOptions, ServedNode } from './options.ts';
 import { badRequest } from './responses.ts';
 
-/** A page of keys has at most this many. It ends once its contents have `PAGE_BYTES`. */
-const PAGE_KEYS = 1000;
-const PAGE_BYTES = 4 * 1024 * 1024;
-const ANY_QUERY: KvQuery = { type: 'lock', lock: '' };
+/** A query that costs nothing, for waiting until the state is current. */
+export const ANY_QUERY: KvQuery = { type: 'lock', lock: '' };
 
 /** A call of a defined machine. `machine` is its name in a cluster, if it has one. */
 interface DefinedCall {
@@ -32,8 +30,11 @@ interface DefinedCall {
 export class Gateway {
   readonly node: ServedNode;
   readonly #keys: KvMachine | undefined;
-  /** The commands in the code of each defined machine, which cannot change while it runs. */
-  readonly #commands = new Map<string | undefined, ReadonlySet<string>>();
+  /**
+   * The commands in the code of each defined machine, which cannot change while it runs, with the
+   * lowest `since` that a call may name. For a command that is in force, any will do.
+   */
+  readonly #commands = new Map<string | undefined, ReadonlyMap<string, number>>();
 
   constructor({ machine, node }: ApiHandlerOptions) {
     this.node = node;
@@ -68,26 +69,24 @@ export class Gateway {
         ? node.propose(command as never, wait)
         : node.relay.propose(name, command as never, wait);
     const checking = this.#checkCommand(principal, command, wait);
+    const given = command as KvCommand;
+    if (given.type === 'grant' && principal.namespaces !== undefined && name !== undefined) {
+      return node.relay
+        .propose(name, ownedGrant(principal, given, name) as never, wait)
+        .then((proposed) => ({ ...proposed, result: grantResult(proposed.result as KvResult) }));
+    }
     return checking === undefined ? send() : checking.then(send);
   }
 
-  /** It may also throw. */
-  read(principal: Principal, query: unknown, options: ReadOptions): Promise<unknown> {
+  /** Returns undefined for a query of keys. It may also throw. */
+  readDefined(
+    principal: Principal,
+    query: unknown,
+    options: ReadOptions,
+  ): Promise<unknown> | undefined {
     const isVersions = isPlainObject(query) && query['type'] === 'machine-versions';
-    if (isVersions || this.#definedCall(principal, query) !== undefined) {
-      return this.node.read(query as never, options);
-    }
-    return this.readKeys(principal, query as KvQuery, options);
-  }
-
-  async readKeys(principal: Principal, query: KvQuery, options: ReadOptions): Promise<KvAnswer> {
-    const { keys } = this;
-    const leases = checkQueryRights(principal, query);
-    const isLong = query.type === 'list' && query.limit > PAGE_KEYS;
-    const asked = isLong ? { ...query, limit: PAGE_KEYS } : query;
-    const answer = (await this.node.read(asked as never, options)) as KvAnswer;
-    for (const lease of leases) requireLease(principal, keys, lease);
-    return query.type === 'list' ? shortened(answer) : answer;
+    const isDefined = isVersions || this.#definedCall(principal, query) !== undefined;
+    return isDefined ? this.node.read(query as never, options) : undefined;
   }
 
   /** Returns a promise only if the check has to wait. */
@@ -99,26 +98,40 @@ export class Gateway {
     const defined = this.#definedCall(principal, command);
     if (defined !== undefined) {
       requireRight(principal, 'write');
-      const isKnown = this.#commands.get(defined.machine)?.has(defined.call[0]) === true;
-      return isKnown ? undefined : this.#checkDefined(defined, wait);
+      return this.#isSafe(defined) ? undefined : this.#checkDefined(defined, wait);
     }
     const { keys } = this;
     const leases = checkCommandRights(principal, command as KvCommand);
     setAuthor(principal, command as KvCommand);
     if (leases.length === 0 || principal.namespaces === undefined) return undefined;
+    if (!leases.every(Number.isSafeInteger))
+      throw badRequest('a lease is the number that was granted');
     return this.catchUp(wait).then(() => {
-      for (const lease of new Set(leases)) requireLease(principal, keys, lease);
+      const { applied } = this.node.status();
+      for (const lease of new Set(leases)) {
+        // Otherwise it could be granted to somebody else before this command is applied.
+        if (lease > applied) throw denied(`lease ${lease} has not been granted`);
+        requireLease(principal, keys, lease);
+      }
     });
   }
 
-  /** Every member would stop at a command that its code lacks, so none may enter the log. */
+  /**
+   * Every member would stop at a command that its code lacks, or that is not in force although the
+   * call says so. Neither may enter the log.
+   */
+  #isSafe({ call: [name, since], machine }: DefinedCall): boolean {
+    return since >= (this.#commands.get(machine)?.get(name) ?? Number.POSITIVE_INFINITY);
+  }
+
   async #checkDefined({ call, machine }: DefinedCall, wait: WaitOptions): Promise<void> {
     const query = machine === undefined ? DESCRIBE : { type: 'machine', machine, call: DESCRIBE };
     const reply = await this.node.read(query as never, wait);
-    const [, { commands }] = reply as readonly [unknown, MachineDescription];
-    this.#commands.set(machine, new Set(commands));
-    if (commands.includes(call[0])) return;
-    const message = `${call[0]}: the state machine of this member has no such command`;
+    const [, { commands, since, version }] = reply as readonly [unknown, MachineDescription];
+    const lowest = since.map((needed) => (needed > version ? needed : 0));
+    this.#commands.set(machine, new Map(commands.map((name, at) => [name, lowest[at] ?? 0])));
+    if (this.#isSafe({ call, machine })) return;
+    const message = `${call[0]}: the state machine of this member has no such command in force`;
     const details = { outcome: 'not-applied', retryable: true } as const;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
   }
@@ -135,14 +148,4 @@ export class Gateway {
     requireNamespace(principal, machine);
     return { machine, call };
   }
-}
-
-function shortened(answer: KvAnswer): KvAnswer {
-  let bytes = 0;
-  for (const [at, { content }] of answer.versions.entries()) {
-    if (bytes >= PAGE_BYTES)
-      return { ...answer, versions: answer.versions.slice(0, at), more: true };
-    bytes += content?.length ?? 0;
-  }
-  return answer;
 }

@@ -18,6 +18,7 @@ import { Authenticator } from './access/authenticator.ts';
 import { CallServer } from './calls/call-server.ts';
 import type { ApiExchange, ApiParts } from './exchange.ts';
 import { Gateway } from './gateway.ts';
+import { KeyReader } from './key-reader.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
 import {
@@ -148,8 +149,20 @@ class ApiRouter {
     }
     const reservation = this.#budget.open(principal.name ?? 'this machine');
     const ended = parts.connections.ended(request, response).then(reservation.release);
-    const exchange = { parts, request, response, principal, reservation, ended, segments, query };
+    const reader = new KeyReader(parts.gateway, principal, reservation);
+    const exchange = {
+      parts,
+      request,
+      response,
+      principal,
+      reservation,
+      reader,
+      ended,
+      segments,
+      query,
+    };
     const outgoing = await method(exchange);
+    reader.release();
     reservation.hold(outgoing?.body.length ?? 0);
     return outgoing;
   }

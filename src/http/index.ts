@@ -16,6 +16,7 @@
  * @module coxswain/http
  */
 export type { NodeHandler } from '../host/index.ts';
+export { Authenticator } from './access/authenticator.ts';
 export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
 export { type ApiHandler, createHandler, refuseUnready } from './handler.ts';
 export type { ApiHandlerOptions, ServedNode } from './options.ts';

@@ -28,7 +28,8 @@ export function createGuard(access: InspectorOptions['access'] = 'loopback'): Gu
   if (access === 'loopback')
     return async (request) => (isLocalRequest(request) ? undefined : ELSEWHERE);
   if (typeof access === 'function') {
-    return async (request) => ((await access(request)) === true ? undefined : UNKNOWN);
+    return async (request, subject) =>
+      (await access(request, subject)) === true ? undefined : UNKNOWN;
   }
   const hasToken = bearerCheck(access.token);
   return async (request, subject) => {

@@ -32,8 +32,14 @@ export type InspectedConflicts = Pick<ConflictStore<unknown>, 'list'>;
 /** The part of an `AlertManager` that the inspector reads. */
 export type InspectedAlerts = Pick<AlertManager, 'active' | 'recent' | 'rules'>;
 
-/** Decides whether a request may see the data. A rejected promise denies access too. */
-export type Authorize = (request: IncomingMessage) => boolean | Promise<boolean>;
+/**
+ * Decides whether a request may see the data. A rejected promise denies access too. The scope is
+ * `static` for the files of the page, which a browser loads before it can send a token.
+ */
+export type Authorize = (
+  request: IncomingMessage,
+  scope: 'static' | 'data',
+) => boolean | Promise<boolean>;
 
 /** A button on the page that runs an action on a member. */
 export interface InspectorAction {

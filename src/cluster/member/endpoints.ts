@@ -1,9 +1,9 @@
 // What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../../carriers/index.ts';
-import { bearerCheck, isLocalRequest } from '../../host/index.ts';
-import { type ApiHandler, refuseUnready } from '../../http/index.ts';
-import { createInspector, type Inspector } from '../../inspector/index.ts';
+import { isLocalRequest } from '../../host/index.ts';
+import { type ApiHandler, type Authenticator, refuseUnready } from '../../http/index.ts';
+import { type Authorize, createInspector, type Inspector } from '../../inspector/index.ts';
 import { nodeMetrics, prometheusText, prometheusType } from '../../monitor/index.ts';
 import type { MemberNode } from './member-proposer.ts';
 import type { Sites } from './sites.ts';
@@ -14,12 +14,14 @@ export interface EndpointsParts {
   /** Returns why the member is not ready, or undefined if it is. */
   readonly obstacle: () => string | undefined;
   readonly sites: Sites | undefined;
-  readonly token: string | undefined;
+  /** Undefined if there are no tokens. */
+  readonly tokens: Authenticator | undefined;
   readonly isMember: boolean;
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
 const ELSEWHERE = 'Only requests from this machine are accepted. The option `token` changes that.';
+const NO_TOKEN = 'Send a bearer token that is not limited to namespaces.';
 
 export class Endpoints {
   readonly #parts: EndpointsParts;
@@ -30,12 +32,19 @@ export class Endpoints {
   #isClosing = false;
 
   constructor(parts: EndpointsParts) {
-    const { node, sites, token } = parts;
+    const { node, sites, tokens } = parts;
     this.#parts = parts;
-    this.#isAllowed = token === undefined ? isLocalRequest : bearerCheck(token);
+    this.#isAllowed = (request) => {
+      if (tokens === undefined) return isLocalRequest(request);
+      const principal = tokens.bearerOf(request);
+      return principal !== undefined && principal.namespaces === undefined;
+    };
+    // The page shows the status and the members, which `/v1/` shows only to admins.
+    const isAdmin: Authorize = (request, scope) =>
+      scope === 'static' || tokens?.bearerOf(request)?.may === 'admin';
     this.#inspector = createInspector({
       nodes: () => [node() ?? []].flat(),
-      access: token === undefined ? 'loopback' : { token },
+      access: tokens === undefined ? 'loopback' : isAdmin,
       sync: sites?.monitor,
       conflicts: sites?.conflicts,
     });
@@ -64,11 +73,12 @@ export class Endpoints {
   closeStreams(): void {
     this.#isClosing = true;
     this.#api?.close();
+    this.#parts.tokens?.close();
     void this.#inspector.close();
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { isLive, node, obstacle, sites, token } = this.#parts;
+    const { isLive, node, obstacle, sites, tokens } = this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -81,8 +91,8 @@ export class Endpoints {
     } else if (this.#isAllowed(request)) {
       const sources = [...[node() ?? []].flat().map(nodeMetrics), ...[sites?.monitor ?? []].flat()];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
-    } else if (token === undefined) say(response, 403, ELSEWHERE);
-    else say(response, 401, 'Send the token as a bearer token.', { 'www-authenticate': 'Bearer' });
+    } else if (tokens === undefined) say(response, 403, ELSEWHERE);
+    else say(response, 401, NO_TOKEN, { 'www-authenticate': 'Bearer' });
   }
 }
 

@@ -4,7 +4,8 @@ import type { Server } from 'node:http';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { FileStorage } from '../../file/index.ts';
-import { createHandler } from '../../http/index.ts';
+import { backgroundClock, HostMistakes } from '../../host/index.ts';
+import { Authenticator, createHandler } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { RaftNode } from '../../node/index.ts';
@@ -68,7 +69,8 @@ export class MemberBackend implements Backend {
   }
 
   private constructor(settings: ClusterSettings, keys: KvMachine) {
-    const { clock, logger, machines, sites, token } = settings;
+    const { api, clock, logger, machines, sites } = settings;
+    const hasTokens = api.token !== undefined || api.tokens !== undefined;
     this.#settings = settings;
     this.#machine = new ClusterMachine(keys, machines);
     this.#gate = new MemberProposer(clock, () => this.#explain());
@@ -88,7 +90,9 @@ export class MemberBackend implements Backend {
       isLive: () => this.#state !== 'stopped',
       obstacle: () => this.#obstacle(),
       sites: this.sites,
-      token,
+      tokens: hasTokens
+        ? new Authenticator(api, backgroundClock, new HostMistakes(logger))
+        : undefined,
       isMember: true,
     });
   }

@@ -50,7 +50,6 @@ export interface ClusterSettings {
   readonly listed: readonly Member[];
   readonly tcp: TcpTransportOptions;
   readonly http: { readonly host: string; readonly port: number } | undefined;
-  readonly token: string | undefined;
   readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
@@ -129,7 +128,6 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     name,
     tcp,
     http: http === undefined ? undefined : parseAddress(nameOf('http'), http),
-    token,
     api: apiOf(options, nameOf),
     machines: machinesOf(options),
     kv: options.settings ?? {},

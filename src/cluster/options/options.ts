@@ -54,7 +54,10 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * it: 16 random characters or more, in ASCII. Default: none, for requests from this machine only.
    */
   readonly token?: string | undefined;
-  /** More tokens for `/v1/`, with their rights, or the path of a JSON file with such a list. */
+  /**
+   * More tokens, with their rights, or the path of a JSON file with such a list. `/metrics` accepts
+   * those that are not limited to namespaces, and `/inspector` those of admins.
+   */
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The HTTP URLs of all members, in the same forms as `urls`. Clients learn them from any one. */
   readonly httpUrls?: string | readonly string[] | undefined;

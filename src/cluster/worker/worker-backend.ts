@@ -37,7 +37,7 @@ export class WorkerBackend implements Backend {
       // An outage of the cluster must not take every worker out of its load balancer.
       obstacle: () => (this.#isClosing ? 'this worker is closing' : undefined),
       sites: undefined,
-      token: undefined,
+      tokens: undefined,
       isMember: false,
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.

@@ -28,6 +28,7 @@ const PLAIN_TEXT =
   'the request came from another machine without TLS; use https:, or set the option insecure on ' +
   'the member if you trust the whole network path';
 
+/** @internal */
 export class Authenticator {
   readonly #hasTokens: boolean;
   readonly #isInsecure: boolean;
@@ -36,7 +37,11 @@ export class Authenticator {
   #cancel: Cancel | undefined;
 
   /** Throws ERR_INVALID_OPTION. */
-  constructor(options: ApiHandlerOptions, clock: Clock, mistakes: HostMistakes) {
+  constructor(
+    options: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens'>,
+    clock: Clock,
+    mistakes: HostMistakes,
+  ) {
     const { insecure = false, token, tokens } = options;
     if (token !== undefined) checkToken('createHandler: token', token);
     this.#hasTokens = token !== undefined || tokens !== undefined;
@@ -60,12 +65,18 @@ export class Authenticator {
     if (!this.#isInsecure && !isConfidential(request)) {
       throw new StatusError(403, 'ERR_ACCESS_DENIED', PLAIN_TEXT);
     }
-    const digest = bearerDigest(request.headers.authorization) ?? '';
-    const principal = this.#admin.get(digest) ?? this.#table.get(digest);
+    const principal = this.bearerOf(request);
     if (principal !== undefined) return principal;
-    const reason = digest === '' ? 'the request has no token' : 'the token is unknown';
+    const hasToken = bearerDigest(request.headers.authorization) !== undefined;
+    const reason = hasToken ? 'the token is unknown' : 'the request has no token';
     const message = `${reason}; accepted: the header 'authorization: Bearer TOKEN'`;
     throw new StatusError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
+  }
+
+  /** The owner of the request's token, by whatever way the request came. */
+  bearerOf({ headers }: IncomingMessage): Principal | undefined {
+    const digest = bearerDigest(headers.authorization) ?? '';
+    return this.#admin.get(digest) ?? this.#table.get(digest);
   }
 
   close(): void {

@@ -2,12 +2,14 @@
 // counts: a condition tells what is in a key, and revoking a lease deletes keys and frees a lock.
 // Whatever is not listed here is refused, so a new command is closed to clients until it is added.
 import { CoxswainError } from '../../errors.ts';
-import type { Condition, KvCommand, KvMachine, KvQuery, Write } from '../../kv/index.ts';
+import type { Condition, KvCommand, KvQuery, Write } from '../../kv/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import type { Principal, Right } from './tokens.ts';
 
 const RANKS: Readonly<Record<Right, number>> = { read: 0, write: 1, admin: 2 };
-const INTERNAL: readonly string[] = ['.sync', '.tables', '.cluster'];
+/** The locks in this namespace record the owners of leases. */
+export const LEASE_OWNERS = '.leases';
+const INTERNAL: readonly string[] = ['.sync', '.tables', '.cluster', LEASE_OWNERS];
 const JOBS = '.jobs';
 /** The locks, records and checkpoints of a job belong to the namespace that begins its name. */
 const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|schedules))\/(?<namespace>[^/]*)/;
@@ -23,6 +25,7 @@ export function requireKey(principal: Principal, namespace: unknown, key: unknow
   if (typeof namespace !== 'string' || namespace === '' || namespace.includes('/')) {
     throw invalid("a namespace is a string that is not empty, without '/'");
   }
+  if (typeof key !== 'string') throw invalid('a key is a string');
   const isOfJob = namespace === JOBS || namespace === '.cluster';
   const job = isOfJob ? JOB_NAME.exec(`${namespace}/${key}`) : null;
   if (job === null && INTERNAL.includes(namespace)) {
@@ -38,22 +41,13 @@ export function requireNamespace({ name, namespaces }: Principal, namespace: str
 
 function requireLock(principal: Principal, lock: unknown): void {
   if (typeof lock !== 'string') throw invalid('the name of a lock is a string');
+  if (firstSegment(lock) === LEASE_OWNERS)
+    throw denied(`the locks in '${LEASE_OWNERS}' are internal`);
   requireNamespace(principal, namespaceOfLock(lock));
 }
 
 export function namespaceOfLock(lock: string): string {
   return JOB_NAME.exec(lock)?.groups?.['namespace'] ?? firstSegment(lock);
-}
-
-/** A lease has no owner. It belongs to the namespaces of its lock and its keys on this member. */
-export function requireLease(principal: Principal, machine: KvMachine, lease: number): void {
-  const { name, namespaces } = principal;
-  if (namespaces === undefined) return;
-  // The full name of a key has the same form as the name of a lock.
-  for (const held of machine.namesOfLease(lease)) {
-    if (namespaces.has(namespaceOfLock(held))) continue;
-    throw denied(`lease ${lease} has a key or a lock in which the token '${name}' has no rights`);
-  }
 }
 
 /** Returns the leases in the command. The caller must pass each to `requireLease`. */

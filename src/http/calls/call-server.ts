@@ -4,8 +4,11 @@ import type { Consistency, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isJoinerClusterId } from '../../formats/index.ts';
 import type { OutgoingResponse } from '../../host/index.ts';
+import type { KvQuery } from '../../kv/index.ts';
 import { requireRight } from '../access/rights.ts';
+import { SessionProofs } from '../access/session-proofs.ts';
 import { type ApiExchange, type ApiParts, mediaTypeOf, readBody } from '../exchange.ts';
+import { ANSWER_BYTES } from '../key-reader.ts';
 import {
   CALLS_TYPE,
   type CallsRequest,
@@ -29,19 +32,33 @@ import {
 import { badRequest, StatusError, unavailable } from '../responses.ts';
 import { LongPolls } from './long-polls.ts';
 
-/** Queries whose answers come after this many bytes are deferred to another request. */
-const RESPONSE_BYTES = 4 * 1024 * 1024;
 /** The memory that a waiting call takes besides its body. */
 const CALL_BYTES = 512;
 const HEADERS = { 'content-type': CALLS_TYPE };
 
+/** What a query of keys resolves with if there is no room for its answer. */
+const NO_ROOM = Symbol('no room');
+
+/** What the calls of one request share. */
+interface CallBatch {
+  readonly exchange: ApiExchange;
+  readonly request: CallsRequest;
+  readonly bodyBytes: number;
+  readonly cluster: string;
+  readonly wait: WaitOptions;
+  /** Why the token may not use the session of the request, if it may not. */
+  readonly sessionRefusal: CoxswainError | undefined;
+}
+
 export class CallServer {
   readonly #parts: ApiParts;
   readonly #polls: LongPolls;
+  readonly #sessions: SessionProofs;
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
     this.#polls = new LongPolls(parts);
+    this.#sessions = new SessionProofs(parts.gateway);
   }
 
   async answer(exchange: ApiExchange): Promise<OutgoingResponse> {
@@ -50,7 +67,8 @@ export class CallServer {
       const message = `this path is for coxswain/client, and takes ${CALLS_TYPE}`;
       throw new StatusError(415, 'ERR_INVALID_OPTION', message);
     }
-    const request = decodeRequest(await readBody(exchange, MAX_REQUEST_BYTES));
+    const body = await readBody(exchange, MAX_REQUEST_BYTES);
+    const request = decodeRequest(body);
     exchange.reservation.add(request.calls.length * CALL_BYTES);
     const wait = { timeoutMs: Math.max(1, Math.min(request.waitMs, MAX_WAIT_MS)) };
     const { applied, cluster, running } = gateway.node.status();
@@ -62,7 +80,9 @@ export class CallServer {
       await gateway.catchUp(wait);
       isOurs = request.index <= gateway.node.status().applied;
     }
-    const replies = isOurs ? await this.#replies(exchange, request, wait) : undefined;
+    const sessionRefusal = this.#sessions.refusalOf(exchange.principal, cluster, request);
+    const batch = { exchange, request, bodyBytes: body.length, cluster, wait, sessionRefusal };
+    const replies = isOurs ? await this.#replies(batch) : undefined;
     const status = gateway.node.status();
     if (!status.running) {
       const details = { outcome: 'unknown', retryable: true } as const;
@@ -79,34 +99,33 @@ export class CallServer {
     return { status: 200, headers: HEADERS, body: encodeValue(response) };
   }
 
-  #replies(exchange: ApiExchange, request: CallsRequest, wait: WaitOptions): Promise<Uint8Array[]> {
+  #replies(batch: CallBatch): Promise<Uint8Array[]> {
     let bytes = 0;
     const failed = (error: unknown) => this.#failure(error);
     const replyTo = (call: WireCall) => {
       const [kind] = call;
       const returned = (value: unknown) => {
-        if (kind === QUERY && bytes > RESPONSE_BYTES) return encodeValue([DEFERRED]);
+        if (value === NO_ROOM || (kind === QUERY && bytes > ANSWER_BYTES))
+          return encodeValue([DEFERRED]);
         const reply = encodeReturned(value);
         bytes += reply.length;
         return reply;
       };
       try {
-        return this.#call(exchange, request, call, wait).then(returned, failed);
+        return this.#call(batch, call).then(returned, failed);
       } catch (error) {
         return failed(refusalOf(error));
       }
     };
-    return Promise.all(request.calls.map(replyTo));
+    return Promise.all(batch.request.calls.map(replyTo));
   }
 
-  #call(
-    exchange: ApiExchange,
-    { calls, floor, session }: CallsRequest,
-    [kind, sequence, body]: WireCall,
-    wait: WaitOptions,
-  ): Promise<unknown> {
+  #call(batch: CallBatch, [kind, sequence, body]: WireCall): Promise<unknown> {
+    const { exchange, sessionRefusal, wait } = batch;
+    const { calls, floor, session } = batch.request;
     const { gateway } = this.#parts;
     const { principal } = exchange;
+    if (sessionRefusal !== undefined && (kind === COMMAND || kind === CLOSE)) throw sessionRefusal;
     if (kind === COMMAND) {
       if (session === 0 || sequence <= floor)
         throw badRequest('a command needs a session and a sequence number above the floor');
@@ -118,15 +137,24 @@ export class CallServer {
       const pair = decodeValue(body, 'client');
       if (!Array.isArray(pair)) throw badRequest('a query is sent as [query, consistency]');
       const consistency = pair[1] as Consistency | undefined;
-      return gateway.read(principal, pair[0], { consistency, timeoutMs: wait.timeoutMs });
+      const options = { consistency, timeoutMs: wait.timeoutMs };
+      return (
+        gateway.readDefined(principal, pair[0], options) ??
+        exchange.reader.tryRead(pair[0] as KvQuery, options).then((answer) => answer ?? NO_ROOM)
+      );
     }
     if (kind === POLL && calls.length === 1) {
-      return this.#polls.answer(exchange, decodeValue(body, 'client'), wait.timeoutMs ?? 1);
+      return this.#polls.answer(
+        exchange,
+        decodeValue(body, 'client'),
+        wait.timeoutMs ?? 1,
+        batch.bodyBytes,
+      );
     }
     if (kind !== OPEN && kind !== CLOSE)
       throw badRequest(`a call of kind ${kind} is not accepted here`);
     requireRight(principal, 'write');
-    if (kind === OPEN) return gateway.node.relay.open(wait);
+    if (kind === OPEN) return this.#sessions.open(principal, batch.cluster, wait);
     if (session === 0) throw badRequest('the request names no session');
     return gateway.node.relay.close(session, wait);
   }

@@ -2,7 +2,8 @@
 // and claims, and is answered as soon as one of them has news.
 import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
-import { requireKey, requireLease } from '../access/rights.ts';
+import { requireLease } from '../access/lease-owners.ts';
+import { requireKey } from '../access/rights.ts';
 import type { Principal } from '../access/tokens.ts';
 import { aheadError, readChanges } from '../changes.ts';
 import type { ApiExchange, ApiParts } from '../exchange.ts';
@@ -19,6 +20,8 @@ import {
 import { badRequest } from '../responses.ts';
 
 const ANSWER_BYTES = 1024 * 1024;
+/** A watcher stands for this much memory, which is more than the longest name takes. */
+const WATCHER_BYTES = 4096;
 const CATCH_UP = { timeoutMs: 900 };
 const WAITING: WireReply = [RETURNED, 0];
 
@@ -36,22 +39,30 @@ export class LongPolls {
     this.#parts = parts;
   }
 
-  async answer(exchange: ApiExchange, question: unknown, waitMs: number): Promise<PollAnswer> {
+  async answer(
+    exchange: ApiExchange,
+    question: unknown,
+    waitMs: number,
+    bodyBytes: number,
+  ): Promise<PollAnswer> {
     if (!isPollQuestion(question))
       throw badRequest(`a poll has an id, and at most ${MAX_POLL_ITEMS} watches and leases`);
-    const { gateway, watchers } = this.#parts;
-    const { principal, reservation } = exchange;
+    const { authenticator, gateway, watchers } = this.#parts;
+    const { principal, request, reservation } = exchange;
     const [id, watches, leases] = question;
     const client = `${principal.name}/${id}`;
     if (watches.some(([, , after]) => after > gateway.revision)) await gateway.catchUp(CATCH_UP);
     this.#waiting.get(client)?.();
     const first = this.#look(principal, watches, leases);
     if (first.hasNews) return first.answer;
-    const release = watchers.add(principal, Math.max(1, watches.length + leases.length));
+    const count = Math.max(1, watches.length + leases.length);
+    const release = watchers.add(principal, count);
     // From here on the poll counts as watchers, so that it does not keep the token's calls out.
-    reservation.release();
+    if (bodyBytes <= count * WATCHER_BYTES) reservation.release();
     const { isQuiet, positions } = await this.#wait(exchange, client, question, waitMs, release);
-    const { answer } = this.#look(principal, positions, leases);
+    // The token may have lost its rights during the wait.
+    const current = principal.name === undefined ? principal : authenticator.principalOf(request);
+    const { answer } = this.#look(current, positions, leases);
     // A member that is cut off sees no changes either. It must say so, or its client would stay.
     if (isQuiet) await gateway.catchUp(CATCH_UP);
     return answer;

@@ -3,7 +3,6 @@ import type { OutgoingResponse } from '../../host/index.ts';
 import {
   type KeyCondition,
   type KeyName,
-  type KvQuery,
   type KvResult,
   refusalError,
   type Write,
@@ -27,7 +26,7 @@ export async function getKeys(exchange: ApiExchange): Promise<OutgoingResponse> 
   if (name.key === '') return listKeys(exchange, name.namespace);
   const parameters = new QueryParameters(exchange, ['version', 'meta']);
   const which = present({ version: parameters.number('version') });
-  const [version] = (await read(exchange, { type: 'get', ...name, ...which })).versions;
+  const [version] = (await exchange.reader.read({ type: 'get', ...name, ...which })).versions;
   const isMeta = parameters.text('meta') !== undefined;
   if (version === undefined || (version.deleted && !isMeta)) {
     const what =
@@ -69,7 +68,7 @@ export async function getHistory(exchange: ApiExchange): Promise<OutgoingRespons
   const range = present({ before: parameters.number('before'), after: parameters.number('after') });
   const limit = Math.min(parameters.number('limit') ?? DEFAULT_LIMIT, MAX_VERSIONS);
   const query = { type: 'history', ...keyOf(exchange), limit, ...range } as const;
-  const { more, versions } = await read(exchange, query);
+  const { more, versions } = await exchange.reader.read(query);
   return jsonResponse(`{"versions":${versionsJson(versions)},"more":${more}}`);
 }
 
@@ -81,7 +80,7 @@ async function listKeys(exchange: ApiExchange, namespace: string): Promise<Outgo
   });
   const prefix = parameters.text('prefix') ?? '';
   const limit = parameters.number('limit') ?? DEFAULT_LIMIT;
-  const page = await read(exchange, { type: 'list', namespace, prefix, limit, ...from });
+  const page = await exchange.reader.read({ type: 'list', namespace, prefix, limit, ...from });
   const revision = Math.min(page.revision, from.revision ?? page.revision);
   return jsonResponse(
     `{"revision":${revision},"keys":${versionsJson(page.versions)},"more":${page.more}}`,
@@ -96,10 +95,6 @@ function contentResponse({ content, contentType = '' }: Version, etag: string): 
     'content-security-policy': "sandbox; default-src 'none'",
   };
   return { status: 200, headers, body: content ?? new Uint8Array(0) };
-}
-
-function read({ parts, principal }: ApiExchange, query: KvQuery) {
-  return parts.gateway.readKeys(principal, query, {});
 }
 
 /** Refuses a request before its body is read. The gateway checks the command again. */

@@ -3,6 +3,7 @@ import { Writable } from 'node:stream';
 import type { MembershipChange } from '../../contracts/index.ts';
 import type { OutgoingResponse } from '../../host/index.ts';
 import { type KvResult, refusalError } from '../../kv/index.ts';
+import { ownerIn } from '../access/lease-owners.ts';
 import { namespaceOfLock, requireRight } from '../access/rights.ts';
 import { type ApiExchange, readFields } from '../exchange.ts';
 import type { ServedNode } from '../options.ts';
@@ -48,13 +49,15 @@ export async function getLocks(exchange: ApiExchange): Promise<OutgoingResponse>
   if (lock !== '') {
     return json({
       name: lock,
-      ...(await gateway.readKeys(principal, { type: 'lock', lock }, {})).lock,
+      ...(await exchange.reader.read({ type: 'lock', lock })).lock,
     });
   }
   const { keys } = gateway;
   await gateway.catchUp({});
   const isShown = (name: string) =>
-    name > after && principal.namespaces?.has(namespaceOfLock(name)) !== false;
+    name > after &&
+    ownerIn(name) === undefined &&
+    principal.namespaces?.has(namespaceOfLock(name)) !== false;
   const names = keys.lockNames().filter(isShown).sort();
   const stateOf = (name: string) => ({ name, ...keys.query({ type: 'lock', lock: name }).lock });
   return json({ locks: names.slice(0, MAX_LOCKS).map(stateOf), more: names.length > MAX_LOCKS });

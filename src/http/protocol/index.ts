@@ -16,6 +16,7 @@ export {
   MAX_REQUEST_BYTES,
   MAX_WAIT_MS,
   OPEN,
+  type OpenedSession,
   POLL,
   type PollAnswer,
   type PollItem,

@@ -20,7 +20,7 @@ export const MAX_POLL_ITEMS = 10_000;
 export const COMMAND = 0;
 /** The body is `[query, consistency]`. The value is the answer. */
 export const QUERY = 1;
-/** Opens a session. The value is its id. */
+/** Opens a session. The value is an `OpenedSession`. */
 export const OPEN = 2;
 /** Closes the session of the request. */
 export const CLOSE = 3;
@@ -36,6 +36,9 @@ export const DEFERRED = 2;
 export type WireCall = readonly [kind: number, sequence: number, body: Uint8Array];
 export type WireReply = readonly [kind: number, value?: unknown];
 
+/** The proof shows that a token has opened the session. It is empty if none is needed. */
+export type OpenedSession = readonly [id: number, proof: string];
+
 export interface CallsRequest {
   /** The cluster id that the client has seen, or the empty string. */
   readonly cluster: string;
@@ -43,6 +46,7 @@ export interface CallsRequest {
   readonly index: number;
   readonly waitMs: number;
   readonly session: number;
+  readonly proof?: string | undefined;
   /** The client will not send the commands up to this sequence number again. */
   readonly floor: number;
   readonly calls: readonly WireCall[];
@@ -99,10 +103,19 @@ export function decodeValue(bytes: Uint8Array, from: 'client' | 'member'): unkno
 /** Throws ERR_FRAME. */
 export function decodeRequest(bytes: Uint8Array): CallsRequest {
   const value = decodeValue(bytes, 'client');
-  const { calls, cluster, floor, index, session, waitMs } = isPlainObject(value)
-    ? value
-    : NO_FIELDS;
-  const hasHead = typeof cluster === 'string' && [index, session, floor, waitMs].every(isCount);
+  const {
+    calls,
+    cluster,
+    floor,
+    index,
+    proof = '',
+    session,
+    waitMs,
+  } = isPlainObject(value) ? value : NO_FIELDS;
+  const hasHead =
+    typeof cluster === 'string' &&
+    typeof proof === 'string' &&
+    [index, session, floor, waitMs].every(isCount);
   if (hasHead && Array.isArray(calls) && calls.length <= MAX_CALLS && calls.every(isWireCall)) {
     return value as CallsRequest;
   }

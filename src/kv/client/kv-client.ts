@@ -32,7 +32,7 @@ import type {
 } from '../commands/commands.ts';
 import type { WatchedNames } from '../machine/watchers.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
-import { Pages } from './pages.ts';
+import { Pages, readHistory } from './pages.ts';
 import { isBytes, type KvProposer, ownBytes, refusalError } from './propose-writes.ts';
 import {
   decodeAmongOthers,
@@ -260,7 +260,7 @@ export class KvClient<V> {
     const { after, before, limit = 100, ...wait } = options;
     const range = given({ after, before });
     const query = { type: 'history', ...this.#name(key), limit, ...range } as const;
-    const { versions } = await this.#options.proposer.read(query, wait);
+    const versions = await readHistory(this.#options.proposer, query, wait);
     return versions.map((version) => decodeAmongOthers(version, this.#codec));
   }
 

@@ -1,6 +1,7 @@
 // Reads many keys page by page, all as they were at one revision. It holds one page at a time.
 import type { ReadOptions } from '../../contracts/index.ts';
 import type { Interrupt } from '../../host/index.ts';
+import type { Version } from '../../versions/index.ts';
 import type { KvAnswer, KvQuery } from '../commands/commands.ts';
 import type { KvProposer } from './propose-writes.ts';
 
@@ -9,6 +10,8 @@ const FIRST_KEYS = 100;
 const MAX_KEYS = 1000;
 /** Roughly how many bytes the values of a page should take. */
 const PAGE_BYTES = 4 * 1024 * 1024;
+/** A machine returns no more versions than this, whatever the limit. */
+const MAX_VERSIONS = 10_000;
 
 export interface PagesOptions {
   readonly proposer: KvProposer;
@@ -68,6 +71,23 @@ export class Pages {
         ? { type: 'get', namespace, key: prefix }
         : { type: 'list', namespace, prefix, limit, ...earlier, ...from };
     return this.#interrupt.during((signal) => proposer.read(query, { ...read, signal }));
+  }
+}
+
+/** Reads up to `limit` versions. Over HTTP, a page of long versions ends before its limit. */
+export async function readHistory(
+  proposer: KvProposer,
+  query: KvQuery & { readonly type: 'history' },
+  read: ReadOptions,
+): Promise<readonly Version[]> {
+  const found: Version[] = [];
+  for (let next = query; ; ) {
+    const { more, versions } = await proposer.read(next, read);
+    found.push(...versions);
+    const last = versions.at(-1)?.version;
+    const limit = Math.min(query.limit, MAX_VERSIONS) - found.length;
+    if (!more || last === undefined || limit <= 0) return found;
+    next = { ...query, limit, [query.after === undefined ? 'before' : 'after']: last };
   }
 }
 

@@ -40,7 +40,7 @@ import { beginEpoch, configureSite } from './epochs.ts';
 import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
 import { openCommand } from './open-command.ts';
 import { prune } from './prune.ts';
-import { answer, namesOfLease } from './queries.ts';
+import { answer, answerPage, namesOfLease, type SizedAnswer } from './queries.ts';
 import { findRefusal } from './refusals.ts';
 import { restamp } from './restamp.ts';
 import { StateLog } from './state-log.ts';
@@ -187,6 +187,11 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   query(query: KvQuery): KvAnswer {
     return answer(this.#state, query);
+  }
+
+  /** @internal */
+  queryPage(query: KvQuery, maxBytes: number): SizedAnswer {
+    return answerPage(this.#state, query, maxBytes);
   }
 
   nextDeadlineMs(): number | undefined {

@@ -9,16 +9,35 @@ import type { KvState } from '../state/kv-state.ts';
 import { copyVersion } from './copy-version.ts';
 
 const MAX_LIMIT = 10_000;
+/** Roughly what a version takes besides its content and its texts. */
+const VERSION_BYTES = 300;
+
+/** An answer, and roughly how many bytes its versions take. */
+export interface SizedAnswer {
+  readonly answer: KvAnswer;
+  readonly bytes: number;
+}
 
 /**
  * Throws ERR_COMPACTED for a revision that is no longer stored, and ERR_INVALID_OPTION for an
  * invalid query.
  */
-export function answer(state: KvState, query: KvQuery): KvAnswer {
+export function answer(state: KvState, query: KvQuery, maxBytes?: number): KvAnswer {
   checkQuery(query);
   if (query.type === 'lock' || query.type === 'lease') return answerLockQuery(state, query);
-  const { more, revision, versions } = readVersions(state, query);
+  const { more, revision, versions } = readVersions(state, query, maxBytes);
   return { revision, versions: versions.map(copyVersion), more };
+}
+
+/** Like `answer`, but a list or a history ends, with `more`, once it has `maxBytes`. */
+export function answerPage(state: KvState, query: KvQuery, maxBytes: number): SizedAnswer {
+  const page = answer(state, query, maxBytes);
+  return { answer: page, bytes: page.versions.reduce((sum, each) => sum + bytesOf(each), 0) };
+}
+
+function bytesOf({ content, key, labels, reason = '' }: Version): number {
+  const ofLabels = labels === undefined ? 0 : Object.entries(labels).join().length;
+  return VERSION_BYTES + key.length + reason.length + ofLabels + (content?.length ?? 0);
 }
 
 function answerLockQuery(
@@ -43,7 +62,11 @@ function answerLockQuery(
 }
 
 /** Returns the versions of the state itself, not copies. */
-function readVersions(state: KvState, query: QueryOfType<'get' | 'list' | 'history'>): KvAnswer {
+function readVersions(
+  state: KvState,
+  query: QueryOfType<'get' | 'list' | 'history'>,
+  maxBytes: number | undefined,
+): KvAnswer {
   const revision = state.revision;
   if (query.type === 'get') {
     const version = find(state, query);
@@ -51,9 +74,11 @@ function readVersions(state: KvState, query: QueryOfType<'get' | 'list' | 'histo
   }
   const limit = Math.max(0, Math.min(query.limit, MAX_LIMIT));
   const found: Version[] = [];
+  let room = maxBytes ?? Number.POSITIVE_INFINITY;
   for (const version of query.type === 'list' ? list(state, query) : history(state, query)) {
-    if (found.length === limit) return { revision, versions: found, more: true };
+    if (found.length >= limit || room <= 0) return { revision, versions: found, more: true };
     found.push(version);
+    if (maxBytes !== undefined) room -= bytesOf(version);
   }
   return { revision, versions: found, more: false };
 }

@@ -7,6 +7,7 @@ import { connect } from 'coxswain/client';
 import { createHandler } from 'coxswain/http';
 import { KvMachine } from 'coxswain/kv';
 import { onTestFinished, vi } from 'vitest';
+import { CALLS_TYPE, decodeValue, encodeValue } from '../../../src/http/protocol/index.ts';
 
 export const until = (check) => vi.waitFor(check, { timeout: 20_000, interval: 5 });
 
@@ -22,7 +23,7 @@ export function stop(server) {
   server.closeAllConnections();
 }
 
-export async function served({ size = 1, handler = {}, ...options } = {}) {
+export async function served({ size = 1, handler = {}, isUpgrading = false, ...options } = {}) {
   const cluster = await createMemoryCluster({
     size,
     stateMachine: () => KvMachine.create(),
@@ -55,7 +56,10 @@ export async function served({ size = 1, handler = {}, ...options } = {}) {
   });
   const leader = await cluster.leader();
   await until(
-    () => leader.status().machineUpgrade === undefined || Promise.reject(new Error('no version')),
+    () =>
+      isUpgrading ||
+      leader.status().machineUpgrade === undefined ||
+      Promise.reject(new Error('no version')),
   );
   return { cluster, members, urls, url: urls[0], mount, leader };
 }
@@ -82,6 +86,17 @@ export async function ask(url, line, options) {
   const bytes = await buffer(response);
   const { headers, statusCode: status } = response;
   return { status, headers, bytes, text: String(bytes), json: () => JSON.parse(bytes) };
+}
+
+/** Sends calls `[kind, sequence, value]` without a client, and returns their replies. */
+export async function sendCalls(url, calls, { token, ...head } = {}) {
+  const body = encodeValue({
+    ...{ cluster: '', index: 0, waitMs: 10_000, session: 0, floor: 0, ...head },
+    calls: calls.map(([kind, sequence, value]) => [kind, sequence, encodeValue(value)]),
+  });
+  const headers = { 'content-type': CALLS_TYPE };
+  const { bytes } = await ask(url, 'POST /v1/calls', { body, token, headers });
+  return decodeValue(bytes, 'member').replies.map((reply) => decodeValue(reply, 'member'));
 }
 
 export async function stream(url, path, options) {

@@ -1,12 +1,23 @@
 import { createHash } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createHandler } from 'coxswain/http';
 import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
-import { expect, onTestFinished, test } from 'vitest';
-import { ask, connected, listen, open, served, stream, until } from '../../support/http/served.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CLOSE, OPEN, POLL } from '../../../src/http/protocol/index.ts';
+import { open as openMember } from '../../support/front-door/members.ts';
+import {
+  ask,
+  connected,
+  listen,
+  open,
+  sendCalls,
+  served,
+  stream,
+  until,
+} from '../../support/http/served.ts';
 
 const secret = (name) => `${name}-0123456789abcdef`;
 const tokens = [
@@ -34,6 +45,7 @@ test('each path admits exactly the tokens that have its right', async () => {
     ['POST /v1/rollback/app/k', WRITE, '{"version":1}'],
     ['DELETE /v1/keys/app/k', WRITE],
     ['GET /v1/watch/app', READ],
+    ['GET /v1/watch/app/k', READ],
     ['GET /v1/locks', `other ${READ}`],
     ['GET /v1/locks/app/x', READ],
     ['DELETE /v1/locks/app/x', ADMIN],
@@ -92,6 +104,14 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
     ['propose', { type: 'revoke', lease: lockLease }, WRITE],
     ['propose', { type: 'acquire', lock: '.jobs/app/job', claim: 'c', ttlMs: 60_000 }, WRITE],
     ['propose', { type: 'pin', ...name, version: 1, tag: 't' }, WRITE],
+    ['propose', { type: 'unpin', ...name, version: 1 }, WRITE],
+    ['propose', { type: 'renew', lease: keyLease }, WRITE],
+    ['propose', { type: 'evict', lock: 'app/free' }, ADMIN],
+    ['propose', { type: 'acquire', lock: '.leases/1-1/app', claim: 'c', ttlMs: 60_000 }, ''],
+    ['propose', write([{ namespace: '.leases', key: '1-1/app', content }]), ''],
+    ['propose', write([{ namespace: '.cluster', key: 'session-secret', content }]), ''],
+    ['propose', ['app', 1, content], 'admin'],
+    ['propose', ['app', 'k', content, 0], ''],
     ['propose', { type: 'prune', namespace: 'app', policy: { maxVersions: 9 } }, ADMIN],
     ['propose', { type: 'compact', revision: 1 }, ADMIN],
     ['propose', { type: 'machine', machine: 'app', call: ['x', 1, 0] }, WRITE],
@@ -99,9 +119,18 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
       (type) => ['propose', { type }, ''],
     ),
     ['read', { type: 'get', ...name }, READ],
+    ['read', { type: 'get', namespace: '.cluster', key: 'session-secret' }, ''],
+    ['read', { type: 'history', ...name, limit: 1 }, READ],
+    ['read', { type: 'list', namespace: 'app', prefix: '', limit: 1 }, READ],
+    ['read', { type: 'machine', machine: 'app', call: ['x', 0, 0] }, READ],
+    ['read', { type: 'machine-versions' }, `other ${READ}`],
     ['read', { type: 'lock', lock: 'app' }, READ],
     ['read', { type: 'list', namespace: '.jobs', prefix: '', limit: 1 }, 'reader admin'],
   ];
+  // A new command or query needs a row in this table.
+  const source = await readFile(new URL('../../../src/kv/commands/commands.ts', import.meta.url));
+  const types = [...String(source).matchAll(/readonly type: '(\w+)'/g)].map(([, type]) => type);
+  expect(types.filter((type) => !calls.some(([, value]) => value.type === type))).toEqual([]);
   const clients = await Promise.all(
     tokens.map((each) => connected({ urls: url, token: secret(each.name) })),
   );
@@ -123,6 +152,34 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
   });
   await clients[2].propose(write([{ ...name, content, by: 'boss' }], { by: 'boss' }));
   expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
+});
+
+test('only tokens that may write open and close sessions', async () => {
+  const { url } = await served({ handler: { tokens } });
+  for (const kind of [OPEN, CLOSE]) {
+    const [[, error]] = await sendCalls(url, [[kind, 0]], { token: secret('reader'), session: 1 });
+    expect(error.code).toBe('ERR_ACCESS_DENIED');
+  }
+});
+
+test('metrics need a token for all namespaces, and the inspector that of an admin', async () => {
+  const cluster = await openMember({ data: ':memory:', tokens });
+  const { url } = await listen(cluster.handler);
+  for (const [path, expected] of [
+    ['/metrics', 'reader admin'],
+    ['/inspector/events', ADMIN],
+    ['/inspector/', `none other ${READ}`],
+    ['/live', `none other ${READ}`],
+    ['/ready', `none other ${READ}`],
+  ]) {
+    const admitted = [];
+    for (const who of ['none', ...tokens.map((each) => each.name)]) {
+      const response = await open(url, `GET ${path}`, { token: who !== 'none' && secret(who) });
+      response.destroy();
+      if (response.statusCode !== 401) admitted.push(who);
+    }
+    expect(admitted.join(' '), path).toBe(expected);
+  }
 });
 
 test('without tokens, foreign hosts, proxies and web pages are refused', async () => {
@@ -159,18 +216,21 @@ test('remote plain text needs insecure, and tokens in URLs and cookies are refus
   }
 });
 
-test('a changed token file takes effect, also on streams, unless it is broken', async () => {
+test('a changed token file takes effect, also on streams and polls, unless it is broken', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tokens-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const path = join(folder, 'tokens.json');
   await writeFile(path, `\ufeff${JSON.stringify(tokens)}\r\n`, 'utf16le');
   const [clock, logged] = [new ManualClock(), []];
   const log = ({ err }) => logged.push(err.message);
-  const { url } = await served({
+  const { cluster, url } = await served({
     handler: { tokens: path, clock, logger: { debug: log, info: log, warn: log, error: log } },
   });
   const token = secret('app');
   const watch = await stream(url, '/v1/watch/app', { token });
+  const waits = vi.spyOn(cluster.machine('a'), 'onChange');
+  const poll = sendCalls(url, [[POLL, 0, ['id', [['app/', true, 0]], []]]], { token });
+  await until(() => expect(waits).toHaveBeenCalled());
   await writeFile(path, `[${token}`);
   await clock.advance(3000);
   expect(logged).toEqual([expect.not.stringContaining('0123')]);
@@ -181,6 +241,7 @@ test('a changed token file takes effect, also on streams, unless it is broken', 
   await ask(url, 'PUT /v1/keys/app/k', { token: secret('admin'), body: '1' });
   await until(() => expect(watch.response.complete).toBe(true));
   expect(watch.text).not.toContain('change');
+  expect((await poll)[0][1]).toMatchObject({ code: 'ERR_ACCESS_DENIED' });
 });
 
 test('mistakes in tokens are refused without showing a secret', async () => {

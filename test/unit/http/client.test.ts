@@ -4,7 +4,9 @@ import { KvClient } from 'coxswain/kv';
 import { Locks, ServiceRegistry } from 'coxswain/services';
 import { VersionManager } from 'coxswain/sync';
 import { expect, test } from 'vitest';
+import { retryDelaysFor } from '../../../src/client/cluster-link.ts';
 import { checkConnectOptions } from '../../../src/client/options.ts';
+import { retryDelayMs } from '../../../src/lib/retry-delay.ts';
 import { connected, proxy, served, stop, until } from '../../support/http/served.ts';
 
 const Counter = defineMachine({
@@ -296,6 +298,14 @@ test('closing a client ends its watches, releases its locks and closes its sessi
   expect(leader.status().sessions).toBe(0);
   await expect(keysOf(client).get('k')).rejects.toMatchObject({ code: 'ERR_CLOSED' });
 });
+
+test.each([1, 3, 5, 7, 9])(
+  'after an outage, a client tries a majority of %i members in 750 ms',
+  (size) => {
+    const longestMs = retryDelayMs(1000, retryDelaysFor(size), 1);
+    expect(longestMs * (Math.floor(size / 2) + 1)).toBeLessThanOrEqual(750);
+  },
+);
 
 test.each([
   {},

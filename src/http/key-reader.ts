@@ -1,0 +1,69 @@
+// Answers the queries of keys in one request, within a bounded amount of memory.
+//
+// The node would answer all queries that wait for one confirmation at once, and copy every version
+// that they find. So the node is only asked when the state is current enough. The queries then read
+// the machine one by one, and each only if there is room for its answer.
+import type { Consistency, ReadOptions } from '../contracts/index.ts';
+import type { Reservation } from '../host/index.ts';
+import type { KvAnswer, KvQuery } from '../kv/index.ts';
+import { requireLease, withoutOwner } from './access/lease-owners.ts';
+import { checkQueryRights } from './access/rights.ts';
+import type { Principal } from './access/tokens.ts';
+import { ANY_QUERY, type Gateway } from './gateway.ts';
+import { StatusError } from './responses.ts';
+
+/** A page of keys has at most this many. */
+const PAGE_KEYS = 1000;
+/** A page ends, and no further query is answered, once the versions have this many bytes. */
+export const ANSWER_BYTES: number = 4 * 1024 * 1024;
+
+export class KeyReader {
+  readonly #gateway: Gateway;
+  readonly #principal: Principal;
+  readonly #reservation: Reservation;
+  readonly #confirmations = new Map<Consistency | undefined, Promise<unknown>>();
+  #bytes = 0;
+
+  constructor(gateway: Gateway, principal: Principal, reservation: Reservation) {
+    this.#gateway = gateway;
+    this.#principal = principal;
+    this.#reservation = reservation;
+  }
+
+  /**
+   * Resolves with undefined if the request, or its token, has no room for the answer. Throws for a
+   * query that the token may not make. Make all calls in one turn: they share a confirmation.
+   */
+  tryRead(query: KvQuery, options: ReadOptions): Promise<KvAnswer | undefined> {
+    const { keys, node } = this.#gateway;
+    const leases = checkQueryRights(this.#principal, query);
+    const { consistency } = options;
+    const confirmed =
+      this.#confirmations.get(consistency) ?? node.read(ANY_QUERY as never, options);
+    this.#confirmations.set(consistency, confirmed);
+    return confirmed.then(() => {
+      if (this.#bytes >= ANSWER_BYTES || !this.#reservation.hasRoom()) return undefined;
+      const isLong = query.type === 'list' && query.limit > PAGE_KEYS;
+      const asked = isLong ? { ...query, limit: PAGE_KEYS } : query;
+      const { answer, bytes } = keys.queryPage(asked, ANSWER_BYTES);
+      this.#bytes += bytes;
+      this.#reservation.hold(bytes);
+      for (const lease of leases) requireLease(this.#principal, keys, lease);
+      return withoutOwner(answer);
+    });
+  }
+
+  /** A linearizable read. Rejects with ERR_QUEUE_FULL if there is no room for the answer. */
+  async read(query: KvQuery): Promise<KvAnswer> {
+    const answer = await this.tryRead(query, {});
+    if (answer !== undefined) return answer;
+    const message = 'too many long responses are in progress; try again';
+    throw new StatusError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });
+  }
+
+  /** Call it when the answers have become a response, which is counted in their place. */
+  release(): void {
+    this.#reservation.hold(-this.#bytes);
+    this.#bytes = 0;
+  }
+}
