@@ -10,6 +10,7 @@ import { errorNumberOf } from './from-mysql2.ts';
 import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
 import { readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
+import { LOCK_WAIT_TIMEOUT, runExclusively } from './mysql-table-lock.ts';
 import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
 
 export interface InstalledTrigger {
@@ -26,11 +27,11 @@ const CHANGE_TABLE = "concat('`', replace(database(), '`', '``'), '`.`coxswain_c
 const WRITES_HERE = `(event_object_schema = database()
   or locate(${CHANGE_TABLE}, action_statement) > 0)`;
 
-export const LOCK_WAIT_TIMEOUT = 1205;
 const NO_SUCH_TRIGGER = 1360;
 const NEEDS_SUPER = 1419;
 const DENIED = 1142;
-const MAX_TRIES = 8;
+/** Only the later tries queue for a table, which can abort a transaction of the application. */
+const [CAREFUL_TRIES, MAX_TRIES] = [5, 10];
 
 async function hasTable(connection: SqlConnection, name: string): Promise<boolean> {
   const text = `select 1 from information_schema.tables
@@ -74,9 +75,13 @@ async function selectTriggers(
 }
 
 /** The triggers go first, so that nothing is recorded for a reader that does not exist. */
-export async function removeReader(connection: SqlConnection, reader: string): Promise<void> {
+export async function removeReader(
+  connection: SqlConnection,
+  reader: string,
+  mayQueue = false,
+): Promise<void> {
   for (const trigger of await selectTriggers(connection, WRITES_HERE, [triggerPrefix(reader)])) {
-    await dropTrigger(connection, trigger);
+    await dropTrigger(connection, trigger, mayQueue);
   }
   // Otherwise gap locks would block the application's triggers from adding records.
   await connection.query('set transaction isolation level read committed');
@@ -85,10 +90,14 @@ export async function removeReader(connection: SqlConnection, reader: string): P
   await connection.query('delete from coxswain_reader where id = ?', [reader]);
 }
 
-async function dropTrigger(connection: SqlConnection, trigger: InstalledTrigger): Promise<void> {
+async function dropTrigger(
+  connection: SqlConnection,
+  trigger: InstalledTrigger,
+  mayQueue = false,
+): Promise<void> {
   const name = qualifiedName({ schema: trigger.table.schema, name: trigger.name });
   try {
-    await connection.query(`drop trigger ${name}`);
+    await runExclusively(connection, trigger.table, `drop trigger ${name}`, mayQueue);
   } catch (error) {
     if (errorNumberOf(error) !== NO_SUCH_TRIGGER) throw error;
   }
@@ -164,9 +173,9 @@ export class MysqlInstaller {
     signal: AbortSignal,
   ): Promise<void> {
     try {
-      await this.whenFree(maxTries, signal, async (connection) => {
-        if (stray !== undefined) await dropTrigger(connection, stray);
-        await connection.query(trigger.statement);
+      await this.whenFree(maxTries, signal, async (connection, mayQueue) => {
+        if (stray !== undefined) await dropTrigger(connection, stray, mayQueue);
+        await runExclusively(connection, trigger.table, trigger.statement, mayQueue);
       });
     } catch (error) {
       const number = errorNumberOf(error);
@@ -186,12 +195,12 @@ export class MysqlInstaller {
   async whenFree(
     maxTries: number,
     signal: AbortSignal,
-    work: (connection: SqlConnection) => Promise<void>,
+    work: (connection: SqlConnection, mayQueue: boolean) => Promise<void>,
   ): Promise<void> {
     const { clock, database } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        return await withConnection(database, signal, work);
+        return await withConnection(database, signal, (each) => work(each, tries > CAREFUL_TRIES));
       } catch (error) {
         if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
@@ -202,10 +211,10 @@ export class MysqlInstaller {
 
   /** Removes a reader, and the tables of change records after the last one. */
   uninstall(reader: string | undefined, signal: AbortSignal): Promise<void> {
-    return this.whenFree(MAX_TRIES, signal, async (connection) => {
+    return this.whenFree(MAX_TRIES, signal, async (connection, mayQueue) => {
       if (!(await hasTable(connection, 'coxswain_reader'))) return;
       await createTables(connection);
-      if (reader !== undefined) await removeReader(connection, reader);
+      if (reader !== undefined) await removeReader(connection, reader, mayQueue);
       const { rows } = await connection.query('select id from coxswain_reader limit 1');
       if (rows.length === 0) await connection.query('drop table coxswain_change, coxswain_reader');
     });

@@ -30,12 +30,7 @@ import { withConnection } from '../shared/transaction.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlText } from './mysql-catalog.ts';
-import {
-  createTables,
-  LOCK_WAIT_TIMEOUT,
-  MysqlInstaller,
-  removeReader,
-} from './mysql-installer.ts';
+import { createTables, MysqlInstaller, removeReader } from './mysql-installer.ts';
 import {
   isIntact,
   type MysqlLayouts,
@@ -46,6 +41,7 @@ import {
 import { lookUpMysql, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
 import { isReplica, readServer } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
+import { LOCK_WAIT_TIMEOUT } from './mysql-table-lock.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
 
 interface MysqlCursor extends MysqlLayouts {
