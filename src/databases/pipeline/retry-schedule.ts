@@ -8,6 +8,11 @@ const INTERVAL_MS = 30_000;
 const CHEAP_MS = 250;
 /** A slower retry is followed by a pause of this many times its duration. */
 const REST_FACTOR = 10;
+/**
+ * With at most this many rejected rows, `caughtUp` ends that pause. Their retry was slow only
+ * because a server was, which must not decide whether a valid row has arrived.
+ */
+const FEW_ROWS = 1000;
 
 export class RetrySchedule {
   #dueAt = Number.NEGATIVE_INFINITY;
@@ -26,8 +31,10 @@ export class RetrySchedule {
     this.#dueAt = Number.NEGATIVE_INFINITY;
   }
 
-  isDue(nowMs: number, isAwaited: boolean): boolean {
-    return nowMs >= this.#dueAt || (isAwaited && this.#hasChanges && nowMs >= this.#restUntil);
+  isDue(nowMs: number, rejected: number, isAwaited: boolean): boolean {
+    if (rejected === 0) return false;
+    const isAffordable = rejected <= FEW_ROWS || nowMs >= this.#restUntil;
+    return nowMs >= this.#dueAt || (isAwaited && this.#hasChanges && isAffordable);
   }
 
   /** New rows were rejected. */

@@ -186,7 +186,7 @@ export class StreamSession {
     const isCopying = hasCopied || this.#isCopying();
     this.#isWaiting = hasAllChanges && isCopying && !hasCopied;
     const isDone = hasAllChanges && !isCopying;
-    const isRetryDue = this.#rejected > 0 && this.#retries.isDue(clock.now(), isAwaited);
+    const isRetryDue = this.#retries.isDue(clock.now(), this.#rejected, isAwaited);
     if (isDone && isRetryDue && (await this.#meetsLock(this.retry(signal)))) return false;
     // A row that was deleted only now may have made a copy necessary.
     const isIdle = isDone && !this.#isCopying();

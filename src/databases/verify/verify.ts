@@ -72,6 +72,8 @@ export class TableVerification {
   readonly #options: VerifyOptions;
   readonly #maxRows: number;
   readonly #named = new Map<string, RowDifference>();
+  /** Rows that still differed after their repair. They may wait for the repair of another table. */
+  #unrepaired: readonly RowKey[] = [];
   #differences = 0;
   #repaired = 0;
   #rows = 0;
@@ -100,6 +102,8 @@ export class TableVerification {
       if (isOver()) break;
       await report(at + 1);
     }
+    this.#repaired +=
+      this.#unrepaired.length - (await confirmRows(access, this.#unrepaired)).length;
     await access.caughtUp();
     const rejected = (await access.rejected()).filter(({ table }) => isChosen(table)).length;
     const named = (kind: RowDifference['kind']) =>
@@ -145,6 +149,8 @@ export class TableVerification {
       if (this.#named.size < this.#maxRows) this.#named.set(rowName(row), row);
     if (this.#options.repair !== true || rows.length === 0) return;
     await this.#access.run((session, signal) => session.rewrite(rows, signal));
-    this.#repaired += rows.length - (await confirmRows(this.#access, rows)).length;
+    const left = await confirmRows(this.#access, rows);
+    this.#repaired += rows.length - left.length;
+    this.#unrepaired = this.#unrepaired.concat(left);
   }
 }
