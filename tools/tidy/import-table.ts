@@ -148,7 +148,14 @@ export const IMPORT_TABLE: ImportTable = {
   services: {
     imports: ['contracts', 'host', 'kv', ...LEAVES],
     types: ['node'],
-    packages: ['eventemitter3', 'lru-cache', 'tarn', 'node:crypto', 'node:async_hooks'],
+    packages: [
+      'eventemitter3',
+      'lru-cache',
+      'tarn',
+      'node:async_hooks',
+      'node:crypto',
+      'node:events',
+    ],
   },
   http: {
     imports: ['http/protocol', 'defined', 'kv', 'formats', 'contracts', 'host', ...LEAVES],

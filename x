@@ -1,1 +1,0 @@
-{"format":1,"namespace":"a","revision":0,"confirmedAt":500,"keys":[]}
