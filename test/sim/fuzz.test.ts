@@ -10,6 +10,7 @@ test('damaged frames and conversations come to nothing but typed errors', async 
   expect(output).toMatch(/^seeds 1 to \d+: \d+ frames in .+ a second; \d+ could be decoded/);
   expect(output).toMatch(/\d{2,} damaged frames reached a cluster, which committed [1-9]/);
   expect(output).toMatch(/\d{3} changed messages reached sites and observers; [1-9]/);
+  expect(output).toMatch(/\d{3} changed requests reached a member over HTTP; [1-9]/);
   expect(code).toBe(0);
 });
 
@@ -23,6 +24,15 @@ test('the fuzzer finds an error that is not typed, and says which frame it was',
   expect(fuzzSeed(1, tally)).toMatch(/^a frame [\da-f]+: RangeError: planted$/);
   vi.restoreAllMocks();
   expect(fuzzSeed(1, tally)).toBeUndefined();
+});
+
+test('the fuzzer finds a request that reads outside the namespaces of its token', async () => {
+  const { fuzzRequests } = await import('../../tools/fuzz/requests.ts');
+  const { Authenticator } = await import('../../src/http/index.ts');
+  const unlimited = { name: 'shop', may: 'admin', namespaces: undefined };
+  vi.spyOn(Authenticator.prototype, 'principalOf').mockReturnValue(unlimited);
+  await expect(fuzzRequests(1, 300, { tried: 0, read: 0 })).rejects.toThrow(/outside its namespace/);
+  vi.restoreAllMocks();
 });
 
 test('the fuzzer finds a field from a peer that is used unchecked', async () => {

@@ -5,6 +5,7 @@ import type { MemberId } from '../../src/index.ts';
 import type { Random } from '../../src/testkit/index.ts';
 import { failingSyncs } from './failing-syncs.ts';
 import type { MemberProcess } from './member-process.ts';
+import { CLIENTS } from './messages.ts';
 import type { Site } from './site.ts';
 import type { Trouble } from './way.ts';
 
@@ -48,6 +49,15 @@ export const faults: Readonly<Record<string, Draw>> = {
     return troubled(site, `${id} ${isDeaf ? 'deaf' : 'mute'}`, ways, random, { isCut: true });
   },
 
+  /** Some of the packets between a member and everybody else are lost, clients included. */
+  loss: (site, random) => {
+    const { id } = pickMember(site, random);
+    const others = [...othersOf(site, id), CLIENTS];
+    const ways = others.flatMap((other) => [[id, other] as Pair, [other, id] as Pair]);
+    const lossPercent = random.pick([2, 10, 30, 60]);
+    return troubled(site, `${id} loses ${lossPercent} % of its packets`, ways, random, { lossPercent });
+  },
+
   /** Bytes arrive late, and a few at a time. */
   slow: (site, random) => {
     const { id } = pickMember(site, random);
@@ -65,6 +75,7 @@ export const faults: Readonly<Record<string, Draw>> = {
     const strike = async () => {
       for (let at = 0; at < count; at++) {
         site.network.reset(id);
+        site.clientNetwork.reset(id);
         await setTimeout(random.integer(20, 300));
       }
     };
@@ -128,12 +139,13 @@ function killed(members: readonly MemberProcess[], forMs: number): Fault {
 }
 
 function troubled(
-  { network }: Site,
+  site: Site,
   text: string,
   ways: readonly Pair[],
   random: Random,
   trouble: Trouble,
 ): Fault {
+  const network = site.namespaces ?? site.network;
   const forMs = random.integer(500, 6000);
   const strike = async () => {
     for (const [from, to] of ways) network.trouble(from, to, trouble);

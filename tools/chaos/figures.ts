@@ -5,6 +5,9 @@ export class Figures {
   readonly faults = new Map<string, number>();
   readonly commands = { ok: 0, failed: 0, unknown: 0 };
   reads = 0;
+  /** The acquisitions and releases that were checked, and the locks that were waited for. */
+  lockCalls = 0;
+  queuedLocks = 0;
   elections = 0;
   rounds = 0;
   /** The number of keys whose history took too long to check. */
@@ -62,6 +65,7 @@ export class Figures {
       `${minutes} minutes, ${this.rounds} rounds`,
       `${ok} commands acknowledged, ${unknown} with an unknown outcome, ${failed} refused`,
       `${this.reads} linearizable reads`,
+      ...(this.lockCalls > 0 ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants from a queue`] : []),
       `${all} faults: ${struck || 'none'}`,
       `${this.elections} elections, longest outage ${(this.outageMs / 1000).toFixed(1)} s`,
       `latency of a command, faults included: ${p50} ms (p50), ${p99} ms (p99)`,

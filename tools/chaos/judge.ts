@@ -1,9 +1,8 @@
 // Checks what clients were told, once all members are up and no client is active.
 import { setImmediate } from 'node:timers/promises';
-import { checkLinearizable, models } from '../../src/testkit/index.ts';
+import { checkLinearizable, type Model, type Operation } from '../../src/testkit/index.ts';
 import type { Fate } from './messages.ts';
 import type { Everything } from './registers.ts';
-import type { Call } from './workload.ts';
 
 const MAX_STEPS = 500_000;
 
@@ -13,8 +12,8 @@ export interface Verdict {
 }
 
 /** Checks key by key, and lets the event loop run in between. */
-export async function judgeHistory(history: readonly Call[]): Promise<Verdict> {
-  const byKey = new Map<string, Call[]>();
+export async function judgeHistory<S, I, O>(what: string, history: readonly Operation<I, O>[], model: Model<S, I, O>): Promise<Verdict> {
+  const byKey = new Map<string | undefined, Operation<I, O>[]>();
   for (const call of history) {
     const calls = byKey.get(call.key);
     if (calls === undefined) byKey.set(call.key, [call]);
@@ -23,12 +22,12 @@ export async function judgeHistory(history: readonly Call[]): Promise<Verdict> {
   let undecided = 0;
   for (const [key, calls] of byKey) {
     await setImmediate();
-    const report = checkLinearizable(calls, models.register(), { maxSteps: MAX_STEPS });
+    const report = checkLinearizable(calls, model, { maxSteps: MAX_STEPS });
     if (report.verdict === 'undecided') undecided++;
     if (report.verdict !== 'not-linearizable') continue;
     const { prefix, unexplained } = report;
     const lines = prefix.slice(-20).map((call) => `  ${JSON.stringify(call)}`);
-    const text = `register ${key}: no order explains ${JSON.stringify(unexplained)}`;
+    const text = `${what} ${key}: no order explains ${JSON.stringify(unexplained)}`;
     return { undecided, finding: [text, 'the last calls before it:', ...lines].join('\n') };
   }
   return { undecided };
@@ -37,7 +36,7 @@ export async function judgeHistory(history: readonly Call[]): Promise<Verdict> {
 /** Confirmed commands must be applied once, refused ones never, and none twice. */
 export function judgeNumbers(
   fates: ReadonlyMap<number, Fate['outcome']>,
-  { numbers }: Everything,
+  { numbers }: Pick<Everything, 'numbers'>,
 ): string | undefined {
   const found = new Set(numbers);
   if (found.size < numbers.length) {

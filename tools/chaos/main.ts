@@ -3,11 +3,13 @@
 import { runCommand } from '../sim/command.ts';
 import { commit } from '../sim/commit.ts';
 import { Figures } from './figures.ts';
+import { HttpTrial } from './http-trial.ts';
 import { compareLogs } from './logs.ts';
+import { isIsolated, runIsolated } from './namespaces.ts';
 import { type Options, readOptions, usage } from './options.ts';
+import { registersTrial } from './registers-trial.ts';
 import { playRound } from './rounds.ts';
 import { Site } from './site.ts';
-import { Workload } from './workload.ts';
 
 const MAX_STORM_MS = 15_000;
 const CLOSE_MS = 60_000;
@@ -18,28 +20,31 @@ async function main(): Promise<number> {
     console.log(usage);
     return 0;
   }
+  endWithParent();
+  if (options.hasNamespaces && !isIsolated()) return runIsolated();
   const figures = new Figures();
   const site = await Site.open({ ...options, figures });
-  endTogether(site);
+  process.on('exit', () => site.close());
   await play(site, figures, options);
   const growth = site.footprint.finding();
   if (growth !== undefined) site.find(growth);
   if (site.findings.length === 0) await closeAll(site);
   for (const line of [...figures.lines(), ...site.footprint.lines()]) console.log(line);
+  if (site.namespaces !== undefined) console.log(`${site.namespaces.dropped()} packets dropped`);
   if (site.findings.length > 0) printFindings(site, options);
   // Closes the site: see above.
   process.exit(site.findings.length === 0 ? 0 : 1);
 }
 
 async function play(site: Site, figures: Figures, options: Options): Promise<void> {
-  const { minutes, seed } = options;
-  const workload = new Workload(site, figures, seed);
+  const { canary, isHttp, minutes, seed } = options;
+  const trial = isHttp ? new HttpTrial(site, figures, seed, canary) : registersTrial(site, figures, seed);
   const started = performance.now();
   const leftMs = () => started + minutes * 60_000 - performance.now();
   for (let round = 0; round === 0 || leftMs() > 0; round++) {
     const maxMs = Math.min(MAX_STORM_MS, Math.max(3000, leftMs()));
     const storm = { maxMs, seed: seed * 100_000 + round };
-    if (!(await playRound(site, workload, figures, storm))) return;
+    if (!(await playRound(site, trial, figures, storm))) return;
     const { ok, unknown } = figures.commands;
     site.tell(`round ${round + 1} passed: ${ok} commands acknowledged, ${unknown} unknown`);
   }
@@ -60,11 +65,8 @@ function printFindings({ findings, root }: Site, { seed }: Options): void {
   console.log(`the list of faults, the output of the members and their folders are in ${root}`);
 }
 
-/**
- * The members end whenever this process ends, and this process ends with the one that started it.
- */
-function endTogether(site: Site): void {
-  process.on('exit', () => site.close());
+/** This process ends with the one that started it, and the members end with this one. */
+function endWithParent(): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => process.exit(130));
   }

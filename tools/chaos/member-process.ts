@@ -20,6 +20,8 @@ export interface MemberFiles {
   readonly program: string;
   /** The file for its output. */
   readonly log: string;
+  /** The command that starts Node.js in the member's network namespace, if it has one. */
+  readonly launcher: readonly string[];
 }
 
 export class MemberProcess {
@@ -34,6 +36,8 @@ export class MemberProcess {
   #environment: NodeJS.ProcessEnv = {};
   /** The port on which it listens for other members; undefined while it does not. */
   port: number | undefined;
+  /** The same for clients. */
+  clientPort: number | undefined;
 
   constructor(setup: Setup, files: MemberFiles, hooks: MemberHooks) {
     this.#setup = setup;
@@ -106,9 +110,11 @@ export class MemberProcess {
     const log = openSync(this.#files.log, 'a');
     const environment = this.#environment;
     this.#environment = {};
+    const [execPath, ...args] = [...this.#files.launcher, process.execPath];
     const child = fork(this.#files.program, [JSON.stringify(this.#setup)], {
       env: { ...process.env, ...environment },
-      execArgv: ['--enable-source-maps'],
+      execPath,
+      execArgv: [...args, '--enable-source-maps'],
       stdio: ['ignore', log, log, 'ipc'],
     });
     closeSync(log);
@@ -132,12 +138,14 @@ export class MemberProcess {
 
   #hear(said: Said): void {
     if (said.type === 'listens') this.port = said.port;
-    if (said.type === 'ready') this.calls.connect(said.clientPort);
+    if (said.type === 'ready') this.clientPort = said.clientPort;
+    if (said.type === 'ready' && !this.#setup.isHttp) this.calls.connect(said.clientPort);
     this.#hooks.said(said);
   }
 
   #forget(): void {
     this.port = undefined;
+    this.clientPort = undefined;
     this.calls.close();
   }
 }

@@ -3,10 +3,12 @@
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { type Logger, RaftNode } from '../../src/index.ts';
+import { type Logger, RaftNode, type StateMachine } from '../../src/index.ts';
+import { KvMachine } from '../../src/kv/index.ts';
 import { TcpTransport } from '../../src/tcp/index.ts';
-import { ClientPort, type Node } from './client-port.ts';
-import type { Said, Setup } from './messages.ts';
+import { ClientPort } from './client-port.ts';
+import { serveHttp } from './http-port.ts';
+import { MEMBER_PORT, type Said, type Setup } from './messages.ts';
 import { openStorage } from './open-storage.ts';
 import { Registers } from './registers.ts';
 import { Rerouted } from './rerouted.ts';
@@ -42,20 +44,21 @@ const log = (fields: object, message?: string) =>
   console.error(new Date().toISOString(), message, fields);
 const logger: Logger = { debug: () => undefined, info: log, warn: log, error: log };
 
-async function open(port: number): Promise<Node> {
-  const { canary, folder, id, routes, secret } = setup;
+async function open<C, R, Q, A>(stateMachine: StateMachine<C, R, Q, A>): Promise<RaftNode<C, R, Q, A>> {
+  const { folder, host, id, routes, secret } = setup;
+  const port = host === undefined ? await findPort() : MEMBER_PORT;
   const ids = [id, ...Object.keys(routes)].sort();
-  return RaftNode.open({
+  const node = await RaftNode.open({
     cluster: 'chaos',
     id,
     address: id,
     logger,
     checkInvariants: true,
     bootstrap: ids.map((each) => ({ id: each, address: each })),
-    stateMachine: new Registers(canary === 'lost-write'),
+    stateMachine,
     storage: await openStorage(folder),
     transport: new Rerouted(
-      new TcpTransport({ listen: `127.0.0.1:${port}`, logger, secret }),
+      new TcpTransport({ listen: `${host ?? '127.0.0.1'}:${port}`, logger, secret }),
       routes,
     ),
     heartbeatMs: 100,
@@ -67,23 +70,29 @@ async function open(port: number): Promise<Node> {
     minFreeBytes: 1 << 20,
     sessions: { idleMs: 60_000 },
   });
-}
-
-async function main(): Promise<void> {
-  const port = await findPort();
-  const node = await open(port);
   node.on('role', ({ role, term }) => role === 'leader' && say({ type: 'leads', term }));
   node.on('divergence', (event) => say({ type: 'diverged', text: JSON.stringify(event) }));
   node.on('fault', stop);
   say({ type: 'listens', port });
-  const clients = new ClientPort(node, setup.canary === 'stale-read' ? 'local' : 'linearizable');
-  say({ type: 'ready', clientPort: await clients.listen() });
   process.on('message', async () => {
     await node.close();
     process.exit(0);
   });
+  return node;
+}
+
+/** Returns the port for clients. */
+async function serve(): Promise<number> {
+  const { canary, isHttp } = setup;
+  if (isHttp) {
+    // The judge reads every version that a round has written.
+    const keys = await KvMachine.create({ keepVersions: 10_000 });
+    return serveHttp(await open(keys), keys, setup, logger);
+  }
+  const node = await open(new Registers(canary === 'lost-write'));
+  return new ClientPort(node, canary === 'stale-read' ? 'local' : 'linearizable').listen();
 }
 
 process.on('disconnect', end);
 if (!process.connected) end();
-main().catch(stop);
+serve().then((clientPort) => say({ type: 'ready', clientPort }), stop);

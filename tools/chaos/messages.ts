@@ -4,8 +4,19 @@ import type { OperationOutcome } from '../../src/testkit/index.ts';
 import type { Command, Query } from './registers.ts';
 
 /** Bugs that can be planted in the members, to see whether they are found. */
-export const canaries = ['lost-write', 'stale-read'] as const;
+export const canaries = ['lost-write', 'stale-read', 'no-session', 'split-lock'] as const;
 export type Canary = (typeof canaries)[number];
+
+/** The name of the clients' end of the network. */
+export const CLIENTS = 'clients';
+/** The namespace of the keys and locks that clients use over HTTP. */
+export const NAMESPACE = 'chaos';
+/** The ports of a member that has a network namespace to itself. */
+export const [MEMBER_PORT, HTTP_PORT] = [7400, 7480];
+
+export function tokenOf(name: 'admin' | 'app', secret: string): string {
+  return `${name}-${secret}`;
+}
 
 /** How a member process is started. */
 export interface Setup {
@@ -17,6 +28,10 @@ export interface Setup {
   readonly routes: Readonly<Record<MemberId, string>>;
   readonly secret: string;
   readonly canary: Canary | undefined;
+  /** True: it runs a `KvMachine`, and serves clients over HTTP. */
+  readonly isHttp: boolean;
+  /** Its address, if it has a network namespace to itself. */
+  readonly host: string | undefined;
 }
 
 /** What a member reports to the process that started it. */

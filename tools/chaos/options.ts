@@ -9,6 +9,8 @@ export const usage = `npm run chaos -- OPTIONS
   --seed S          draws the storms (the time of day), but does not repeat a run
   --members N       2 to 7 (3)
   --faults A,B      only these: ${Object.keys(faults).join(', ')}
+  --http            the clients are those from coxswain/client, with keys and locks
+  --namespaces      like --http, with each member in a network namespace (Linux, as root)
   --canary NAME     plants a bug that must be found: ${canaries.join(', ')}`;
 
 const options = {
@@ -17,6 +19,8 @@ const options = {
   members: { type: 'string' },
   faults: { type: 'string' },
   canary: { type: 'string' },
+  http: { type: 'boolean' },
+  namespaces: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
 
@@ -26,6 +30,8 @@ export interface Options {
   readonly members: number;
   readonly families: readonly string[];
   readonly canary: Canary | undefined;
+  readonly isHttp: boolean;
+  readonly hasNamespaces: boolean;
 }
 
 /** Undefined when help was requested. */
@@ -43,6 +49,11 @@ export function readOptions(): Options | undefined {
   if (values.canary !== undefined && canary === undefined) {
     throw new UsageError(`there is no canary '${values.canary}'`);
   }
+  const hasNamespaces = values.namespaces === true;
+  const isHttp = hasNamespaces || values.http === true;
+  if (canary !== undefined && canary !== 'stale-read' && isHttp === (canary === 'lost-write')) {
+    throw new UsageError(`the canary '${canary}' works only ${isHttp ? 'without' : 'with'} --http`);
+  }
   const seed = wholeNumber('seed', values.seed) ?? Math.floor(Date.now() / 1000);
-  return { minutes, seed, members, families, canary };
+  return { minutes, seed, members, families, canary, isHttp, hasNamespaces };
 }

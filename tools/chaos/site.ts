@@ -10,7 +10,8 @@ import { canFailSyncs } from './failing-syncs.ts';
 import type { Figures } from './figures.ts';
 import { Footprint, lookAt } from './footprint.ts';
 import { MemberProcess } from './member-process.ts';
-import type { Canary, Said } from './messages.ts';
+import { type Canary, CLIENTS, HTTP_PORT, MEMBER_PORT, type Said } from './messages.ts';
+import { Namespaces } from './namespaces.ts';
 import { Network } from './network.ts';
 import { SmallDisk } from './small-disk.ts';
 
@@ -20,12 +21,21 @@ export interface SiteOptions {
   /** The names of the faults. With `disk`, the last member is on a disk that can be filled. */
   readonly families: readonly string[];
   readonly figures: Figures;
+  readonly isHttp: boolean;
+  readonly hasNamespaces: boolean;
 }
 
 export class Site {
   readonly root: string = mkdtempSync(join(tmpdir(), 'coxswain-chaos-'));
   readonly members: MemberProcess[] = [];
+  readonly secret: string = randomBytes(32).toString('hex');
+  /** The proxies between the members, and those in front of their ports for HTTP. */
   readonly network: Network;
+  readonly clientNetwork: Network;
+  /** They take the place of the proxies. */
+  namespaces: Namespaces | undefined;
+  /** The URL of each member, which stays the same when it is restarted. */
+  urls: readonly string[] = [];
   readonly findings: string[] = [];
   readonly footprint: Footprint = new Footprint();
   /** The names of the faults that this machine can create. */
@@ -39,19 +49,23 @@ export class Site {
   static async open(options: SiteOptions): Promise<Site> {
     const ids = Array.from({ length: options.members }, (_, at) => String.fromCharCode(97 + at));
     const site = new Site(ids, options.figures);
+    const { canary, hasNamespaces, isHttp } = options;
+    if (hasNamespaces) site.namespaces = await Namespaces.create(ids);
+    const { namespaces, root, secret } = site;
     await site.#prepare(options.families);
     const program = await buildMember(site.root);
-    const secret = randomBytes(32).toString('hex');
+    const fronts = isHttp ? await site.#routesOf(CLIENTS, ids) : {};
+    site.urls = Object.values(fronts).map((address) => `http://${address}`);
     for (const id of ids) {
       const isSmall = id === ids.at(-1) && site.smallDisk !== undefined;
       const folder = join(isSmall ? (site.smallDisk?.folder ?? '') : site.root, id);
-      const routes = await site.network.open(id);
-      const setup = { id, folder, root: site.root, routes, secret, canary: options.canary };
+      const routes = await site.#routesOf(id, ids);
+      const setup = { id, folder, root, routes, secret, canary, isHttp, host: namespaces?.hostOf(id) };
       const hooks = {
         said: (said: Said) => site.#hear(id, said),
         failed: (reason: string, isSound: boolean) => site.#lose(id, isSound && !isSmall, reason),
       };
-      const files = { program, log: join(site.root, `${id}.log`) };
+      const files = { program, log: join(root, `${id}.log`), launcher: namespaces?.launcherOf(id) ?? [] };
       site.members.push(new MemberProcess(setup, files, hooks));
     }
     for (const member of site.members) member.start();
@@ -60,7 +74,9 @@ export class Site {
 
   private constructor(ids: readonly MemberId[], figures: Figures) {
     this.#figures = figures;
-    this.network = new Network(ids, (id) => this.members.find((each) => each.id === id)?.port);
+    const memberOf = (id: MemberId) => this.members.find((each) => each.id === id);
+    this.network = new Network(ids, (id) => memberOf(id)?.port);
+    this.clientNetwork = new Network(ids, (id) => memberOf(id)?.clientPort);
   }
 
   /**
@@ -87,9 +103,20 @@ export class Site {
   close(): void {
     for (const member of this.members) member.kill();
     this.network.close();
+    this.clientNetwork.close();
+    this.namespaces?.close();
     if (this.findings.length === 0) rmSync(this.root, { recursive: true, force: true });
     else if (this.smallDisk !== undefined) this.#keepSmallDisk(this.smallDisk);
     this.smallDisk?.close();
+  }
+
+  /** The addresses at which `from` reaches each of the members but itself. */
+  async #routesOf(from: MemberId, ids: readonly MemberId[]): Promise<Record<MemberId, string>> {
+    const { namespaces } = this;
+    const [proxies, port] = from === CLIENTS ? [this.clientNetwork, HTTP_PORT] : [this.network, MEMBER_PORT];
+    if (namespaces === undefined) return proxies.open(from);
+    const others = ids.filter((id) => id !== from);
+    return Object.fromEntries(others.map((id) => [id, `${namespaces.hostOf(id)}:${port}`]));
   }
 
   /** Reports which faults this machine cannot create, and why. */
@@ -100,6 +127,8 @@ export class Site {
       if (typeof disk === 'string') reasons.set('disk', disk);
       else this.smallDisk = disk;
     }
+    if (this.namespaces === undefined) reasons.set('loss', 'it needs --namespaces');
+    else for (const family of ['slow', 'reset', 'silence']) reasons.set(family, 'it needs the proxies');
     if (!canFailSyncs()) reasons.set('fsync', 'it needs the Debian package fiu-utils');
     this.families = families.filter((family) => !reasons.has(family));
     for (const family of families) {

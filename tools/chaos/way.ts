@@ -6,6 +6,8 @@ export interface Trouble {
   readonly isCut?: boolean;
   readonly delayMs?: number;
   readonly bytesPerSec?: number;
+  /** Only between network namespaces. A proxy sees no packets. */
+  readonly lossPercent?: number;
 }
 
 const LONGEST_MS = 2 ** 31 - 1;

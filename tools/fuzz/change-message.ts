@@ -12,7 +12,7 @@ const MESSAGE_HEADER = 9;
 const BLOCK_HEADER = 14;
 const BRACE = 0x7b;
 
-const IN_JSON: readonly unknown[] = [
+export const IN_JSON: readonly unknown[] = [
   undefined,
   null,
   true,
@@ -52,7 +52,7 @@ const IN_JSON: readonly unknown[] = [
   { length: 1 },
   { 'us@1': 2 ** 40 },
 ];
-const IN_MSGPACK: readonly unknown[] = [
+export const IN_MSGPACK: readonly unknown[] = [
   ...IN_JSON,
   Number.NaN,
   Number.POSITIVE_INFINITY,
@@ -98,7 +98,7 @@ function changeBlock(prng: Prng, old: Uint8Array, checksum: Checksum): Uint8Arra
   return block;
 }
 
-function changeField(prng: Prng, message: unknown, replace: (old: unknown) => unknown): void {
+export function changeField(prng: Prng, message: unknown, replace: (old: unknown) => unknown): void {
   const fields = fieldsIn(message);
   if (fields.length === 0) return;
   const [holder, name] = pick(prng, fields);
@@ -118,6 +118,6 @@ function fieldsIn(value: unknown): (readonly [holder: object, name: string])[] {
   });
 }
 
-function pick<T>(prng: Prng, choices: readonly T[]): T {
+export function pick<T>(prng: Prng, choices: readonly T[]): T {
   return choices[nextInteger(prng, 0, choices.length)] as T;
 }

@@ -1,20 +1,24 @@
 // npm run fuzz: tries millions of damaged frames and conversations, and then sends some to a
-// cluster, which has to go on, and changed messages to sites. `usage` lists the options.
+// cluster, which has to go on, changed messages to sites, and changed requests to a member over
+// HTTP. `usage` lists the options.
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import type { Tally } from './decoding.ts';
 import { fuzzSeed } from './fuzz.ts';
 import { disturbCluster } from './live.ts';
+import { fuzzRequests } from './requests.ts';
 import { fuzzSites } from './site-messages.ts';
 
 const usage = `npm run fuzz -- OPTIONS
   --frames N [--from F]  tries N frames (1000000), by seeds from F on (the time of day)
   --messages M           tries M messages between sites (one for every 50 frames)
+  --requests R           tries R requests over HTTP (one for every 100 frames)
   --seed S               tries one seed again, and says where an error comes from`;
 
 const options = {
   frames: { type: 'string' },
   messages: { type: 'string' },
+  requests: { type: 'string' },
   from: { type: 'string' },
   seed: { type: 'string' },
   help: { type: 'boolean' },
@@ -26,6 +30,8 @@ const LIVE_SHARE = 1000;
 /** A message between sites takes as long as about this many frames. */
 const MESSAGE_SHARE = 50;
 const MESSAGES_A_SEED = 200;
+const REQUEST_SHARE = 100;
+const REQUESTS_A_SEED = 300;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
@@ -33,7 +39,7 @@ async function main(): Promise<number> {
     console.log(usage);
     return 0;
   }
-  const numberOf = (name: 'frames' | 'from' | 'messages' | 'seed') =>
+  const numberOf = (name: 'frames' | 'from' | 'messages' | 'requests' | 'seed') =>
     wholeNumber(name, values[name]);
   const [frames = 1_000_000, seed] = [numberOf('frames'), numberOf('seed')];
   if (frames === 0) throw new UsageError('--frames is 0: that tries nothing');
@@ -46,7 +52,27 @@ async function main(): Promise<number> {
   );
   const messages = numberOf('messages') ?? Math.ceil(frames / MESSAGE_SHARE);
   const foundInSites = await searchSites(first, seed === undefined ? messages : 1);
-  return found || foundInSites ? 1 : 0;
+  const requests = numberOf('requests') ?? Math.ceil(frames / REQUEST_SHARE);
+  const foundInRequests = await searchRequests(first, seed === undefined ? requests : 1);
+  return found || foundInSites || foundInRequests ? 1 : 0;
+}
+
+/** Returns true when something was found. */
+async function searchRequests(first: number, requests: number): Promise<boolean> {
+  const tally = { tried: 0, read: 0 };
+  for (let seed = first; tally.tried < requests; seed++) {
+    try {
+      await fuzzRequests(seed, REQUESTS_A_SEED, tally);
+    } catch (error) {
+      console.log(`npm run fuzz -- --seed ${seed}\n  ${(error as Error).stack}`);
+      return true;
+    }
+  }
+  console.log(
+    `${tally.tried} changed requests reached a member over HTTP; ${tally.read} were answered, ` +
+      'and all others were refused with a code',
+  );
+  return false;
 }
 
 /** Returns true when something was found. */
