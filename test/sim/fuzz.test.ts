@@ -31,7 +31,9 @@ test('the fuzzer finds a request that reads outside the namespaces of its token'
   const { Authenticator } = await import('../../src/http/index.ts');
   const unlimited = { name: 'shop', may: 'admin', namespaces: undefined };
   vi.spyOn(Authenticator.prototype, 'principalOf').mockReturnValue(unlimited);
-  await expect(fuzzRequests(1, 300, { tried: 0, read: 0 })).rejects.toThrow(/outside its namespace/);
+  await expect(fuzzRequests(1, 300, { tried: 0, read: 0 })).rejects.toThrow(
+    /outside its namespace/,
+  );
   vi.restoreAllMocks();
 });
 

@@ -55,7 +55,9 @@ export const faults: Readonly<Record<string, Draw>> = {
     const others = [...othersOf(site, id), CLIENTS];
     const ways = others.flatMap((other) => [[id, other] as Pair, [other, id] as Pair]);
     const lossPercent = random.pick([2, 10, 30, 60]);
-    return troubled(site, `${id} loses ${lossPercent} % of its packets`, ways, random, { lossPercent });
+    return troubled(site, `${id} loses ${lossPercent} % of its packets`, ways, random, {
+      lossPercent,
+    });
   },
 
   /** Bytes arrive late, and a few at a time. */

@@ -65,7 +65,9 @@ export class Figures {
       `${minutes} minutes, ${this.rounds} rounds`,
       `${ok} commands acknowledged, ${unknown} with an unknown outcome, ${failed} refused`,
       `${this.reads} linearizable reads`,
-      ...(this.lockCalls > 0 ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants from a queue`] : []),
+      ...(this.lockCalls > 0
+        ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants from a queue`]
+        : []),
       `${all} faults: ${struck || 'none'}`,
       `${this.elections} elections, longest outage ${(this.outageMs / 1000).toFixed(1)} s`,
       `latency of a command, faults included: ${p50} ms (p50), ${p99} ms (p99)`,

@@ -78,7 +78,14 @@ export class HttpCaller {
       const { content: output = null, revision = 0 } =
         (await this.#keys.get(key, { consistency })) ?? {};
       const times = { callAt, returnAt: record.tick() };
-      record.history.push({ client, key, input: { type: 'read' }, ...times, outcome: 'ok', output });
+      record.history.push({
+        client,
+        key,
+        input: { type: 'read' },
+        ...times,
+        outcome: 'ok',
+        output,
+      });
       record.revisions.set(output, revision);
       register.last = output;
       figures.reads++;

@@ -36,7 +36,8 @@ export async function serveHttp(
 function plant(node: KeysNode, { canary, id }: Setup): void {
   const { relay } = node;
   const { propose } = relay;
-  if (canary === 'no-session') relay.propose = (_name, command, wait) => node.propose(command, wait);
+  if (canary === 'no-session')
+    relay.propose = (_name, command, wait) => node.propose(command, wait);
   if (canary !== 'split-lock') return;
   relay.propose = (name, command, wait) => {
     const own = command.type === 'acquire' ? { ...command, lock: command.lock + id } : command;

@@ -12,7 +12,11 @@ export interface Verdict {
 }
 
 /** Checks key by key, and lets the event loop run in between. */
-export async function judgeHistory<S, I, O>(what: string, history: readonly Operation<I, O>[], model: Model<S, I, O>): Promise<Verdict> {
+export async function judgeHistory<S, I, O>(
+  what: string,
+  history: readonly Operation<I, O>[],
+  model: Model<S, I, O>,
+): Promise<Verdict> {
   const byKey = new Map<string | undefined, Operation<I, O>[]>();
   for (const call of history) {
     const calls = byKey.get(call.key);

@@ -38,7 +38,9 @@ async function main(): Promise<number> {
 
 async function play(site: Site, figures: Figures, options: Options): Promise<void> {
   const { canary, isHttp, minutes, seed } = options;
-  const trial = isHttp ? new HttpTrial(site, figures, seed, canary) : registersTrial(site, figures, seed);
+  const trial = isHttp
+    ? new HttpTrial(site, figures, seed, canary)
+    : registersTrial(site, figures, seed);
   const started = performance.now();
   const leftMs = () => started + minutes * 60_000 - performance.now();
   for (let round = 0; round === 0 || leftMs() > 0; round++) {

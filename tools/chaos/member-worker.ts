@@ -44,7 +44,9 @@ const log = (fields: object, message?: string) =>
   console.error(new Date().toISOString(), message, fields);
 const logger: Logger = { debug: () => undefined, info: log, warn: log, error: log };
 
-async function open<C, R, Q, A>(stateMachine: StateMachine<C, R, Q, A>): Promise<RaftNode<C, R, Q, A>> {
+async function open<C, R, Q, A>(
+  stateMachine: StateMachine<C, R, Q, A>,
+): Promise<RaftNode<C, R, Q, A>> {
   const { folder, host, id, routes, secret } = setup;
   const port = host === undefined ? await findPort() : MEMBER_PORT;
   const ids = [id, ...Object.keys(routes)].sort();

@@ -35,7 +35,11 @@ async function judge(site: Site, workload: Workload, figures: Figures): Promise<
   if (everything === undefined) return;
   const wrong = judgeNumbers(workload.fates, everything);
   if (wrong !== undefined) site.find(wrong);
-  const { finding, undecided } = await judgeHistory('register', workload.history, models.register());
+  const { finding, undecided } = await judgeHistory(
+    'register',
+    workload.history,
+    models.register(),
+  );
   figures.undecided += undecided;
   if (finding !== undefined) site.find(finding);
   if (site.findings.length > 0) return;

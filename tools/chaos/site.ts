@@ -60,12 +60,25 @@ export class Site {
       const isSmall = id === ids.at(-1) && site.smallDisk !== undefined;
       const folder = join(isSmall ? (site.smallDisk?.folder ?? '') : site.root, id);
       const routes = await site.#routesOf(id, ids);
-      const setup = { id, folder, root, routes, secret, canary, isHttp, host: namespaces?.hostOf(id) };
+      const setup = {
+        id,
+        folder,
+        root,
+        routes,
+        secret,
+        canary,
+        isHttp,
+        host: namespaces?.hostOf(id),
+      };
       const hooks = {
         said: (said: Said) => site.#hear(id, said),
         failed: (reason: string, isSound: boolean) => site.#lose(id, isSound && !isSmall, reason),
       };
-      const files = { program, log: join(root, `${id}.log`), launcher: namespaces?.launcherOf(id) ?? [] };
+      const files = {
+        program,
+        log: join(root, `${id}.log`),
+        launcher: namespaces?.launcherOf(id) ?? [],
+      };
       site.members.push(new MemberProcess(setup, files, hooks));
     }
     for (const member of site.members) member.start();
@@ -113,7 +126,8 @@ export class Site {
   /** The addresses at which `from` reaches each of the members but itself. */
   async #routesOf(from: MemberId, ids: readonly MemberId[]): Promise<Record<MemberId, string>> {
     const { namespaces } = this;
-    const [proxies, port] = from === CLIENTS ? [this.clientNetwork, HTTP_PORT] : [this.network, MEMBER_PORT];
+    const [proxies, port] =
+      from === CLIENTS ? [this.clientNetwork, HTTP_PORT] : [this.network, MEMBER_PORT];
     if (namespaces === undefined) return proxies.open(from);
     const others = ids.filter((id) => id !== from);
     return Object.fromEntries(others.map((id) => [id, `${namespaces.hostOf(id)}:${port}`]));
@@ -128,7 +142,9 @@ export class Site {
       else this.smallDisk = disk;
     }
     if (this.namespaces === undefined) reasons.set('loss', 'it needs --namespaces');
-    else for (const family of ['slow', 'reset', 'silence']) reasons.set(family, 'it needs the proxies');
+    else
+      for (const family of ['slow', 'reset', 'silence'])
+        reasons.set(family, 'it needs the proxies');
     if (!canFailSyncs()) reasons.set('fsync', 'it needs the Debian package fiu-utils');
     this.families = families.filter((family) => !reasons.has(family));
     for (const family of families) {

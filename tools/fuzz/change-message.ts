@@ -98,7 +98,11 @@ function changeBlock(prng: Prng, old: Uint8Array, checksum: Checksum): Uint8Arra
   return block;
 }
 
-export function changeField(prng: Prng, message: unknown, replace: (old: unknown) => unknown): void {
+export function changeField(
+  prng: Prng,
+  message: unknown,
+  replace: (old: unknown) => unknown,
+): void {
   const fields = fieldsIn(message);
   if (fields.length === 0) return;
   const [holder, name] = pick(prng, fields);

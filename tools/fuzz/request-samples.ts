@@ -145,7 +145,9 @@ export class RequestSamples {
   /** Node.js sends no control characters, so they are percent-encoded. */
   #damaged(text: string, kept = 0): string {
     const bytes = mutate(this.#prng, Uint8Array.from(Buffer.from(text)), PIECES, kept);
-    return Buffer.from(bytes).toString('latin1').replace(/[^!-~\x80-\xff]/g, encodeURIComponent);
+    return Buffer.from(bytes)
+      .toString('latin1')
+      .replace(/[^!-~\x80-\xff]/g, encodeURIComponent);
   }
 }
 

@@ -11,13 +11,13 @@ import { type ApiExchange, type ApiParts, mediaTypeOf, readBody } from '../excha
 import { ANSWER_BYTES } from '../key-reader.ts';
 import {
   CALLS_TYPE,
+  CallDecoder,
   type CallsRequest,
   type CallsResponse,
   CLOSE,
   COMMAND,
   DEFERRED,
   decodeRequest,
-  decodeValue,
   encodeError,
   encodeValue,
   FAILED,
@@ -34,6 +34,8 @@ import { LongPolls } from './long-polls.ts';
 
 /** The memory that a waiting call takes besides its body. */
 const CALL_BYTES = 512;
+/** The memory that an item of a decoded list or map takes on average. */
+const ITEM_BYTES = 32;
 const HEADERS = { 'content-type': CALLS_TYPE };
 
 /** What a query of keys resolves with if there is no room for its answer. */
@@ -44,6 +46,7 @@ interface CallBatch {
   readonly exchange: ApiExchange;
   readonly request: CallsRequest;
   readonly bodyBytes: number;
+  readonly decoder: CallDecoder;
   readonly cluster: string;
   readonly wait: WaitOptions;
   /** Why the token may not use the session of the request, if it may not. */
@@ -81,7 +84,15 @@ export class CallServer {
       isOurs = request.index <= gateway.node.status().applied;
     }
     const sessionRefusal = this.#sessions.refusalOf(exchange.principal, cluster, request);
-    const batch = { exchange, request, bodyBytes: body.length, cluster, wait, sessionRefusal };
+    const batch = {
+      exchange,
+      request,
+      bodyBytes: body.length,
+      decoder: new CallDecoder(),
+      cluster,
+      wait,
+      sessionRefusal,
+    };
     const replies = isOurs ? await this.#replies(batch) : undefined;
     const status = gateway.node.status();
     if (!status.running) {
@@ -117,11 +128,13 @@ export class CallServer {
         return failed(refusalOf(error));
       }
     };
-    return Promise.all(batch.request.calls.map(replyTo));
+    const replies = batch.request.calls.map(replyTo);
+    batch.exchange.reservation.hold(batch.decoder.items * ITEM_BYTES);
+    return Promise.all(replies);
   }
 
   #call(batch: CallBatch, [kind, sequence, body]: WireCall): Promise<unknown> {
-    const { exchange, sessionRefusal, wait } = batch;
+    const { decoder, exchange, sessionRefusal, wait } = batch;
     const { calls, floor, session } = batch.request;
     const { gateway } = this.#parts;
     const { principal } = exchange;
@@ -130,11 +143,11 @@ export class CallServer {
       if (session === 0 || sequence <= floor)
         throw badRequest('a command needs a session and a sequence number above the floor');
       return gateway
-        .propose(principal, decodeValue(body, 'client'), wait, { session, sequence, floor })
+        .propose(principal, decoder.decode(body), wait, { session, sequence, floor })
         .then(({ index, result, term }) => [result, index, term]);
     }
     if (kind === QUERY) {
-      const pair = decodeValue(body, 'client');
+      const pair = decoder.decode(body);
       if (!Array.isArray(pair)) throw badRequest('a query is sent as [query, consistency]');
       const consistency = pair[1] as Consistency | undefined;
       const options = { consistency, timeoutMs: wait.timeoutMs };
@@ -146,7 +159,7 @@ export class CallServer {
     if (kind === POLL && calls.length === 1) {
       return this.#polls.answer(
         exchange,
-        decodeValue(body, 'client'),
+        decoder.decode(body),
         wait.timeoutMs ?? 1,
         batch.bodyBytes,
       );

@@ -1,6 +1,7 @@
 export { decodeError, encodeError } from './errors.ts';
 export {
   CALLS_TYPE,
+  CallDecoder,
   type CallsRequest,
   type CallsResponse,
   CLOSE,

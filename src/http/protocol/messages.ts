@@ -81,6 +81,8 @@ export type PollAnswer = readonly [watches: readonly WireReply[], leases: readon
 
 /** A byte can announce an object, which takes fifty times as much memory. */
 const MAX_ITEMS = 2 ** 18;
+/** No batch from a client has more, because it has at most as many bytes. */
+const MAX_REQUEST_ITEMS = 2 ** 20;
 
 const writer = new MsgpackWriter();
 const limitedReader = new MsgpackReader(MAX_ITEMS);
@@ -97,6 +99,21 @@ export function decodeValue(bytes: Uint8Array, from: 'client' | 'member'): unkno
     return (from === 'client' ? limitedReader : reader).read(bytes);
   } catch (cause) {
     throw frameError(`the ${from}'s message cannot be decoded: ${(cause as Error).message}`, cause);
+  }
+}
+
+/** Decodes the calls of one request, which share a limit for the items in their lists and maps. */
+export class CallDecoder {
+  items = 0;
+
+  /** Throws ERR_FRAME. */
+  decode(body: Uint8Array): unknown {
+    if (this.items > MAX_REQUEST_ITEMS) {
+      throw frameError(`the calls of a request have more than ${MAX_REQUEST_ITEMS} items`);
+    }
+    const value = decodeValue(body, 'client');
+    this.items += Math.min(body.length, MAX_ITEMS) - limitedReader.itemsLeft;
+    return value;
   }
 }
 
