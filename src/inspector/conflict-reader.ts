@@ -16,6 +16,7 @@ const TIMEOUT_MS = 10_000;
 export class ConflictReader {
   readonly #stores: readonly InspectedConflicts[];
   readonly #clock: Clock;
+  readonly #showsValues: boolean;
   readonly #closing = new AbortController();
   /** Undefined until they have been read. */
   #latest: TruncatedList<ConflictSample> | undefined;
@@ -23,9 +24,10 @@ export class ConflictReader {
   #isReading = false;
   #nextMs = Number.NEGATIVE_INFINITY;
 
-  constructor(stores: readonly InspectedConflicts[], clock: Clock) {
+  constructor(stores: readonly InspectedConflicts[], clock: Clock, showsValues: boolean) {
     this.#stores = stores;
     this.#clock = clock;
+    this.#showsValues = showsValues;
   }
 
   /** Returns the conflicts from the last read, and starts another read if one is due. */
@@ -79,7 +81,7 @@ export class ConflictReader {
       }
     }
     const nowMs = this.#clock.wallMs();
-    const shown = latest.map((each) => conflictSample(each, nowMs));
+    const shown = latest.map((each) => conflictSample(each, nowMs, this.#showsValues));
     return { shown, more: found - shown.length, error: failure };
   }
 }

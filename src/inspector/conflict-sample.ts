@@ -11,10 +11,12 @@ type ConflictSideValue = Pick<StoredConflict<unknown>['conflict']['source'], 'co
 export function conflictSample(
   { conflict, openedAt }: StoredConflict<unknown>,
   nowMs: number,
+  showsValues: boolean,
 ): ConflictSample {
   const { base, key, source, target } = conflict;
   const sides = base === undefined ? [target, source] : [target, source, base];
-  const [here = '', there = '', before] = textsOf(sides);
+  const hidden = sides.map(({ deleted }) => (deleted ? 'deleted' : 'hidden'));
+  const [here = '', there = '', before] = showsValues ? textsOf(sides) : hidden;
   const [site = ''] = source.stamp.dot.site.split('@');
   return {
     key: short(key),

@@ -52,13 +52,14 @@ export interface Inspector extends AsyncDisposable {
 export function createInspector(options: InspectorOptions): Inspector {
   checkInspectorOptions(options);
   const { access, actions = [], clock = backgroundClock, members = {}, nodes } = options;
-  const { alerts, conflicts, sync } = options;
+  const { alerts, conflicts, keys, namespaces, showValues, sync } = options;
   const streams = new Streams(clock);
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const observer = new Observer(find, clock, (event, message) => streams.send(event, message));
   const reporter = new Reporter({
     alerts,
     conflicts,
+    showValues,
     sync,
     clock,
     isWatched: () => !streams.isEmpty,
@@ -68,7 +69,7 @@ export function createInspector(options: InspectorOptions): Inspector {
   const files = new PageFiles();
   const nowMs = () => clock.wallMs();
   const parts = { actions, files, guard, members, observer, reporter, streams, nowMs };
-  const handler = new Handler(parts);
+  const handler = new Handler({ ...parts, keys, namespaces, showValues });
   const close = async () => {
     handler.close();
     observer.close();
@@ -83,7 +84,7 @@ export function createInspector(options: InspectorOptions): Inspector {
     // `exchange.ts` has the few differences between the two.
     const response = given as ServerResponse;
     handler.answer(request as IncomingMessage, response, next).catch(() => {
-      // The access check has thrown, so the request is denied.
+      // A function of the host has thrown, so the request is denied.
       if (response.headersSent) response.destroy();
       else response.writeHead(500).end();
     });

@@ -3,9 +3,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { hostOf, isOver } from '../host/index.ts';
 import type { Guard } from './access.ts';
+import { keysView, locksView } from './key-views.ts';
 import { FORMAT, type InspectorHello } from './messages.ts';
 import type { Observer } from './observer.ts';
-import type { InspectorAction } from './options.ts';
+import type { InspectorAction, InspectorOptions } from './options.ts';
 import type { PageFiles } from './page-files.ts';
 import type { Reporter } from './reporter.ts';
 import { findRoute, type InspectorRoute } from './routes.ts';
@@ -17,7 +18,7 @@ import {
 } from './security-headers.ts';
 import type { Streams } from './streams.ts';
 
-export interface HandlerParts {
+export interface HandlerParts extends Pick<InspectorOptions, 'keys' | 'namespaces' | 'showValues'> {
   readonly actions: readonly InspectorAction[];
   readonly files: Pick<PageFiles, 'find'>;
   readonly guard: Guard;
@@ -34,6 +35,7 @@ const METHODS: Readonly<Record<InspectorRoute['to'], readonly string[]>> = {
   file: ['GET', 'HEAD'],
   redirect: ['GET', 'HEAD'],
   events: ['GET', 'OPTIONS'],
+  view: ['GET'],
   act: ['POST'],
   nowhere: [],
 };
@@ -87,7 +89,8 @@ export class Handler {
     else if (route.to === 'file') await this.#sendFile(response, route.name, method === 'HEAD');
     else if (route.to === 'redirect') {
       this.#say(response, 308, '', { location: route.location });
-    } else if (route.to === 'events') this.#stream(response, sharing);
+    } else if (route.to === 'events') this.#stream(request, response, sharing);
+    else if (route.to === 'view') this.#sendView(request, response, route);
     else await this.#act(request, response, route);
   }
 
@@ -102,8 +105,34 @@ export class Handler {
     response.end(isHead ? undefined : file.text);
   }
 
-  #stream(response: ServerResponse, sharing: ResponseHeaders): void {
-    const { actions, members, nowMs, observer, reporter, streams } = this.#parts;
+  #sendView(
+    request: IncomingMessage,
+    response: ServerResponse,
+    { name, query }: Extract<InspectorRoute, { to: 'view' }>,
+  ): void {
+    const { keys, namespaces, showValues = false } = this.#parts;
+    if (keys === undefined) {
+      this.#say(response, 404, 'This inspector has no keys. The option `keys` adds them.');
+      return;
+    }
+    const allowed = namespaces?.(request);
+    const viewer = {
+      machine: typeof keys === 'function' ? keys() : keys,
+      showsValues: showValues,
+      namespaces: allowed === undefined ? undefined : new Set(allowed),
+    };
+    const view = (name === 'keys.json' ? keysView : locksView)(viewer, new URLSearchParams(query));
+    if (view === undefined) {
+      this.#say(response, 403, 'You may not see this namespace.');
+      return;
+    }
+    response.writeHead(200, { ...this.#headers, 'content-type': 'application/json' });
+    response.end(JSON.stringify(view));
+  }
+
+  #stream(request: IncomingMessage, response: ServerResponse, sharing: ResponseHeaders): void {
+    const { actions, keys, members, namespaces, nowMs, observer, reporter, streams } = this.#parts;
+    const isRestricted = namespaces?.(request) !== undefined;
     if (streams.isFull) {
       this.#say(response, 503, 'Too many pages are open.', { ...sharing, 'retry-after': '5' });
       return;
@@ -114,6 +143,7 @@ export class Handler {
       members: observer.members,
       pages: members,
       actions: actions.map(({ name }) => name),
+      ...(keys !== undefined && { hasKeys: true }),
       history: observer.history(),
       happened: observer.happened,
     };
@@ -124,7 +154,7 @@ export class Handler {
       // Otherwise nginx would buffer the events.
       'x-accel-buffering': 'no',
     });
-    streams.add(response, hello);
+    streams.add(response, hello, isRestricted);
     reporter.send();
   }
 

@@ -1,7 +1,7 @@
 /**
  * The inspector is a live status page for a cluster: its leader, members, logs and events and,
- * optionally, replication, conflicts and alerts. Mount it in any Node.js HTTP server. By default,
- * only browsers on the same machine may see it.
+ * optionally, keys, locks, replication, conflicts and alerts. Mount it in any Node.js HTTP server.
+ * By default, only browsers on the same machine may see it.
  *
  * ```ts
  * import { createServer } from 'node:http';

@@ -25,6 +25,8 @@ export interface InspectorHello {
   readonly pages: Readonly<Record<string, string>>;
   /** The names of the actions that the page may run on a member. */
   readonly actions: readonly string[];
+  /** True if `keys.json` and `locks.json` are served. */
+  readonly hasKeys?: boolean;
   /** The last minutes of each member in this process, oldest first. */
   readonly history: Readonly<Record<string, readonly PackedPoint[]>>;
   readonly happened: readonly Happened[];
@@ -263,4 +265,68 @@ export interface AlertSample extends RuleText, ReadingSample {
 
 export interface RuleSample extends RuleText {
   readonly readings: TruncatedList<ReadingSample>;
+}
+
+/** The response to `keys.json`, whose parameters select one of three views. */
+export type KeysView = NamespacesView | NamespaceView | KeyView;
+
+/** One page of a list. If more items follow, `next` is the parameter `after` for their page. */
+export interface ListPage<T> {
+  /** The revision that the member had applied. */
+  readonly revision: number;
+  readonly items: readonly T[];
+  readonly next?: string | undefined;
+}
+
+export interface NamespacesView extends ListPage<{ readonly name: string; readonly keys: number }> {
+  readonly view: 'namespaces';
+}
+
+export interface NamespaceView extends ListPage<VersionSample> {
+  readonly view: 'keys';
+  readonly showsValues: boolean;
+}
+
+/** The versions of a key, the latest first, and the two that are compared. */
+export interface KeyView extends ListPage<VersionSample> {
+  readonly view: 'key';
+  readonly showsValues: boolean;
+  readonly from?: VersionSample | undefined;
+  readonly to?: VersionSample | undefined;
+}
+
+export interface VersionSample {
+  readonly key: string;
+  readonly version: number;
+  readonly kind: string;
+  readonly atMs: number;
+  readonly by: string;
+  readonly reason: string;
+  readonly type: string;
+  /** Undefined for a deletion. */
+  readonly bytes?: number | undefined;
+  /** The beginning of the value. Undefined if values are hidden, or if it is not text. */
+  readonly text?: string | undefined;
+  /** True if the value is longer than `text`. */
+  readonly isTruncated?: boolean | undefined;
+}
+
+/** The response to `locks.json`. */
+export interface LocksView extends ListPage<LockSample> {
+  readonly view: 'locks';
+}
+
+export interface LockSample {
+  readonly name: string;
+  readonly permits: number;
+  readonly holders: TruncatedList<ClaimSample>;
+  readonly waiters: TruncatedList<ClaimSample>;
+}
+
+export interface ClaimSample {
+  readonly about: string;
+  readonly lease: number;
+  /** The fencing token of a holder. */
+  readonly token?: number | undefined;
+  readonly isEvicted?: boolean | undefined;
 }

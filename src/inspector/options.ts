@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { EventEmitter } from 'eventemitter3';
 import type { Clock } from '../contracts/index.ts';
 import {
+  checkBoolean,
   checkFunctions,
   checkKnown,
   checkObject,
@@ -11,6 +12,7 @@ import {
   checkToken,
   invalidOption,
 } from '../host/index.ts';
+import type { KvMachine } from '../kv/index.ts';
 import type { AlertManager, SyncMonitor } from '../monitor/index.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
 import type { ConflictStore } from '../sync/index.ts';
@@ -83,6 +85,21 @@ export interface InspectorOptions {
    * shows the open conflicts, with their keys and values.
    */
   readonly conflicts?: InspectedConflicts | readonly InspectedConflicts[] | undefined;
+  /**
+   * The `KvMachine` of a member in this process, or a function that returns it. The page then has a
+   * tab for keys with their history, and one for locks with their holders and waiters.
+   */
+  readonly keys?: KvMachine | (() => KvMachine) | undefined;
+  /**
+   * True shows the values of keys, and the differences between versions. False also hides the
+   * values of `conflicts`. By default, only those are shown.
+   */
+  readonly showValues?: boolean | undefined;
+  /**
+   * Returns the namespaces whose keys and locks a request may see, or undefined for all. A request
+   * with a list sees no sites, databases, conflicts or alerts, because they may name other keys.
+   */
+  readonly namespaces?: ((request: IncomingMessage) => Iterable<string> | undefined) | undefined;
   /** An alert manager. The page then has a tab for alerts and their rules. */
   readonly alerts?: InspectedAlerts | undefined;
   /** Buttons for the chosen member. Default: none, and the page changes nothing. */
@@ -97,6 +114,9 @@ const NAMES: readonly string[] = [
   'members',
   'sync',
   'conflicts',
+  'keys',
+  'showValues',
+  'namespaces',
   'alerts',
   'actions',
   'clock',
@@ -127,6 +147,17 @@ export function checkInspectorOptions(options: InspectorOptions): void {
   if (sync !== undefined) checkFunctions('sync', sync, ['streams']);
   if (alerts !== undefined) checkFunctions('alerts', alerts, ['active', 'recent', 'rules']);
   for (const store of [conflicts].flat()) checkFunctions('conflicts', store, ['list']);
+  checkKeyOptions(options);
+}
+
+function checkKeyOptions({ keys, namespaces, showValues = false }: InspectorOptions): void {
+  if (keys !== undefined && typeof keys !== 'function' && keys?.overview === undefined) {
+    throw invalidOption('keys', '(not shown)', 'a KvMachine, or a function that returns one');
+  }
+  checkBoolean('showValues', showValues);
+  if (namespaces !== undefined && typeof namespaces !== 'function') {
+    throw invalidOption('namespaces', namespaces, 'a function that returns a list');
+  }
 }
 
 function checkNodes(nodes: unknown): void {

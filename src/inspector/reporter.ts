@@ -11,7 +11,8 @@ import { streamSamples } from './stream-sample.ts';
 const REPORT_MS = 1000;
 const NOTHING = { shown: [], more: 0 };
 
-export interface ReporterParts extends Pick<InspectorOptions, 'alerts' | 'conflicts' | 'sync'> {
+export interface ReporterParts
+  extends Pick<InspectorOptions, 'alerts' | 'conflicts' | 'showValues' | 'sync'> {
   readonly clock: Clock;
   readonly isWatched: () => boolean;
   readonly publish: (report: ProcessReport) => void;
@@ -24,8 +25,8 @@ export class Reporter {
 
   constructor(parts: ReporterParts) {
     this.#parts = parts;
-    const { alerts, clock, conflicts, sync } = parts;
-    if (conflicts !== undefined) this.#conflicts = new ConflictReader([conflicts].flat(), clock);
+    const { alerts, clock, conflicts, showValues = true, sync } = parts;
+    this.#conflicts = conflicts && new ConflictReader([conflicts].flat(), clock, showValues);
     if ([alerts, conflicts, sync].some((source) => source !== undefined)) this.#repeat();
   }
 

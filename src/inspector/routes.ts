@@ -10,6 +10,7 @@ interface Mounted extends IncomingMessage {
 export type InspectorRoute =
   | { readonly to: 'file'; readonly name: string }
   | { readonly to: 'events' }
+  | { readonly to: 'view'; readonly name: 'keys.json' | 'locks.json'; readonly query: string }
   | { readonly to: 'act'; readonly action: string; readonly member: string }
   | { readonly to: 'redirect'; readonly location: string }
   | { readonly to: 'nowhere' };
@@ -27,6 +28,9 @@ export function findRoute({ originalUrl, url = '/' }: Mounted, hasNext: boolean)
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (FILES.includes(name)) return { to: 'file', name };
   if (name === 'events') return { to: 'events' };
+  if (name === 'keys.json' || name === 'locks.json') {
+    return { to: 'view', name, query: url.slice(path.length) };
+  }
   if (name === 'act') {
     const query = new URLSearchParams(url.slice(path.length));
     return { to: 'act', action: query.get('action') ?? '', member: query.get('member') ?? '' };

@@ -15,6 +15,8 @@ const PING_MS = 15_000;
 export class Streams {
   readonly #clock: Clock;
   readonly #open = new Set<ServerResponse>();
+  /** The pages that may see only some namespaces. They get no reports. */
+  readonly #restricted = new WeakSet<ServerResponse>();
   #cancel: Cancel = () => undefined;
 
   constructor(clock: Clock) {
@@ -31,7 +33,8 @@ export class Streams {
   }
 
   /** Adds a response whose headers have been written. */
-  add(response: ServerResponse, hello: Messages['hello']): void {
+  add(response: ServerResponse, hello: Messages['hello'], isRestricted = false): void {
+    if (isRestricted) this.#restricted.add(response);
     this.#open.add(response);
     response.once('close', () => this.#open.delete(response));
     response.write(textOf('hello', hello));
@@ -41,6 +44,7 @@ export class Streams {
     if (this.isEmpty) return;
     const text = textOf(event, message);
     for (const response of this.#open) {
+      if (event === 'report' && this.#restricted.has(response)) continue;
       const unread = response.writableLength;
       if (unread > DISCONNECT_BYTES) response.destroy();
       else if (unread < MAX_UNREAD_BYTES || event === 'happened') response.write(text);

@@ -11,7 +11,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PAGE = join(ROOT, 'src/inspector/page');
 const PLAYGROUND = join(ROOT, 'src/testkit/playground');
 /** The most that each file may have when it is compressed. */
-const MAX_BYTES = { 'page.js': 17 * 1024, 'page.css': 4 * 1024, 'playground.js': 32 * 1024 };
+const MAX_BYTES = { 'page.js': 32 * 1024, 'page.css': 4 * 1024, 'playground.js': 32 * 1024 };
 /** Fields that never leave the script, so their names may be shortened. No message has them. */
 const OWN_FIELDS = [
   ...['aheadMs', 'alarms', 'blockedSinceMs', 'choose', 'chosen', 'fromMs', 'heardMs', 'histories'],

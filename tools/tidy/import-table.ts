@@ -132,8 +132,8 @@ export const IMPORT_TABLE: ImportTable = {
   },
   inspector: {
     imports: ['inspector/messages.ts', 'contracts', 'host', ...LEAVES],
-    types: ['node', 'monitor', 'sync'],
-    packages: ['eventemitter3', 'node:crypto', 'node:fs', 'node:http', 'node:http2'],
+    types: ['node', 'monitor', 'sync', 'kv', 'versions'],
+    packages: ['eventemitter3', 'node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:http2'],
   },
   'inspector/messages.ts': { pure: true, imports: [], packages: [] },
   'inspector/page': {

@@ -30,6 +30,11 @@ export function clock(atMs: number): string {
   return new Date(atMs).toTimeString().slice(0, 8);
 }
 
+export function dateAndTime(atMs: number): string {
+  // Swedish dates are those of ISO 8601.
+  return new Date(atMs).toLocaleString('sv');
+}
+
 export function list(words: readonly string[]): string {
   if (words.length < 2) return words.join('');
   return `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;

@@ -7,6 +7,7 @@ import { StreamConnection } from './connection.ts';
 import { detail } from './detail.ts';
 import { feed } from './feed.ts';
 import { judge } from './judge.ts';
+import { keysTabs } from './keys-tabs.ts';
 import { lanes } from './lanes.ts';
 import { LONGEST_MS, PageModel } from './model.ts';
 import { reportOf } from './report.ts';
@@ -15,6 +16,7 @@ import { Settings } from './settings.ts';
 import { storiesOf } from './stories.ts';
 import { type Tab, tabsOf } from './tabs.ts';
 import { viewOf } from './view.ts';
+import { ViewLoader } from './view-loader.ts';
 
 const DRAW_MS = 500;
 /**
@@ -35,7 +37,12 @@ class InspectorPage {
   readonly #settings = new Settings();
   readonly #connections = new Map<string, StreamConnection>();
   readonly #home = new URL('.', location.href).href;
+  readonly #loader = new ViewLoader(
+    () => this.#settings.token,
+    () => this.#draw(),
+  );
   #actions: readonly string[] = [];
+  #hasKeys = false;
   #isRefused = false;
   #isCopied = false;
   /** The button that was pressed once. */
@@ -86,9 +93,9 @@ class InspectorPage {
   }
 
   /** Also connects to the inspectors of the other members. */
-  #onHello(from: string, { actions, members, pages }: InspectorHello): void {
+  #onHello(from: string, { actions, hasKeys = false, members, pages }: InspectorHello): void {
     this.#isRefused = false;
-    if (from === this.#home) this.#actions = actions;
+    if (from === this.#home) [this.#actions, this.#hasKeys] = [actions, hasKeys];
     const heard = new Set([...members, ...this.#model.expected().keys()]);
     for (const [id, address] of Object.entries(pages)) {
       if (heard.has(id)) continue;
@@ -133,7 +140,11 @@ class InspectorPage {
     const choice = { id: chosen, choose: (id: string) => this.#then(() => choose(id)) };
     const copy = () => void this.#copy(reportOf(cluster, verdict, view, stories));
     const parts = { view, momentsOf, spanMs, chosen: choice };
-    const tabs = tabsOf(this.#model.reports(view.nowMs));
+    const showsKeys = this.#hasKeys && !this.#isRefused;
+    const tabs = [
+      ...(showsKeys ? keysTabs(this.#loader, () => this.#draw()) : []),
+      ...tabsOf(this.#model.reports(view.nowMs)),
+    ];
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
     render(
       html`${this.#header(cluster, copy)}${tabs.length === 0 ? '' : tabBar(tabs, tab, mark)}

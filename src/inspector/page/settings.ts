@@ -49,6 +49,21 @@ export class Settings {
   }
 }
 
+/** The parameters in the fragment of the page's URL. */
+export function fragment(): URLSearchParams {
+  return new URLSearchParams(location.hash.slice(1));
+}
+
+/** Returns the fragment with these parameters changed. An empty or undefined one is removed. */
+export function linkTo(changes: Readonly<Record<string, string | undefined>>): string {
+  const place = fragment();
+  for (const [name, value] of Object.entries(changes)) {
+    if (value) place.set(name, value);
+    else place.delete(name);
+  }
+  return `#${place}`;
+}
+
 function fromHash(name: string): string | undefined {
-  return new URLSearchParams(location.hash.slice(1)).get(name) ?? undefined;
+  return fragment().get(name) ?? undefined;
 }

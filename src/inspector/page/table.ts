@@ -1,11 +1,11 @@
-// A table of strings. On a phone, each row is a block, and each cell has a label.
+// A table. On a phone, each row is a block, and each cell has a label.
 import { html, type TemplateResult } from 'lit-html';
 import type { TruncatedList } from '../messages.ts';
 import { count } from './format.ts';
 
 export function table(
   head: readonly string[],
-  rows: readonly (readonly string[])[],
+  rows: readonly (readonly (string | TemplateResult)[])[],
 ): TemplateResult {
   return html`<table class="texts"><thead><tr>${head.map(
     (name) => html`<th scope="col">${name}</th>`,

@@ -44,6 +44,7 @@ import { answer, answerPage, namesOfLease, type SizedAnswer } from './queries.ts
 import { findRefusal } from './refusals.ts';
 import { restamp } from './restamp.ts';
 import { StateLog } from './state-log.ts';
+import { overviewOf, type StateOverview } from './state-overview.ts';
 import { wantedSettings } from './wanted-settings.ts';
 import { type Wake, type WatchedNames, Watchers } from './watchers.ts';
 
@@ -300,6 +301,11 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   /** @internal */
   lockNames(): readonly string[] {
     return this.#state.locks.names;
+  }
+
+  /** @internal */
+  get overview(): StateOverview {
+    return overviewOf(this.#state);
   }
 
   /** Tells the node that answers need not be copied: `query` and `changeAfter` return copies. */

@@ -67,6 +67,13 @@ export class LockTable {
     return [...(this.#locks.get(lock)?.holders.values() ?? [])];
   }
 
+  /** The waiting claims, in order of arrival. */
+  *waiters(lock: string): Iterable<Claim> {
+    for (const claim of this.#locks.get(lock)?.claims.values() ?? []) {
+      if (claim.token === 0) yield claim;
+    }
+  }
+
   /** The number of waiting claims. */
   waiting(name: string): number {
     const lock = this.#locks.get(name);

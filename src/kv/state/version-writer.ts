@@ -47,6 +47,10 @@ export class VersionWriter {
     return this.#sizes.get(namespace) ?? 0;
   }
 
+  get sizes(): ReadonlyMap<string, number> {
+    return this.#sizes;
+  }
+
   /** What the existing keys count for `maxBytes`. */
   get currentBytes(): number {
     if (this.#currentBytes !== undefined) return this.#currentBytes;

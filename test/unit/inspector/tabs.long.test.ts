@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createMemoryCluster, type MemoryCluster } from 'coxswain';
 import { createInspector, type InspectorOptions } from 'coxswain/inspector';
+import { KvClient, KvMachine } from 'coxswain/kv';
 import { AlertManager, SyncMonitor } from 'coxswain/monitor';
 import type { ConflictStore } from 'coxswain/sync';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
@@ -130,4 +131,64 @@ test('a tab says so when its process has ended', async () => {
   await says(tab, /retrying/);
   await ends.pop()?.();
   await says(tab, /Old data Last heard .*retrying/);
+});
+
+async function storedKeys() {
+  const store = await createMemoryCluster({ size: 1, stateMachine: () => KvMachine.create() });
+  ends.push(() => store.close());
+  const proposer = await store.leader();
+  await expect.poll(() => proposer.status().machineUpgrade).toBeUndefined();
+  const client = (namespace: string) => new KvClient({ proposer, namespace, by: MARKUP });
+  return { keys: store.machine('a') as KvMachine, proposer, client };
+}
+
+const click = (tab: Tab, text: string) =>
+  tab.read(`[...document.querySelectorAll('a')]
+    .find((a) => (a.ariaLabel ?? a.innerText).trim() === ${JSON.stringify(text)}).click()`);
+
+test('a visitor finds a key by its prefix, and compares any two of its versions', async () => {
+  const { client, keys } = await storedKeys();
+  const [shop, name] = [client('shop'), 'z&key=#% +/é'];
+  await Promise.all(Array.from({ length: 60 }, (_, at) => shop.set(`item${100 + at}`, at)));
+  for (const limit of [1, 2, 3]) await shop.set(name, { limit, region: 'eu' });
+  const tab = await browser.open(`${await serve({ keys, showValues: true })}#tab=Keys`, DESK);
+  await says(tab, /shop 61/);
+  await click(tab, 'shop');
+  await says(tab, /item149 .*Next page/);
+  await click(tab, 'Next page');
+  await says(tab, /By item150 .*First page/);
+  await tab.read(`{ const input = document.querySelector('[type=search]');
+    input.value = 'z&'; input.dispatchEvent(new Event('input')); }`);
+  await says(tab, /By z&key/);
+  await click(tab, name);
+  await says(tab, /version 2 to 3\. \{ - "limit": 2, \+ "limit": 3, "region"/);
+  await click(tab, 'Compare from version 1');
+  await says(tab, /version 1 to 3\. \{ - "limit": 1, \+ "limit": 3,/);
+  await shop.delete(name);
+  await says(tab, /version 1 to 4\. .* \+ \(deleted\)/);
+  expect(tab.complaints).toEqual([]);
+});
+
+test('keys, values and locks show markup as text on a telephone', async () => {
+  const { client, keys, proposer } = await storedKeys();
+  await client(MARKUP).set(MARKUP, MARKUP.repeat(99), { reason: MARKUP });
+  for (const claim of ['first', 'second']) {
+    const about = `${claim} ${MARKUP}`;
+    await proposer.propose({ type: 'acquire', lock: MARKUP, claim, about, ttlMs: 6e4, wait: true });
+  }
+  const url = await serve({ keys, showValues: true });
+  const tab = await browser.open(`${url}#tab=Keys`, { width: 390, height: 800 });
+  const shows = async (words: RegExp) => {
+    await says(tab, words);
+    expect(await tab.read(`document.querySelectorAll('img').length`)).toBe(0);
+    expect(await tab.read('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
+  };
+  await shows(/onerror/);
+  await click(tab, MARKUP);
+  await shows(/onerror.*…/);
+  await click(tab, MARKUP);
+  await shows(/Version 1\. "<img/);
+  await click(tab, 'Locks');
+  await shows(/first <img.* token \d+ second <img/);
+  expect(tab.complaints).toEqual([]);
 });

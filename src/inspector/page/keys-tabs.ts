@@ -1,0 +1,90 @@
+// The tabs for keys and locks. The URL's fragment holds what they show, so a link restores it.
+import { html, type TemplateResult } from 'lit-html';
+import { guard } from 'lit-html/directives/guard.js';
+import { printable } from '../../errors.ts';
+import type { ClaimSample, KeysView, LocksView, TruncatedList } from '../messages.ts';
+import { count, dateAndTime } from './format.ts';
+import { keyPage, preview } from './key-page.ts';
+import { fragment, linkTo } from './settings.ts';
+import { rest, table } from './table.ts';
+import type { Tab } from './tabs.ts';
+import type { ViewLoader } from './view-loader.ts';
+
+const HIDDEN = 'Values are hidden. The option showValues of the host shows them.';
+
+/** Only the tab that is open loads anything. */
+export function keysTabs(loader: ViewLoader, redraw: () => void): readonly Tab[] {
+  return ['Keys', 'Locks'].map((title) => {
+    const isOpen = fragment().get('tab') === title;
+    return { title, alarms: 0, body: isOpen ? browser(title, loader, redraw) : html`` };
+  });
+}
+
+function browser(tab: string, loader: ViewLoader, redraw: () => void): TemplateResult {
+  const place = fragment();
+  const { error, view } = loader.read(`${tab.toLowerCase()}.json?${place}`);
+  const search = ({ target }: Event) => {
+    const prefix = (target as HTMLInputElement).value;
+    history.replaceState(undefined, '', linkTo({ prefix, after: undefined }));
+    redraw();
+  };
+  // The page is drawn twice a second, but a view changes only when it has been loaded again.
+  return html`<section class="feed browser"><div class="path">${breadcrumbs(tab, place)}
+    <input type="search" aria-label="Prefix" placeholder="Search by prefix" spellcheck="false"
+      autocapitalize="off" ?hidden=${place.has('key')} .value=${place.get('prefix') ?? ''}
+      @input=${search}></div>
+    ${error === undefined ? '' : html`<p class="alarm">${error}</p>`}
+    ${guard([view], () => view && html`${contents(view, place)}${footer(view, place)}`)}</section>`;
+}
+
+function breadcrumbs(tab: string, place: URLSearchParams): TemplateResult {
+  const [namespace, key] = [place.get('namespace'), place.get('key')];
+  if (tab === 'Locks') return html`<strong>Locks in use</strong>`;
+  if (namespace === null) return html`<strong>Namespaces</strong>`;
+  const parent = key === null ? printable(namespace) : link(namespace, { namespace });
+  return html`<strong>${link('Namespaces', {})} / ${parent}
+    ${key === null ? '' : `/ ${printable(key)}`}</strong>`;
+}
+
+function link(text: string, place: Readonly<Record<string, string>>): TemplateResult {
+  return html`<a href="#${new URLSearchParams({ tab: 'Keys', ...place })}">${printable(text)}</a>`;
+}
+
+function contents(view: KeysView | LocksView, place: URLSearchParams): TemplateResult {
+  if (view.view === 'key') return keyPage(view);
+  if (view.items.length === 0) return html`<p>No ${view.view} were found.</p>`;
+  if (view.view === 'namespaces') {
+    const rows = view.items.map(({ keys, name }) => [link(name, { namespace: name }), count(keys)]);
+    return table(['Namespace', 'Keys'], rows);
+  }
+  if (view.view === 'locks') {
+    const rows = view.items.map(({ holders, name, permits, waiters }) => {
+      const title = `${printable(name)}${permits > 1 ? ` (${count(permits)} permits)` : ''}`;
+      return [title, claims(holders), claims(waiters)];
+    });
+    return table(['Lock', 'Held by', 'Waiting, in order'], rows);
+  }
+  const namespace = place.get('namespace') ?? '';
+  const rows = view.items.map((one) => {
+    const { atMs, by, key, version } = one;
+    return [link(key, { namespace, key }), preview(one), `${version}`, dateAndTime(atMs), by];
+  });
+  return table(['Key', 'Value', 'Version', 'Written', 'By'], rows);
+}
+
+function claims(list: TruncatedList<ClaimSample>): TemplateResult {
+  return html`${list.shown.map(({ about, isEvicted, lease, token }) => {
+    const details = [`lease ${lease}`, token && `token ${token}`, isEvicted && 'evicted'];
+    return html`<div>${printable(about)}
+      <span class="soft">${details.filter(Boolean).join(', ')}</span></div>`;
+  })}${rest([list])}`;
+}
+
+function footer(view: KeysView | LocksView, place: URLSearchParams): TemplateResult {
+  const { next, revision } = view;
+  const isHidden = 'showsValues' in view && !view.showsValues;
+  return html`<p class="path"><span class="soft">As this member has applied them, at revision
+    ${count(revision)}. ${isHidden ? HIDDEN : ''}</span>
+    ${place.has('after') ? html`<a href=${linkTo({ after: undefined })}>First page</a>` : ''}
+    ${next === undefined ? '' : html`<a href=${linkTo({ after: next })}>Next page</a>`}</p>`;
+}
