@@ -79,7 +79,7 @@ export class ClusterLink {
   constructor(settings: ClientSettings, listener: LinkListener) {
     this.#settings = settings;
     this.#listener = listener;
-    this.#given = settings.urls.map((url) => new MemberEndpoint(url, settings.token));
+    this.#given = settings.urls.map((url) => new MemberEndpoint(url, settings));
     this.#endpoints = this.#given;
     this.#current = this.#given[0] as MemberEndpoint;
   }
@@ -182,13 +182,13 @@ export class ClusterLink {
 
   /** Keeps the given URLs and the current one, and replaces those that were learned before. */
   #learn(bases: readonly string[]): void {
-    const { insecure, token } = this.#settings;
+    const { insecure } = this.#settings;
     const kept = new Set([...this.#given, this.#current]);
     for (const base of bases) {
       try {
         const url = callsUrlOf(base, insecure);
         const known = [...this.#endpoints, ...kept].find((each) => each.url.href === url.href);
-        kept.add(known ?? new MemberEndpoint(url, token));
+        kept.add(known ?? new MemberEndpoint(url, this.#settings));
       } catch {
         // The members allow plain text, but this client does not, so it must not send its token.
       }

@@ -12,6 +12,7 @@ import { urlToHttpOptions } from 'node:url';
 import { CoxswainError } from '../errors.ts';
 import { readStream } from '../host/index.ts';
 import { CALLS_TYPE, decodeError } from '../http/protocol/index.ts';
+import type { ClientSettings } from './options.ts';
 
 /** A transaction is never split, and may be this long. */
 const RESPONSE_LIMITS = { maxBytes: 1024 * 1024 * 1024 };
@@ -32,10 +33,11 @@ export class MemberEndpoint {
   readonly #target: RequestOptions;
   readonly #headers: readonly string[];
 
-  constructor(url: URL, token: string | undefined) {
+  constructor(url: URL, { ca, token }: Pick<ClientSettings, 'ca' | 'token'>) {
     const isSecure = url.protocol === 'https:';
     this.url = url;
-    this.#agent = isSecure ? new HttpsAgent(AGENT) : new HttpAgent(AGENT);
+    const trusted = ca && [ca].flat();
+    this.#agent = isSecure ? new HttpsAgent({ ...AGENT, ca: trusted }) : new HttpAgent(AGENT);
     this.#send = isSecure ? httpsRequest : httpRequest;
     this.#target = urlToHttpOptions(url);
     const authorization = token === undefined ? [] : ['authorization', `Bearer ${token}`];

@@ -1,5 +1,5 @@
 // The options of `connect`, and their validation.
-import { checkToken, invalidOption, parseHttpUrl } from '../host/index.ts';
+import { checkAuthorities, checkToken, invalidOption, parseHttpUrl } from '../host/index.ts';
 import {
   ANYTHING,
   BOOLEAN,
@@ -17,6 +17,8 @@ export interface ConnectOptions {
   readonly urls: string | readonly string[];
   /** The bearer token. Default: none, which members without tokens accept from their machine. */
   readonly token?: string | undefined;
+  /** The authorities to trust for `https:`, as PEM contents. Default: those of Node.js. */
+  readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
   /** True: allows plain `http:` to other machines. Default false. */
   readonly insecure?: boolean | undefined;
   /** How long `connect` waits, and each call without a `timeoutMs`, in ms. Default 10 000. */
@@ -26,6 +28,7 @@ export interface ConnectOptions {
 export interface ClientSettings {
   readonly urls: readonly URL[];
   readonly token: string | undefined;
+  readonly ca: ConnectOptions['ca'];
   readonly insecure: boolean;
   readonly requestTimeoutMs: number;
 }
@@ -33,6 +36,7 @@ export interface ClientSettings {
 const RULES: Rules = {
   urls: ANYTHING,
   token: ANYTHING,
+  ca: ANYTHING,
   insecure: BOOLEAN,
   requestTimeoutMs: MILLISECONDS,
 };
@@ -40,13 +44,15 @@ const RULES: Rules = {
 /** Throws ERR_INVALID_OPTION. */
 export function checkConnectOptions(options: ConnectOptions): ClientSettings {
   checkOptions('connect', options, RULES);
-  const { insecure = false, requestTimeoutMs = 10_000, token, urls } = options;
+  const { ca, insecure = false, requestTimeoutMs = 10_000, token, urls } = options;
   const list = typeof urls === 'string' ? urls.split(/[\s,]+/).filter((url) => url !== '') : urls;
   if (!Array.isArray(list) || list.length === 0) {
     throw invalidOption('urls', urls, "one URL or more, such as 'https://a.example.org:7480'");
   }
   if (token !== undefined) checkToken('token', token);
-  return { urls: list.map((url) => callsUrlOf(url, insecure)), token, insecure, requestTimeoutMs };
+  const parsed = list.map((url) => callsUrlOf(url, insecure));
+  if (ca !== undefined) checkAuthorities('ca', ca, parsed);
+  return { urls: parsed, token, ca, insecure, requestTimeoutMs };
 }
 
 /** Throws ERR_INVALID_OPTION. */

@@ -3,7 +3,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../../carriers/index.ts';
 import { isLocalRequest } from '../../host/index.ts';
 import { type ApiHandler, type Authenticator, refuseUnready } from '../../http/index.ts';
-import { type Authorize, createInspector, type Inspector } from '../../inspector/index.ts';
+import {
+  type Authorize,
+  createInspector,
+  type Inspector,
+  type InspectorOptions,
+} from '../../inspector/index.ts';
 import { nodeMetrics, prometheusText, prometheusType } from '../../monitor/index.ts';
 import type { MemberNode } from './member-proposer.ts';
 import type { Sites } from './sites.ts';
@@ -17,6 +22,7 @@ export interface EndpointsParts {
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
   readonly isMember: boolean;
+  readonly inspected?: Pick<InspectorOptions, 'keys' | 'showValues'>;
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
@@ -47,6 +53,7 @@ export class Endpoints {
       access: tokens === undefined ? 'loopback' : isAdmin,
       sync: sites?.monitor,
       conflicts: sites?.conflicts,
+      ...parts.inspected,
     });
   }
 

@@ -94,6 +94,7 @@ export class MemberBackend implements Backend {
         ? new Authenticator(api, backgroundClock, new HostMistakes(logger))
         : undefined,
       isMember: true,
+      inspected: { keys, showValues: settings.showValues },
     });
   }
 

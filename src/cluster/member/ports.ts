@@ -5,14 +5,17 @@ import { CoxswainError } from '../../errors.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
+import { HttpsServer } from './https-server.ts';
 
 /** Rejects with ERR_TRANSPORT. */
 export async function listenForHttp(
-  { http, logger }: ClusterSettings,
+  { clock, http, https, logger }: ClusterSettings,
   handler: RequestListener,
 ): Promise<Server | undefined> {
   if (http === undefined) return undefined;
-  const server = createServer(handler);
+  const server: Server = https
+    ? new HttpsServer(https, handler, { clock, logger })
+    : createServer(handler);
   try {
     await once(server.listen(http), 'listening');
   } catch (cause) {

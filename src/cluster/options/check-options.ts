@@ -31,6 +31,7 @@ import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
 import { checkBackups } from './check-backups.ts';
+import { checkHttps } from './check-https.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterOptions } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
@@ -51,6 +52,8 @@ export interface ClusterSettings {
   readonly tcp: TcpTransportOptions;
   readonly http: { readonly host: string; readonly port: number } | undefined;
   readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
+  readonly https: ReturnType<typeof checkHttps>;
+  readonly showValues: boolean;
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
   readonly sites: SiteSettings;
@@ -84,11 +87,22 @@ type NameOf = (option: keyof ClusterOptions) => string;
 const MEMORY = ':memory:';
 const DEFAULT_ADDRESS = '127.0.0.1:7400';
 const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls'] as const;
-const OF_WORKERS = ['urls', 'token', 'insecure', 'machines', 'site', 'peers', 'logger', 'clock'];
+const OF_WORKERS = [
+  'urls',
+  'token',
+  'ca',
+  'insecure',
+  'machines',
+  'site',
+  'peers',
+  'logger',
+  'clock',
+];
 const MAX_MACHINE_NAME_BYTES = 200;
 const RULES: Rules = {
   ...Object.fromEntries(VARIABLE_OPTIONS.map((option) => [option, ANYTHING])),
   tls: ANYTHING,
+  https: ANYTHING,
   backups: ANYTHING,
   machines: { accepted: 'an object such as { bank: Bank }', accepts: isPlainObject },
   settings: {
@@ -106,11 +120,13 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   const options = { ...given, ...variables };
   const nameOf: NameOf = (option) => (option in variables ? variableOf(option) : option);
   const { clock = systemClock, http, name = 'default', replaceAfterMs = 10_000, token } = options;
-  const { insecure = false, listen, secret, tls } = options;
+  const { insecure = false, listen, secret, showValues = false, tls } = options;
   const folder = folderOf(options, nameOf);
   checkText(nameOf('name'), name, 255);
   checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
   checkBoolean('insecure', insecure);
+  checkBoolean('showValues', showValues);
+  if (given.ca !== undefined) throw invalid('ca is for workers; members take theirs in tls');
   if (token !== undefined) checkToken(nameOf('token'), token);
   if (listen !== undefined) parseAddress(nameOf('listen'), listen);
   const logger = guardLogger(options.logger ?? stderrLogger);
@@ -129,6 +145,8 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     tcp,
     http: http === undefined ? undefined : parseAddress(nameOf('http'), http),
     api: apiOf(options, nameOf),
+    https: checkHttps(options),
+    showValues,
     machines: machinesOf(options),
     kv: options.settings ?? {},
     sites: sitesOf(options, nameOf),
@@ -161,7 +179,7 @@ export function checkWorkerOptions(
   }
   checkText('site', site, 255);
   return {
-    connect: { urls, token, insecure },
+    connect: { urls, token, ca: options.ca, insecure },
     machines: machinesOf(options),
     site,
     peers: parsePeers('peers', options.peers ?? []).map((peer) => peer.site),

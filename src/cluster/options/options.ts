@@ -9,11 +9,14 @@ import type { CertificateSource, Certificates } from '../../tcp/index.ts';
 /** Machines from `defineMachine`, by name. */
 export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
 
+/** The certificate of an HTTPS server and its private key, in PEM format. */
+export type ServerCertificate = Pick<Certificates, 'cert' | 'key'>;
+
 /**
- * The options of `openCluster`. All but `machines`, `settings`, `backups`, `tls`, `logger` and
- * `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for
- * `peerSecret`. An option in code wins. Secrets can also come from a file, whose path is in a
- * variable that ends in `_FILE`.
+ * The options of `openCluster`. All but `machines`, `settings`, `backups`, `tls`, `https`, `logger`
+ * and `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for
+ * `peerSecret`. An option in code wins. Secrets and `ca` can also come from a file, whose path is
+ * in a variable that ends in `_FILE`.
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**
@@ -23,10 +26,12 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly data?: string | undefined;
   /**
    * The HTTP URLs of members, as a list or separated by commas. They make this process a worker,
-   * which has no folder and no vote. Its other options are `token`, `insecure`, `machines`, `site`,
-   * `peers`, `logger` and `clock`.
+   * which has no folder and no vote. Its other options are `token`, `ca`, `insecure`, `machines`,
+   * `site`, `peers`, `logger` and `clock`.
    */
   readonly urls?: string | readonly string[] | undefined;
+  /** The authorities that a worker trusts for `https:`, as PEM contents. Default: the usual. */
+  readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
   /** The name of the cluster. Default `default`. */
   readonly name?: string | undefined;
   /** The id of this member. It is required if `members` has more than one. Default `a`. */
@@ -49,6 +54,13 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly insecure?: boolean | undefined;
   /** The `host:port` of an HTTP server that serves `cluster.handler`. Default: none. */
   readonly http?: string | undefined;
+  /**
+   * Makes the port in `http` serve HTTPS. A function is called again for new connections, at most
+   * once a second, so a renewed certificate needs no restart.
+   */
+  readonly https?: ServerCertificate | (() => ServerCertificate) | undefined;
+  /** True: the inspector shows the values of keys and conflicts. Default false. */
+  readonly showValues?: boolean | undefined;
   /**
    * A member accepts this bearer token for `/v1/`, `/metrics` and `/inspector`, and a worker sends
    * it: 16 random characters or more, in ASCII. Default: none, for requests from this machine only.

@@ -7,7 +7,8 @@ import type { ClusterOptions } from './options.ts';
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = 'COXSWAIN_';
-const SECRETS: readonly string[] = ['secret', 'peerSecret', 'token'];
+const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
+const SWITCHES: readonly string[] = ['insecure', 'showValues'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
   'name',
@@ -20,7 +21,9 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'token',
   'tokens',
   'urls',
+  'ca',
   'httpUrls',
+  'showValues',
   'site',
   'peers',
   'peerSecret',
@@ -57,11 +60,12 @@ function readVariable(env: Environment, option: string): unknown {
   if (path !== undefined) {
     if (text !== undefined) throw invalid(`${name} and ${name}_FILE are both set; remove one`);
     const lines = readLines(`${name}_FILE`, path);
+    if (option === 'ca') return lines.join('\n');
     return lines.length === 1 ? lines[0] : lines;
   }
   if (text === undefined) return undefined;
   if (option === 'replaceAfterMs') return /^\d+$/.test(text) ? Number(text) : text;
-  if (option !== 'insecure') return text;
+  if (!SWITCHES.includes(option)) return text;
   if (/^(true|false|1|0)$/i.test(text)) return /^(true|1)$/i.test(text);
   throw invalidOption(name, text, 'true or false');
 }
@@ -84,7 +88,7 @@ function readLines(name: string, path: string): readonly string[] {
 function checkNames(env: Environment): void {
   const known = VARIABLE_OPTIONS.flatMap((option) => {
     const name = variableOf(option);
-    return SECRETS.includes(option) ? [name, `${name}_FILE`] : [name];
+    return FROM_FILES.includes(option) ? [name, `${name}_FILE`] : [name];
   });
   for (const [name, value = ''] of Object.entries(env)) {
     if (!name.toUpperCase().startsWith(PREFIX) || known.includes(name)) continue;
