@@ -36,12 +36,16 @@ interface ImportWrite {
   readonly write: ContentWrite;
   /** The revision at which the key was compared, or 0 if it did not exist. */
   readonly revision: number;
+  /** The length of the content that it replaces. */
+  readonly replacedBytes: number;
 }
 
 interface ImportBatch {
   readonly writes: ContentWrite[];
   readonly conditions: KeyCondition[];
   bytes: number;
+  /** By how much it lets the current contents grow. It may be negative. */
+  growthBytes: number;
 }
 
 const MAX_BATCH_WRITES = 1024;
@@ -49,6 +53,8 @@ const MAX_BATCH_WRITES = 1024;
 const MAX_BATCH_BYTES = 1000 * 1024;
 /** An upper bound for the field names and the revision in a write and its condition. */
 const WRITE_OVERHEAD_BYTES = 128;
+
+const UNANSWERED: readonly string[] = ['ERR_INVALID_OPTION', 'ERR_ACCESS_DENIED'];
 
 const RULES: Rules = {
   content: {
@@ -71,6 +77,7 @@ const RULES: Rules = {
  *
  * - ERR_INVALID_OPTION: the file is unreadable, invalid or ambiguous. The message names the line,
  *   and nothing is written.
+ * - ERR_QUOTA_EXCEEDED: the keys would not fit. This is checked before the first write.
  * - ERR_CONDITION: somebody wrote one of the keys during the import. That write is kept.
  * - Any error of `proposeWrites`. If earlier transactions were applied, the outcome is `unknown`,
  *   and the message counts their keys. Importing the file again writes the rest.
@@ -78,8 +85,39 @@ const RULES: Rules = {
 export async function importKeys(options: ImportOptions): Promise<ImportResult> {
   checkConfigOptions('importKeys', options, RULES);
   const { planned, result } = await plan(await readWrites(options), options);
-  if (options.dryRun !== true) await writeAll(planned, options);
+  const batches = batchesOf(planned);
+  // A single transaction is refused as a whole.
+  if (batches.length > 1) await checkRoom(batches, options);
+  if (options.dryRun !== true) await writeAll(batches, planned.length, options);
   return result;
+}
+
+/**
+ * Undoing the first transactions is no alternative: readers have seen them, and another process
+ * that imports the same file relies on them.
+ */
+async function checkRoom(batches: readonly ImportBatch[], options: ImportOptions): Promise<void> {
+  const { proposer, signal, timeoutMs } = options;
+  let [addedKeys, addedBytes, writtenBytes] = [0, 0, 0];
+  for (const { conditions, growthBytes, writes } of batches) {
+    addedKeys += conditions.filter(({ revision }) => revision === 0).length;
+    // Room that a later transaction frees does not help an earlier one.
+    addedBytes += Math.max(0, growthBytes);
+    for (const { content, key, namespace } of writes) {
+      writtenBytes += Buffer.byteLength(`${namespace}/${key}`) + content.length;
+    }
+  }
+  const query = { type: 'room', addedKeys, addedBytes, writtenBytes } as const;
+  const answer = await proposer.read(query, { signal, timeoutMs }).catch((error: unknown) => {
+    // An older member does not know the query, and a dry run needs no right to write.
+    if (!UNANSWERED.includes((error as CoxswainError).code)) throw error;
+  });
+  if (answer?.exceeded === undefined) return;
+  const { advice, limitBytes, name, usedBytes } = answer.exceeded;
+  const needs = `${usedBytes} of the ${limitBytes} bytes in the quota '${name}'`;
+  const message = `the import would use ${needs}, so nothing was written. ${advice}`;
+  const details = { outcome: 'not-applied', retryable: true } as const;
+  throw new CoxswainError('ERR_QUOTA_EXCEEDED', message, details);
 }
 
 async function plan(
@@ -98,17 +136,17 @@ async function plan(
     else if (options.overwrite !== true) kept.push(key);
     else {
       changed.push(key);
-      planned.push({ write, revision });
+      planned.push({ write, revision, replacedBytes: content.length });
     }
   }
-  for (const write of absent.values()) planned.push({ write, revision: 0 });
+  for (const write of absent.values()) planned.push({ write, revision: 0, replacedBytes: 0 });
   return { planned, result: { added: [...absent.keys()], changed, kept, unchanged } };
 }
 
 /** The largest comes first: if the members accept no command of its size, nothing is written. */
 function batchesOf(planned: readonly ImportWrite[]): readonly ImportBatch[] {
   const batches: ImportBatch[] = [];
-  for (const { revision, write } of planned) {
+  for (const { replacedBytes, revision, write } of planned) {
     const { content, contentType = '', key, namespace } = write;
     const names = 2 * Buffer.byteLength(namespace + key) + Buffer.byteLength(contentType);
     const bytes = content.length + names + WRITE_OVERHEAD_BYTES;
@@ -118,30 +156,33 @@ function batchesOf(planned: readonly ImportWrite[]): readonly ImportBatch[] {
       batch.writes.length === MAX_BATCH_WRITES ||
       batch.bytes + bytes > MAX_BATCH_BYTES
     ) {
-      batch = { writes: [], conditions: [], bytes: 0 };
+      batch = { writes: [], conditions: [], bytes: 0, growthBytes: 0 };
       batches.push(batch);
     }
     batch.writes.push(write);
     batch.conditions.push({ namespace, key, revision });
     batch.bytes += bytes;
+    batch.growthBytes += content.length - replacedBytes;
   }
   return batches.sort((a, b) => b.bytes - a.bytes);
 }
 
-async function writeAll(planned: readonly ImportWrite[], options: ImportOptions): Promise<void> {
+async function writeAll(
+  batches: readonly ImportBatch[],
+  total: number,
+  options: ImportOptions,
+): Promise<void> {
   const { by, onProgress, proposer, reason, signal, timeoutMs } = options;
   const origin = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
   let written = 0;
-  for (const { conditions, writes } of batchesOf(planned)) {
+  for (const { conditions, writes } of batches) {
     try {
       await proposeWrites(proposer, { writes, conditions, ...origin }, { signal, timeoutMs });
     } catch (error) {
-      throw error instanceof CoxswainError
-        ? stopped(error, writes, written, planned.length)
-        : error;
+      throw error instanceof CoxswainError ? stopped(error, writes, written, total) : error;
     }
     written += writes.length;
-    onProgress?.(written, planned.length);
+    onProgress?.(written, total);
   }
 }
 

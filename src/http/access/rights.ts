@@ -102,8 +102,11 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
       return NO_LEASES;
     case 'lease':
       return [query.lease];
+    case 'room':
+      requireRight(principal, 'write');
+      return NO_LEASES;
     default:
-      throw invalid('a query has the type get, list, history, lock or lease');
+      throw invalid('a query has the type get, list, history, lock, lease or room');
   }
 }
 

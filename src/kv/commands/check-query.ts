@@ -4,7 +4,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { KvQuery } from './commands.ts';
 import { unknownFieldInQuery } from './fields.ts';
 
-const TYPES: readonly unknown[] = ['get', 'list', 'history', 'lock', 'lease'];
+const TYPES: readonly unknown[] = ['get', 'list', 'history', 'lock', 'lease', 'room'];
 const TEXTS = ['namespace', 'key', 'prefix'] as const;
 const NUMBERS = ['revision', 'version', 'before', 'after', 'limit'] as const;
 
@@ -20,13 +20,22 @@ function findFault(query: KvQuery): string | undefined {
   if (!TYPES.includes(query.type)) return `a query has the type ${TYPES.join(', ')}`;
   const strange = unknownFieldInQuery(query);
   if (strange !== undefined) return strange;
-  const fields: Readonly<Record<string, unknown>> = { ...query };
   if (query.type === 'lock') {
     return typeof query.lock === 'string' ? undefined : 'lock must be a string';
   }
   if (query.type === 'lease') {
     return typeof query.lease === 'number' ? undefined : 'lease is the number that was granted';
   }
+  if (query.type === 'room') {
+    const sizes = [query.addedKeys, query.addedBytes, query.writtenBytes];
+    const areValid = sizes.every((size) => Number.isSafeInteger(size) && size >= 0);
+    return areValid ? undefined : 'addedKeys, addedBytes and writtenBytes are numbers from 0';
+  }
+  return findFaultInRead(query);
+}
+
+function findFaultInRead(query: Extract<KvQuery, { namespace: string }>): string | undefined {
+  const fields: Readonly<Record<string, unknown>> = { ...query };
   const isList = query.type === 'list';
   for (const name of TEXTS) {
     const isNeeded = name === 'namespace' || (name === 'prefix') === isList;

@@ -1,5 +1,6 @@
 // The commands, results, queries and answers of a KvMachine. They are plain data, which is sent and
 // stored as it is.
+import type { Quota } from '../../contracts/index.ts';
 import type { RetentionPolicy, SiteId, Vector, Version } from '../../versions/index.ts';
 import type { KvSettings } from './settings.ts';
 
@@ -311,7 +312,17 @@ export type KvQuery =
   /** Reads the holders of a lock. */
   | { readonly type: 'lock'; readonly lock: string }
   /** Reads the state of a lease, and of its claim to a lock. */
-  | { readonly type: 'lease'; readonly lease: number };
+  | { readonly type: 'lease'; readonly lease: number }
+  /** Asks whether a series of transactions would fit the quotas. It reserves nothing. */
+  | {
+      readonly type: 'room';
+      /** The number of new keys. */
+      readonly addedKeys: number;
+      /** By how much the current contents grow. */
+      readonly addedBytes: number;
+      /** The length of all names and contents that are written. */
+      readonly writtenBytes: number;
+    };
 
 /** The answer to the query `lock`. */
 export interface LockState {
@@ -349,4 +360,6 @@ export interface KvAnswer {
   readonly lock?: LockState;
   /** After the query `lease`. Undefined if it has ended. */
   readonly lease?: LeaseState;
+  /** After the query `room`: a quota that would be exceeded, with the bytes used then. */
+  readonly exceeded?: Quota;
 }

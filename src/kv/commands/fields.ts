@@ -67,6 +67,7 @@ const QUERIES: { readonly [T in KvQuery['type']]: FieldsOf<KvQuery & { type: T }
   history: { type: true, ...NAME, before: true, after: true, limit: true },
   lock: { type: true, lock: true },
   lease: { type: true, lease: true },
+  room: { type: true, addedKeys: true, addedBytes: true, writtenBytes: true },
 };
 
 /** In machine version 2. */

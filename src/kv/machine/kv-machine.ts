@@ -187,12 +187,12 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   }
 
   query(query: KvQuery): KvAnswer {
-    return answer(this.#state, query);
+    return answer(this.#state, query, this.#memory);
   }
 
   /** @internal */
   queryPage(query: KvQuery, maxBytes: number): SizedAnswer {
-    return answerPage(this.#state, query, maxBytes);
+    return answerPage(this.#state, query, this.#memory, maxBytes);
   }
 
   nextDeadlineMs(): number | undefined {

@@ -2,6 +2,8 @@
 import type { Version } from '../../versions/index.ts';
 import { checkQuery } from '../commands/check-query.ts';
 import type { KvAnswer, KvQuery } from '../commands/commands.ts';
+import type { MemoryQuota } from '../quota/memory-quota.ts';
+import { exceededQuota } from '../quota/room.ts';
 import { compacted } from '../state/change-log.ts';
 import type { KeyHistory } from '../state/history.ts';
 import { nameOf } from '../state/key-name.ts';
@@ -22,16 +24,30 @@ export interface SizedAnswer {
  * Throws ERR_COMPACTED for a revision that is no longer stored, and ERR_INVALID_OPTION for an
  * invalid query.
  */
-export function answer(state: KvState, query: KvQuery, maxBytes?: number): KvAnswer {
+export function answer(
+  state: KvState,
+  query: KvQuery,
+  memory: MemoryQuota,
+  maxBytes?: number,
+): KvAnswer {
   checkQuery(query);
+  if (query.type === 'room') {
+    const exceeded = exceededQuota(state, memory, query);
+    return { revision: state.revision, versions: [], more: false, ...(exceeded && { exceeded }) };
+  }
   if (query.type === 'lock' || query.type === 'lease') return answerLockQuery(state, query);
   const { more, revision, versions } = readVersions(state, query, maxBytes);
   return { revision, versions: versions.map(copyVersion), more };
 }
 
 /** Like `answer`, but a list or a history ends, with `more`, once it has `maxBytes`. */
-export function answerPage(state: KvState, query: KvQuery, maxBytes: number): SizedAnswer {
-  const page = answer(state, query, maxBytes);
+export function answerPage(
+  state: KvState,
+  query: KvQuery,
+  memory: MemoryQuota,
+  maxBytes: number,
+): SizedAnswer {
+  const page = answer(state, query, memory, maxBytes);
   return { answer: page, bytes: page.versions.reduce((sum, each) => sum + bytesOf(each), 0) };
 }
 

@@ -16,6 +16,7 @@ const REVISION_HEAP_BYTES = 80;
 const KEY_INDEX_BYTES = 64;
 /** Slabs also hold garbage, and each older row has a place in the address table. */
 const ROW_FACTOR = 1.2;
+const ROW_HEADER_BYTES = 56;
 
 export function footprintOf(state: KvState): Footprint {
   const { chunks, expiries, leases, locks, log, pins, revision, rows } = state;
@@ -25,4 +26,17 @@ export function footprintOf(state: KvState): Footprint {
   const rowBytes = Math.ceil(rows.rowBytes * ROW_FACTOR) + rows.table.size * KEY_INDEX_BYTES;
   const contentBytes = rows.objectContentBytes + pins.contentBytes + chunks.bytes;
   return { heapBytes, totalBytes: heapBytes + rowBytes + contentBytes };
+}
+
+/** Estimates what new keys would add, if their names and contents have `bytes` in all. */
+export function footprintOfWrites(
+  { log, revision, settings }: KvState,
+  keys: number,
+  bytes: number,
+): Footprint & { readonly rowBytes: number } {
+  const freeRevisions = Math.max(0, settings.keepRevisions - (revision - log.floor));
+  const heapBytes = Math.min(keys, freeRevisions) * REVISION_HEAP_BYTES;
+  const rowBytes = keys * ROW_HEADER_BYTES + bytes;
+  const totalBytes = heapBytes + Math.ceil(rowBytes * ROW_FACTOR) + keys * KEY_INDEX_BYTES;
+  return { heapBytes, rowBytes, totalBytes };
 }

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';
 import { byteValues, jsonValues, type KvProposer, proposeWrites } from '../../../src/kv/index.ts';
@@ -77,6 +77,22 @@ describe('importKeys', () => {
   ])('writes nothing if %s follows 1,024 other keys', async (_, last, message) => {
     await expect(load('refused', { ...many(1030), ...last })).rejects.toThrow(message);
     expect(await stored('refused')).toEqual([]);
+  });
+
+  it('writes nothing if the quota has room for the first transaction only', async () => {
+    // Each key counts 256 bytes besides its content.
+    const small = await openCluster({ data: ':memory:', settings: { maxBytes: 1500 * 257 } });
+    onTestFinished(() => small.close());
+    const into = { proposer: small.proposer, overwrite: true };
+    for (const dryRun of [true, false]) {
+      await expect(load('quota', many(1501), { ...into, dryRun })).rejects.toMatchObject({
+        code: 'ERR_QUOTA_EXCEEDED',
+        outcome: 'not-applied',
+      });
+    }
+    expect(await small.keys('quota').history('k0')).toEqual([]);
+    expect((await load('quota', many(1490), into)).added).toHaveLength(1490);
+    expect((await load('quota', many(1490, 2), into)).changed).toHaveLength(1490);
   });
 
   it('writes nothing if somebody writes a key between the comparison and the import', async () => {
