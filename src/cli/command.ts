@@ -1,4 +1,5 @@
 // What a command of `npx coxswain` declares, and what it is given.
+import { readFileSync } from 'node:fs';
 
 /** 0: done. 1: the key does not exist, or a condition is not met. 2: failed. 3: unknown outcome. */
 export type CommandExit = 0 | 1 | 2 | 3;
@@ -61,6 +62,18 @@ export class Invocation {
     const text = this.text(flag);
     if (text === undefined) throw new CommandUsageError(`--${flag} is missing`);
     return text;
+  }
+
+  /** Reads the file that a required flag names. */
+  file(flag: string): Buffer {
+    const path = this.required(flag);
+    try {
+      return readFileSync(path);
+    } catch (error) {
+      // The "path" may be a private key, so the message has only the code.
+      const { code } = error as NodeJS.ErrnoException;
+      throw new CommandUsageError(`the file in --${flag} cannot be read (${code})`);
+    }
   }
 
   number(flag: string): number | undefined {

@@ -2,6 +2,7 @@
 // a value cannot send commands to a terminal.
 import { isUtf8 } from 'node:buffer';
 import { printable } from '../errors.ts';
+import { versionJson } from '../http/index.ts';
 import type { Version } from '../versions/index.ts';
 
 export const JSON_TYPE = 'application/json';
@@ -43,17 +44,14 @@ export function preview(version: Version): string {
   return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text;
 }
 
-/** One line of JSON. The content is in `value`, `text` or `base64`. */
+/** One line of JSON, as the paths under /v1 have it. */
 export function versionLine(version: Version): string {
-  const { content, contentType, createdAt, createdBy, deleted, key, reason, revision } = version;
-  const about = { key, version: version.version, revision, deleted, contentType };
-  const fields = { ...about, createdAt, createdBy, reason, labels: version.labels };
-  const json = jsonOf(version);
-  if (json !== undefined) return `${JSON.stringify(fields).slice(0, -1)},"value":${json}}\n`;
-  const text = contentType?.startsWith('text/') ? textOf(version) : undefined;
-  const base64 =
-    text === undefined && content ? Buffer.from(content).toString('base64') : undefined;
-  return `${JSON.stringify({ ...fields, text, base64 })}\n`;
+  return `${versionJson(version)}\n`;
+}
+
+/** Escapes control characters, but keeps the lines. */
+export function printableLines(text: string): string {
+  return text.split(/\r?\n/).map(printable).join('\n');
 }
 
 /** Quotes a word in a command that is printed for copying. */

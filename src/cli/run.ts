@@ -102,7 +102,9 @@ function parse({ flags, takes }: CliCommand, args: string[], terminal: Terminal)
   });
   let call: Invocation;
   try {
-    const parsed = parseArgs({ args, options: Object.fromEntries(types), allowPositionals: true });
+    const options = Object.fromEntries(types);
+    const parsed = parseArgs({ args, options, allowPositionals: true, tokens: true });
+    checkUnique(parsed.tokens.flatMap((token) => (token.kind === 'option' ? token.name : [])));
     call = new Invocation(terminal, parsed.positionals, parsed.values);
   } catch (cause) {
     throw new CommandUsageError((cause as Error).message.replaceAll('\n', ' '));
@@ -113,6 +115,12 @@ function parse({ flags, takes }: CliCommand, args: string[], terminal: Terminal)
   if (missing?.startsWith('[') === false) throw new CommandUsageError(`${missing} is missing`);
   if (extra === undefined) return call;
   throw new CommandUsageError(`'${extra}' is one argument too many; expected: ${takes || 'none'}`);
+}
+
+/** `parseArgs` would keep the last value, and drop the others in silence. */
+function checkUnique(flags: readonly string[]): void {
+  const twice = flags.find((flag, at) => flag !== 'help' && flags.indexOf(flag) < at);
+  if (twice !== undefined) throw new Error(`--${twice} is given twice; a list takes commas`);
 }
 
 async function fail(error: unknown, name: string, { complain }: Terminal): Promise<CommandExit> {

@@ -5,9 +5,13 @@ import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { CommandUsageError } from './command.ts';
 
-/** `write` also gets the temporary path, at which it can check the result. */
+/**
+ * `write` also gets the temporary path, at which it can check the result. The caller catches
+ * SIGINT and SIGTERM with `interrupted`, so that they leave no temporary file behind.
+ */
 export async function writeNewFile(
   path: string,
+  interrupted: AbortSignal,
   write: (handle: FileHandle, partial: string) => Promise<void>,
 ): Promise<void> {
   const checkAbsent = (): void => {
@@ -20,8 +24,11 @@ export async function writeNewFile(
     await write(handle, partial)
       .then(() => handle.sync())
       .finally(() => handle.close());
+    interrupted.throwIfAborted();
     checkAbsent();
     await rename(partial, path);
+  } catch (error) {
+    throw interrupted.aborted ? new Error(`it was interrupted, so ${path} was not written`) : error;
   } finally {
     await rm(partial, { force: true });
   }

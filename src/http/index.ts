@@ -20,3 +20,4 @@ export { Authenticator } from './access/authenticator.ts';
 export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
 export { type ApiHandler, createHandler, refuseUnready } from './handler.ts';
 export type { ApiHandlerOptions, ServedNode } from './options.ts';
+export { versionJson } from './paths/contents.ts';

@@ -12,7 +12,7 @@ export function start(args, { env = {}, stdin = Buffer.alloc(0), isInteractive =
     complain: async (text) => {
       complaint += text;
     },
-    stdin: () => Readable.from([stdin]),
+    stdin: () => Readable.from(Buffer.isBuffer(stdin) ? [stdin] : stdin),
     env,
     isInteractive,
     progress: () => undefined,

@@ -210,6 +210,7 @@ export const IMPORT_TABLE: ImportTable = {
       'cluster',
       'config',
       'host',
+      'http',
       'http/protocol',
       'kv',
       'maintenance',

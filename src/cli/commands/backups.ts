@@ -1,9 +1,10 @@
 // The commands `backup` and `restore`. They import `maintenance` on use, because it loads LevelDB.
 import { CoxswainError, printable } from '../../errors.ts';
 import { parseAddress } from '../../host/index.ts';
-import type { CliCommand } from '../command.ts';
-import { CONNECTION_FLAGS, request } from '../connection.ts';
+import type { CliCommand, Invocation } from '../command.ts';
+import { CONNECTION_FLAGS } from '../connection.ts';
 import { shellWord } from '../output.ts';
+import { request } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 export const backup: CliCommand = {
@@ -14,8 +15,9 @@ export const backup: CliCommand = {
     const { verify } = await import('../../maintenance/index.ts');
     const [to = ''] = call.args;
     let bytes = 0;
-    await writeNewFile(to, async (handle, partial) => {
-      for await (const chunk of (await request(call, 'backup')).body ?? []) {
+    const signal = call.terminal.catchSignals();
+    await writeNewFile(to, signal, async (handle, partial) => {
+      for await (const chunk of download(call, signal)) {
         await handle.writeFile(chunk);
         bytes += chunk.length;
         call.terminal.progress(`${Math.floor(bytes / 1e6)} MB saved`);
@@ -28,6 +30,16 @@ export const backup: CliCommand = {
     return call.report({ to, bytes }, `${printable(to)} has a verified backup of ${bytes} bytes`);
   },
 };
+
+async function* download(call: Invocation, signal: AbortSignal): AsyncIterable<Uint8Array> {
+  const response = await request(call, { path: 'backup', signal });
+  try {
+    yield* response;
+  } catch (cause) {
+    const message = 'the member stopped sending before the backup was complete; try again';
+    throw new CoxswainError('ERR_TRANSPORT', message, { cause });
+  }
+}
 
 export const restore: CliCommand = {
   takes: 'FILE',

@@ -2,7 +2,7 @@
 import { type ConfigFormat, exportKeys, importKeys } from '../../config/index.ts';
 import { type CliCommand, CommandUsageError, type Flags } from '../command.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
-import { table } from '../output.ts';
+import { printableLines, table } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 const FILE_FLAGS: Flags = {
@@ -26,6 +26,14 @@ export const importFile: CliCommand = {
     const isStdin = args[0] === '-';
     if (isStdin && !call.has('format')) throw new CommandUsageError('stdin needs --format');
     const dryRun = call.has('dry-run');
+    const stop = new AbortController();
+    let interrupted: AbortSignal | undefined;
+    const onProgress = (written: number, total: number) => {
+      // Once keys are written, Ctrl+C ends the import with an error that counts them.
+      interrupted ??= terminal.catchSignals();
+      if (interrupted.aborted) stop.abort();
+      terminal.progress(`${written} of ${total} keys written`);
+    };
     const result = await withClient(call, (proposer) =>
       importKeys({
         proposer,
@@ -37,7 +45,8 @@ export const importFile: CliCommand = {
         overwrite: call.has('overwrite'),
         dryRun,
         reason: call.text('reason'),
-        onProgress: (written, total) => terminal.progress(`${written} of ${total} keys written`),
+        signal: stop.signal,
+        onProgress,
       }),
     );
     const { added, changed, kept, unchanged } = result;
@@ -69,8 +78,9 @@ export const exportFile: CliCommand = {
     const text = await withClient(call, (proposer) => {
       return exportKeys({ proposer, namespace, prefix, file, format });
     });
-    if (file === undefined) return void (await call.terminal.print(text));
-    await writeNewFile(file, async (handle) => handle.writeFile(text));
+    const { catchSignals, isInteractive, print } = call.terminal;
+    if (file === undefined) return void (await print(isInteractive ? printableLines(text) : text));
+    await writeNewFile(file, catchSignals(), async (handle) => handle.writeFile(text));
     return call.report({ to: file }, table([[`${file} was written`]]));
   },
 };

@@ -1,6 +1,7 @@
 // The commands that read, write and watch keys.
-import { buffer } from 'node:stream/consumers';
 import { CoxswainError, printable } from '../../errors.ts';
+import { tooLarge } from '../../host/index.ts';
+import { MAX_REQUEST_BYTES } from '../../http/protocol/index.ts';
 import { byteValues, jsonValues, KvClient, type ValueCodec, type Written } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 import {
@@ -11,7 +12,16 @@ import {
   wholeNumberIn,
 } from '../command.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
-import { isJson, JSON_TYPE, jsonOf, preview, table, textOf, versionLine } from '../output.ts';
+import {
+  isJson,
+  JSON_TYPE,
+  jsonOf,
+  preview,
+  printableLines,
+  table,
+  textOf,
+  versionLine,
+} from '../output.ts';
 
 const WRITE_FLAGS: Flags = {
   'if-revision': { value: 'N', help: 'only if the key is at this revision; 0: if it is absent' },
@@ -62,10 +72,7 @@ export const get: CliCommand = {
     const text = json?.startsWith('"') ? (JSON.parse(json) as string) : json;
     if (call.has('json')) await print(versionLine(found));
     else if (!isInteractive) await print(text === undefined ? found.content : `${text}\n`);
-    else {
-      const lines = (text ?? textOf(found) ?? preview(found)).split(/\r?\n/);
-      await print(`${lines.map((line) => printable(line)).join('\n')}\n`);
-    }
+    else await print(`${printableLines(text ?? textOf(found) ?? preview(found))}\n`);
   },
 };
 
@@ -83,7 +90,7 @@ export const set: CliCommand = {
       throw new CommandUsageError('use either --string or --type, not both');
     }
     const [, value = ''] = call.args;
-    const bytes = value === '-' ? await buffer(call.terminal.stdin()) : Buffer.from(value);
+    const bytes = value === '-' ? await readStdin(call) : Buffer.from(value);
     const content = contentType === undefined ? jsonFrom(bytes, call) : bytes;
     const codec = { ...byteValues(), contentType: contentType ?? JSON_TYPE };
     return reportWrite(
@@ -92,6 +99,18 @@ export const set: CliCommand = {
     );
   },
 };
+
+/** Stops at a length that no member accepts, so that endless input cannot fill the memory. */
+async function readStdin({ terminal }: Invocation): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of terminal.stdin()) {
+    length += chunk.length;
+    if (length > MAX_REQUEST_BYTES) throw tooLarge('value', MAX_REQUEST_BYTES);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
 
 function jsonFrom(bytes: Buffer, call: Invocation): Uint8Array {
   let text: string;

@@ -4,8 +4,9 @@ import { printable } from '../../errors.ts';
 import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CliCommand, Invocation } from '../command.ts';
-import { CONNECTION_FLAGS, requestJson } from '../connection.ts';
+import { CONNECTION_FLAGS } from '../connection.ts';
 import { table } from '../output.ts';
+import { requestJson } from '../request.ts';
 
 type NamedLock = LockState & { readonly name: string };
 
@@ -78,7 +79,7 @@ export const removeMember: CliCommand = {
 
 export const transfer: CliCommand = {
   takes: '[ID]',
-  summary: 'transfers leadership; --url must include the leader',
+  summary: 'transfers leadership, to this member or to any other voter',
   flags: CONNECTION_FLAGS,
   async run(call) {
     const found = await requestJson<{ leader: string }>(call, 'leader', { to: call.args[0] });

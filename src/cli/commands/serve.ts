@@ -1,11 +1,12 @@
 // The command `serve`: `openCluster` and a signal handler.
 import { openCluster } from '../../cluster/index.ts';
 import { printable } from '../../errors.ts';
-import { type CliCommand, CommandUsageError, type Flags } from '../command.ts';
+import { isLoopback, parseAddress } from '../../host/index.ts';
+import { type CliCommand, CommandUsageError, type Flags, type Invocation } from '../command.ts';
 import { DEFAULT_HTTP } from '../connection.ts';
 import { shellWord } from '../output.ts';
 
-/** Each is the option of `openCluster` with the same name. */
+/** Each is the option of `openCluster` with the same name, in camel case. */
 const OPTIONS: Flags = {
   data: { value: 'FOLDER', help: 'the folder of this member; required' },
   http: { value: 'HOST:PORT', help: `the address for clients; default ${DEFAULT_HTTP}` },
@@ -13,43 +14,92 @@ const OPTIONS: Flags = {
   id: { value: 'ID', help: 'the id of this member, one of those in --members' },
   members: { value: 'LIST', help: 'all members, as in a=10.0.0.1:7400,b=10.0.0.2:7400' },
   listen: { value: 'HOST:PORT', help: 'where to listen for members, if not at its own address' },
+  'http-urls': { value: 'URLS', help: 'the URLs of all members, so that clients need only one' },
   token: { value: 'TOKEN', help: 'a token with all rights; default: only this machine is served' },
   tokens: { value: 'FILE', help: 'a JSON file with more tokens and their rights' },
+  'show-values': { help: 'lets the inspector show the values of keys' },
+  insecure: { help: 'allows plain text to and from other machines' },
+};
+
+const CERTIFICATES: Flags = {
+  cert: { value: 'FILE', help: 'serves HTTPS with this certificate, in PEM format' },
+  key: { value: 'FILE', help: 'the private key of --cert' },
+  'member-cert': { value: 'FILE', help: 'a certificate with its id, for TLS between members' },
+  'member-key': { value: 'FILE', help: 'the private key of --member-cert' },
+  'member-ca': { value: 'FILE', help: "the authority that issues the members' certificates" },
 };
 
 export const serve: CliCommand = {
   takes: '',
   summary: 'runs a member until SIGINT or SIGTERM; it also reads the variables of openCluster',
-  flags: { ...OPTIONS, insecure: { help: 'allows plain text to and from other machines' } },
+  flags: { ...OPTIONS, ...CERTIFICATES },
   async run(call) {
     const { catchSignals, env } = call.terminal;
-    if (!call.has('data') && !env['COXSWAIN_DATA']?.trim()) {
-      throw new CommandUsageError('the member needs a folder: add --data ./data');
-    }
-    const stop = catchSignals();
+    // With `data` as an option, COXSWAIN_URLS may be set for the other commands.
+    const data = call.text('data') ?? env['COXSWAIN_DATA']?.trim();
+    if (!data) throw new CommandUsageError('the member needs a folder: add --data ./data');
     const http = call.text('http') ?? (env['COXSWAIN_HTTP']?.trim() || DEFAULT_HTTP);
-    const options = Object.fromEntries(Object.keys(OPTIONS).map((name) => [name, call.text(name)]));
-    const cluster = await openCluster({
-      ...options,
-      http,
-      insecure: call.has('insecure') || undefined,
-    });
+    if (parseAddress('--http', http).port === 0) {
+      throw new CommandUsageError('--http needs a port that clients can know, not 0');
+    }
+    const https = pemFiles(call, '', ['cert', 'key']);
+    const tls = pemFiles(call, 'member-', ['cert', 'key', 'ca']);
+    const stop = catchSignals();
+    const cluster = await openCluster({ ...optionsOf(call), data, http, https, tls });
     // A fault also rejects `closed`, which is awaited below.
     const close = () => void cluster.close().catch(() => undefined);
     if (stop.aborted) close();
     else stop.addEventListener('abort', close);
-    const url = `http://${http.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:')}`;
-    await Promise.all([call.report({ url }, welcome(url)), cluster.closed]);
+    const address = http.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:');
+    const url = `${https === undefined ? 'http' : 'https'}://${address}`;
+    await Promise.all([call.report({ url }, welcome(call, url, address)), cluster.closed]);
   },
 };
 
-function welcome(url: string): string {
-  const flag = url === `http://${DEFAULT_HTTP}` ? '' : ` --url ${shellWord(url)}`;
+function optionsOf(call: Invocation): object {
+  const given = Object.keys(OPTIONS).filter((flag) => call.has(flag));
+  const nameOf = (flag: string) => flag.replace(/-./g, (part) => part.slice(1).toUpperCase());
+  return Object.fromEntries(
+    given.map((flag) => [nameOf(flag), OPTIONS[flag]?.value === undefined || call.text(flag)]),
+  );
+}
+
+/** Returns a function that reads the files again, so that a renewal needs no restart. */
+function pemFiles<Name extends string>(
+  call: Invocation,
+  prefix: string,
+  names: readonly Name[],
+): (() => Record<Name, Buffer>) | undefined {
+  if (!names.some((name) => call.has(prefix + name))) return undefined;
+  const read = () => {
+    const files = names.map((name) => [name, call.file(prefix + name)]);
+    return Object.fromEntries(files) as Record<Name, Buffer>;
+  };
+  read();
+  return read;
+}
+
+function welcome(call: Invocation, url: string, address: string): string {
+  const { env } = call.terminal;
+  const isSecure = call.has('cert');
+  const isRemote = !isLoopback(parseAddress('--http', address).host);
+  const flags = [
+    url === `http://${DEFAULT_HTTP}` ? '' : ` --url ${shellWord(url)}`,
+    isRemote && !isSecure ? ' --insecure' : '',
+  ].join('');
+  const hasTokens =
+    call.has('token') ||
+    call.has('tokens') ||
+    ['TOKEN', 'TOKEN_FILE', 'TOKENS'].some((name) => env[`COXSWAIN_${name}`]?.trim());
+  const notes = [
+    hasTokens ? 'Set COXSWAIN_TOKEN there first.\n' : '',
+    isSecure ? 'Use a host name from the certificate, and --ca for a private authority.\n' : '',
+  ].join('');
   return `coxswain is listening at ${printable(url)}. In another terminal, try:
 
-  npx coxswain set flags/beta true${flag}
-  npx coxswain get flags/beta${flag}
-  npx coxswain watch flags${flag}
+  npx coxswain set flags/beta true${flags}
+  npx coxswain get flags/beta${flags}
+  npx coxswain watch flags${flags}
 
-The inspector is at ${printable(url)}/inspector/. Ctrl+C stops this member.`;
+${notes}The inspector is at ${printable(url)}/inspector/. Ctrl+C stops this member.`;
 }

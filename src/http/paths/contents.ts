@@ -23,7 +23,11 @@ export function contentOf(
   );
 }
 
-/** A version as JSON on one line. Its content is in `value` (JSON), `text` or `base64`. */
+/**
+ * A version as JSON on one line. Its content is in `value` (JSON), `text` or `base64`.
+ *
+ * @internal
+ */
 export function versionJson(version: Version): string {
   const { content, contentType, createdAt, createdBy, deleted, key, labels, reason } = version;
   const { revision, rolledBackTo } = version;

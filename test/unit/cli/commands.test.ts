@@ -1,7 +1,7 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { KvClient } from 'coxswain/kv';
+import { KvClient, KvMachine } from 'coxswain/kv';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { COMMANDS } from '../../../src/cli/run.ts';
 import { start } from '../../support/cli.ts';
@@ -58,6 +58,32 @@ describe('the commands for keys', () => {
     expect((await run('set a/c {"a":1')).complaint).toContain('begins like JSON');
   });
 
+  it('stop reading a value that has no end', async () => {
+    const endless = function* () {
+      for (;;) yield Buffer.alloc(1024 * 1024);
+    };
+    const { complaint } = await start(['set', 'a/b', '-'], { stdin: endless() }).ended;
+    expect(complaint).toMatch(/^ERR_COMMAND_TOO_LARGE: the value/);
+  });
+
+  it('keep trailing slashes, empty values and negative numbers through an export', async () => {
+    const { out } = await centre();
+    await out(['set', 'a/folder/', '']);
+    await out('set a/folder -- -5');
+    await out('import - --format json --into b', { stdin: Buffer.from(await out('export a')) });
+    expect(JSON.parse(await out('export b'))).toEqual({ folder: -5, 'folder/': '' });
+  });
+
+  it('write nothing from a file that exceeds the quota', async () => {
+    const stateMachine = () => KvMachine.create({ maxBytes: 300_000 });
+    const { cluster, out, run } = await centre({ stateMachine });
+    await until(() => expect(cluster.machine('a').versionInForce).toBeGreaterThan(7));
+    const stdin = Buffer.from(Array.from({ length: 1500 }, (_, at) => `K${at}=1`).join('\n'));
+    const { code, complaint } = await run('import - --format env --into a', { stdin });
+    expect([code, complaint]).toEqual([2, expect.stringContaining("quota 'maxBytes'")]);
+    expect(await out('export a')).toBe('{}\n');
+  });
+
   it('escape control characters on a terminal', async () => {
     const { out } = await centre();
     await out(['set', 'a/\x1b[2J', 'x\x1b[2J']);
@@ -109,12 +135,12 @@ describe('the commands for operators', () => {
   it('transfer leadership, remove a member and add it again', async () => {
     const { cluster, leader, members, out } = await centre({ size: 3 });
     const [to, other] = cluster.ids.filter((id) => id !== leader.id);
-    expect(await out(`members transfer ${to}`)).toBe(`${to} is the leader\n`);
-    const url = `--url ${members[to].url}`;
+    const url = `--url ${members[other].url}`;
+    expect(await out(`members transfer ${to} ${url}`)).toBe(`${to} is the leader\n`);
     const { voters } = JSON.parse(await out(`members --json ${url}`)).effective;
     const { address } = voters.find(({ id }) => id === other);
     expect(await out(`members remove ${other} ${url}`)).not.toContain(`\n${other} `);
-    expect(await out(`members add ${other} ${address} ${url}`)).toMatch(
+    expect(await out(`members add ${other} ${address} --url ${members[leader.id].url}`)).toMatch(
       RegExp(`\n${other} .*voter`),
     );
   });
@@ -132,6 +158,29 @@ describe('the commands for operators', () => {
     const { url } = await listen((_, response) => response.end('<html>'));
     expect((await run(['backup', join(folder, 'c'), '--url', url])).code).toBe(2);
     expect(readdirSync(folder).sort()).toEqual(['b', 'data']);
+  });
+
+  it('say how to reach the leader if a follower does not know its URL', async () => {
+    const { cluster, leader, members, run } = await centre({ size: 3, handler: { urls: [] } });
+    const { url } = members[cluster.ids.find((id) => id !== leader.id)];
+    const { code, complaint } = await run(`members transfer --url ${url}`);
+    expect([code, complaint]).toEqual([2, expect.stringContaining('--http-urls')]);
+  });
+
+  it('ask the next member if the first one is down', async () => {
+    const { out, url } = await centre();
+    const down = await listen((request) => request.socket.destroy());
+    for (const line of ['status', 'set a/x 1']) await out(`${line} --url ${down.url},${url}`);
+  });
+
+  it('leave no file behind if a backup is interrupted', async () => {
+    const folder = scratch();
+    const { url } = await listen((_, response) => response.write('the beginning'));
+    const backup = start(['backup', join(folder, 'b'), '--url', url]);
+    await until(() => expect(statSync(join(folder, readdirSync(folder)[0])).size).toBe(13));
+    backup.interrupt();
+    expect((await backup.ended).complaint).toContain('interrupted');
+    expect(readdirSync(folder)).toEqual([]);
   });
 
   it('exit with 3 and ask no other member if the answer to a change is lost', async () => {
@@ -233,6 +282,10 @@ describe('usage', () => {
     ['rollback a/b last', 'VERSION takes a whole number'],
     ['import a.json', '--into is missing'],
     ['list a --dry-run', "Unknown option '--dry-run'"],
+    ['get a/b --at 1 --at 2', '--at is given twice'],
+    ['serve --data d --http 127.0.0.1:0', 'not 0'],
+    ['serve --data d --key k', '--cert is missing'],
+    ['status --ca nowhere.pem', '--ca cannot be read (ENOENT)'],
     ['status --timeout 0', '--timeout takes 1 to'],
   ])('errors name the cause of: %s', async (line, cause) => {
     const { url } = await listen((_, response) => response.writeHead(404).end());

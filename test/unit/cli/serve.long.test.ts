@@ -1,5 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -48,6 +49,36 @@ describe('coxswain serve', () => {
     expect(await run(...get)).toBe('true\n');
     expect(await second.stop('SIGINT')).toBe(0);
   }, 60_000);
+
+  it('runs the shell lines of the guide, and shows values only if it is told to', async () => {
+    const guide = readFileSync(new URL('../../../docs/guide/commands.md', import.meta.url), 'utf8');
+    const blocks = [...guide.matchAll(/```sh\n([^`]*)```/g)].map(([, block = '']) => block);
+    const [first = '', ...lines] = blocks.join('').trim().split('\n');
+    const [cwd, http, address] = [tempFolder(), await freeAddress(), await freeAddress()];
+    const env = {
+      COXSWAIN_HTTP: http,
+      COXSWAIN_URLS: `http://${http}`,
+      COXSWAIN_MEMBERS: `a=${address}`,
+    };
+    const args = first.replace('npx coxswain serve ', '').replace('./', `${cwd}/`).split(' ');
+    const member = await serve(args, env);
+    expect(lines.length).toBeGreaterThan(3);
+    for (const line of lines) {
+      const script = line.replace('npx coxswain', '"$0" "$1"');
+      const shell = ['-c', script, process.execPath, cli];
+      const { stdout } = await promisify(execFile)('sh', shell, { cwd, env });
+      expect(stdout).toContain(line.split(' # ')[1] ?? '');
+    }
+    const inspect = async () => {
+      await fetch(`http://${http}/v1/keys/flags/beta`).then((answer) => answer.text());
+      const answer = await fetch(`http://${http}/inspector/keys.json?namespace=flags`);
+      return (await answer.json()).items.map(({ key, text }) => [key, text]);
+    };
+    expect(await inspect()).toEqual([['beta', undefined]]);
+    await member.stop('SIGTERM');
+    await serve([...args, '--show-values'], env);
+    await expect.poll(inspect, { timeout: 20_000 }).toEqual([['beta', 'true']]);
+  }, 90_000);
 
   it('asks for a folder if it has none', async () => {
     await expect(run('serve')).rejects.toMatchObject({
