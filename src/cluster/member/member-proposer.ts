@@ -57,9 +57,10 @@ export class MemberProposer implements ClusterProposer {
   }
 
   read(query: ClusterQuery, options?: ReadOptions): Promise<unknown> {
-    if (this.#reading !== undefined) return this.#reading.read(query, options);
+    const open = this.#readerOf(query);
+    if (open !== undefined) return open.read(query, options);
     const send = (node: MemberNode, left: ReadOptions) => node.read(query, left);
-    return this.#later('read', () => this.#reading, options ?? {}, send);
+    return this.#later('read', () => this.#readerOf(query), options ?? {}, send);
   }
 
   /** Resolves once writes are taken. Without `timeoutMs` it waits for as long as that takes. */
@@ -75,6 +76,11 @@ export class MemberProposer implements ClusterProposer {
   }
 
   readonly #why = (): string => `this member did not become ready: ${this.#explain()}`;
+
+  /** The query `room` waits like a write: a new cluster has no `maxBytes` before it is prepared. */
+  #readerOf(query: ClusterQuery): MemberNode | undefined {
+    return query?.type === 'room' ? this.#writing : this.#reading;
+  }
 
   async #send(
     node: MemberNode,
