@@ -5,12 +5,13 @@ COPY . .
 RUN npm ci && npm pack
 
 FROM node:24-slim
-WORKDIR /service
-COPY --from=build /coxswain/coxswain-*.tgz ./
-RUN npm init -y && npm pkg set type=module && npm install ./coxswain-*.tgz
-COPY examples ./examples
-RUN mkdir /data && chown node /data
+COPY --from=build /coxswain/coxswain-*.tgz /tmp/
+RUN npm install --global /tmp/coxswain-*.tgz && mkdir /data && chown node /data
 USER node
-# [::] takes IPv4, too. A machine whose kernel has no IPv6 needs 0.0.0.0:7000.
-ENV DATA=/data HTTP_PORT=8080 LISTEN=[::]:7000
-CMD ["node", "examples/08-three-processes/service.ts"]
+# The member creates a folder below the mount point, because a new volume may hold lost+found.
+ENV COXSWAIN_DATA=/data/member
+# [::] takes IPv4, too. A machine whose kernel has no IPv6 needs 0.0.0.0.
+ENV COXSWAIN_LISTEN=[::]:7400 COXSWAIN_HTTP=[::]:7480
+# Without npx or a shell in between, the member receives SIGTERM itself.
+ENTRYPOINT ["coxswain"]
+CMD ["serve"]

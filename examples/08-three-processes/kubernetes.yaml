@@ -1,8 +1,10 @@
 # docker build -f examples/08-three-processes/Dockerfile -t configuration:1 .
 # Give the image to the nodes: push it to your registry and name it below, or, to try it on one
 # machine, run `kind load docker-image configuration:1` or `minikube image load configuration:1`.
-# kubectl create secret generic configuration --from-literal=secret=$(openssl rand -hex 24)
+# kubectl create secret generic configuration \
+#   --from-literal=secret=$(openssl rand -hex 24) --from-literal=token=$(openssl rand -hex 24)
 # kubectl apply -f examples/08-three-processes/kubernetes.yaml
+# kubectl exec configuration-0 -- coxswain status
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +14,7 @@ spec:
   # Members have to find each other before any of them is ready.
   publishNotReadyAddresses: true
   selector: { app: configuration }
-  ports: [{ name: members, port: 7000 }]
+  ports: [{ name: members, port: 7400 }]
 ---
 apiVersion: v1
 kind: Service
@@ -22,7 +24,7 @@ spec:
   # At an IPv4 and an IPv6 address where the cluster has both.
   ipFamilyPolicy: PreferDualStack
   selector: { app: configuration }
-  ports: [{ name: http, port: 80, targetPort: http }]
+  ports: [{ name: http, port: 7480, targetPort: http }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -59,23 +61,27 @@ spec:
           # A node that has the image does not ask a registry for it, so one that was only built
           # locally is found.
           imagePullPolicy: IfNotPresent
-          ports: [{ name: members, containerPort: 7000 }, { name: http, containerPort: 8080 }]
+          ports: [{ name: members, containerPort: 7400 }, { name: http, containerPort: 7480 }]
           env:
-            - name: MEMBER_ID
+            - name: COXSWAIN_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - name: MEMBERS
+            - name: COXSWAIN_MEMBERS
               value: >-
-                configuration-0=configuration-0.configuration-members:7000,configuration-1=configuration-1.configuration-members:7000,configuration-2=configuration-2.configuration-members:7000
-            - name: SECRET
+                configuration-0=configuration-0.configuration-members:7400,configuration-1=configuration-1.configuration-members:7400,configuration-2=configuration-2.configuration-members:7400
+            - name: COXSWAIN_SECRET
               valueFrom: { secretKeyRef: { name: configuration, key: secret } }
-            # A folder below the mount point, made by the member itself: a new volume may hold
-            # lost+found. Members that already have their data in /data keep that as DATA.
-            - { name: DATA, value: /data/member }
+            - name: COXSWAIN_TOKEN
+              valueFrom: { secretKeyRef: { name: configuration, key: token } }
+            # Clients send the token over plain HTTP. certificates.yaml changes that to HTTPS.
+            - { name: COXSWAIN_INSECURE, value: "true" }
+            - name: COXSWAIN_HTTP_URLS
+              value: >-
+                http://configuration-0.configuration-members:7480,http://configuration-1.configuration-members:7480,http://configuration-2.configuration-members:7480
           volumeMounts: [{ name: data, mountPath: /data }]
           # Clients are sent elsewhere while it goes; SIGTERM then has the leader hand over.
           lifecycle: { preStop: { exec: { command: [sleep, "3"] } } }
-          # A member answers once it has read its whole log and its snapshot. Until then, for half an
-          # hour at most, the other two probes wait.
+          # A member may be busy while it reads its log and its snapshot. Until it answers, for half
+          # an hour at most, the other two probes wait.
           startupProbe:
             { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 900 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 2 }

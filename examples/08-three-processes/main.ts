@@ -3,6 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { connect } from 'coxswain/client';
+import { KvClient } from 'coxswain/kv';
 import { Output, wantsColour } from '../01-memory-cluster/output.ts';
 import { Processes } from './processes.ts';
 import { Writers } from './writers.ts';
@@ -29,32 +31,35 @@ async function killLeader(writers: Writers): Promise<void> {
   tell(leader, `is back; the longest pause between two confirmations was ${pauseMs} ms`);
 }
 
-async function check({ confirmed, setbacks }: Writers): Promise<void> {
-  const end = await fetch(`${urls[0]}/config/end`, { method: 'PUT', body: 'true' });
-  const { revision } = (await end.json()) as { readonly revision: number };
-  for (const [at, key] of confirmed.entries()) {
-    const response = await fetch(`${urls[at % urls.length]}/config/${key}`);
-    if ((await response.json()) !== key) throw new Error(`${key} is lost`);
+async function check(keys: KvClient<string>, { confirmed }: Writers): Promise<void> {
+  const versions = new Map<string, number>();
+  for await (const { content, key, version } of keys.list()) {
+    if (content === key) versions.set(key, version);
   }
-  out.proved(`all ${confirmed.length} confirmed writes are there, read from all members`);
-  // The store counts its changes: one that was made twice would be one more.
-  if (revision !== confirmed.length + 1) throw new Error(`there were ${revision} changes`);
-  out.proved(`each was made once, though ${setbacks} attempts had to be repeated`);
+  const lost = confirmed.find((key) => !versions.has(key));
+  if (lost !== undefined) throw new Error(`${lost} is lost`);
+  out.proved(`all ${confirmed.length} confirmed writes are stored`);
+  const repeated = confirmed.find((key) => versions.get(key) !== 1);
+  if (repeated !== undefined) throw new Error(`${repeated} was written more than once`);
+  out.proved('each was made once: no key has a second version');
 }
 
 try {
-  out.title('Three processes', 'Members on disk, over TCP; 16 clients; SIGKILL for the leader.');
+  out.title('Three processes', 'Members on disk, over TCP; 16 writers; SIGKILL for the leader.');
   out.section('Start');
   await Promise.all(processes.ids.map((id) => processes.start(id)));
-  tell('', `three members are ready; try: curl ${urls[0]}/status`);
+  tell('', `three members are ready; try: curl ${urls[0]}/v1/status`);
 
   out.section('Write, and lose the leader');
-  const writers = new Writers(urls);
+  const proposer = await connect({ urls, requestTimeoutMs: 60_000 });
+  const keys = new KvClient<string>({ proposer, namespace: 'load' });
+  const writers = new Writers(keys);
   for (let round = 0; round < KILLS; round++) await killLeader(writers);
   await writers.stop();
 
   out.section('What is left?');
-  await check(writers);
+  await check(keys, writers);
+  await proposer.close();
   const codes = await processes.stopAll();
   if (codes.some((code) => code !== 0)) throw new Error(`they ended with ${codes}`);
   out.proved('the members have ended by themselves, each after it had handed over its leadership');

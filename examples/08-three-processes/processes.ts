@@ -1,4 +1,4 @@
-// Starts and kills the members. Each is a process with its own folder and ports.
+// Starts and kills the members. Each is `npx coxswain serve`, with its own folder and ports.
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { NodeStatus } from 'coxswain';
 
-const program = fileURLToPath(new URL('service.ts', import.meta.url));
+const program = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 const LOOK_MS = 20;
 
@@ -23,10 +23,10 @@ export class Processes {
     const members = IDS.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join();
     const secret = randomBytes(24).toString('hex');
     const environments = IDS.map((id, at) => {
-      const httpPort = `${ports[IDS.length + at]}`;
-      const own = { MEMBER_ID: id, DATA: join(root, id), HTTP_PORT: httpPort };
-      // The API asks for no password, so only this machine may reach it.
-      const common = { MEMBERS: members, SECRET: secret, HTTP_HOST: '127.0.0.1' };
+      // Without a token, a member serves only this machine.
+      const http = `127.0.0.1:${ports[IDS.length + at]}`;
+      const own = { COXSWAIN_ID: id, COXSWAIN_DATA: join(root, id), COXSWAIN_HTTP: http };
+      const common = { COXSWAIN_MEMBERS: members, COXSWAIN_SECRET: secret };
       return [id, { ...process.env, ...own, ...common }] as const;
     });
     return new Processes(new Map(environments));
@@ -35,7 +35,7 @@ export class Processes {
   private constructor(environments: ReadonlyMap<string, NodeJS.ProcessEnv>) {
     this.#environments = environments;
     this.urls = new Map(
-      [...environments].map(([id, env]) => [id, `http://127.0.0.1:${env['HTTP_PORT']}`]),
+      [...environments].map(([id, env]) => [id, `http://${env['COXSWAIN_HTTP']}`]),
     );
   }
 
@@ -46,7 +46,7 @@ export class Processes {
   /** Resolves when it can take commands. */
   async start(id: string): Promise<void> {
     const env = this.#environments.get(id) ?? {};
-    const child = fork(program, { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+    const child = fork(program, ['serve'], { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
     this.#running.set(id, child);
     while (!(await this.#isReady(id))) {
       if (child.exitCode !== null) throw new Error(`${id} has ended with ${child.exitCode}`);
@@ -78,7 +78,7 @@ export class Processes {
   }
 
   async #status(id: string): Promise<NodeStatus> {
-    const response = await fetch(`${this.urls.get(id)}/status`);
+    const response = await fetch(`${this.urls.get(id)}/v1/status`);
     return (await response.json()) as NodeStatus;
   }
 

@@ -1,10 +1,11 @@
 // A configuration centre with history, on three members: npm run example:10
 // To keep it running for curl: npm run example:10 -- --stay
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { createMemoryCluster } from 'coxswain';
+import { createHandler } from 'coxswain/http';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { Output, wantsColour } from '../01-memory-cluster/output.ts';
-import { serve } from './face.ts';
 
 interface Limits {
   readonly perMinute: number;
@@ -64,13 +65,13 @@ out.proved('the first limits are back, and nothing is forgotten');
 if (process.argv.includes('--stay')) {
   out.section('Try it', 'Ctrl-C ends it.');
   for (const [at, node] of cluster.nodes.entries()) {
-    const server = serve(node, machines[at] as KvMachine).listen(8101 + at, '127.0.0.1');
-    await once(server, 'listening');
+    const handler = createHandler({ node, machine: machines[at] as KvMachine });
+    await once(createServer(handler).listen(8101 + at, '127.0.0.1'), 'listening');
   }
-  out.say('curl localhost:8101/payments/limits');
-  out.say("curl -X PUT -d '{\"perMinute\":50}' -H 'x-user: me' localhost:8102/payments/limits");
-  out.say("curl 'localhost:8103/payments/limits?history'");
-  out.say("curl -N 'localhost:8101/payments/?watch'");
+  out.say('curl localhost:8101/v1/keys/payments/limits');
+  out.say('curl -X PUT -d \'{"perMinute":50}\' localhost:8102/v1/keys/payments/limits');
+  out.say('curl localhost:8103/v1/history/payments/limits');
+  out.say('curl -N localhost:8101/v1/watch/payments');
   await once(process, 'SIGINT');
   process.exit(0);
 }

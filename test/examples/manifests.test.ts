@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { serve } from '../../src/cli/commands/serve.ts';
+import { checkClusterOptions } from '../../src/cluster/options/check-options.ts';
 
 const folder = new URL('../../examples/08-three-processes/', import.meta.url);
 const read = (name: string) => readFileSync(new URL(name, folder), 'utf8');
@@ -52,6 +54,8 @@ function settingsOf({ env }: Pick<Container, 'env'>): Readonly<Record<string, st
   return Object.fromEntries([...ofImage, ...env.map(({ name, value }) => [name, value])]);
 }
 
+const RANDOM = 'a-random-text-from-openssl';
+
 const patienceSeconds = (probe?: Probe) =>
   (probe?.periodSeconds ?? 0) * (probe?.failureThreshold ?? 3);
 
@@ -69,13 +73,22 @@ describe('kubernetes.yaml', () => {
   });
 
   test('keeps the data in a folder below the mount point, where lost+found is not', () => {
-    const { DATA } = settingsOf(member);
+    const { COXSWAIN_DATA: DATA } = settingsOf(member);
     expect(member.volumeMounts.map(({ mountPath }) => mountPath)).toEqual(['/data']);
     expect(DATA).toMatch(/^\/data\/[\w-]+$/);
   });
 
+  test('sets variables with which a member starts, and serves clients in other pods', () => {
+    const secrets = { COXSWAIN_SECRET: RANDOM, COXSWAIN_TOKEN: RANDOM };
+    expect(Object.keys(settingsOf(member))).toEqual(expect.arrayContaining(Object.keys(secrets)));
+    const env = { ...settingsOf(member), ...secrets, COXSWAIN_ID: 'configuration-1' };
+    const { api, http, tcp } = checkClusterOptions({}, env);
+    expect([api.insecure, tcp.insecure, api.urls?.length]).toEqual([true, false, 3]);
+    expect(member.ports).toContainEqual({ name: 'http', containerPort: http?.port });
+  });
+
   test('is reached by IPv4 and by IPv6', () => {
-    const { LISTEN, MEMBERS } = settingsOf(member);
+    const { COXSWAIN_LISTEN: LISTEN, COXSWAIN_MEMBERS: MEMBERS } = settingsOf(member);
     const port = member.ports.find(({ name }) => name === 'members')?.containerPort;
     expect(LISTEN).toBe(`[::]:${port}`);
     expect(MEMBERS).not.toMatch(/=[\d.[\]:]+,/);
@@ -86,9 +99,9 @@ describe('kubernetes.yaml', () => {
     const service = find('Service', set.serviceName);
     expect(service).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
     const names = Array.from({ length: set.replicas }, (_, at) => `configuration-${at}`);
-    const { MEMBERS } = settingsOf(member);
+    const { COXSWAIN_MEMBERS: MEMBERS } = settingsOf(member);
     expect(MEMBERS?.split(',')).toEqual(
-      names.map((name) => `${name}=${name}.${set.serviceName}:7000`),
+      names.map((name) => `${name}=${name}.${set.serviceName}:7400`),
     );
     expect(set.podManagementPolicy).toBe('Parallel');
   });
@@ -96,16 +109,20 @@ describe('kubernetes.yaml', () => {
 
 test('certificates.yaml asks for certificates with which a member can call and be called', () => {
   const { containers, volumes } = parse(read('certificates.yaml')).spec.template.spec;
-  const [{ env, name, volumeMounts }]: readonly [Container] = containers;
+  const [{ args, name, volumeMounts }] = containers;
   const { driver, volumeAttributes } = volumes[0].csi;
   const usages = volumeAttributes[`${driver}/key-usages`].split(',');
   expect(usages).toEqual(expect.arrayContaining(['server auth', 'client auth']));
-  // Its id: MEMBER_ID is the name of the pod.
-  expect(volumeAttributes[`${driver}/dns-names`]).toBe(`\${POD_NAME}`);
+  // Its id is the name of the pod.
+  expect(volumeAttributes[`${driver}/dns-names`]).toMatch(/^\$\{POD_NAME\},/);
   expect({ name, mount: volumeMounts[0] }).toMatchObject({
     name: member.name,
-    mount: { name: volumes[0].name, mountPath: settingsOf({ env })['CERTIFICATES'] },
+    mount: { name: volumes[0].name },
   });
+  for (const [flag, path] of args.slice(1).map((arg: string) => arg.slice(2).split('='))) {
+    expect(serve.flags).toHaveProperty(flag);
+    expect(path).toMatch(RegExp(`^${volumeMounts[0].mountPath}/(ca.crt|tls.crt|tls.key)$`));
+  }
 });
 
 test('compose.yaml gives every member a volume and a port of its own', () => {
@@ -116,4 +133,14 @@ test('compose.yaml gives every member a volume and a port of its own', () => {
     Object.keys(volumes).map((id) => [id, `${id}:/data`]),
   );
   expect(new Set(members.flatMap(([, { ports }]) => ports)).size).toBe(members.length);
+});
+
+test('compose.yaml sets variables with which each member starts at its published URL', () => {
+  const { services } = parse(read('compose.yaml').replace(/\$\{.*\}/g, RANDOM), { merge: true });
+  for (const [id, { environment, ports }] of Object.entries(services)) {
+    const env = { ...settingsOf({ env: [] }), ...environment };
+    const { api, http, self } = checkClusterOptions({}, env);
+    expect([self.id, api.token]).toEqual([id, RANDOM]);
+    expect(api.urls?.map((url) => `${new URL(url).host}:${http?.port}`)).toContain(ports[0]);
+  }
 });
