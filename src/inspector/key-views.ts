@@ -6,8 +6,8 @@ import type { KvMachine } from '../kv/index.ts';
 import type { Version } from '../versions/index.ts';
 import type {
   ClaimSample,
+  KeyHistoryView,
   KeysView,
-  KeyView,
   LockSample,
   LocksView,
   VersionSample,
@@ -69,7 +69,7 @@ function keyView(
   { machine, showsValues }: KeyViewer,
   name: { readonly namespace: string; readonly key: string },
   query: URLSearchParams,
-): KeyView {
+): KeyHistoryView {
   const history = (limit: number, before: number | undefined) =>
     machine.query({ type: 'history', ...name, limit, ...(before !== undefined && { before }) });
   const chosen = (parameter: string, before: number | undefined) => {

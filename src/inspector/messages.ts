@@ -268,7 +268,7 @@ export interface RuleSample extends RuleText {
 }
 
 /** The response to `keys.json`, whose parameters select one of three views. */
-export type KeysView = NamespacesView | NamespaceView | KeyView;
+export type KeysView = NamespacesView | NamespaceView | KeyHistoryView;
 
 /** One page of a list. If more items follow, `next` is the parameter `after` for their page. */
 export interface ListPage<T> {
@@ -288,7 +288,7 @@ export interface NamespaceView extends ListPage<VersionSample> {
 }
 
 /** The versions of a key, the latest first, and the two that are compared. */
-export interface KeyView extends ListPage<VersionSample> {
+export interface KeyHistoryView extends ListPage<VersionSample> {
   readonly view: 'key';
   readonly showsValues: boolean;
   readonly from?: VersionSample | undefined;

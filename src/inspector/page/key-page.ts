@@ -1,7 +1,7 @@
 // One key: the difference between two of its versions, and its history.
 import { html, type TemplateResult } from 'lit-html';
 import { printable } from '../../errors.ts';
-import type { KeyView, VersionSample } from '../messages.ts';
+import type { KeyHistoryView, VersionSample } from '../messages.ts';
 import { type DiffLine, diffLines, jsonLines } from './diff.ts';
 import { amount, dateAndTime } from './format.ts';
 import { linkTo } from './settings.ts';
@@ -9,7 +9,7 @@ import { table } from './table.ts';
 
 const MARKS = { ' ': 'same', '-': 'removed', '+': 'added' } as const;
 
-export function keyPage({ from, items, showsValues, to }: KeyView): TemplateResult {
+export function keyPage({ from, items, showsValues, to }: KeyHistoryView): TemplateResult {
   if (items.length === 0 && to === undefined) return html`<p>This key has no stored version.</p>`;
   const choice = ({ version }: VersionSample, side: 'from' | 'to', now?: VersionSample) =>
     html`<a class="choice" href=${linkTo({ [side]: String(version) })}
@@ -55,7 +55,8 @@ function difference(
 }
 
 function diffLine([mark, text]: DiffLine): TemplateResult {
-  return html`<code class=${MARKS[mark]}>${mark} ${text.split('\t').map(printable).join('\t')}</code>`;
+  const shown = text.split('\t').map(printable).join('\t');
+  return html`<code class=${MARKS[mark]}>${mark} ${shown}</code>`;
 }
 
 function linesOf(sample: VersionSample): readonly string[] {

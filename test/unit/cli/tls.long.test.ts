@@ -27,8 +27,16 @@ test('three members serve HTTPS, and know each other by their certificates', asy
     writeFileSync(key, issued.key);
     const { data, members } = optionsOf(id);
     const flags = {
-      ...{ data, id, http: ports[at], token: TOKEN, cert, key, 'http-urls': urls.join() },
-      ...{ 'member-cert': cert, 'member-key': key, 'member-ca': CA },
+      data,
+      id,
+      http: ports[at],
+      token: TOKEN,
+      cert,
+      key,
+      'http-urls': urls.join(),
+      'member-cert': cert,
+      'member-key': key,
+      'member-ca': CA,
       members: members.map((one) => `${one.id}=${one.address}`).join(),
     };
     const member = start(['serve', ...Object.entries(flags).map(([n, v]) => `--${n}=${v}`)]);

@@ -1,8 +1,9 @@
 import fc from 'fast-check';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';
 import { byteValues, jsonValues, type KvProposer, proposeWrites } from '../../../src/kv/index.ts';
+import { open } from '../../support/front-door/members.ts';
 
 const cluster = await openCluster({ data: ':memory:' });
 const { proposer } = cluster;
@@ -81,8 +82,7 @@ describe('importKeys', () => {
 
   it('writes nothing if the quota has room for the first transaction only', async () => {
     // Each key counts 256 bytes besides its content.
-    const small = await openCluster({ data: ':memory:', settings: { maxBytes: 1500 * 257 } });
-    onTestFinished(() => small.close());
+    const small = await open({ data: ':memory:', settings: { maxBytes: 1500 * 257 } });
     const into = { proposer: small.proposer, overwrite: true };
     for (const dryRun of [true, false]) {
       await expect(load('quota', many(1501), { ...into, dryRun })).rejects.toMatchObject({
