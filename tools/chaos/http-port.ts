@@ -33,14 +33,15 @@ export async function serveHttp(
   return (server.address() as AddressInfo).port;
 }
 
-function plant(node: KeysNode, { canary, id }: Setup): void {
+function plant(node: KeysNode, { canary }: Setup): void {
   const { relay } = node;
   const { propose } = relay;
   if (canary === 'no-session')
     relay.propose = (_name, command, wait) => node.propose(command, wait);
   if (canary !== 'split-lock') return;
   relay.propose = (name, command, wait) => {
-    const own = command.type === 'acquire' ? { ...command, lock: command.lock + id } : command;
+    const own =
+      command.type === 'acquire' ? { ...command, lock: command.lock + name.session } : command;
     return propose(name, own, wait);
   };
 }
