@@ -5,7 +5,7 @@ export class Figures {
   readonly faults = new Map<string, number>();
   readonly commands = { ok: 0, failed: 0, unknown: 0 };
   reads = 0;
-  /** The acquisitions and releases that were checked, and the locks that were waited for. */
+  /** The acquisitions and releases that were checked, and the grants to `Locks.run`. */
   lockCalls = 0;
   queuedLocks = 0;
   elections = 0;
@@ -66,7 +66,7 @@ export class Figures {
       `${ok} commands acknowledged, ${unknown} with an unknown outcome, ${failed} refused`,
       `${this.reads} linearizable reads`,
       ...(this.lockCalls > 0
-        ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants from a queue`]
+        ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants to Locks.run`]
         : []),
       `${all} faults: ${struck || 'none'}`,
       `${this.elections} elections, longest outage ${(this.outageMs / 1000).toFixed(1)} s`,
