@@ -160,7 +160,7 @@ export const IMPORT_TABLE: ImportTable = {
   http: {
     imports: ['http/protocol', 'defined', 'kv', 'formats', 'contracts', 'host', ...LEAVES],
     types: ['node', 'raft', 'versions'],
-    packages: ['node:buffer', 'node:fs', 'node:http', 'node:stream'],
+    packages: ['node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:stream'],
   },
   'http/protocol': { imports: ['msgpack', ...LEAVES], packages: [] },
   client: {

@@ -91,7 +91,12 @@ export async function ask(url, line, options) {
 /** Sends calls `[kind, sequence, value]` without a client, and returns their replies. */
 export async function sendCalls(url, calls, { token, ...head } = {}) {
   const body = encodeValue({
-    ...{ cluster: '', index: 0, waitMs: 10_000, session: 0, floor: 0, ...head },
+    cluster: '',
+    index: 0,
+    waitMs: 10_000,
+    session: 0,
+    floor: 0,
+    ...head,
     calls: calls.map(([kind, sequence, value]) => [kind, sequence, encodeValue(value)]),
   });
   const headers = { 'content-type': CALLS_TYPE };

@@ -216,7 +216,7 @@ test('remote plain text needs insecure, and tokens in URLs and cookies are refus
   }
 });
 
-test('a changed token file takes effect, also on streams and polls, unless it is broken', async () => {
+test('a changed token file also applies to streams and polls, unless it is broken', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tokens-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const path = join(folder, 'tokens.json');
