@@ -124,6 +124,7 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
     ['read', { type: 'list', namespace: 'app', prefix: '', limit: 1 }, READ],
     ['read', { type: 'machine', machine: 'app', call: ['x', 0, 0] }, READ],
     ['read', { type: 'machine-versions' }, `other ${READ}`],
+    ['read', { type: 'room', addedKeys: 1, addedBytes: 1, writtenBytes: 1 }, `other ${WRITE}`],
     ['read', { type: 'lock', lock: 'app' }, READ],
     ['read', { type: 'list', namespace: '.jobs', prefix: '', limit: 1 }, 'reader admin'],
   ];
