@@ -58,6 +58,12 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ['convert', 'log convert'],
 ]);
 
+/** Advice for the messages of OpenSSL. */
+const TLS_HINTS: readonly (readonly [RegExp, string])[] = [
+  [/wrong version number|packet length too long/, 'This port has no TLS: use http: in --url.'],
+  [/self.signed|unable to (verify|get)/, 'To trust a private authority, add --ca FILE.'],
+];
+
 const HELP: readonly string[] = ['help', '--help', '-h'];
 /** `maintenance` answers these. */
 const OFFLINE: readonly string[] = ['log', 'version', '--version', '-v'];
@@ -103,9 +109,12 @@ function parse({ flags, takes }: CliCommand, args: string[], terminal: Terminal)
   let call: Invocation;
   try {
     const options = Object.fromEntries(types);
-    const parsed = parseArgs({ args, options, allowPositionals: true, tokens: true });
+    // `parseArgs` takes a negative number for a flag. No real argument has a zero byte.
+    const masked = args.map((arg) => (/^-\.?\d/.test(arg) ? `\0${arg}` : arg));
+    const parsed = parseArgs({ args: masked, options, allowPositionals: true, tokens: true });
     checkUnique(parsed.tokens.flatMap((token) => (token.kind === 'option' ? token.name : [])));
-    call = new Invocation(terminal, parsed.positionals, parsed.values);
+    const values = Object.entries(parsed.values).map(([name, value]) => [name, unmask(value)]);
+    call = new Invocation(terminal, parsed.positionals.map(unmask), Object.fromEntries(values));
   } catch (cause) {
     throw new CommandUsageError((cause as Error).message.replaceAll('\n', ' '));
   }
@@ -115,6 +124,10 @@ function parse({ flags, takes }: CliCommand, args: string[], terminal: Terminal)
   if (missing?.startsWith('[') === false) throw new CommandUsageError(`${missing} is missing`);
   if (extra === undefined) return call;
   throw new CommandUsageError(`'${extra}' is one argument too many; expected: ${takes || 'none'}`);
+}
+
+function unmask<T>(value: T): T {
+  return typeof value === 'string' ? (value.replace(/^\0/, '') as T) : value;
 }
 
 /** `parseArgs` would keep the last value, and drop the others in silence. */
@@ -135,6 +148,8 @@ async function fail(error: unknown, name: string, { complain }: Terminal): Promi
     return 2;
   }
   await complain(`${error.code}: ${message}\n`);
+  const hint = error.code === 'ERR_TRANSPORT' && TLS_HINTS.find(([cause]) => cause.test(message));
+  if (hint) await complain(`${hint[1]}\n`);
   if (error.outcome !== 'unknown') return error.code === 'ERR_CONDITION' ? 1 : 2;
   await complain('The command may have taken effect: check before you repeat it.\n');
   return 3;

@@ -18,6 +18,9 @@ export async function writeNewFile(
     if (existsSync(path)) throw new CommandUsageError(`${path} exists: remove it, or name another`);
   };
   checkAbsent();
+  if (!existsSync(dirname(path))) {
+    throw new CommandUsageError(`the folder ${dirname(path)} does not exist: create it first`);
+  }
   const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
   const handle = await open(partial, 'wx', 0o600);
   try {

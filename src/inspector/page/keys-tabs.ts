@@ -83,7 +83,7 @@ function claims(list: TruncatedList<ClaimSample>): TemplateResult {
 function footer(view: KeysView | LocksView, place: URLSearchParams): TemplateResult {
   const { next, revision } = view;
   const isHidden = 'showsValues' in view && !view.showsValues;
-  return html`<p class="path"><span class="soft">As this member has applied them, at revision
+  return html`<p class="path"><span class="soft">This member is at revision
     ${count(revision)}. ${isHidden ? HIDDEN : ''}</span>
     ${place.has('after') ? html`<a href=${linkTo({ after: undefined })}>First page</a>` : ''}
     ${next === undefined ? '' : html`<a href=${linkTo({ after: next })}>Next page</a>`}</p>`;

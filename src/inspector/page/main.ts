@@ -127,7 +127,8 @@ class InspectorPage {
     const verdict = judge(view);
     const samples = view.members.flatMap(({ sample }) => sample ?? []);
     const cluster = samples[0]?.cluster ?? '';
-    const mark = verdict.level === 'good' ? '' : '⚠';
+    const isStarting = samples.length === 0 && view.isConnecting;
+    const mark = verdict.level === 'good' || isStarting ? '' : '⚠';
     document.title = `${mark} ${cluster} – ${verdict.title}`;
     const happened = this.#model.happened();
     const stories = storiesOf(happened, MAX_STORIES);

@@ -8,7 +8,7 @@ export function table(
   rows: readonly (readonly (string | TemplateResult)[])[],
 ): TemplateResult {
   return html`<table class="texts"><thead><tr>${head.map(
-    (name) => html`<th scope="col">${name}</th>`,
+    (name) => html`<th scope="col" data-name=${name}>${name}</th>`,
   )}</tr></thead><tbody>${rows.map(
     (row) => html`<tr>${row.map((text, at) => html`<td data-name=${head[at]}>${text}</td>`)}</tr>`,
   )}</tbody></table>`;

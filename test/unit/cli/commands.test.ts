@@ -69,7 +69,7 @@ describe('the commands for keys', () => {
   it('keep trailing slashes, empty values and negative numbers through an export', async () => {
     const { out } = await centre();
     await out(['set', 'a/folder/', '']);
-    await out('set a/folder -- -5');
+    await out('set a/folder -5');
     await out('import - --format json --into b', { stdin: Buffer.from(await out('export a')) });
     expect(JSON.parse(await out('export b'))).toEqual({ folder: -5, 'folder/': '' });
   });
@@ -284,6 +284,7 @@ describe('usage', () => {
     ['list a --dry-run', "Unknown option '--dry-run'"],
     ['get a/b --at 1 --at 2', '--at is given twice'],
     ['serve --data d --http 127.0.0.1:0', 'not 0'],
+    ['backup no/such/file', 'the folder no/such does not exist'],
     ['serve --data d --key k', '--cert is missing'],
     ['status --ca nowhere.pem', '--ca cannot be read (ENOENT)'],
     ['status --timeout 0', '--timeout takes 1 to'],

@@ -58,7 +58,7 @@ test('three members serve HTTPS, and know each other by their certificates', asy
   expect(await run(`backup ${join(folder, 'backup')} --ca ${CA}`)).toMatchObject({ code: 0 });
   for (const line of ['get a/x', 'members remove c']) {
     const refused = await run(line);
-    expect(refused).toMatchObject({ code: 2, complaint: expect.stringContaining('certificate') });
+    expect(refused).toMatchObject({ code: 2, complaint: expect.stringContaining('add --ca') });
   }
   const worker = await open({ urls, token: TOKEN, ca: authority.certificate });
   expect((await worker.keys('a').get('x'))?.content).toBe(1);
