@@ -22,7 +22,7 @@ export {
   type OutgoingResponse,
   outputOf,
 } from './http-response.ts';
-export { type Authorities, checkAuthorities, parseHttpUrl } from './http-url.ts';
+export { checkAuthorities, parseHttpUrl } from './http-url.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export { isTimeout } from './is-timeout.ts';
 export {
