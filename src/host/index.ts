@@ -1,3 +1,4 @@
+export { type ApplyByKeyOptions, type ApplyKey, applyByKey } from './apply-by-key.ts';
 export { checkSecrets } from './check-secrets.ts';
 export { pause, untilClosing, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
