@@ -40,6 +40,7 @@ const POLL_MS = 4000;
 const HEARTBEAT_MS = 3000;
 /** A member ends a poll when it gets the next one. Behind a load balancer, another member may. */
 const MAX_OPEN_POLLS = 4;
+const CONFIRM_EVERY_MS = 100;
 
 interface OpenPoll {
   readonly exchange: LinkExchange;
@@ -60,6 +61,7 @@ export class PollingFeed {
   readonly #void = new Set<string>();
   #latest: OpenPoll | undefined;
   #asked: { readonly watched: WatchedNames; readonly position: number } | undefined;
+  #confirmDueMs = 0;
   #isScheduled = false;
   #failures = 0;
   #refusals = 0;
@@ -93,6 +95,16 @@ export class PollingFeed {
     window.waiters.set(wake, position);
     if (this.#latest?.windows.get(window) !== window.to) this.#schedule();
     return () => void window.waiters.delete(wake);
+  }
+
+  confirm(position: number, watched: WatchedNames): number {
+    const confirmed = this.#windows.find(watched, position)?.to ?? position;
+    // A new poll makes the member answer the waiting one, with its present revision.
+    if (confirmed < this.revision && systemClock.now() >= this.#confirmDueMs) {
+      this.#confirmDueMs = systemClock.now() + CONFIRM_EVERY_MS;
+      this.#schedule();
+    }
+    return confirmed;
   }
 
   onGrant(lease: number, wake: GrantWake): Cancel {
@@ -173,6 +185,7 @@ export class PollingFeed {
     const [kind, value] = replyIn(body);
     if (kind !== RETURNED) throw errorIn(value);
     const [watches, leases] = value as PollAnswer;
+    this.#confirmDueMs = 0;
     for (const [at, [window, after]] of [...poll.windows].entries()) {
       // Another poll has answered for this window in the meantime.
       if (window.to !== after) continue;

@@ -69,6 +69,14 @@ export type {
 export { contentChecksum } from './commands/content-checksum.ts';
 export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
 export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
+export type { IndexEntry } from './indexes/index-entries.ts';
+export {
+  type IndexFindOptions,
+  type IndexRangeOptions,
+  type IndexTerm,
+  KeyIndex,
+  type KeyIndexOptions,
+} from './indexes/key-index.ts';
 export { type ClosingListener, ClosingListeners } from './machine/closing-listeners.ts';
 export { GrantWaiters, type GrantWake } from './machine/grant-waiters.ts';
 export { KvMachine } from './machine/kv-machine.ts';

@@ -18,6 +18,7 @@ export function closingFeed(
       return closing.aborted;
     },
     changeAfter: (revision, watched) => feed.changeAfter(revision, watched),
+    confirm: feed.confirm?.bind(feed),
     onChange: (watched, wake) => {
       const cancel = feed.onChange(watched, wake);
       const leave = whenAborted(closing, () => wake(0, { fault: faultOf() }));

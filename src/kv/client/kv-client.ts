@@ -60,7 +60,7 @@ export interface KvClientOptions<V> {
   readonly codec?: ValueCodec<V>;
   /** The author of all writes, for the history. Default: no name. */
   readonly by?: string;
-  /** The `KvMachine` of a member in this process. Only `watch` needs it. */
+  /** The `KvMachine` of a member in this process. Only `watch` and `KeyIndex` need it. */
   readonly machine?: WatchedMachine;
 }
 
@@ -182,6 +182,22 @@ export class KvClient<V> {
     this.#options = options;
     this.#codec = codec;
     this.#changes = new ChangeDecoder(codec);
+  }
+
+  /**
+   * Returns what is needed to follow a client's keys. Throws if the client has no `machine`.
+   *
+   * @internal
+   */
+  static partsOf<V>(
+    client: KvClient<V>,
+    call: string,
+  ): { codec: ValueCodec<V>; machine: WatchedMachine; namespace: string } {
+    const { machine, namespace } = client.#options;
+    if (machine !== undefined) return { codec: client.#codec, machine, namespace };
+    throw invalid(
+      `${call} reads the KvMachine of a member in this process: give 'machine' to the KvClient`,
+    );
   }
 
   /** The proposer that this client was created with. */
@@ -312,12 +328,8 @@ export class KvClient<V> {
   }
 
   #startOf(what: Watched, options: WatchOptions, now: number): WatchStart<V> {
-    const { machine, namespace, proposer } = this.#options;
-    if (machine === undefined) {
-      throw invalid(
-        "watch reads the KvMachine of a member in this process: give 'machine' to the KvClient",
-      );
-    }
+    const { machine, namespace } = KvClient.partsOf(this, 'watch');
+    const { proposer } = this.#options;
     const watched = checkWatched(what);
     checkOptions('watch', options, ['after', 'sendInitialEvents', ...READ_OPTIONS]);
     const { after, sendInitialEvents = false, signal, ...read } = options;

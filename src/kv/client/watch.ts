@@ -34,7 +34,13 @@ export interface KvEvent<V> {
 
 /** The part of a `KvMachine` that `watch` uses. */
 export type WatchedMachine = Pick<KvMachine, 'changeAfter' | 'onChange' | 'revision'> &
-  Partial<Pick<KvMachine, 'isEnded'>>;
+  Partial<Pick<KvMachine, 'isEnded'>> & {
+    /**
+     * For a feed whose changes arrive later than its `revision`. Returns the revision up to which a
+     * waiting watcher has missed nothing, and asks the member if that is behind.
+     */
+    readonly confirm?: ((position: number, watched: WatchedNames) => number) | undefined;
+  };
 
 /**
  * Decodes changes for all watchers of a client. Watchers must not share objects, which one of them
