@@ -148,3 +148,47 @@ test('a site and an observer leave a member that answers but has lost its cluste
   await value(observer.close());
   expect(found).toEqual({ site: true, observer: true });
 });
+
+test('waitForAll resolves on every member, and only once the peer has the write', async () => {
+  for (const id of eu.ids) {
+    for (const point of [{}, undefined]) {
+      const key = `by ${id}, ${point === undefined}`;
+      const { revision } = await value(eu.keys(eu.leader).set(key, 1));
+      const peers = await value(eu.engines.get(id).waitForAll(point ?? { sent: revision }));
+      expect(peers.map(({ site }) => site)).toEqual(['us']);
+      expect(us.ids.some((each) => us.text(each).includes(key))).toBe(true);
+    }
+  }
+});
+
+test('waitForAll on a member that lacks the write does not take the peer for current', async () => {
+  await value(eu.engines.get('a').waitForAll());
+  const follower = eu.ids.find((id) => id !== eu.leader);
+  const engine = eu.engines.get(follower);
+  await value(engine.waitForAll());
+  eu.isolate(follower);
+  eu.engines.get(eu.leader).pause();
+  us.engines.get(us.leader).pause();
+  await value(eu.keys(eu.leader).set('late', 1));
+  await expect(value(engine.waitForAll({}, { timeoutMs: 2000 }))).rejects.toThrow(/catch up/);
+});
+
+test('waitForAll names an unreachable peer, stops asking, and checks its revision', async () => {
+  const { revision } = await value(eu.keys('a').set('first', 1));
+  const follower = eu.ids.find((id) => id !== eu.leader);
+  const engine = eu.engines.get(follower);
+  await expect(value(engine.waitForAll({ sent: revision + 1000 }))).rejects.toThrow(/only at rev/);
+  for (const id of us.ids) lines.cut(`us/${id}`);
+  await value(eu.keys('a').set('second', 1));
+  await expect(value(engine.waitForAll({}, { timeoutMs: 5000 }))).rejects.toMatchObject({
+    code: 'ERR_TIMEOUT',
+    message: expect.stringMatching(/us did not apply revision \d+/),
+  });
+  const waiting = Promise.all(Array.from({ length: 50 }, () => engine.waitForAll()));
+  const asks = () => lines.asked.filter(({ asker }) => asker === `eu/${follower}`).length;
+  lines.heal();
+  await value(waiting);
+  const before = asks();
+  await clock.advance(10_000);
+  expect(asks()).toBe(before);
+});

@@ -18,6 +18,7 @@ import { checkAddresses } from '../connection/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
 import { METADATA_NAMESPACE } from '../stream/index.ts';
+import { DeliveryWaits } from './client/delivery-waits.ts';
 import {
   noAddress,
   PeerLink,
@@ -88,6 +89,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   readonly #links = new Map<string, PeerLink>();
   readonly #closing = new AbortController();
   readonly #waits: Waits;
+  readonly #deliveries: DeliveryWaits;
   readonly #conflicts: ConflictCounter;
   #running: Running | undefined;
   #starting: Promise<void> | undefined;
@@ -101,6 +103,9 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#waits = new Waits(this.#clock);
+    const { machine, proposer } = options;
+    const shared = { clock: this.#clock, closing: this.#closing.signal, waits: this.#waits };
+    this.#deliveries = new DeliveryWaits({ ...shared, links: this.#links, machine, proposer });
     const namespaces = options.receivers.map(({ namespace }) => namespace);
     this.#conflicts = new ConflictCounter(options.machine.siteLog, namespaces);
     this.deadLetters = new DeadLetters((call) => this.#ready(call));
@@ -193,6 +198,21 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     ];
     const why = () => [what.flat().join(', or '), link.obstacle() ?? []].flat().join(': ');
     return this.#waits.until(find, why, options);
+  }
+
+  /**
+   * Waits until every peer has this site's writes up to the revision `sent`; by default, all that
+   * were acknowledged before the call. It works on any member. Rejects with ERR_TIMEOUT after 30
+   * seconds by default, naming the peers that are behind. The writes are not undone then.
+   */
+  async waitForAll(
+    point: Pick<SyncPoint, 'sent'> = {},
+    options: WaitOptions = {},
+  ): Promise<readonly SyncPeerStatus[]> {
+    checkOptions('waitForAll: point', point, { sent: wholeNumber(0) });
+    checkWait('waitForAll', options);
+    this.#ready('waitForAll');
+    return this.#deliveries.until(point.sent, options);
   }
 
   /**

@@ -202,6 +202,12 @@ export class PeerLink {
     return this.#client.pull(limits, waitMs, signal);
   }
 
+  /** Asks the peer how far it is, unless replication with it is paused. */
+  async handshake(signal: AbortSignal): Promise<void> {
+    await this.#limiter?.wait(signal);
+    if (!this.#isPaused) await this.#client.handshake(signal);
+  }
+
   /** Sends one request of a consistency check. */
   compare(request: CompareRequest, traffic: Traffic, signal: AbortSignal): Promise<SyncResponse> {
     return this.#client.compare(request, traffic, signal);
@@ -324,12 +330,12 @@ export class PeerLink {
     if (this.#wasLost) this.#onChange();
   }
 
-  /** Explains why `waitFor` may not complete, as far as this member knows. */
-  obstacle(): string | undefined {
+  /** Explains why a wait may not complete. `asks`: the caller sends its own handshakes. */
+  obstacle({ asks } = { asks: false }): string | undefined {
     if (this.#isPaused) return `replication with ${this.peer.site} is paused`;
     const { reason } = this.status();
     if (reason !== undefined) return reason;
-    if (!this.#isRunning)
+    if (!this.#isRunning && !asks)
       return 'this member is not the leader, and only the leader connects to peers';
     if (this.hasAddress) return this.#drivers.length > 0 ? undefined : 'the peer has no strategies';
     const hasContact = this.peer.lastContactMs !== undefined;

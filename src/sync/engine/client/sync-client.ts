@@ -142,7 +142,7 @@ export class SyncClient {
     if (await this.#waitForNextPull(signal)) return MORE;
     const lastHeader = peer.header;
     if (lastHeader === undefined || peer.owesCursorHistory || peer.wantsCursorHistory)
-      return this.#handshake(signal);
+      return this.handshake(signal);
     if (!(await this.#site.verifyHeader(peer, lastHeader))) return this.#repeat();
     const header = peer.header ?? lastHeader;
     const limits = within(this.#pushes, wanted);
@@ -174,7 +174,8 @@ export class SyncClient {
     return false;
   }
 
-  async #handshake(signal: AbortSignal): Promise<ExchangeResult> {
+  /** Exchanges headers, which show how far the peer is. */
+  async handshake(signal: AbortSignal): Promise<ExchangeResult> {
     const response = await this.#send({ type: 'handshake' }, signal);
     return (await this.#completeHandshake(response)) ? MORE : this.#repeat();
   }
