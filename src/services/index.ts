@@ -67,6 +67,8 @@ export {
   type KeyChanges,
   ManagedCache,
   type ManagedCacheOptions,
+  type Preloaded,
+  type PreloadOptions,
 } from './pooling/managed-cache.ts';
 export { ResourcePool, type ResourcePoolOptions } from './pooling/resource-pool.ts';
 

@@ -68,6 +68,7 @@ interface ProbedNode {
   node: NodeInfo;
   status: HealthStatus;
   results: readonly ProbeResult[];
+  heardAt?: number;
   dueMs: number;
   /** True while its probe is queued. */
   isWaiting: boolean;
@@ -166,6 +167,11 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
     return checked?.node.incarnation === node.incarnation ? checked.status : 'unknown';
   }
 
+  /** Returns when this incarnation of a node last passed a probe, in ms since 1970. */
+  heardAt(id: string): number | undefined {
+    return this.#checked.get(id)?.heardAt;
+  }
+
   /** Returns a node's last 20 results, oldest first. Empty for a node that is not in the list. */
   results(id: string): readonly ProbeResult[] {
     return this.#checked.get(id)?.results ?? [];
@@ -246,6 +252,7 @@ export class HealthChecker extends HostEmitter<HealthEvents> implements Judge {
     if (!this.#isKnown(checked)) return;
     const from = this.statusOf(checked.node);
     checked.results = [...checked.results, result].slice(-KEPT_RESULTS);
+    if (result.isHealthy) checked.heardAt = Math.round(result.atMs + result.latencyMs);
     const thresholds = { ...this.#options, errorRate: this.#limits.errorRate };
     checked.status = decideStatus(checked.status, checked.results, thresholds);
     this.#emitStatus(checked.node, from);

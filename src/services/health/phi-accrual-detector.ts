@@ -36,11 +36,13 @@ export interface PhiAccrualOptions {
   /** How much later than usual a heartbeat may always be, in ms. Default 1000. */
   readonly pauseMs?: number;
   /** Default: the system clock. */
-  readonly clock?: Pick<Clock, 'now' | 'after'>;
+  readonly clock?: Pick<Clock, 'now' | 'after'> & Partial<Pick<Clock, 'wallMs'>>;
 }
 
 interface TrackedNode {
   readonly beats: Heartbeats;
+  /** The last heartbeat, in ms since 1970. */
+  heardAt: number;
   status: HealthStatus;
   /** When it became suspect. */
   suspectMs: number;
@@ -82,6 +84,7 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
   readonly #settings: HeartbeatSettings;
   readonly #threshold: number;
   readonly #time: ActiveTime;
+  readonly #wallMs: () => number;
   #cancel: Cancel | undefined;
   /** The last time at which most nodes were silent. */
   #isolatedMs: number = Number.NEGATIVE_INFINITY;
@@ -96,6 +99,7 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
     this.#recoverAfter = recoverAfter;
     this.#settings = { maxSamples, minDeviationMs, pauseMs };
     this.#threshold = threshold;
+    this.#wallMs = () => clock.wallMs?.() ?? systemClock.wallMs();
     this.#time = new ActiveTime(() => clock.now(), 2 * TICK_MS);
   }
 
@@ -109,9 +113,10 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
     if (this.#cancel === undefined) this.#tick();
     const atMs = this.#time.now() - agoMs;
     const tracked = this.#tracked.get(id);
-    if (tracked !== undefined) return this.#record(id, tracked, atMs);
+    const heardAt = Math.round(this.#wallMs() - agoMs);
+    if (tracked !== undefined) return this.#record(id, tracked, atMs, heardAt);
     const beats = new Heartbeats(this.#settings, atMs);
-    const fresh: TrackedNode = { beats, status: 'unknown', suspectMs: 0, recovered: 0 };
+    const fresh: TrackedNode = { beats, heardAt, status: 'unknown', suspectMs: 0, recovered: 0 };
     this.#tracked.set(id, fresh);
     if (this.phi(id) < this.#threshold / 2) this.#change(id, fresh, 'healthy');
   }
@@ -119,6 +124,11 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
   /** Returns the suspicion level of a node, or 0 if it has never sent a heartbeat. */
   phi(id: string): number {
     return this.#tracked.get(id)?.beats.phi(this.#time.now()) ?? 0;
+  }
+
+  /** Returns the time of a node's last heartbeat, in ms since 1970. */
+  heardAt(id: string): number | undefined {
+    return this.#tracked.get(id)?.heardAt;
   }
 
   /** Forgets a node that has left. A node that is silent for a day is forgotten automatically. */
@@ -139,9 +149,10 @@ export class PhiAccrualDetector extends HostEmitter<HealthEvents> implements Jud
     this.#tracked.clear();
   }
 
-  #record(id: string, tracked: TrackedNode, atMs: number): void {
+  #record(id: string, tracked: TrackedNode, atMs: number, heardAt: number): void {
     const { beats } = tracked;
     if (atMs <= beats.lastMs + ROUNDING_MS) return;
+    tracked.heardAt = heardAt;
     const isLate = beats.phi(atMs) >= this.#threshold;
     const hasFailed = tracked.status === 'failed';
     // The interval of an outage is not a valid sample. But if every heartbeat is late, the interval

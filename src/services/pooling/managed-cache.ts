@@ -9,12 +9,14 @@ import {
   FUNCTION,
   isObject,
   MILLISECONDS,
+  type Rule,
   type Rules,
   SIGNAL,
   TEXT,
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { throwIfAborted } from '../resilience/waiting.ts';
 import { type Load, Loads } from './loads.ts';
 import { missingPeer } from './missing-peer.ts';
 
@@ -52,6 +54,21 @@ export interface CacheStats {
   readonly bytes: number | undefined;
 }
 
+/** The options of `ManagedCache.preload`. */
+export interface PreloadOptions {
+  /** How many loads may run at once. Default 8. */
+  readonly concurrency?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The result of `ManagedCache.preload`. */
+export interface Preloaded {
+  /** The number of values that were loaded. */
+  readonly loaded: number;
+  /** The error of each key whose load has failed. */
+  readonly failed: ReadonlyMap<string, unknown>;
+}
+
 /** The result of `KvClient.watch`. Only the keys are used. */
 export type KeyChanges = AsyncIterable<{
   readonly versions: readonly { readonly key: string }[];
@@ -64,6 +81,10 @@ const RULES: Rules = {
   maxBytes: wholeNumber(1),
   sizeOf: FUNCTION,
   clock: TIMER_CLOCK,
+};
+const KEYS: Rule = {
+  accepted: 'a list of keys',
+  accepts: (value) => isObject(value) && Symbol.iterator in value,
 };
 /** The maximum number of loads for one call, if the key changes during each of them. */
 const MAX_LOADS = 3;
@@ -149,6 +170,56 @@ export class ManagedCache<V> {
     for (const [key, value] of entries) {
       if (this.#fresh(key, this.#cache.peek(key)) === undefined) this.#keep(key, value);
     }
+  }
+
+  /**
+   * Warms the cache by key: loads those that it lacks, a few at a time. Keys after the first `max`
+   * are left out, because they would evict the earlier ones. A load that fails stops no other.
+   * Rejects with ERR_ABORTED.
+   */
+  async preload(keys: Iterable<string>, options: PreloadOptions = {}): Promise<Preloaded> {
+    checkArgument('preload: keys', keys, KEYS);
+    checkOptions('preload', options, { concurrency: wholeNumber(1), signal: SIGNAL });
+    const { concurrency = 8, signal = new AbortController().signal } = options;
+    const wanted = [...new Set(keys)].slice(0, this.#cache.max);
+    for (const key of wanted) checkArgument('preload: a key', key, TEXT);
+    const queue = wanted.values();
+    const failed = new Map<string, unknown>();
+    let loaded = 0;
+    const work = async () => {
+      for (const key of queue) {
+        if (this.#fresh(key, this.#cache.peek(key)) !== undefined) continue;
+        const value = await this.#loadNew(key, signal).catch(
+          (error) => void failed.set(key, error),
+        );
+        throwIfAborted('preload', signal);
+        if (value !== undefined) loaded += 1;
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(concurrency, wanted.length) }, work));
+    return { loaded, failed };
+  }
+
+  /** Returns the most recently used keys, the latest first. Pass them to another `preload`. */
+  recentKeys(count: number): string[] {
+    checkArgument('recentKeys: count', count, wholeNumber(0));
+    const keys: string[] = [];
+    for (const key of this.#cache.keys()) {
+      if (keys.length === count) break;
+      keys.push(key);
+    }
+    return keys;
+  }
+
+  /**
+   * Removes the values that have expired, and returns their number. Without it, such a value stays
+   * in memory until it is asked for or evicted.
+   */
+  purge(): number {
+    const nowMs = this.#clock.now();
+    const expired = [...this.#cache.entries()].filter(([, { expiresMs }]) => nowMs > expiresMs);
+    for (const [key] of expired) this.#cache.delete(key);
+    return expired.length;
   }
 
   /**

@@ -11,6 +11,11 @@ export interface NodeInfo {
    * The revision at which this process registered. It is higher for a later process with this id.
    */
   readonly incarnation: number;
+  /**
+   * When this incarnation registered, in ms since 1970 by its own clock. It is absent for a process
+   * that runs release 0.1.
+   */
+  readonly registeredAt?: number;
   /** The state that the node reports. Only `up` gets new calls. */
   readonly state: 'starting' | 'up' | 'draining';
   /** Its share of the calls, from 1 to 1000. Most nodes have 100. */

@@ -42,6 +42,7 @@ export interface NodeRecord {
   readonly metadata?: Readonly<Record<string, string>>;
   /** A random id of the process, by which it recognises its own writes. */
   readonly process: string;
+  readonly registeredAt?: number;
   /** Absent in the first version of the key, whose revision is the incarnation. */
   readonly incarnation?: number;
 }
@@ -102,10 +103,13 @@ export function keyOf({ id, service }: { readonly service: string; readonly id: 
 }
 
 /** Builds the record of a node. Undefined fields are omitted, as JSON cannot represent them. */
-export function recordOf(node: NodeRegistration, process: string): NodeRecord {
+export function recordOf(
+  node: NodeRegistration,
+  own: Pick<NodeRecord, 'process' | 'registeredAt'>,
+): NodeRecord {
   const { id: _id, service: _service, ...rest } = node;
   const given = Object.entries(rest).filter(([, value]) => value !== undefined);
-  return { state: 'up', weight: 100, ...Object.fromEntries(given), process } as NodeRecord;
+  return { state: 'up', weight: 100, ...Object.fromEntries(given), ...own } as NodeRecord;
 }
 
 interface Stored {
@@ -124,7 +128,8 @@ export function nodeOf({ content, key, revision }: Stored): NodeInfo | undefined
     const value: unknown = Reflect.get(node, name);
     return accepts(value) || (value === undefined && !MUST_HAVE.has(name));
   });
-  return isSound && Number.isSafeInteger(incarnation) ? node : undefined;
+  const hasNumbers = Number.isSafeInteger(incarnation) && Number.isFinite(rest.registeredAt ?? 0);
+  return isSound && hasNumbers ? node : undefined;
 }
 
 const MUST_HAVE = new Set(['service', 'id', 'address', 'state', 'weight']);

@@ -231,7 +231,9 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
       return this.#replacedBy(nodeOf(present));
     }
     const change = this.#change;
-    const record = recordOf(this.#desired, this.#process);
+    const earlier = isOwn ? present.content?.registeredAt : undefined;
+    const registeredAt = earlier ?? Math.floor(this.#parts.clock.wallMs());
+    const record = recordOf(this.#desired, { process: this.#process, registeredAt });
     const { incarnation = present?.revision } = present?.content ?? {};
     const value = isOwn && incarnation !== undefined ? { ...record, incarnation } : record;
     const ifRevision = present?.revision ?? 0;

@@ -213,3 +213,13 @@ test('the response of a probe gives up its connection, and its status is named',
   expect(result.error).toMatchObject({ message: expect.stringContaining('the status 503') });
   expect(response.bodyUsed).toBe(true);
 });
+
+test('heardAt is the time of the last probe that passed, however many failed since', async () => {
+  const { answers, checker, clock } = setUp(['a']);
+  await clock.advance(5000);
+  const passedAt = checker.results('a').at(-1)?.atMs;
+  answers.a = fail;
+  await clock.advance(200_000);
+  expect([checker.heardAt('a'), checker.heardAt('b')]).toEqual([passedAt, undefined]);
+  expect(passedAt).toBeGreaterThan(1e12);
+});

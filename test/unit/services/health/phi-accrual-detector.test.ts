@@ -204,3 +204,16 @@ test.each([
 ])('a detector refuses wrong arguments, case %#', (call, message) => {
   expect(call).toThrow(message);
 });
+
+test('heardAt is the time of day of the latest heartbeat, not of its report', async () => {
+  const clock = new ManualClock();
+  const detector = new PhiAccrualDetector({ clock });
+  detector.heartbeat('a');
+  await clock.advance(5000);
+  detector.heartbeat('a', 1000);
+  detector.heartbeat('a', 3000);
+  expect([detector.heardAt('a'), detector.heardAt('b')]).toEqual([
+    clock.wallMs() - 1000,
+    undefined,
+  ]);
+});

@@ -217,3 +217,47 @@ test('a value for which sizeOf gives no number is returned, not kept, and warned
   expect(warn.mock.calls).toEqual([[expect.stringContaining('sizeOf'), expect.anything()]]);
   warn.mockRestore();
 });
+
+test('purge removes the values that have expired, and keeps the order of the others', async () => {
+  const { cache, clock } = await setUp({ ttlMs: 1000 });
+  cache.warm([['old', 1]]);
+  await clock.advance(600);
+  cache.warm(Object.entries({ a: 1, b: 2, c: 3 }));
+  await cache.get('old');
+  await cache.get('a');
+  await clock.advance(600);
+  expect(cache.recentKeys(2)).toEqual(['a', 'old']);
+  expect([cache.purge(), cache.purge(), clock.pendingTimers]).toEqual([1, 0, 0]);
+  expect(cache.recentKeys(10)).toEqual(['a', 'c', 'b']);
+});
+
+test('preload loads a few missing keys at a time, and reports those that fail', async () => {
+  const { cache, clock, loads } = await setUp({ max: 4 });
+  cache.warm([['a', 'cached']]);
+  const done = cache.preload(['a', 'b', 'b', 'c', 'd', 'too many'], { concurrency: 2 });
+  await clock.settle();
+  expect(loads.map(({ key }) => key)).toEqual(['b', 'c']);
+  loads[0]?.reject('down');
+  cache.delete('c');
+  loads[1]?.resolve('stale');
+  await clock.settle();
+  for (const { key, resolve } of loads.slice(2)) resolve(key.toUpperCase());
+  expect(await done).toEqual({ loaded: 2, failed: new Map([['b', 'down']]) });
+  expect(cache.stats()).toMatchObject({ hits: 0, misses: 0, entries: 3 });
+  expect(await Promise.all(['a', 'c', 'd'].map((key) => cache.get(key)))).toEqual([
+    'cached',
+    'C',
+    'D',
+  ]);
+});
+
+test('preload stops when it is aborted, and refuses a string for its list', async () => {
+  const { cache, clock, loads } = await setUp();
+  const caller = new AbortController();
+  const done = errorOf(cache.preload(['a', 'b'], { concurrency: 1, signal: caller.signal }));
+  await clock.settle();
+  caller.abort();
+  expect(await done).toMatchObject({ code: 'ERR_ABORTED' });
+  expect(loads.map(({ signal }) => signal.aborted)).toEqual([true]);
+  await expect(cache.preload('abc')).rejects.toThrow(/a list of keys/);
+});

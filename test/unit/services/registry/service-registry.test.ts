@@ -34,7 +34,8 @@ describe('a registration', () => {
     const node = await register(world.start(), 'a', { zone: 'eu', metadata: { disk: 'ssd' } });
     await clock.settle();
     const known = { service: 'stock', id: 'a', address: 'a:80', incarnation: 1, state: 'up' };
-    const expected = { ...known, weight: 100, zone: 'eu', metadata: { disk: 'ssd' } };
+    const registeredAt = clock.wallMs();
+    const expected = { ...known, registeredAt, weight: 100, zone: 'eu', metadata: { disk: 'ssd' } };
     expect(view.nodes).toEqual([expected]);
     expect(node.node).toEqual(expected);
     expect(view.getNode('a')).toBe(view.nodes[0]);
@@ -42,6 +43,19 @@ describe('a registration', () => {
     await node.deregister();
     await clock.settle();
     expect(view.nodes).toEqual([]);
+  });
+
+  test('keeps registeredAt through updates, and a later process has its own', async () => {
+    const { clock, view, world } = await setUp();
+    const node = await register(world.start(), 'a');
+    const first = clock.wallMs();
+    await clock.advance(1000);
+    await node.update({ weight: 5 });
+    await clock.settle();
+    expect(view.nodes).toMatchObject([{ weight: 5, registeredAt: first }]);
+    await register(world.start(), 'a');
+    await clock.settle();
+    expect(view.nodes).toMatchObject([{ weight: 100, registeredAt: first + 1000 }]);
   });
 
   test('is written when it changes, and never with a heartbeat', async () => {
