@@ -12,6 +12,7 @@
  */
 
 export type { CertificateSource, Certificates, MemberCheck } from './certificates.ts';
+export { type CompressionOptions, compressed } from './compressed.ts';
 export type { PeerStatus } from './link.ts';
 export type { TcpTransportOptions } from './options.ts';
 export { TcpTransport } from './tcp-transport.ts';

@@ -95,7 +95,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   tcp: {
     imports: ['formats', 'contracts', 'host', ...LEAVES],
-    packages: ['node:crypto', 'node:events', 'node:net', 'node:tls'],
+    packages: ['node:crypto', 'node:events', 'node:net', 'node:tls', 'node:zlib'],
   },
   kv: {
     imports: ['contracts', 'host', 'versions', 'conflicts', 'reconcile', 'msgpack', ...LEAVES],

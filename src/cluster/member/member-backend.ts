@@ -9,7 +9,7 @@ import { Authenticator, createHandler } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { RaftNode } from '../../node/index.ts';
-import { TcpTransport } from '../../tcp/index.ts';
+import { compressed, TcpTransport } from '../../tcp/index.ts';
 import type { Backend } from '../backend.ts';
 import { ClusterMachine } from '../machines/cluster-machine.ts';
 import type { ListedNode } from '../membership/reconciler.ts';
@@ -141,10 +141,11 @@ export class MemberBackend implements Backend {
       ...settings,
       pollMs: POLL_MS,
       storage: folder === undefined ? new MemoryStorage() : await FileStorage.open(folder),
-      createTransport: () =>
-        folder === undefined
-          ? new MemoryNetwork({ clock }).transport(self.id)
-          : new TcpTransport(tcp),
+      createTransport: () => {
+        if (folder === undefined) return new MemoryNetwork({ clock }).transport(self.id);
+        const transport = new TcpTransport(tcp);
+        return this.#settings.compression ? compressed(transport, { clock }) : transport;
+      },
       openNode: (options) => this.#openNode(options, caughtUp),
       writable,
       machineVersions: this.#machine,

@@ -50,6 +50,7 @@ export interface ClusterSettings {
   readonly self: Member;
   readonly listed: readonly Member[];
   readonly tcp: TcpTransportOptions;
+  readonly compression: boolean;
   readonly http: { readonly host: string; readonly port: number } | undefined;
   readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
   readonly https: ReturnType<typeof checkHttps>;
@@ -86,7 +87,7 @@ type NameOf = (option: keyof ClusterOptions) => string;
 
 const MEMORY = ':memory:';
 const DEFAULT_ADDRESS = '127.0.0.1:7400';
-const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls'] as const;
+const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls', 'compression'] as const;
 const OF_WORKERS = [
   'urls',
   'token',
@@ -120,11 +121,19 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   const options = { ...given, ...variables };
   const nameOf: NameOf = (option) => (option in variables ? variableOf(option) : option);
   const { clock = systemClock, http, name = 'default', replaceAfterMs = 10_000, token } = options;
-  const { insecure = false, listen, secret, showValues = false, tls } = options;
+  const {
+    compression = false,
+    insecure = false,
+    listen,
+    secret,
+    showValues = false,
+    tls,
+  } = options;
   const folder = folderOf(options, nameOf);
   checkText(nameOf('name'), name, 255);
   checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
   checkBoolean('insecure', insecure);
+  checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
   if (given.ca !== undefined) throw invalid('ca is for workers; members take theirs in tls');
   if (token !== undefined) checkToken(nameOf('token'), token);
@@ -143,6 +152,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     folder,
     name,
     tcp,
+    compression,
     http: http === undefined ? undefined : parseAddress(nameOf('http'), http),
     api: apiOf(options, nameOf),
     https: checkHttps(options),

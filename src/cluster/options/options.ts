@@ -50,6 +50,8 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly secret?: string | readonly string[] | undefined;
   /** Certificates for mutual TLS between members, as for `TcpTransport`. */
   readonly tls?: Certificates | CertificateSource | undefined;
+  /** True: compresses long frames to the members that have this option too. Default false. */
+  readonly compression?: boolean | undefined;
   /** True: allows plain text to members, sites and clients on other machines. Default false. */
   readonly insecure?: boolean | undefined;
   /** The `host:port` of an HTTP server that serves `cluster.handler`. Default: none. */

@@ -8,7 +8,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = 'COXSWAIN_';
 const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
-const SWITCHES: readonly string[] = ['insecure', 'showValues'];
+const SWITCHES: readonly string[] = ['compression', 'insecure', 'showValues'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
   'name',
@@ -16,6 +16,7 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'members',
   'listen',
   'secret',
+  'compression',
   'insecure',
   'http',
   'token',
