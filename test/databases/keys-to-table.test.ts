@@ -43,6 +43,24 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     return pair.sync([map.table], { from });
   };
 
+  test('puts whole values into one column, and copies again when the map gets one', async () => {
+    await pair.to.query('create table whole (key text primary key, v jsonb)');
+    const client = new KvClient<unknown>({ proposer: keys.proposer, namespace: 'whole' });
+    const values = { a: 5, b: 'five', c: null, d: [1], e: { v: true } };
+    for (const [key, value] of Object.entries(values)) await client.set(key, value);
+    const options = { table: 'whole', namespace: 'whole', key: ['key'] };
+    const columns = { key: 'text', v: 'jsonb' };
+    const read = async (map: TableMap) => {
+      const sync = await start(map);
+      await sync.caughtUp();
+      await sync.close();
+      return (await pair.to.query('select v::text from whole order by key')).rows.map(({ v }) => v);
+    };
+    expect(await read(tableMap({ ...options, columns }))).toEqual(['true']);
+    const whole = await read(tableMap({ ...options, columns, value: 'v' }));
+    expect(whole).toEqual(['5', '"five"', 'null', '[1]', '{"v": true}']);
+  });
+
   test('copies keys and follows each change, without keys of other namespaces', async () => {
     const { client, map, same } = await numbers('tracked');
     const other = new KvClient<unknown>({ proposer: keys.proposer, namespace: 'tracked2' });

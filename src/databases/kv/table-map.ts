@@ -29,6 +29,11 @@ export interface TableMapOptions {
    * Columns that are not listed are not replicated.
    */
   readonly columns: Readonly<Record<string, string>>;
+  /**
+   * The column that holds the whole value of a key, whatever its JSON type. It must be the only
+   * column outside the key. Default: the value is an object with a field for each column.
+   */
+  readonly value?: string | undefined;
 }
 
 /** The values of a key, by column name. */
@@ -42,7 +47,7 @@ const TYPES: Rule = {
   accepted: 'an object with the SQL type of each column',
   accepts: (value) => isPlainObject(value) && Object.values(value).every(TEXT.accepts),
 };
-const RULES: Rules = { table: TEXT, namespace: TEXT, key: LIST, columns: TYPES };
+const RULES: Rules = { table: TEXT, namespace: TEXT, key: LIST, columns: TYPES, value: TEXT };
 const MAX_KEY_BYTES = 1024;
 /** A lone surrogate has no UTF-8 encoding, so two different ones would become the same bytes. */
 const HALF_PAIR = /\p{Surrogate}/u;
@@ -53,16 +58,20 @@ export class TableMap {
   readonly namespace: string;
   readonly key: readonly string[];
   readonly columns: ReadonlyMap<string, string>;
+  /** The column that holds the whole value; undefined if each column is a field. */
+  readonly value: string | undefined;
   /** A fingerprint of the mapping. It changes when rows would be encoded differently. @internal */
   readonly layout: string;
 
   /** @internal */
-  constructor({ columns, key, namespace, table }: TableMapOptions) {
+  constructor({ columns, key, namespace, table, value }: TableMapOptions) {
     this.table = table;
     this.namespace = namespace;
     this.key = [...key];
     this.columns = new Map(Object.entries(columns));
-    this.layout = hashText(JSON.stringify([namespace, key, [...this.columns]]));
+    this.value = value;
+    const whole = value === undefined ? [] : [value];
+    this.layout = hashText(JSON.stringify([namespace, key, [...this.columns], ...whole]));
   }
 
   /** Returns the key of the row with these values: `orders.keyOf({ id: 7 })`. */
@@ -104,14 +113,14 @@ export class TableMap {
       const text = Object.hasOwn(row, name) ? row[name] : null;
       return [name, this.#convert(name, () => jsonOf(type, text ?? null))] as const;
     });
-    const value = Object.fromEntries(fields) as JsonValue;
-    return encodeUtf8(this.#convert('', () => canonicalJson(value)));
+    const value = this.value === undefined ? Object.fromEntries(fields) : fields[0]?.[1];
+    return encodeUtf8(this.#convert('', () => serialize(value)));
   }
 
   /** Decodes a key and its value. Throws ERR_SCHEMA if they do not map to a row. */
   rowOf(key: string, content: Uint8Array): Row {
     const keyRow = this.keyRowOf(key);
-    const value = this.#convert('', () => parse(content));
+    const value = this.#convert('', () => parse(content, this.value));
     const rest = this.#rest().map(([name, type]): [string, ColumnValue] => {
       const field: unknown = Object.hasOwn(value, name) ? value[name] : undefined;
       return [name, this.#convert(name, () => textOf(type, field))];
@@ -139,9 +148,16 @@ export class TableMap {
   }
 }
 
-function parse(content: Uint8Array): Readonly<Record<string, unknown>> {
+function serialize(value: unknown): string {
+  if (value !== undefined) return canonicalJson(value as JsonValue);
+  throw new Error("a key cannot hold SQL's NULL; write the JSON value null, or delete the row");
+}
+
+/** Returns the value of each column. `whole` is the column that takes all of the content. */
+function parse(content: Uint8Array, whole: string | undefined): Readonly<Record<string, unknown>> {
   const text = new TextDecoder('utf-8', { fatal: true }).decode(content);
-  const value: unknown = JSON.parse(text);
+  const parsed: unknown = JSON.parse(text);
+  const value = whole === undefined ? parsed : { [whole]: parsed };
   if (!isPlainObject(value))
     throw new Error('it is not a JSON object with a field for each column');
   const rounded = findRoundedNumber(text);
@@ -184,6 +200,10 @@ export function tableMap(options: TableMapOptions): TableMap {
     if (type !== undefined && keyFormOf(type) !== undefined) continue;
     const accepted = 'a type whose equal values have the same text, such as bigint or text';
     throw invalidOption(`tableMap: columns.${name}, which is in the key,`, type, accepted);
+  }
+  const rest = Object.keys(columns).filter((name) => !key.includes(name));
+  if (options.value !== undefined && (rest.length !== 1 || rest[0] !== options.value)) {
+    throw invalidOption('tableMap: value', options.value, 'the only column outside the key');
   }
   return new TableMap(options);
 }

@@ -225,3 +225,35 @@ test('tableMap refuses what it does not accept, by name', () => {
     refused({ columns: { a: type } }, 'equal values have the same text');
   }
 });
+
+describe('a whole value in one column', () => {
+  const options = { table: 't', namespace: 'n', key: ['k'] };
+  const wholeOf = (type: string) =>
+    tableMap({ ...options, columns: { k: 'text', v: type }, value: 'v' });
+
+  test.each([
+    ['jsonb', 'null', 'null'],
+    ['jsonb', '{"v":[1]}', '{"v":[1]}'],
+    ['text', 'null', null],
+    ['text', '"null"', 'null'],
+    ['integer', '7', '7'],
+    ['bytea', '"AP8="', '\\x00ff'],
+  ])('of the type %s maps the content %s to %s and back', (type, content, v) => {
+    expect(wholeOf(type).rowOf('a', Buffer.from(content))).toEqual({ k: 'a', v });
+    expect(read(wholeOf(type).contentOf({ k: 'a', v }))).toBe(content);
+  });
+
+  test('is refused if it would change on its way', () => {
+    expect(() => wholeOf('jsonb').contentOf({ k: 'a', v: null })).toThrow("SQL's NULL");
+    expect(() => wholeOf('text').rowOf('a', bytes({}))).toThrow('not a value of the type text');
+    expect(() => wholeOf('jsonb').rowOf('a', Buffer.from('9007199254740993'))).toThrow('round');
+  });
+
+  test.each([
+    [{ k: 'text', v: 'text', w: 'text' }, 'v'],
+    [{ k: 'text', v: 'text' }, 'k'],
+    [{ k: 'text' }, 'v'],
+  ])('needs to be the only column outside the key: %o with %s', (columns, value) => {
+    expect(() => tableMap({ ...options, columns, value })).toThrow('the only column outside');
+  });
+});
