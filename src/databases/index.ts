@@ -1,7 +1,8 @@
 /**
  * Table replication by change data capture. {@link syncTables} copies tables between PostgreSQL,
  * MariaDB, MySQL and SQLite, and then follows every change. Changes can also go to Redis streams
- * and replicated keys, and {@link ReadWriteRouter} sends reads to PostgreSQL standbys.
+ * and replicated keys. {@link syncTwoWay} lets two PostgreSQL databases write the same tables, and
+ * {@link ReadWriteRouter} sends reads to PostgreSQL standbys.
  *
  * ```ts
  * import { fromPg, syncTables } from 'coxswain/databases';
@@ -117,6 +118,10 @@ export {
 } from './sqlite/from-sqlite.ts';
 export { syncTables } from './sync-tables.ts';
 export type { SyncTablesOptions } from './sync-tables-options.ts';
+// Tables that are written in two databases
+export { type SyncTwoWayOptions, syncTwoWay } from './sync-two-way.ts';
+export type { TwoWayRule } from './two-way/row-version.ts';
+export type { TwoWayRejectedRow, TwoWaySync } from './two-way/two-way-sync.ts';
 // Verification and cut-over
 export type { CutOverOptions, CutOverReport, SequencePosition } from './verify/cut-over.ts';
 export type { VerifyOptions, VerifyProgress, VerifyReport } from './verify/verify.ts';

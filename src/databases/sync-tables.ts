@@ -1,15 +1,16 @@
 // The entry to this folder: builds a source, a sink and the pipeline between them.
+import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { guardLogger, silentLogger, systemClock } from '../host/index.ts';
 import { checkOptions } from '../lib/check-arguments.ts';
 import { createProbe } from './create-probe.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
-import { checkSetup } from './pipeline/check-setup.ts';
+import { type CheckedSetup, checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
 import { TableSync } from './pipeline/table-sync.ts';
 import { TableReader } from './postgres/table-reader.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
-import { readTableOptions } from './shared/table-options.ts';
+import { readTableOptions, type TableMapping } from './shared/table-options.ts';
 import { SYNC_TABLES_RULES, type SyncTablesOptions } from './sync-tables-options.ts';
 
 const HOUR_MS = 3_600_000;
@@ -29,9 +30,32 @@ export async function syncTables(options: SyncTablesOptions): Promise<TableSync>
   const { clock = systemClock, install = true } = options;
   const logger = guardLogger(options.logger ?? silentLogger);
   const tables = readTableOptions(options.tables);
-  const isMysql = isMysqlDatabase(options.from);
   const source = createSource(options, tables, { clock, install, logger });
   const sink = createSink(options, tables, { clock, install, logger });
+  const { checked, sync } = await assembleStream(options, { source, sink, tables, clock, logger });
+  if (options.start !== false) await sync.start(checked);
+  return sync;
+}
+
+interface StreamEnds {
+  readonly source: ChangeSource;
+  readonly sink: ChangeSink;
+  readonly tables: readonly TableMapping[];
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface AssembledStream {
+  readonly sync: TableSync;
+  readonly checked: CheckedSetup;
+}
+
+/** Checks both ends, and builds the pipeline between them without starting it. */
+export async function assembleStream(
+  options: SyncTablesOptions,
+  { clock, logger, sink, source, tables }: StreamEnds,
+): Promise<AssembledStream> {
+  const isMysql = isMysqlDatabase(options.from);
   const { signal } = new AbortController();
   const hasZeroDates = isMysql && 'connect' in options.to && !isMysqlDatabase(options.to);
   const converters = { convert: options.convert, tables, hasZeroDates };
@@ -62,6 +86,5 @@ export async function syncTables(options: SyncTablesOptions): Promise<TableSync>
       target: (await sink.ddl?.(each)) ?? '',
     }),
   });
-  if (options.start !== false) await sync.start(checked);
-  return sync;
+  return { sync, checked };
 }

@@ -313,6 +313,12 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     type: 'TableOptions',
   },
   {
+    title: 'syncTwoWay',
+    about:
+      'Tables that two PostgreSQL databases write. It also takes some options of `syncTables`.',
+    type: 'SyncTwoWayOptions',
+  },
+  {
     title: 'sync.verify',
     about: 'Compares the target with the source, and names the rows that differ.',
     type: 'VerifyOptions',

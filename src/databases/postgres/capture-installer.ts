@@ -174,7 +174,7 @@ export class CaptureInstaller {
       this.#warn(`${fact}; run as the owner of the table: ${enableAlways(catalog)}`);
     }
     if (found.wake === 'safe') return;
-    if (install) await this.#runLocked(signal, (each) => each.query(CREATE_WAKE_TRIGGER.join(';')));
+    if (install) await this.runLocked(signal, (each) => each.query(CREATE_WAKE_TRIGGER.join(';')));
     else if (found.wake === 'harmful') {
       this.#warn('notify makes `prepare transaction` fail; run the statements of ddl().source');
     }
@@ -210,7 +210,7 @@ export class CaptureInstaller {
     const refusal = this.refusalFor(table);
     if (refusal !== undefined) throw refusal;
     const { catalog } = table;
-    await this.#runLocked(signal, async (connection) => {
+    await this.runLocked(signal, async (connection) => {
       // Another member may have been faster.
       if ((await readCaptures(connection, [table]))[0]?.id !== undefined) return;
       const { rows } = await connection.query(FUNCTIONS, [catalog.oid]);
@@ -234,7 +234,7 @@ export class CaptureInstaller {
   ): Promise<void> {
     const { catalog, shape } = table;
     if (this.#options.install && isOwned && catalog.isOwned && !this.#upgraded.has(catalog.oid)) {
-      await this.#runLocked(signal, (each) => each.query(createFunction(catalog)));
+      await this.runLocked(signal, (each) => each.query(createFunction(catalog)));
       this.#upgraded.add(catalog.oid);
       return;
     }
@@ -250,7 +250,7 @@ export class CaptureInstaller {
   }
 
   /** Tries again while open transactions are in the way. */
-  async #runLocked(
+  async runLocked(
     signal: AbortSignal,
     work: (connection: SqlConnection) => Promise<unknown>,
     maxTries = LOCK_TRIES,
@@ -277,7 +277,7 @@ export class CaptureInstaller {
     const remove = async (connection: SqlConnection) =>
       connection.query((await dropUnused(connection, tables)).join(';'));
     try {
-      await this.#runLocked(signal, remove, 3);
+      await this.runLocked(signal, remove, 3);
     } catch (error) {
       signal.throwIfAborted();
       const fact = `the triggers on ${tables.join(', ')} remain until uninstall()`;
@@ -292,7 +292,7 @@ export class CaptureInstaller {
     signal: AbortSignal,
   ): Promise<void> {
     let denied: string | undefined;
-    await this.#runLocked(signal, async (connection) => {
+    await this.runLocked(signal, async (connection) => {
       const [exists] = (await connection.query(`select to_regclass('${SCHEMA}.reader')`)).rows;
       if (exists?.[0] === null) return;
       const remove = `with gone as (

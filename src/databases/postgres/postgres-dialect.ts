@@ -1,9 +1,9 @@
 // PostgreSQL as the target of `SqlSink`.
 
-import type { SqlDatabase } from '../shared/sql-database.ts';
+import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
-import type { Access, SinkDialect } from '../sink/dialect.ts';
+import type { Access, ConflictArbiter, SinkDialect } from '../sink/dialect.ts';
 import { hasFewerDigits } from '../sink/rounding.ts';
 import { runAsync } from '../sink/work.ts';
 import { toPackedRows } from './copied-rows.ts';
@@ -27,7 +27,13 @@ const BEGIN: Readonly<Record<Access, string>> = {
   replica: `${BEGIN_WRITING}; ${AS_REPLICA}`,
 };
 
-export function postgresDialect(database: SqlDatabase): SinkDialect<PostgresColumn> {
+export function postgresDialect(
+  database: SqlDatabase,
+  createArbiter?: (
+    connection: SqlConnection,
+    rows: PostgresRows,
+  ) => ConflictArbiter<PostgresColumn>,
+): SinkDialect<PostgresColumn> {
   const { label } = database;
   return {
     label,
@@ -35,15 +41,17 @@ export function postgresDialect(database: SqlDatabase): SinkDialect<PostgresColu
     ddl: STREAM_TABLES,
     nullKeyCode: '23502',
     transact: (access, signal, work) =>
-      inTransaction(database, BEGIN[access], signal, (connection) =>
-        runAsync(
+      inTransaction(database, BEGIN[access], signal, (connection) => {
+        const rows = new PostgresRows(connection);
+        return runAsync(
           work({
             streams: new PostgresStreams(connection),
             catalog: new PostgresTarget(connection, label),
-            rows: new PostgresRows(connection),
+            rows,
+            arbiter: createArbiter?.(connection, rows),
           }),
-        ),
-      ),
+        );
+      }),
     install: (signal) => inTransaction(database, BEGIN_WRITING, signal, installStreams),
     blame: blamePostgres,
     foldName: truncateName,

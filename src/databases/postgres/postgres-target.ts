@@ -90,14 +90,9 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
     return `has a rule, which prevents upserts: alter table ${sql} disable rule ${rule}`;
   }
 
-  /** Managed services grant this right in ways of their own, so only trying is reliable. */
   async checkReplica(): Promise<string | undefined> {
-    if ('rows' in (await tryQuery(this.#connection, AS_REPLICA, undefined, true))) return undefined;
-    const text = "select quote_ident(current_user), current_setting('server_version_num')";
-    const [role, version] = (await this.#connection.query(text)).rows[0] ?? [];
-    const grant = `grant set on parameter session_replication_role to ${role}`;
-    const way = Number(version) < 150_000 ? 'a superuser' : `the right from "${grant}"`;
-    return `use writeAs: 'replica' with ${way}`;
+    const right = await findReplicaRight(this.#connection);
+    return right && `use writeAs: 'replica' with ${right}`;
   }
 
   async proposeTables(tables: readonly SourceTable[]): Promise<readonly string[]> {
@@ -138,4 +133,16 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
   async execute(statement: string): Promise<void> {
     await this.#connection.query(statement);
   }
+}
+
+/**
+ * Returns what the role lacks to write as a replica, or undefined. Managed services grant this
+ * right in ways of their own, so only trying is reliable.
+ */
+export async function findReplicaRight(connection: SqlConnection): Promise<string | undefined> {
+  if ('rows' in (await tryQuery(connection, AS_REPLICA, undefined, true))) return undefined;
+  const text = "select quote_ident(current_user), current_setting('server_version_num')";
+  const [role, version] = (await connection.query(text)).rows[0] ?? [];
+  const grant = `grant set on parameter session_replication_role to ${role}`;
+  return Number(version) < 150_000 ? 'a superuser' : `the right from "${grant}"`;
 }

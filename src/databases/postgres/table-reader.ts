@@ -89,6 +89,11 @@ export abstract class TableReader {
   /** Called when that condition did not hold, before rows are passed on. */
   protected abstract makeDurable(signal: AbortSignal): Promise<void>;
 
+  /** Lets a subclass add to the changes what it reads from the same snapshot. */
+  protected annotate(_: SqlConnection, changes: readonly Change[]): Promise<readonly Change[]> {
+    return Promise.resolve(changes);
+  }
+
   describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
     return inTransaction(this.database, BEGIN_READING, signal, async (connection) => {
       const [isNew, isStandby, hasWal, identity] = (await connection.query(SERVER)).rows[0] ?? [];
@@ -226,9 +231,9 @@ export abstract class TableReader {
     if (table === undefined) return [];
     const { unreadable } = this;
     const inSnapshot = (work: (connection: SqlConnection) => Promise<readonly Change[]>) =>
-      this.inSnapshot(signal, (connection, read) => {
+      this.inSnapshot(signal, async (connection, read) => {
         read.add(table);
-        return work(connection);
+        return this.annotate(connection, await work(connection));
       });
     try {
       return unreadable.settle(await inSnapshot((each) => readPage(each, table, query)));
@@ -283,7 +288,7 @@ export abstract class TableReader {
           readAround({ connection, table, unreadable: this.unreadable, isMissing }, values);
         changes.push(await findInAnySpelling({ shape, spell, find }, own));
       }
-      return changes.flat();
+      return this.annotate(connection, changes.flat());
     });
   }
 }

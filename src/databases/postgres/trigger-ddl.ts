@@ -195,7 +195,7 @@ export function enableAlways({ sql }: CatalogTable): string {
 }
 
 /** Between dollars, in which nothing is escaped. The tag must not appear in the body. */
-function quoteBody(body: string): string {
+export function quoteBody(body: string): string {
   let tag = '$capture$';
   while (body.includes(tag)) tag = `$capture_${hashText(body + tag)}$`;
   return tag + body + tag;

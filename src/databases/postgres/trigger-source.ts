@@ -367,7 +367,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const fixed = { cursor, isComplete: isLast && page === undefined, ageMs };
     if (this.#options.isPacked) return { ...fixed, changes: truncates, packed };
     const changes = packed.flatMap((rows) => unpackChanges(this.#keyOf(rows.table), rows));
-    return { ...fixed, changes: [...truncates, ...changes] };
+    return { ...fixed, changes: await this.annotate(query.connection, [...truncates, ...changes]) };
   }
 
   #keyOf(name: string): readonly string[] {

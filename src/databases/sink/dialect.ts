@@ -1,7 +1,7 @@
 // The interface that a database implements to be the target of `SqlSink`: its catalog, its
 // statements, and the meaning of its errors. The rules of replication are not here; they are the
 // same for all.
-import type { Batch, ColumnValue, Row } from '../../contracts/index.ts';
+import type { Batch, Change, ColumnValue, Row } from '../../contracts/index.ts';
 import type { CopiedRows, PackedRows } from '../shared/packed-rows.ts';
 import type { WriteStep } from '../shared/steps.ts';
 import type {
@@ -148,11 +148,24 @@ export interface TableLink<Column extends StoredColumn> {
   readonly foreignKey: ForeignKey;
 }
 
+/** Decides which rows are written to a target that has writers of its own. */
+export interface ConflictArbiter<Column extends StoredColumn> {
+  /** Returns the steps with the rows that win. The target must not change them until the commit. */
+  choose(
+    steps: readonly TableStep<Column>[],
+    changes: readonly Change[],
+  ): DialectResult<readonly TableStep<Column>[]>;
+  /** Is called once the chosen steps have been written, apart from the refused rows. */
+  record(steps: readonly TableStep<Column>[], refused: ReadonlySet<Row>): DialectResult<void>;
+}
+
 /** One open transaction. */
 export interface SinkSession<Column extends StoredColumn> {
   readonly streams: StreamStore;
   readonly catalog: TargetCatalog<Column>;
   readonly rows: RowWriter<Column>;
+  /** Only for two-way tables. */
+  readonly arbiter?: ConflictArbiter<Column> | undefined;
 }
 
 /** `inspect` may try what the role is allowed to do, but changes nothing. */

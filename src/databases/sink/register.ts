@@ -35,6 +35,9 @@ export interface Register {
 
 export const NO_STREAMS: Register = { entries: [], unregistered: [] };
 
+/** The names of the two streams of two-way tables begin with this. Only they may form a loop. */
+export const TWO_WAY_PREFIX = 'coxswain two-way ';
+
 const PREFIX = 'coxswain register ';
 
 /** The name of the row that holds the entry of a stream. */

@@ -65,6 +65,8 @@ export interface SqlSinkOptions {
   readonly writeAs?: WriteMode | undefined;
   /** Whether rows that only the target has are kept. */
   readonly keepsRows?: boolean | undefined;
+  /** Whether the rows have versions, and an opposite stream may exist. */
+  readonly isTwoWay?: boolean | undefined;
   readonly logger: Logger;
 }
 
@@ -141,7 +143,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   async prepare(description: SourceDescription, signal: AbortSignal): Promise<readonly string[]> {
     const dialect = this.#dialect;
     const [survey, register] = await this.#inspect(description, signal);
-    refuseLoops(dialect.label, survey, survey.source.catalog);
+    refuseLoops(dialect.label, survey, survey.source.catalog, this.#options.isTwoWay);
     if (this.#options.writeAs === 'replica' && survey.replicaRemedy !== undefined) {
       const problem = `${dialect.label}: this role may not write as a replica`;
       throw new CoxswainError('ERR_SCHEMA', `${problem}; ${survey.replicaRemedy}`);
@@ -315,7 +317,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   async #refuseNewLoop(survey: Survey<Column>, stream: string, signal: AbortSignal): Promise<void> {
     const catalog = await this.#options.source?.readCatalog([], signal);
     try {
-      refuseLoops(this.#dialect.label, survey, catalog);
+      refuseLoops(this.#dialect.label, survey, catalog, this.#options.isTwoWay);
     } catch (error) {
       await this.forget(stream, signal);
       throw error;

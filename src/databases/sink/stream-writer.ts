@@ -172,8 +172,11 @@ export class StreamWriter<Column extends StoredColumn> {
     const survey = isStale ? yield* surveyTarget(dialect, session, source) : this.#survey;
     const { changes, packed } = this.#choosePacked(survey, batch, isCareful);
     const steps = planSteps(survey.tables, yield* this.#withoutSharedTruncates(session, changes));
-    const plan = { dialect, mode, links: survey.links, steps, isCareful };
+    const { arbiter } = session;
+    const chosen = arbiter ? yield* wait(arbiter.choose(steps, changes)) : steps;
+    const plan = { dialect, mode, links: survey.links, steps: chosen, isCareful };
     const refusals = yield* writeSteps(session, plan);
+    if (arbiter) yield* wait(arbiter.record(chosen, new Set(refusals.map(({ row }) => row))));
     yield* writePacked(session, survey.tables, packed);
     // A table that a new survey finds fault with is suspended, instead of rejecting its rows.
     if (refusals.some(({ fault }) => fault.kind === 'table')) {

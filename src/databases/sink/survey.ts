@@ -18,6 +18,7 @@ import {
   NO_STREAMS,
   type Register,
   readRegister,
+  TWO_WAY_PREFIX,
   upstreamOf,
 } from './register.ts';
 import type {
@@ -166,22 +167,29 @@ function feedsOf(
   return new Map(tables.map((table) => [table.name, feedOf(table)]));
 }
 
-/** Rows that come back to their origin overwrite what was written there in the meantime. */
+/**
+ * Rows that come back to their origin overwrite what was written there in the meantime, unless both
+ * streams compare their versions.
+ */
 export function refuseLoops(
   database: string,
   { identity, tables }: Pick<Survey<StoredColumn>, 'identity' | 'tables'>,
   catalog: SourceCatalog | undefined,
+  isTwoWay = false,
 ): void {
   const register = readRegister(catalog?.cursors ?? new Map());
+  const others = register.entries.filter(
+    ({ stream }) => !(isTwoWay && stream.startsWith(TWO_WAY_PREFIX)),
+  );
   for (const { from, stored } of tables) {
     const own = addressOf(identity, stored.id);
-    const closing = register.entries.find((entry) =>
+    const closing = others.find((entry) =>
       upstreamOf({ ...register, entries: [entry] }, from.native?.id ?? '').includes(own),
     );
     if (closing === undefined) continue;
     const problem = 'would close a loop, which loses writes; its rows reach the source by';
-    const remedy =
-      'replicate each table in one direction, and call uninstall() on the other stream';
+    const way = isTwoWay ? '' : 'replicate each table in one direction or with syncTwoWay, and ';
+    const remedy = `${way}call uninstall() on the other stream`;
     throw schemaError(database, from, `${problem} the stream ${closing.stream}; ${remedy}`);
   }
 }

@@ -1,0 +1,303 @@
+// Tables that two databases write: both end with the same rows, and only conflicts lose writes.
+import { readFile } from 'node:fs/promises';
+import { fromMysql2, fromPg, syncTables, syncTwoWay, type TwoWaySync } from 'coxswain/databases';
+import pg from 'pg';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { openPair, type Pair, server } from '../support/databases/pair.ts';
+
+const patiently = { timeout: 30_000, interval: 5 };
+const REPLICA_RIGHT = 'set on parameter session_replication_role';
+const LOCK_WAITS = `select from pg_stat_activity
+  where datname = current_database() and wait_event_type = 'Lock'`;
+
+describe.skipIf(server === undefined)('two-way tables', () => {
+  let pair: Pair;
+  let [primary, secondary]: pg.Pool[] = [];
+  let [count, table] = [0, ''];
+  const syncs: TwoWaySync[] = [];
+  beforeAll(async () => {
+    pair = await openPair('two_way');
+    [primary, secondary] = [pair.from, pair.to];
+  });
+  afterEach(async () => {
+    await Promise.all(syncs.splice(0).map((sync) => sync.close()));
+  });
+  afterAll(() => pair.close());
+
+  const create = (columns = 'id int primary key, v text') => {
+    table = `t${count++}`;
+    return pair.both(`create table ${table} (${columns})`);
+  };
+  const start = async (options = {}) => {
+    const databases = { primary: fromPg(primary), secondary: fromPg(secondary) };
+    const all = { ...databases, tables: [table], conflicts: 'newerWins', pollMs: 5, ...options };
+    const sync = await syncTwoWay(all);
+    syncs.push(sync);
+    await sync.caughtUp();
+    return sync;
+  };
+  /** `@` stands for the table. */
+  const run = (pool, text: string) => pool.query(text.replaceAll('@', table));
+  const rows = async () => (await pair.same(`select * from ${table} order by 1`)).join(' ');
+  const batchIsWaiting = () =>
+    expect.poll(async () => (await run(secondary, LOCK_WAITS)).rowCount, patiently).toBe(1);
+  /** Runs statements while neither database hears of the other one. */
+  const apart = async (sync: TwoWaySync, ...writes: (readonly [pg.Pool, string])[]) => {
+    await Promise.all([sync.toPrimary.pause(), sync.toSecondary.pause()]);
+    for (const [pool, text] of writes) await run(pool, text);
+    for (const stream of [sync.toPrimary, sync.toSecondary]) stream.resume();
+    await sync.caughtUp();
+  };
+
+  test('begin with the rows of both databases, and prefer those of the primary', async () => {
+    await create();
+    await run(primary, "insert into @ values (1, 'p'), (2, 'p')");
+    await run(secondary, "insert into @ values (2, 's'), (3, 's')");
+    await start();
+    expect(await rows()).toBe('(1,p) (2,p) (3,s)');
+  });
+
+  test.each([
+    ['newerWins', '(1,s) (2,p) (3,s) (5,s) (6,s)'],
+    ['primaryWins', '(1,p) (2,p) (4,p) (5,s) (6,p)'],
+  ])('resolve conflicting updates, deletes and inserts by %s', async (conflicts, expected) => {
+    await create();
+    await run(primary, "insert into @ select generate_series(1, 5), 'old'");
+    const sync = await start({ conflicts });
+    await apart(
+      sync,
+      [secondary, "update @ set v = 's' where id = 2"],
+      [primary, "update @ set v = 'p' where id in (1, 2, 4); delete from @ where id = 3"],
+      [primary, "insert into @ values (6, 'p')"],
+      [secondary, "update @ set v = 's' where id in (1, 3, 5); delete from @ where id = 4"],
+      [secondary, "insert into @ values (6, 's')"],
+    );
+    expect(await rows()).toBe(expected);
+    // A write that follows the conflict has no rival.
+    await run(secondary, "update @ set v = 'last' where id = 1; delete from @ where id > 1");
+    await sync.caughtUp();
+    expect(await rows()).toBe('(1,last)');
+  });
+
+  test('let a write win against an earlier one from a clock that is ahead', async () => {
+    await create();
+    const sync = await start();
+    const ahead = `update coxswain.row_version set major = major + 3600e6 where tab ~ '"@"'`;
+    await run(primary, `insert into @ values (1, 'ahead'); ${ahead}`);
+    await sync.caughtUp();
+    await run(secondary, "update @ set v = 'later'");
+    await sync.caughtUp();
+    expect(await rows()).toBe('(1,later)');
+  });
+
+  test.each(['newerWins', 'primaryWins'])(
+    'lose no increment and revive no row while each side writes its own rows (%s)',
+    async (conflicts) => {
+      await create('id int primary key, n int');
+      await run(primary, 'insert into @ values (1, 0), (2, 0)');
+      const sync = await start({ conflicts, pollMs: 1 });
+      const write = async (pool: pg.Pool, id: number) => {
+        for (let at = 0; at < 100; at++) {
+          await run(pool, `update @ set n = n + 1 where id = ${id}`);
+          await run(pool, `insert into @ values (${id * 1000 + at + 1}, 0)`);
+          await run(pool, `delete from @ where id = ${id * 1000 + at}`);
+        }
+      };
+      await Promise.all([write(primary, 1), write(secondary, 2)]);
+      await sync.caughtUp();
+      expect(await rows()).toBe('(1,100) (2,100) (1100,0) (2100,0)');
+      const sent = async () => {
+        await sync.caughtUp();
+        return sync.toPrimary.status().recordsSynced + sync.toSecondary.status().recordsSynced;
+      };
+      // The last echoes take a few rounds, and then nothing travels any more.
+      for (let round = 0; round < 3; round++) await sent();
+      expect(await sent()).toBe(await sent());
+    },
+  );
+
+  test.each([
+    ['an update', "update @ set v = 'open' where id = 1"],
+    ['an insert', "insert into @ values (2, 'open')"],
+  ])('give way to %s that is not committed, and keep it if it is newer', async (_, statement) => {
+    await create();
+    await run(primary, "insert into @ values (1, 'old')");
+    const sync = await start();
+    await sync.toSecondary.pause();
+    await run(primary, "update @ set v = 'p'; insert into @ values (2, 'p'), (3, 'p')");
+    const client = await secondary.connect();
+    onTestFinished(() => client.release(true));
+    await run(client, `begin; ${statement}`);
+    sync.toSecondary.resume();
+    await batchIsWaiting();
+    await run(client, 'commit');
+    await sync.caughtUp();
+    const isUpdate = statement.startsWith('update');
+    expect(await rows()).toBe(isUpdate ? '(1,open) (2,p) (3,p)' : '(1,p) (2,open) (3,p)');
+  });
+
+  test('do not abort a transaction that locks the rows of a batch in another order', async () => {
+    await create();
+    await run(primary, "insert into @ values (1, 'old'), (2, 'old')");
+    const sync = await start();
+    await sync.toSecondary.pause();
+    await run(primary, "update @ set v = 'p' where id = 1; update @ set v = 'p' where id = 2");
+    const client = await secondary.connect();
+    onTestFinished(() => client.release(true));
+    await run(client, "begin; update @ set v = 's' where id = 2");
+    sync.toSecondary.resume();
+    // Without a limit of its own, the batch would be aborted as a deadlock, or abort the client.
+    await batchIsWaiting();
+    await run(client, "update @ set v = 's' where id = 1; commit");
+    await sync.caughtUp();
+    expect(await rows()).toBe('(1,s) (2,s)');
+    expect(sync.toSecondary.status().errorCount).toBe(0);
+  });
+
+  test('pass on a truncate and a changed key, and keep a row that was written later', async () => {
+    await create('at timestamptz, ok boolean, v text, primary key (at, ok)');
+    await run(primary, "insert into @ values ('2026-01-01Z', true), ('2026-01-02Z', true)");
+    const sync = await start();
+    await apart(
+      sync,
+      [secondary, "set local timezone = 'Asia/Tokyo'; set local datestyle = German; truncate @"],
+      [primary, "update @ set ok = false, v = 'kept' where at = '2026-01-02Z'"],
+    );
+    expect(await pair.same(`select ok, v from ${table}`)).toEqual(['(f,kept)']);
+  });
+
+  test('pass on deletes by a copy after the change records were lost', async () => {
+    await create();
+    await run(primary, "insert into @ values (1, 'a'), (2, 'b'), (3, 'c')");
+    await (await start()).close();
+    await run(secondary, 'delete from @ where id = 1');
+    await run(primary, 'delete from @ where id = 2');
+    await pair.both('delete from coxswain.change; delete from coxswain.reader');
+    await start();
+    expect(await rows()).toBe('(3,c)');
+  });
+
+  test('refill a table that the primary has created again, and delete nothing', async () => {
+    await create();
+    const sync = await start();
+    await run(primary, "insert into @ values (1, 'a')");
+    await sync.caughtUp();
+    await apart(sync, [primary, 'drop table @; create table @ (id int primary key, v text)']);
+    expect(await rows()).toBe('(1,a)');
+    await run(primary, 'truncate @');
+    await sync.caughtUp();
+    expect(await rows()).toBe('');
+  });
+
+  test('list rows that got the same unique value, until one of them changes', async () => {
+    await create('id int primary key, v text unique');
+    const sync = await start();
+    await apart(
+      sync,
+      [primary, "insert into @ values (1, 'taken')"],
+      [secondary, "insert into @ values (2, 'taken')"],
+    );
+    expect(await sync.rejected()).toMatchObject([
+      { key: { id: '2' }, rejectedBy: 'primary', code: '23505' },
+      { key: { id: '1' }, rejectedBy: 'secondary', code: '23505' },
+    ]);
+    await run(secondary, "update @ set v = 'other'");
+    await sync.caughtUp();
+    expect([await rows(), await sync.rejected()]).toEqual(['(1,taken) (2,other)', []]);
+    expect(await sync.toPrimary.verify()).toMatchObject({ equal: true });
+  });
+
+  test('install their triggers again, and let writes pass after a migration', async () => {
+    await create();
+    const sync = await start();
+    await run(secondary, 'drop table coxswain.row_version; insert into @ values (1)');
+    await sync.caughtUp();
+    await run(secondary, "update @ set v = 's'");
+    await sync.caughtUp();
+    expect(await rows()).toBe('(1,s)');
+    await sync.close();
+    await run(primary, 'alter table @ rename id to k; insert into @ values (2); truncate @');
+  });
+
+  test('run under a fencing token, and stop together when a later leader has them', async () => {
+    await create();
+    const databases = { primary: fromPg(primary), secondary: fromPg(secondary) };
+    const options = { ...databases, tables: [table], conflicts: 'newerWins', start: false };
+    const [next, old] = [await syncTwoWay(options), await syncTwoWay(options)];
+    syncs.push(next, old);
+    const { signal } = new AbortController();
+    const running = next.run({ signal, fencingToken: 9 });
+    await run(secondary, "insert into @ values (1, 's')");
+    await next.caughtUp();
+    expect(await rows()).toBe('(1,s)');
+    const stopped = new AbortController();
+    const fenced = old.run({ signal: stopped.signal, fencingToken: 8 });
+    await expect(old.caughtUp()).rejects.toMatchObject({ code: 'ERR_FENCED' });
+    stopped.abort();
+    await Promise.all([fenced, next.close(), running]);
+  });
+
+  test('refuse sequences that would collide, with statements that separate them', async () => {
+    await create('id int primary key generated by default as identity, v text');
+    await run(primary, "insert into @ (v) values ('a'), ('b')");
+    const { code, message } = await start().catch((error) => error);
+    expect(code).toBe('ERR_SCHEMA');
+    const [first, second] = message.match(/alter sequence [^;]+/g);
+    await Promise.all([primary.query(first), secondary.query(second)]);
+    const sync = await start();
+    const insert = (v: string) => `insert into @ (v) values ('${v}'), ('${v}')`;
+    await apart(sync, [primary, insert('p')], [secondary, insert('s')]);
+    expect(await rows()).toBe('(1,a) (2,b) (3,p) (4,s) (5,p) (6,s)');
+  });
+
+  test('refuse other databases, unfit keys, and a stream in one direction beside them', async () => {
+    await create('id numeric primary key');
+    const mysql = fromMysql2({ getConnection: () => Promise.reject(new Error('unused')) });
+    await expect(start({ secondary: mysql })).rejects.toThrow('only PostgreSQL');
+    await expect(start({ conflicts: undefined })).rejects.toThrow('newerWins');
+    await expect(start()).rejects.toThrow('its key column id has the type numeric');
+    await run(primary, 'alter table @ alter id type int');
+    await run(secondary, 'alter table @ alter id type bigint');
+    await expect(start()).rejects.toThrow('give it the same key in both');
+    await create();
+    await expect(start({ secondary: fromPg(primary) })).rejects.toThrow('is itself a source');
+    const oneWay = await pair.sync([table]);
+    await expect(start()).rejects.toThrow('would close a loop');
+    await oneWay.uninstall();
+    await start();
+    await expect(pair.sync([table])).rejects.toThrow('would close a loop');
+    const back = { from: fromPg(secondary), to: fromPg(primary), tables: [table] };
+    await expect(syncTables(back)).rejects.toThrow('would close a loop');
+  });
+
+  test('honour the versions that 0.2 has stored', async () => {
+    await pair.both('drop schema if exists coxswain cascade');
+    await secondary.query(await readFile('test/released/two-way-0.2.sql', 'utf8'));
+    await primary.query(`create table stored (id int, name text, v text, primary key (id, name));
+      insert into stored values (1, 'ä', 'old'), (2, 'b c', 'old')`);
+    await start({ tables: ['stored'] });
+    expect(await pair.same('select id, v from stored')).toEqual(['(2,updated)']);
+  });
+
+  test('need only the rights that their errors name, and leave nothing behind', async () => {
+    await pair.both('drop schema if exists coxswain cascade');
+    await create();
+    const user = `${server?.prefix}_two_way`;
+    await primary.query(`create role ${user} login`);
+    const pools = [primary, secondary].map(({ options }) => new pg.Pool({ ...options, user }));
+    onTestFinished(() => Promise.all(pools.map((pool) => pool.end())));
+    await pair.both(`create schema coxswain authorization ${user};
+      grant select, insert, update, delete, trigger on ${table} to ${user}`);
+    const plain = { primary: fromPg(pools[0]), secondary: fromPg(pools[1]) };
+    await expect(start(plain)).rejects.toThrow('written as a replica');
+    await primary.query(`grant ${REPLICA_RIGHT} to ${user}`);
+    onTestFinished(() => primary.query(`revoke ${REPLICA_RIGHT} from ${user}`));
+    const sync = await start(plain);
+    await apart(sync, [primary, 'insert into @ values (1)'], [secondary, 'truncate @']);
+    expect(await rows()).toBe('(1,)');
+    await sync.uninstall();
+    const left = `select relname from pg_class where relnamespace = 'coxswain'::regnamespace
+      union select proname from pg_proc where pronamespace = 'coxswain'::regnamespace`;
+    expect(await pair.same(left)).toEqual([]);
+  });
+});
