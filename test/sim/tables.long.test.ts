@@ -8,8 +8,8 @@ import type { Plan, Step } from '../../tools/sim-tables/plan.ts';
 import { shrink } from '../../tools/sim-tables/shrink.ts';
 import { Workshop } from '../../tools/sim-tables/workshop.ts';
 
-/** Each of PostgreSQL, MariaDB and SQLite is a source and a target. */
-const SEEDS = [0, 1, 4, 7, 12, 15];
+/** Each of PostgreSQL, MariaDB and SQLite is a source and a target. 16 has two-way tables. */
+const SEEDS = [0, 1, 4, 7, 12, 15, 16];
 
 const workshop = new Workshop(databases);
 await workshop.open(['postgres', 'mariadb', 'sqlite'], ['running']);
@@ -20,7 +20,8 @@ afterAll(() => workshop.close());
 describe('random tables between real databases', () => {
   for (const seed of SEEDS) {
     const plan = drawPlan(seed);
-    it.skipIf(!workshop.canRun(plan))(`become equal from ${plan.from} to ${plan.to}`, async () => {
+    const way = plan.twoWay ? 'in both directions' : `from ${plan.from} to ${plan.to}`;
+    it.skipIf(!workshop.canRun(plan))(`become equal ${way}`, async () => {
       const { failure } = await workshop.run(plan);
       expect(failure, `npm run sim:tables -- --minimize ${seed}`).toBeUndefined();
     });

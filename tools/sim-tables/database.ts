@@ -6,7 +6,10 @@ import type { Kind } from './plan.ts';
 import type { Value } from './sql.ts';
 
 /** The public API of the build that is searched. */
-export type Library = Pick<typeof Databases, 'fromMysql2' | 'fromPg' | 'fromSqlite' | 'syncTables'>;
+export type Library = Pick<
+  typeof Databases,
+  'fromMysql2' | 'fromPg' | 'fromSqlite' | 'syncTables' | 'syncTwoWay'
+>;
 
 export interface Address {
   readonly host: string;

@@ -1,6 +1,7 @@
 // Draws everything about a run from its seed.
 import { Dice } from './dice.ts';
 import { drawTables } from './draw-tables.ts';
+import { drawTwoWayPlan } from './draw-two-way.ts';
 import { dialectOf, KINDS, type Plan, type Setting, type Step, type Table } from './plan.ts';
 
 const WEIGHTS: Readonly<Record<Step['action'], number>> = {
@@ -38,8 +39,9 @@ const WEIGHTS: Readonly<Record<Step['action'], number>> = {
 
 export const ACTIONS: readonly string[] = Object.keys(WEIGHTS);
 
-/** Any 16 seeds in a row have all pairs of databases. */
+/** Any 16 seeds in a row have all pairs of databases. One of 32 has two-way tables. */
 export function drawPlan(seed: number): Plan {
+  if (seed % 32 === 16) return drawTwoWayPlan(seed);
   const dice = new Dice(seed);
   const from = KINDS[Math.floor(seed / 4) % 4] ?? 'postgres';
   const to = KINDS[seed % 4] ?? 'postgres';

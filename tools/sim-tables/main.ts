@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import type { Library } from './database.ts';
 import { drawPlan } from './draw-plan.ts';
+import { drawTwoWayPlan } from './draw-two-way.ts';
 import { FEATURES, leaveOut } from './leave-out.ts';
 import { KINDS, type Kind, type Plan } from './plan.ts';
 import { describePlan, search } from './search.ts';
@@ -25,6 +26,7 @@ const usage = `npm run sim:tables -- OPTIONS
   --export FILE          with --minimize: writes the small plan to a file
   --plan FILE [--trace]  replays such a plan
   --without A,B          leaves out features, such as 'cascades,rename key,enum'
+  --two-way              gives every seed two-way tables in PostgreSQL, instead of one in 32
   --build DIR            uses the build in that folder, such as dist, instead of the sources
   --servers own|running  own: starts servers from the installed programs (MYSQLD names MySQL's)
                          running: uses those at PGPORT, MYSQL_PORT and 3306
@@ -45,6 +47,7 @@ const options = {
   export: text,
   plan: text,
   without: text,
+  'two-way': flag,
   build: text,
   servers: text,
   help: flag,
@@ -66,7 +69,10 @@ async function main(): Promise<number> {
     seed === undefined ? saved && JSON.parse(saved) : drawer(values)(seed);
   const work =
     plan === undefined ? prepareSearch(values) : (at: Workshop) => replay(at, plan, values);
-  const kinds = plan === undefined ? readKinds(values.only) : [plan.from, plan.to];
+  const kinds =
+    plan === undefined
+      ? readKinds(values['two-way'] ? 'postgres' : values.only)
+      : [plan.from, plan.to];
   const choices = readChoices(values.servers, plan === undefined);
   const workshop = new Workshop(await loadLibrary(values.build));
   const interrupt = () => {
@@ -99,18 +105,19 @@ function prepareSearch(values: Values): (workshop: Workshop) => Promise<number> 
     draw: drawer(values),
     replayOptions: (['build', 'without'] as const)
       .map((name) => (name in values ? ` --${name} '${values[name]}'` : ''))
+      .concat(values['two-way'] ? ' --two-way' : '')
       .join(''),
   };
   return async (workshop) => ((await search(workshop, limits)) === 0 ? 0 : 1);
 }
 
-function drawer({ without }: Values): (seed: number) => Plan {
+function drawer({ 'two-way': isTwoWay, without }: Values): (seed: number) => Plan {
   const features = without?.split(',') ?? [];
   const unknown = features.find((feature) => !FEATURES.includes(feature));
   if (unknown !== undefined) {
     throw new UsageError(`--without has ${unknown}; accepted: ${FEATURES.join(', ')}`);
   }
-  return (seed) => leaveOut(drawPlan(seed), features);
+  return (seed) => leaveOut(isTwoWay ? drawTwoWayPlan(seed) : drawPlan(seed), features);
 }
 
 function readKinds(list: string | undefined): readonly Kind[] {

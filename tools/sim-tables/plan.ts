@@ -123,6 +123,8 @@ export interface Plan {
   /** Where the tables of the target come from. */
   readonly target: 'same schema' | 'createTables' | 'proposed statements';
   readonly settings: readonly Setting[];
+  /** The rule for conflicts, if both databases are written. */
+  readonly twoWay?: 'newerWins' | 'primaryWins';
   readonly pollMs: number;
   readonly tables: readonly Table[];
   readonly steps: readonly Step[];

@@ -16,8 +16,8 @@ export interface SearchLimits {
 
 const PROGRESS_EVERY_MS = 10_000;
 
-export function describePlan({ from, settings, target, to }: Plan): string {
-  return [`${from} to ${to}`, target, ...settings].join(', ');
+export function describePlan({ from, settings, target, to, twoWay }: Plan): string {
+  return [`${from} to ${to}`, twoWay ? `two-way, ${twoWay}` : target, ...settings].join(', ');
 }
 
 /** Returns the number of failures. */

@@ -14,6 +14,7 @@ import { Inspection } from './inspection.ts';
 import { Judge } from './judge.ts';
 import { Migrations } from './migrations.ts';
 import { type Plan, relatedTables, type Step, type Table } from './plan.ts';
+import { TwoWayRun } from './simulate-two-way.ts';
 import { quote } from './sql.ts';
 import { Stream } from './stream.ts';
 import { Broken, type Fault, World } from './world.ts';
@@ -47,16 +48,17 @@ export async function simulateTables(
 ): Promise<Report> {
   const world = new World(plan, source, target, trace);
   const stream = new Stream(world, library);
+  const twoWay = plan.twoWay && new TwoWayRun(world, library);
   const cuts = source.line.cuts + target.line.cuts;
   let failure: Failure | undefined;
   try {
-    await new Run(world, stream).run();
+    await (twoWay ?? new Run(world, stream)).run();
   } catch (error) {
     const fault = error instanceof Broken ? error.fault : 'search fails';
     failure = { fault, message: messageOf(error) };
   }
   for (const { line } of [source, target]) line.spare();
-  await stream.stop().catch((error) => {
+  await (twoWay ?? stream).stop().catch((error) => {
     failure ??= { fault: 'call hangs', message: messageOf(error) };
   });
   world.count('connections lost', source.line.cuts + target.line.cuts - cuts);

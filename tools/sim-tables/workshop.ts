@@ -29,7 +29,9 @@ export class Workshop {
     await Promise.all([...new Set(kinds)].map(find));
   }
 
-  canRun({ from, to }: Plan): boolean {
+  canRun({ from, to, twoWay }: Plan): boolean {
+    // An earlier build has no two-way tables.
+    if (twoWay !== undefined && this.#library.syncTwoWay === undefined) return false;
     return this.#servers.has(from) && this.#servers.has(to);
   }
 
