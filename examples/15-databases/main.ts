@@ -7,10 +7,12 @@ import { resolveConflicts } from './conflict-rules.ts';
 import { copyEverything, copyWhatIsNew } from './copies.ts';
 import { writeToBoth } from './dual-write.ts';
 import { sendEvents } from './events.ts';
+import { searchKeys } from './full-text-search.ts';
 import { monitor } from './monitoring.ts';
 import { runOnSqlite } from './on-sqlite.ts';
 import { routeReads } from './read-write-routing.ts';
 import { Servers } from './servers.ts';
+import { writeInBoth } from './two-way.ts';
 
 const INSTALL = 'install PostgreSQL 13 or later: apt-get install postgresql';
 const out = new Output(process.stdout, wantsColour(process.stdout, process.env));
@@ -38,10 +40,22 @@ async function runOnPostgres(servers: Servers): Promise<void> {
 
   out.section('Monitoring', 'The target refuses a row, and all others are written.');
   await monitor(out, servers);
+
+  out.section(
+    'Two-way tables',
+    'Two databases write the same table, and a rule decides conflicts.',
+  );
+  await writeInBoth(out, servers);
+
+  out.section(
+    'Full-text search',
+    'Replicated keys fill a table, and PostgreSQL finds their words.',
+  );
+  await searchKeys(out, servers);
 }
 
 async function showConflictRules(): Promise<void> {
-  out.section('Conflict rules', 'Data that is written in two places is kept in replicated keys.');
+  out.section('Conflict rules', 'Replicated keys are written in two places, and can be merged.');
   await resolveConflicts(out);
 }
 

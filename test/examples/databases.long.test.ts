@@ -1,4 +1,4 @@
-// The fifteenth example: a shop whose orders reach other databases in eight ways.
+// The fifteenth example: a shop whose orders reach other databases in ten ways.
 import { chmodSync, mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,12 +26,13 @@ test.skipIf(!hasPostgres)('a shop keeps other databases equal, and leaves no fil
   const { stdout } = await runExample();
   expect(readdirSync(folder)).toEqual([]);
   rmdirSync(folder);
-  const steps = stdout.split(/\n\n\d {2}/).slice(1);
+  const steps = stdout.split(/\n\n\d+ {1,2}/).slice(1);
   const [routing, dual, events, full, incremental, capture, conflicts, monitoring] = steps;
   expect(routing).toMatch(/any read +standby +1\n.*of the write +primary +2\n.*later +standby +2/);
   expect(dual).toMatch(/sugar .*: not yet\n.*not currently accepting.*\n.*both have .*, sugar/);
   const sent = /put +orders +\{"id":"1","item":"tea","price":"5"\}\n +delete +orders +\{"id":"4"\}/;
   expect(events).toMatch(events?.includes('no Redis answers') ? /left out/ : sent);
+  if (!events?.includes('no Redis')) expect(events).toMatch(/database: tea 5, coffee 4, milk 2$/);
   expect(full).toMatch(/nobody ordered this 1\n.*: +tea 5, coffee 4, milk 2\n/);
   expect(incremental).toMatch(/: 3 rows copied\n.*: 1 row copied\n.*tea 6, coffee 4, milk 2/);
   expect(capture).toMatch(/: tea\n.*: tea, black tea\n.*: tea, black tea, green tea\n/);
@@ -45,5 +46,12 @@ test.skipIf(!hasPostgres)('a shop keeps other databases equal, and leaves no fil
   expect(monitoring?.match(/running +\S+ +\d+ +\d+ /g)?.map((row) => row.trim().at(-1))).toEqual([
     '1',
     '0',
+  ]);
+  const [twoWay, search] = steps.slice(8);
+  expect(twoWay).toMatch(/newerWins +tea 5\n +primaryWins +tea 4$/);
+  expect(search?.match(/finds: .*/g)).toEqual([
+    'finds: security/lockout',
+    'finds: security/lockout, shop/limit',
+    'finds: nothing',
   ]);
 });
