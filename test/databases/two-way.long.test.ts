@@ -250,7 +250,7 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     expect(await rows()).toBe('(1,a) (2,b) (3,p) (4,s) (5,p) (6,s)');
   });
 
-  test('refuse other databases, unfit keys, and a stream in one direction beside them', async () => {
+  test('refuse other databases, unfit keys, and a one-way stream beside them', async () => {
     await create('id numeric primary key');
     const mysql = fromMysql2({ getConnection: () => Promise.reject(new Error('unused')) });
     await expect(start({ secondary: mysql })).rejects.toThrow('only PostgreSQL');

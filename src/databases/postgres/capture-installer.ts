@@ -253,7 +253,7 @@ export class CaptureInstaller {
   async runLocked(
     signal: AbortSignal,
     work: (connection: SqlConnection) => Promise<unknown>,
-    maxTries = LOCK_TRIES,
+    maxTries: number = LOCK_TRIES,
   ): Promise<void> {
     const { clock, database } = this.#options;
     for (let tries = 1; ; tries++) {
