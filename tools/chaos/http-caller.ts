@@ -20,7 +20,8 @@ const KINDS = ['read', 'read', 'read', 'write', 'write', 'cas', 'try', 'queue'] 
 /** What all clients of one round have been told. Each value and each owner is a new number. */
 export class RoundRecord {
   readonly registers = new Keys();
-  readonly locks = new Keys();
+  /** Few, so that clients contend for them. */
+  readonly locks = new Keys(2);
   readonly history: Call[] = [];
   readonly lockHistory: LockCall[] = [];
   /** For each value, whether it was written. */
@@ -128,6 +129,7 @@ export class HttpCaller {
     });
     record.lockHistory.push({ ...acquired, key, input: { type: 'acquire', owner } });
     if (acquired.output !== true) return;
+    await this.#work();
     const revoke = async () => (await client.propose({ type: 'revoke', lease })).result.ok;
     const released = await this.#command(lock, revoke);
     record.lockHistory.push({ ...released, key, input: { type: 'release', owner } });
@@ -135,18 +137,24 @@ export class HttpCaller {
 
   /** The release counts from the moment when the holder stops working, so no two may overlap. */
   async #queueForLock(lock: Key): Promise<void> {
-    const { name: client, figures, random, record } = this.#parts;
+    const { name: client, figures, record } = this.#parts;
     const [key, owner] = [`${NAMESPACE}/${record.prefix}queue/${lock.name}`, record.tick()];
     const done = { client, key, outcome: 'ok', output: true } as const;
     const work = async () => {
       const times = { callAt: owner, returnAt: record.tick() };
       record.lockHistory.push({ ...done, ...times, input: { type: 'acquire', owner } });
-      await setTimeout(random.integer(0, 20));
+      await this.#work();
       const end = { callAt: record.tick(), returnAt: record.tick() };
       record.lockHistory.push({ ...done, ...end, input: { type: 'release', owner } });
       figures.queuedLocks++;
     };
     await this.#locks.run(key, work, { waitMs: WAIT_MS }).catch(outcomeOf);
+  }
+
+  /** A holder writes, so that it holds its lock for long enough to meet a second one. */
+  #work(): Promise<void> {
+    const { random, record } = this.#parts;
+    return this.#write(record.registers.pick(random), false);
   }
 
   async #command(key: Key, send: () => Promise<boolean>) {

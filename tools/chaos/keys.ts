@@ -15,11 +15,16 @@ export interface Key {
 }
 
 export class Keys {
+  readonly #atATime: number;
   #keys: Key[] = [];
   #count = 0;
 
+  constructor(atATime: number = AT_A_TIME) {
+    this.#atATime = atATime;
+  }
+
   pick(random: Random): Key {
-    const at = random.integer(0, AT_A_TIME - 1);
+    const at = random.integer(0, this.#atATime - 1);
     const key = this.#keys[at];
     if (key !== undefined && key.calls < MAX_CALLS && key.unknown < MAX_UNKNOWN) return key;
     const fresh = { name: `${this.#count++}`, last: null, calls: 0, unknown: 0 };
