@@ -123,7 +123,8 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     await create();
     await run(primary, "insert into @ values (1, 'old')");
     const sync = await start();
-    await sync.toSecondary.pause();
+    // The opposite stream waits, or it could save the write before the batch overwrites it.
+    await Promise.all([sync.toPrimary.pause(), sync.toSecondary.pause()]);
     await run(primary, "update @ set v = 'p'; insert into @ values (2, 'p'), (3, 'p')");
     const client = await secondary.connect();
     onTestFinished(() => client.release(true));
@@ -131,6 +132,8 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     sync.toSecondary.resume();
     await batchIsWaiting();
     await run(client, 'commit');
+    await sync.toSecondary.caughtUp();
+    sync.toPrimary.resume();
     await sync.caughtUp();
     const isUpdate = statement.startsWith('update');
     expect(await rows()).toBe(isUpdate ? '(1,open) (2,p) (3,p)' : '(1,p) (2,open) (3,p)');
