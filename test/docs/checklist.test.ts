@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { checkProof, readPage } from '../support/docs/proofs.ts';
 
-const page = await readPage('docs/internals/checklist.md');
+const page = await readPage('test/docs/checklist.md');
 
 interface Row {
   readonly id: string;

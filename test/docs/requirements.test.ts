@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { checkProof, readPage } from '../support/docs/proofs.ts';
 
-const page = await readPage('docs/internals/requirements.md');
+const page = await readPage('test/docs/requirements.md');
 
 const requirements = [
   ...page.matchAll(/^\| (RA\d+) +\| [^|]+\| ([^|]+) \| ([^|]+?) +\| [^|]+\|$/gm),

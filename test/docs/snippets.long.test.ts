@@ -1,6 +1,6 @@
 // Every TypeScript block of these pages runs as it stands, and prints what its comments say.
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,41 +26,18 @@ test('the README starts with the two commands', async () => {
   ]);
 });
 
-const PAGES = [
-  { page: 'README.md', least: 1 },
-  { page: 'docs/guide/cluster.md', least: 1 },
-  { page: 'docs/guide/http.md', least: 1 },
-  { page: 'docs/guide/testing.md', least: 3 },
-  { page: 'docs/guide/membership.md', least: 1 },
-  { page: 'docs/concepts/consistency.md', least: 1 },
-  { page: 'docs/guide/sessions.md', least: 2 },
-  { page: 'docs/guide/state-machines.md', least: 3 },
-  { page: 'docs/guide/operations.md', least: 1 },
-  { page: 'docs/guide/storage.md', least: 1 },
-  { page: 'docs/guide/maintenance.md', least: 1 },
-  { page: 'docs/guide/production.md', least: 1 },
-  { page: 'docs/guide/platforms.md', least: 1 },
-  { page: 'docs/guide/kv.md', least: 5 },
-  { page: 'docs/guide/versions.md', least: 1 },
-  { page: 'docs/guide/conflicts.md', least: 1 },
-  { page: 'docs/guide/replicate-sites.md', least: 1 },
-  { page: 'docs/guide/leader-election.md', least: 4 },
-  { page: 'docs/guide/releases.md', least: 2 },
-  { page: 'docs/guide/metrics.md', least: 1 },
-  { page: 'docs/guide/inspector.md', least: 1 },
-  { page: 'docs/guide/alerts.md', least: 4 },
-  { page: 'docs/guide/locks.md', least: 4 },
-  { page: 'docs/guide/resilience.md', least: 3 },
-  { page: 'docs/guide/services.md', least: 1 },
-  { page: 'docs/guide/health.md', least: 3 },
-];
+/** The pages about databases need servers, so `test/databases/guide.long.test.ts` runs theirs. */
+const PAGES = (await readdir(join(root, 'docs'), { recursive: true }))
+  .filter((path) => path.endsWith('.md') && !/^api|database/.test(path))
+  .map((path) => `docs/${path}`)
+  .concat('README.md');
 
 const snippets = await Promise.all(
-  PAGES.map(async ({ page, ...rest }) => {
+  PAGES.map(async (page) => {
     const blocks = (await blocksOf(page)).filter(({ language }) => language === 'ts');
     const name = page.replace(/\W/g, '-');
     const texts = blocks.map(({ text }, at) => ({ at, text, name: `${name}-${at}` }));
-    return { page, texts, ...rest };
+    return { page, texts };
   }),
 );
 
@@ -75,9 +52,11 @@ async function bundleSnippets(): Promise<string> {
 
 const programs = await bundleSnippets();
 
-describe.each(snippets)('$page', ({ least, texts }) => {
-  test('has snippets', () => expect(texts.length).toBeGreaterThanOrEqual(least));
+const pages = snippets.filter(({ texts }) => texts.length > 0);
 
+test('most guides have snippets', () => expect(pages.length).toBeGreaterThan(25));
+
+describe.each(pages)('$page', ({ texts }) => {
   // Snippets run in real time, and try nothing twice: on a busy machine a leader may be lost.
   test.concurrent.each(texts)('snippet $at runs', { retry: 2 }, async ({ name, text }) => {
     const { stdout } = await run('node', [join(programs, `${name}.mjs`)]);

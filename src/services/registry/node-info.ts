@@ -13,7 +13,7 @@ export interface NodeInfo {
   readonly incarnation: number;
   /**
    * When this incarnation registered, in ms since 1970 by its own clock. It is absent for a process
-   * that runs release 0.1.
+   * that runs an earlier release.
    */
   readonly registeredAt?: number;
   /** The state that the node reports. Only `up` gets new calls. */
