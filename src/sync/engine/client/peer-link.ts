@@ -331,7 +331,7 @@ export class PeerLink {
   }
 
   /** Explains why a wait may not complete. `asks`: the caller sends its own handshakes. */
-  obstacle({ asks } = { asks: false }): string | undefined {
+  obstacle({ asks = false }: { readonly asks?: boolean } = {}): string | undefined {
     if (this.#isPaused) return `replication with ${this.peer.site} is paused`;
     const { reason } = this.status();
     if (reason !== undefined) return reason;
