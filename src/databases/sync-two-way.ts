@@ -43,14 +43,22 @@ export interface SyncTwoWayOptions
 
 const POSTGRES: Rule = {
   accepted: 'fromPg(pool), because only PostgreSQL can have two-way tables',
-  accepts: (value) => withMethods('connect').accepts(value) && !isMysqlDatabase(value as object),
+  // A pool of `pg` has `connect` too, but no label.
+  accepts: (value) =>
+    withMethods('connect').accepts(value) &&
+    'label' in Object(value) &&
+    !isMysqlDatabase(value as object),
 };
 const REQUIRED: Rules = {
   primary: POSTGRES,
   secondary: POSTGRES,
   tables: {
-    accepted: 'a list with the name of at least one table',
-    accepts: (value) => Array.isArray(value) && value.length > 0 && value.every(TEXT.accepts),
+    accepted: 'a list of table names, with at least one and with each once',
+    accepts: (value) =>
+      Array.isArray(value) &&
+      value.length > 0 &&
+      value.every(TEXT.accepts) &&
+      new Set(value).size === value.length,
   },
   conflicts: oneOf('newerWins', 'primaryWins'),
 };

@@ -192,6 +192,22 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     expect(await rows()).toBe('');
   });
 
+  test.each(['newerWins', 'primaryWins'])(
+    'keep a value in a column that the secondary had first (%s)',
+    async (conflicts) => {
+      await create();
+      const sync = await start({ conflicts });
+      await run(secondary, "insert into @ values (1, 's')");
+      await sync.caughtUp();
+      await apart(
+        sync,
+        [secondary, 'alter table @ add n int default 7'],
+        [primary, 'alter table @ add n int'],
+      );
+      expect(await rows()).toBe('(1,s,7)');
+    },
+  );
+
   test('list rows that got the same unique value, until one of them changes', async () => {
     await create('id int primary key, v text unique');
     const sync = await start();
@@ -257,6 +273,7 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     await create('id numeric primary key');
     const mysql = fromMysql2({ getConnection: () => Promise.reject(new Error('unused')) });
     await expect(start({ secondary: mysql })).rejects.toThrow('only PostgreSQL');
+    await expect(start({ primary })).rejects.toThrow('accepted: fromPg(pool)');
     await expect(start({ conflicts: undefined })).rejects.toThrow('newerWins');
     await expect(start()).rejects.toThrow('its key column id has the type numeric');
     await run(primary, 'alter table @ alter id type int');

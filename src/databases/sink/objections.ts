@@ -1,6 +1,6 @@
 // Reasons to refuse a new stream that do not concern triggers; those are in `write-mode.ts`.
 import type { SinkDialect } from './dialect.ts';
-import { findRivals, type Register } from './register.ts';
+import { findRivals, type Register, TWO_WAY_PREFIX } from './register.ts';
 import type { SourceInspector, StoredColumn } from './schema.ts';
 import type { Survey } from './survey.ts';
 import { chooseMode, type ModeFacts } from './write-mode.ts';
@@ -17,7 +17,10 @@ export function objectToRivals(
   return [...feeds.values()].flatMap((feed) =>
     findRivals(register, stream, feed).map((rival) => {
       const problem = `table ${feed.table} has another source, by the stream ${rival}`;
-      const keep = "pass deletes: 'keep' to both streams";
+      const isTwoWay = [stream, rival].some((name) => name?.startsWith(TWO_WAY_PREFIX));
+      const keep = isTwoWay
+        ? 'a two-way table can have no other, so use another table'
+        : "pass deletes: 'keep' to both streams";
       const end = `call uninstall() on that one, or run this: ${proposeForget(rival)}`;
       return `${label}: ${problem}; ${keep}, or, if this stream replaces it, ${end}`;
     }),

@@ -6,11 +6,12 @@
 // say. The rule for conflicts only decides how the numbers are chosen:
 //
 //   rule          write in the primary    write in the secondary
-//   newerWins     (now, 1)                (now, 0)
+//   newerWins     (now, 0)                (now, -1)
 //   primaryWins   (now, 0)                (unchanged, now)
 //
 // `now` is a hybrid logical clock: the time in microseconds, or the last number plus one. A deleted
-// row keeps its version as a tombstone. A row that was never written has the version (0, 0).
+// row keeps its version as a tombstone. A row that was never written has the version (0, 0). So
+// the second number also says where a version was written: it is 0 exactly for the primary.
 
 /** How a conflict is resolved: the later write wins, or that of the primary database. */
 export type TwoWayRule = 'newerWins' | 'primaryWins';
@@ -29,13 +30,15 @@ export function compareVersions(one: RowVersion, other: RowVersion): number {
 }
 
 /**
- * Rows with the same version differ if they are older than the replication, or if no trigger saw
- * their change. A row then wins against its absence, so that only a recorded delete removes data.
+ * Rows with the same version differ if they are older than the replication, if no trigger saw their
+ * change, or if a column was new. A row then wins against its absence, so that only a recorded
+ * delete removes data. Otherwise the database that wrote the version has the original.
  */
 export function wins(incoming: RowState, local: RowState, isFromPrimary: boolean): boolean {
   const order =
     compareVersions(incoming, local) || Number(incoming.isPresent) - Number(local.isPresent);
-  return order === 0 ? isFromPrimary : order > 0;
+  const isFromAuthor = isFromPrimary === (incoming.minor === 0n);
+  return order === 0 ? isFromAuthor : order > 0;
 }
 
 /** The SQL expressions for the version of a new write, from those for the version before it. */
@@ -46,6 +49,6 @@ export function nextVersion(
 ): readonly [string, string] {
   const now = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
   const after = (last: string) => `greatest(${now}, ${last} + 1)`;
-  if (rule === 'newerWins') return [after(major), isPrimary ? '1' : '0'];
+  if (rule === 'newerWins') return [after(major), isPrimary ? '0' : '-1'];
   return isPrimary ? [after(major), '0'] : [major, after(minor)];
 }
