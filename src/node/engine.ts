@@ -11,6 +11,7 @@ import { createState, type RaftState } from '../raft/index.ts';
 import { EffectRunner } from './effect-runner.ts';
 import { EventLoop } from './event-loop.ts';
 import { EventQueue } from './event-queue.ts';
+import { LogTrimmer } from './log/log-trimmer.ts';
 import { LogWindow } from './log/log-window.ts';
 import { Writer } from './log/writer.ts';
 import { AppliedPoint, BEGINNING } from './machine/applied-point.ts';
@@ -124,6 +125,7 @@ export class Engine<C, R, Q, A> {
       upkeep,
       new Stalls({ ...basics, limits: options.stall, writer, applier }),
       new LostLeader(basics),
+      new LogTrimmer(basics),
       reach,
       basics.gate,
       admission,

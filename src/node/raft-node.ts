@@ -275,9 +275,9 @@ export class RaftNode<C, R, Q = never, A = never>
 
   /**
    * Takes a snapshot of everything that is applied here, unless one exists, and removes older log
-   * entries except for the last `snapshot.keepEntries`. Resolves when the snapshot is durable, with
-   * the index of the last entry in it. Rejects with ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED or the
-   * error that stopped the node.
+   * entries except for `snapshot.keepEntries` and `snapshot.keepBytes`. Resolves when the snapshot
+   * is durable, with the index of the last entry in it. Rejects with ERR_TIMEOUT, ERR_ABORTED,
+   * ERR_CLOSED or the error that stopped the node.
    */
   async takeSnapshot(options: WaitOptions = {}): Promise<{ readonly index: number }> {
     const wait = this.#checkWait('takeSnapshot', options, ['signal', 'timeoutMs']);

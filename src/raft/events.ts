@@ -127,6 +127,11 @@ export interface TakeSnapshot {
   readonly index: number;
 }
 
+/** The disk is low: remove the entries that are only kept because of `keepBytes`. */
+export interface TrimLog {
+  readonly type: 'trim-log';
+}
+
 /** The answer to the effect `take-snapshot`. */
 export interface SnapshotTaken {
   readonly type: 'snapshot-taken';
@@ -182,6 +187,7 @@ export interface Repair {
 /** The events that concern snapshots. */
 export type RaftSnapshotEvent =
   | TakeSnapshot
+  | TrimLog
   | SnapshotTaken
   | SnapshotProgress
   | SnapshotReceived

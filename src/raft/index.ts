@@ -80,6 +80,7 @@ export type {
   TakeSnapshot,
   Timeout,
   Transfer,
+  TrimLog,
   WrittenEvent,
   /** @deprecated Use `WrittenEvent`. */
   WrittenEvent as Written,

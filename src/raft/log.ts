@@ -182,6 +182,20 @@ export function fitBytes(log: Log, from: number, maxBytes: number): number {
   return low;
 }
 
+/** The smallest `after` ≥ base such that the entries (after, last] fit in `maxBytes`. */
+export function fitBytesBefore(log: Log, last: number, maxBytes: number): number {
+  // The log is only reset after a received snapshot is kept, so it may end before `last`.
+  if (last > log.last) return last;
+  let low = log.base.index;
+  let high = last;
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (bytesOf(log, middle + 1, last + 1) <= maxBytes) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
 export function entryBytes(bodyBytes: number): number {
   return bodyBytes + ENTRY_OVERHEAD_BYTES;
 }

@@ -54,7 +54,7 @@ import {
   receiveHeartbeatAck,
 } from './replication.ts';
 import { becomeFollower, forgetLeader } from './roles.ts';
-import { advanceSnapshots, snapshotTaken, wantSnapshot } from './snapshot-keeping.ts';
+import { advanceSnapshots, snapshotTaken, trimLog, wantSnapshot } from './snapshot-keeping.ts';
 import {
   machineRestored,
   receiveSnapshotChunk,
@@ -160,6 +160,8 @@ function handleSnapshot(state: RaftState, event: RaftSnapshotEvent): void {
   switch (event.type) {
     case 'take-snapshot':
       return wantSnapshot(state, event);
+    case 'trim-log':
+      return trimLog(state);
     case 'snapshot-taken':
       return snapshotTaken(state, event);
     case 'snapshot-progress':

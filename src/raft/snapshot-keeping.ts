@@ -1,8 +1,8 @@
 // When a new snapshot is taken, how much of the log is then removed, and when this member asks for
 // a snapshot from the leader (§7; thesis §5.1).
-import { membersOf, NO_CONFIGURATION } from './configuration.ts';
+import { membersOf, NO_CONFIGURATION, otherMembers } from './configuration.ts';
 import type { SnapshotTaken, TakeSnapshot } from './events.ts';
-import { bytesOf, compactLog, termAt } from './log.ts';
+import { bytesOf, compactLog, fitBytesBefore, termAt } from './log.ts';
 import { send } from './outbox.ts';
 import type { SnapshotHead } from './snapshots.ts';
 import type { RaftState } from './state.ts';
@@ -45,8 +45,12 @@ export function keepSnapshot(state: RaftState, head: SnapshotHead): void {
   const isInPlace = head.index === latest?.index && latest.id === snapshots.distrusted;
   if (isNewer || isInPlace) snapshots.latest = head;
   if (snapshots.wanted <= (snapshots.latest?.index ?? 0)) snapshots.wanted = 0;
-  compact(state);
+  compact(state, catchUpBytes(state));
   pruneSnapshots(state);
+}
+
+export function trimLog(state: RaftState): void {
+  compact(state, 0);
 }
 
 /**
@@ -105,6 +109,15 @@ function staggerOf({ configs, id }: RaftState): number {
 }
 
 /**
+ * How much of the log before the latest snapshot is cheaper to send than the snapshot. A follower
+ * that has missed no more than that gets the entries, and one that has missed more the snapshot.
+ */
+function catchUpBytes({ config, id, options, snapshots }: RaftState): number {
+  if (otherMembers(config, id).length === 0) return 0;
+  return Math.min(options.snapshot.keepBytes ?? 0, snapshots.latest?.bytes ?? 0);
+}
+
+/**
  * Removes the part of the log that the latest snapshot covers, except what is still needed: by
  * followers that are a little behind, by those that have just been sent an older snapshot, and by a
  * state machine that has not applied or stored as much itself.
@@ -112,13 +125,14 @@ function staggerOf({ configs, id }: RaftState): number {
  * Without the second exception, a follower under load would need the next snapshot as soon as it
  * has this one, for ever. `maxHeldBytes` limits it.
  */
-function compact(state: RaftState): void {
+function compact(state: RaftState, keepBytes: number): void {
   const { log, options, snapshots } = state;
   const { latest } = snapshots;
   if (latest === undefined) return;
   const { keepEntries, maxHeldBytes } = options.snapshot;
   const { applied } = state;
   let to = Math.min(latest.index - keepEntries, snapshots.machineDurable, log.durable, applied);
+  to = Math.min(to, fitBytesBefore(log, latest.index, keepBytes));
   const held = heldFrom(state);
   if (held < to && bytesOf(log, held + 1, latest.index + 1) <= maxHeldBytes) to = held;
   const term = termAt(log, to);

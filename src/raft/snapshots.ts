@@ -39,6 +39,11 @@ export interface SnapshotOptions {
    * behind.
    */
   readonly keepEntries: number;
+  /**
+   * More entries are kept while they are shorter than the snapshot, up to this many bytes.
+   * Default 0.
+   */
+  readonly keepBytes?: number;
   /** The most bytes of the log that are kept for followers that are being sent a snapshot. */
   readonly maxHeldBytes: number;
   readonly chunkBytes: number;

@@ -25,6 +25,12 @@ export interface SnapshotSettings {
    */
   readonly keepEntries: number;
   /**
+   * Older entries stay too, up to this many bytes, as long as they are cheaper to send than the
+   * snapshot. None stay while the disk is low, or in a cluster of one. Bytes from 0. Default
+   * 256 MiB, or 0 if `open` is given `keepEntries`.
+   */
+  readonly keepBytes: number;
+  /**
    * While a leader sends a snapshot it keeps up to this much more of its log, so that the receiver
    * finds the entries that follow the snapshot. Bytes from 0. Default 1 GiB.
    */
@@ -47,6 +53,7 @@ export const defaultSnapshotSettings: SnapshotSettings = {
   everyBytes: 64 * 1024 * 1024,
   expansionFactor: 4,
   keepEntries: 10_000,
+  keepBytes: 256 * 1024 * 1024,
   maxHeldBytes: 1024 * 1024 * 1024,
   chunkBytes: 256 * 1024,
   maxInflightChunks: 4,
@@ -58,6 +65,7 @@ const HEADER_ROOM_BYTES = 128 * 1024;
 
 const MAY_BE_NONE: ReadonlySet<string> = new Set([
   'expansionFactor',
+  'keepBytes',
   'keepEntries',
   'maxHeldBytes',
 ]);
@@ -70,7 +78,9 @@ export function checkSnapshotSettings(
   checkObject('snapshot', given);
   checkKnown('snapshot.', given, Object.keys(defaultSnapshotSettings));
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
-  const settings = { ...defaultSnapshotSettings, ...Object.fromEntries(defined) };
+  // A host that sets only `keepEntries` has said how long its log may be.
+  const exact = given.keepEntries === undefined ? {} : { keepBytes: 0 };
+  const settings = { ...defaultSnapshotSettings, ...exact, ...Object.fromEntries(defined) };
   for (const [name, value] of Object.entries(settings)) {
     const least = MAY_BE_NONE.has(name) ? 0 : 1;
     if (value === undefined) continue;

@@ -121,6 +121,7 @@ const eventNames: Readonly<Record<Exclude<RaftEvent['type'], 'receive'>, string>
   read: 'ReadIndex',
   clocks: 'Clocks',
   'take-snapshot': 'TakeSnapshot',
+  'trim-log': 'TrimLog',
   'snapshot-taken': 'SnapshotTaken',
   'snapshot-progress': 'SnapshotProgress',
   'snapshot-received': 'SnapshotReceived',

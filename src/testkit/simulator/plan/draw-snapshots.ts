@@ -26,6 +26,7 @@ export function drawSnapshots(
       everyBytes: draw.pick([never, never, 200, 5000]),
       expansionFactor: new Random(seed, 'expansion of logs').pick([0, 0, 0, 1, 4]),
       keepEntries: draw.pick([0, 0, 0, 3, 50]),
+      keepBytes: new Random(seed, 'logs for catching up').pick([0, 0, 0, 500, never]),
       maxHeldBytes: draw.pick([0, 500, never, never]),
       chunkBytes,
       maxInflightChunks: draw.integer(1, 4),
