@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { createMemoryCluster, type MemoryCluster } from 'coxswain';
 import { createInspector, type InspectorOptions } from 'coxswain/inspector';
 import { SyncMonitor } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
@@ -11,23 +10,26 @@ import fastify from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { InspectorHello, MemberSample } from '../../../src/inspector/messages.ts';
 import { readEvents } from '../../../src/inspector/page/read-events.ts';
-import { Recorder } from '../../support/cluster/recorder.ts';
+import { World } from '../../support/cluster/nodes.ts';
 
 const TOKEN = 'a-token-of-this-test';
-let cluster: MemoryCluster<string, number, void, readonly string[]>;
+// Its clock stands still during the tests. In real time, a busy machine would cause elections.
+const world = new World('abc');
+const members = () => [...'abc'].map((id) => world.node(id));
 const ends: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  cluster = await createMemoryCluster({ stateMachine: () => new Recorder() });
-  await (await cluster.leader()).propose('one');
+  for (const id of 'abc') await world.open(id);
+  await world.value((await world.elect('a')).propose('one'));
+  await world.clock.advance(1000);
 });
-afterAll(() => cluster.close());
+afterAll(() => world.close());
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
 function inspect(options: Partial<InspectorOptions> = {}) {
-  const inspector = createInspector({ nodes: cluster.nodes, ...options });
+  const inspector = createInspector({ nodes: members(), ...options });
   ends.push(() => inspector.close());
   return inspector;
 }
@@ -57,8 +59,10 @@ const statusOf = async (...args: Parameters<typeof ask>) => (await ask(...args))
 
 describe('the stream of the inspector', () => {
   test('begins with what happened before, and continues with samples of every member', async () => {
-    const url = await serve(inspect());
+    const clock = new ManualClock();
+    const url = await serve(inspect({ clock }));
     const { body } = await fetch(`${url}/events`);
+    await clock.advance(500);
     const samples = new Map<string, MemberSample>();
     let hello: InspectorHello | undefined;
     for await (const { data, name } of readEvents(body as ReadableStream<Uint8Array>)) {
@@ -69,11 +73,12 @@ describe('the stream of the inspector', () => {
     expect(hello).toMatchObject({ members: ['a', 'b', 'c'], actions: [] });
     expect(Object.keys(hello?.history ?? {})).toEqual(['a', 'b', 'c']);
     const leader = [...samples.values()].find(({ role }) => role === 'leader');
+    expect(leader?.member).toBe('a');
     expect(leader?.peers.map(({ match }) => match)).toEqual([leader?.last, leader?.last]);
   });
 
   test('names a member that ran here and was stopped, so that a new page misses it', async () => {
-    let nodes = cluster.nodes;
+    let nodes = members();
     const clock = new ManualClock();
     const url = await serve(inspect({ nodes: () => nodes, clock }));
     nodes = nodes.slice(1);
@@ -88,10 +93,10 @@ describe('the stream of the inspector', () => {
   test('continues after the function for the nodes has thrown', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     const clock = new ManualClock();
-    let nodes = (): typeof cluster.nodes => JSON.parse('{');
+    let nodes = (): ReturnType<typeof members> => JSON.parse('{');
     const url = await serve(inspect({ nodes: () => nodes(), clock }));
     await clock.advance(1000);
-    nodes = () => cluster.nodes;
+    nodes = () => members();
     await clock.advance(500);
     const { body } = await fetch(`${url}/events`);
     for await (const { data } of readEvents(body as ReadableStream<Uint8Array>)) {
@@ -272,6 +277,6 @@ test.each([
   [{ alerts: [] }, /^alerts is \[\]; accepted: an object with the methods active/],
   [{ conflicts: [{ get: 1 }] }, /^conflicts is { get: 1 }; accepted: .* list/],
 ])('the options %o are refused', (options, message) => {
-  const all = { nodes: cluster.nodes, ...options } as unknown as InspectorOptions;
+  const all = { nodes: members(), ...options } as unknown as InspectorOptions;
   expect(() => createInspector(all)).toThrow(message);
 });
