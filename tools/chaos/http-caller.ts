@@ -13,7 +13,7 @@ import type { Call } from './workload.ts';
 export type LockCall = Operation<LockInput, boolean> & { readonly key: string };
 
 /** The model of a lock has no expiry, so leases must outlast a round. */
-const TTL_MS = 180_000;
+export const TTL_MS = 180_000;
 const WAIT_MS = 3000;
 const KINDS = ['read', 'read', 'read', 'write', 'write', 'cas', 'try', 'queue'] as const;
 

@@ -3,7 +3,7 @@ import { type ClusterClient, createClient } from '../../src/client/index.ts';
 import { KvClient } from '../../src/kv/index.ts';
 import { models, Random } from '../../src/testkit/index.ts';
 import type { Figures } from './figures.ts';
-import { HttpCaller, RoundRecord } from './http-caller.ts';
+import { HttpCaller, RoundRecord, TTL_MS } from './http-caller.ts';
 import { judgeHistory, judgeNumbers } from './judge.ts';
 import { type Canary, NAMESPACE, tokenOf } from './messages.ts';
 import { becomes, type Trial } from './rounds.ts';
@@ -55,6 +55,7 @@ export class HttpTrial implements Trial {
   }
 
   async judge(): Promise<void> {
+    await this.#contend();
     const { fates, history, lockHistory, prefix } = this.#record;
     const client = this.#connect('admin', this.#site.urls);
     const keys = new KvClient<number>({ proposer: client, namespace: NAMESPACE });
@@ -78,6 +79,25 @@ export class HttpTrial implements Trial {
       this.#figures.undecided += undecided;
       if (finding !== undefined) this.#site.find(finding);
     }
+  }
+
+  /** Random calls overlap only by chance. Here, one client asks for a lock that another holds. */
+  async #contend(): Promise<void> {
+    const record = this.#record;
+    const key = `${NAMESPACE}/${record.prefix}contended`;
+    await using first = this.#connect('app', this.#site.urls);
+    await using second = this.#connect('app', this.#site.urls);
+    const leases: number[] = [];
+    for (const [name, client] of Object.entries({ first, second })) {
+      const owner = record.tick();
+      const claim = { type: 'acquire', lock: key, claim: `${owner}`, ttlMs: TTL_MS } as const;
+      const { result } = await client.propose(claim, PATIENTLY);
+      const call = { client: name, key, callAt: owner, returnAt: record.tick() };
+      const input = { type: 'acquire', owner } as const;
+      record.lockHistory.push({ ...call, input, outcome: 'ok', output: result.ok });
+      if (result.ok && result.lease !== undefined) leases.push(result.lease);
+    }
+    for (const lease of leases) await first.propose({ type: 'revoke', lease }, PATIENTLY);
   }
 
   /** Every other client knows only one member, so that followers and deposed leaders get calls. */
