@@ -71,14 +71,11 @@ export async function withClient<T>(
   call: Invocation,
   work: (client: ClusterClient) => Promise<T>,
 ): Promise<T> {
-  const client = await connect(connectionOf(call)).catch((error: unknown) => {
+  // Closing a client never rejects, so no SuppressedError can hide the code of the work's error.
+  await using client = await connect(connectionOf(call)).catch((error: unknown) => {
     if (!(error instanceof CoxswainError)) throw error;
     const why = error.cause instanceof CoxswainError ? error.cause : error;
     throw new CoxswainError(why.code, why.message, { outcome: 'not-applied', cause: error });
   });
-  try {
-    return await work(client);
-  } finally {
-    await client.close();
-  }
+  return await work(client);
 }
