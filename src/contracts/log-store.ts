@@ -119,6 +119,8 @@ export interface LogStore {
    *   store must never try a failed write again and confirm it: the system may have dropped the
    *   data.
    * - It must not keep the `batch` object. It may keep the entries.
+   * - It must read the fields of an entry by name. They may be getters, which spreading, cloning
+   *   and serializing the entry leave out.
    */
   write(batch: LogWrite): Promise<void>;
 

@@ -47,6 +47,7 @@ const cases: readonly (readonly [string, LogStoreTest])[] = [
   ['read stops at maxBytes, but returns at least one entry', readsBounded],
   ['reading entries that do not exist is refused', refusesMissing],
   ['empty bodies, large bodies and every kind of entry are kept as they are', keepsBodies],
+  ['an entry whose fields are getters is stored whole', keepsGetters],
   ['writes that do not wait for each other keep their order', keepsOrder],
   ['a compacted log remembers the term of its base', compacts],
   ['a log whose entries were all compacted continues after its base', compactsWhole],
@@ -191,6 +192,19 @@ async function keepsBodies({ store, reopen }: LogStoreUnderTest): Promise<void> 
     expectEqual([found?.kind, found?.timeMs], [kind, timeMs], 'kind and time');
     expectTrue(Buffer.compare(found?.body ?? Buffer.of(7), body) === 0, `body of ${kind}`);
   }
+}
+
+/** A node's entries are such objects. A copy by spreading or cloning lacks their fields. */
+async function keepsGetters({ store, reopen }: LogStoreUnderTest): Promise<void> {
+  const inherited = {};
+  for (const [name, value] of Object.entries(entry(1, 3))) {
+    Object.defineProperty(inherited, name, { get: () => value });
+  }
+  await store.load();
+  await store.write({ entries: [Object.create(inherited)] });
+  const again = await reopen();
+  expectEqual((await again.load()).last, at(1, 3), 'last');
+  expectEqual(names(await again.read(1, 2, ALL)), ['entry1@3'], 'the body');
 }
 
 async function keepsOrder({ store }: LogStoreUnderTest): Promise<void> {
