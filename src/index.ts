@@ -117,6 +117,7 @@ export {
   type MemoryClusterOptions,
   MemoryNetwork,
   type MemoryNetworkOptions,
+  MemorySnapshotStore,
   MemoryStorage,
 } from './memory/index.ts';
 export { msgpackr, msgpackrCodec } from './msgpackr/index.ts';

@@ -4,4 +4,5 @@ export {
   type MemoryClusterOptions,
 } from './memory-cluster.ts';
 export { MemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts';
+export { MemorySnapshotStore } from './memory-snapshot-store.ts';
 export { MemoryStorage } from './memory-storage.ts';

@@ -20,6 +20,12 @@ interface PartialSnapshot {
   received: number;
 }
 
+/**
+ * Keeps snapshots in memory, for a `Storage` whose `LogStore` is your own and is not durable
+ * either. A durable log needs durable snapshots: see `openSnapshotFolder` from `coxswain/file`.
+ *
+ * @category In-memory cluster
+ */
 export class MemorySnapshotStore implements SnapshotStore {
   /** By id, in the order in which they arrived. */
   readonly #whole = new Map<string, Whole>();
