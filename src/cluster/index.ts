@@ -20,5 +20,10 @@ export type { LiveKeys, LiveOptions, LiveState } from './data/live-keys.ts';
 export type { JobWork } from './jobs/job.ts';
 export type { EveryOptions } from './jobs/jobs.ts';
 export { openCluster } from './open-cluster.ts';
-export type { ClusterOptions, OwnMachines, ServerCertificate } from './options/options.ts';
+export type {
+  ClusterBackups,
+  ClusterOptions,
+  OwnMachines,
+  ServerCertificate,
+} from './options/options.ts';
 export { readVariables } from './options/variables.ts';

@@ -1,6 +1,6 @@
 /**
  * Offline tools for the folder of a stopped member: inspect, verify, back up, convert and recover
- * it. The command `coxswain` offers the same.
+ * it. The command `coxswain` offers the same. {@link scheduleBackups} backs up a running member.
  *
  * ```ts
  * import { verify } from 'coxswain/maintenance';
@@ -12,6 +12,14 @@
  * @module coxswain/maintenance
  */
 
+export {
+  type BackedUpNode,
+  type BackupSchedule,
+  type BackupScheduleOptions,
+  type BackupStore,
+  backupFolder,
+  scheduleBackups,
+} from '../backups/index.ts';
 export { backup } from './backup.ts';
 export { runCommandLine } from './command-line.ts';
 export { type Conversion, type ConvertOptions, convert } from './convert.ts';

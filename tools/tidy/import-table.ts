@@ -89,8 +89,13 @@ export const IMPORT_TABLE: ImportTable = {
     imports: ['disk', 'memory', 'node', 'kv', 'contracts', 'host', ...LEAVES],
     packages: [],
   },
+  backups: {
+    imports: ['disk', 'formats', 'contracts', 'host', ...LEAVES],
+    types: ['monitor'],
+    packages: ['node:*'],
+  },
   maintenance: {
-    imports: ['file', 'level', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
+    imports: ['backups', 'file', 'level', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
     packages: ['node:*'],
   },
   tcp: {
@@ -173,6 +178,7 @@ export const IMPORT_TABLE: ImportTable = {
       'client',
       'http',
       'cluster/rules',
+      'backups',
       'carriers',
       'combined',
       'contracts',

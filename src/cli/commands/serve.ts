@@ -1,5 +1,5 @@
 // The command `serve`: `openCluster` and a signal handler.
-import { openCluster } from '../../cluster/index.ts';
+import { type ClusterBackups, openCluster } from '../../cluster/index.ts';
 import { printable } from '../../errors.ts';
 import { isLoopback, parseAddress } from '../../host/index.ts';
 import { type CliCommand, CommandUsageError, type Flags, type Invocation } from '../command.ts';
@@ -18,7 +18,14 @@ const OPTIONS: Flags = {
   token: { value: 'TOKEN', help: 'a token with all rights; default: only this machine is served' },
   tokens: { value: 'FILE', help: 'a JSON file with more tokens and their rights' },
   'show-values': { help: 'lets the inspector show the values of keys' },
+  compression: { help: 'compresses long frames to members that have this flag too' },
   insecure: { help: 'allows plain text to and from other machines' },
+};
+
+const BACKUPS: Flags = {
+  'backup-folder': { value: 'FOLDER', help: 'backs up this member there, on a schedule' },
+  'backup-every-ms': { value: 'MS', help: 'the time between two backups; 86400000 is a day' },
+  'backup-keep': { value: 'COUNT', help: 'the number of backups to keep' },
 };
 
 const CERTIFICATES: Flags = {
@@ -32,7 +39,7 @@ const CERTIFICATES: Flags = {
 export const serve: CliCommand = {
   takes: '',
   summary: 'runs a member until SIGINT or SIGTERM; it also reads the variables of openCluster',
-  flags: { ...OPTIONS, ...CERTIFICATES },
+  flags: { ...OPTIONS, ...BACKUPS, ...CERTIFICATES },
   async run(call) {
     const { catchSignals, env } = call.terminal;
     // With `data` as an option, COXSWAIN_URLS may be set for the other commands.
@@ -44,8 +51,9 @@ export const serve: CliCommand = {
     }
     const https = pemFiles(call, '', ['cert', 'key']);
     const tls = pemFiles(call, 'member-', ['cert', 'key', 'ca']);
+    const backups = backupsOf(call);
     const stop = catchSignals();
-    const cluster = await openCluster({ ...optionsOf(call), data, http, https, tls });
+    const cluster = await openCluster({ ...optionsOf(call), data, http, https, tls, backups });
     // A fault also rejects `closed`, which is awaited below.
     const close = () => void cluster.close().catch(() => undefined);
     if (stop.aborted) close();
@@ -62,6 +70,16 @@ function optionsOf(call: Invocation): object {
   return Object.fromEntries(
     given.map((flag) => [nameOf(flag), OPTIONS[flag]?.value === undefined || call.text(flag)]),
   );
+}
+
+/** `openCluster` takes the missing fields from their variables. */
+function backupsOf(call: Invocation): ClusterBackups | undefined {
+  if (!Object.keys(BACKUPS).some((flag) => call.has(flag))) return undefined;
+  return {
+    folder: call.text('backup-folder'),
+    everyMs: call.number('backup-every-ms'),
+    keep: call.number('backup-keep'),
+  };
 }
 
 /** Returns a function that reads the files again, so that a renewal needs no restart. */

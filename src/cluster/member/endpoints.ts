@@ -9,7 +9,12 @@ import {
   type Inspector,
   type InspectorOptions,
 } from '../../inspector/index.ts';
-import { nodeMetrics, prometheusText, prometheusType } from '../../monitor/index.ts';
+import {
+  type MetricSource,
+  nodeMetrics,
+  prometheusText,
+  prometheusType,
+} from '../../monitor/index.ts';
 import type { MemberNode } from './member-proposer.ts';
 import type { Sites } from './sites.ts';
 
@@ -19,6 +24,7 @@ export interface EndpointsParts {
   /** Returns why the member is not ready, or undefined if it is. */
   readonly obstacle: () => string | undefined;
   readonly sites: Sites | undefined;
+  readonly backups?: () => MetricSource | undefined;
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
   readonly isMember: boolean;
@@ -85,7 +91,7 @@ export class Endpoints {
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { isLive, node, obstacle, sites, tokens } = this.#parts;
+    const { backups, isLive, node, obstacle, sites, tokens } = this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -96,7 +102,8 @@ export class Endpoints {
       const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
     } else if (this.#isAllowed(request)) {
-      const sources = [...[node() ?? []].flat().map(nodeMetrics), ...[sites?.monitor ?? []].flat()];
+      const monitors = [sites?.monitor ?? [], backups?.() ?? []].flat();
+      const sources = [...[node() ?? []].flat().map(nodeMetrics), ...monitors];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
     } else if (tokens === undefined) say(response, 403, ELSEWHERE);
     else say(response, 401, NO_TOKEN, { 'www-authenticate': 'Bearer' });

@@ -1,6 +1,7 @@
 // The backend of a process that is a member: it puts storage, transport, node, sites and HTTP
 // together, and takes them apart again.
 import type { Server } from 'node:http';
+import { type BackupSchedule, scheduleBackups } from '../../backups/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { FileStorage } from '../../file/index.ts';
@@ -16,7 +17,6 @@ import type { ListedNode } from '../membership/reconciler.ts';
 import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
-import { keepBackups } from './backups.ts';
 import { closeNode } from './close-node.ts';
 import { Endpoints } from './endpoints.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
@@ -50,6 +50,7 @@ export class MemberBackend implements Backend {
   #transport: ListedOptions['transport'] | undefined;
   #server: Server | undefined;
   #state: 'open' | 'closing' | 'stopped' = 'open';
+  #backups: BackupSchedule | undefined;
   #backingUp: Promise<void> | undefined;
   #lastFailure: Error | undefined;
   #reportFault: (fault: Error) => void = () => undefined;
@@ -90,6 +91,7 @@ export class MemberBackend implements Backend {
       isLive: () => this.#state !== 'stopped',
       obstacle: () => this.#obstacle(),
       sites: this.sites,
+      backups: () => this.#backups,
       tokens: hasTokens
         ? new Authenticator(api, backgroundClock, new HostMistakes(logger))
         : undefined,
@@ -178,11 +180,21 @@ export class MemberBackend implements Backend {
       if (!isDone) return;
       this.#serveClients(node);
       this.#gate.prepared();
-      const { backups } = this.#settings;
-      const loop = { node, incarnation: options.transport.incarnation, clock, logger, signal };
-      if (backups) this.#backingUp = keepBackups({ ...backups, ...loop });
+      this.#startBackups(node, options.transport.incarnation);
     });
     return node as MemberNode & ListedNode;
+  }
+
+  /**
+   * The names have the incarnation of the store, so a member that founds its cluster again after it
+   * has lost its disk cannot push out the earlier backups. The id of the cluster would be the same.
+   */
+  #startBackups(node: MemberNode, incarnation: string | undefined): void {
+    const { backups, clock, logger } = this.#settings;
+    if (backups === undefined) return;
+    const prefix = `${node.id}_${incarnation}`;
+    this.#backups = scheduleBackups({ ...backups, node, prefix, clock, logger });
+    this.#backingUp = this.#backups.run(this.#stopping);
   }
 
   #serveClients(node: MemberNode): void {

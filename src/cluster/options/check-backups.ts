@@ -1,32 +1,58 @@
-// Checks the option `backups`.
+// Checks the option `backups`, and completes it from its variables.
 import { resolve, sep } from 'node:path';
+import {
+  BACKUP_FOLDER,
+  type BackupScheduleOptions,
+  backupFolder,
+  SCHEDULE_RULES,
+} from '../../backups/index.ts';
 import { invalidOption } from '../../host/index.ts';
-import { checkArgument, checkOptions, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import {
+  checkArgument,
+  checkOptions,
+  MILLISECONDS,
+  type Rules,
+} from '../../lib/check-arguments.ts';
 import type { ClusterOptions } from './options.ts';
+import { BACKUP_VARIABLES, type Environment, invalid } from './variables.ts';
 
-const RULES: Rules = {
-  folder: {
-    accepted: "the path of a folder, without '~'",
-    accepts: (value) => typeof value === 'string' && !/^(~([/\\]|$)|$)/.test(value),
-  },
-  everyMs: wholeNumber(1000),
-  keep: wholeNumber(1),
-};
+export type BackupSettings = Pick<BackupScheduleOptions, 'everyMs' | 'keep' | 'timeoutMs' | 'to'>;
+
+const RULES: Rules = { folder: BACKUP_FOLDER, ...SCHEDULE_RULES, timeoutMs: MILLISECONDS };
 
 /** `data` is undefined for a process without a folder. Throws ERR_INVALID_OPTION. */
 export function checkBackups(
   given: ClusterOptions['backups'],
   data: string | undefined,
-): ClusterOptions['backups'] {
-  if (given === undefined) return undefined;
-  if (data === undefined) throw invalidOption('backups', given, 'none, without a folder in data');
-  checkOptions('backups', given, RULES);
-  for (const [name, rule] of Object.entries(RULES)) {
-    checkArgument(`backups: ${name}`, Reflect.get(given, name), rule);
+  env: Environment,
+): BackupSettings | undefined {
+  if (data === undefined) {
+    if (given === undefined) return undefined;
+    throw invalidOption('backups', given, 'none, without a folder in data');
   }
-  const folder = resolve(given.folder);
-  if ((folder + sep).startsWith(resolve(data) + sep)) {
-    throw invalidOption('backups: folder', given.folder, 'a folder outside of data');
+  if (given !== undefined) checkOptions('backups', given, RULES);
+  else if (!Object.values(BACKUP_VARIABLES).some((name) => env[name]?.trim())) return undefined;
+  if (given?.to !== undefined && given.folder !== undefined) {
+    throw invalid('backups has both folder and to; remove one');
   }
-  return { ...given, folder };
+  const required = (field: keyof typeof BACKUP_VARIABLES) => {
+    const variable = BACKUP_VARIABLES[field];
+    const text = env[variable]?.trim();
+    if (given?.[field] !== undefined) return given[field];
+    if (!text) throw invalid(`backups: ${field} is missing; pass it, or set ${variable}`);
+    const value = field !== 'folder' && /^\d+$/.test(text) ? Number(text) : text;
+    checkArgument(variable, value, RULES[field] ?? BACKUP_FOLDER);
+    return value;
+  };
+  return {
+    to: given?.to ?? backupFolder(outside(data, String(required('folder')))),
+    everyMs: Number(required('everyMs')),
+    keep: Number(required('keep')),
+    timeoutMs: given?.timeoutMs,
+  };
+}
+
+function outside(data: string, folder: string): string {
+  if (!(resolve(folder) + sep).startsWith(resolve(data) + sep)) return folder;
+  throw invalidOption('backups: folder', folder, 'a folder outside of data');
 }

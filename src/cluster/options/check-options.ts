@@ -30,7 +30,7 @@ import {
 import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
-import { checkBackups } from './check-backups.ts';
+import { type BackupSettings, checkBackups } from './check-backups.ts';
 import { checkHttps } from './check-https.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterOptions } from './options.ts';
@@ -58,7 +58,7 @@ export interface ClusterSettings {
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
   readonly sites: SiteSettings;
-  readonly backups: ClusterOptions['backups'];
+  readonly backups: BackupSettings | undefined;
   readonly replaceAfterMs: number;
   readonly logger: Logger;
   /** False if the log goes to stderr. */
@@ -160,7 +160,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     machines: machinesOf(options),
     kv: options.settings ?? {},
     sites: sitesOf(options, nameOf),
-    backups: checkBackups(options.backups, folder),
+    backups: checkBackups(options.backups, folder, env),
     replaceAfterMs,
     logger,
     hasOwnLogger: options.logger !== undefined,

@@ -1,4 +1,5 @@
 // The options of `openCluster`, as the host gives them.
+import type { BackupStore } from '../../backups/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { AnyDefinedMachine } from '../../defined/index.ts';
 import type { AccessToken } from '../../http/index.ts';
@@ -12,8 +13,22 @@ export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
 /** The certificate of an HTTPS server and its private key, in PEM format. */
 export type ServerCertificate = Pick<Certificates, 'cert' | 'key'>;
 
+/** The scheduled backups of a member. Either `folder` or `to` is required. */
+export interface ClusterBackups {
+  /** A folder outside of `data`. Its variable is `COXSWAIN_BACKUP_FOLDER`. */
+  readonly folder?: string | undefined;
+  /** An object store, in place of a folder. */
+  readonly to?: BackupStore | undefined;
+  /** The period in ms, at least 1000. Required, here or in `COXSWAIN_BACKUP_EVERY_MS`. */
+  readonly everyMs?: number | undefined;
+  /** The number of backups to keep. Required, here or in `COXSWAIN_BACKUP_KEEP`. */
+  readonly keep?: number | undefined;
+  /** The time limit for one backup. Default: an hour. */
+  readonly timeoutMs?: number | undefined;
+}
+
 /**
- * The options of `openCluster`. All but `machines`, `settings`, `backups`, `tls`, `https`, `logger`
+ * The options of `openCluster`. All but `machines`, `settings`, `tls`, `https`, `logger`
  * and `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for
  * `peerSecret`. An option in code wins. Secrets and `ca` can also come from a file, whose path is
  * in a variable that ends in `_FILE`.
@@ -84,12 +99,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    */
   readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
   /**
-   * Backs up this member into `folder` once in every `everyMs`, at least 1000, and keeps its newest
-   * `keep` backups. Default: none.
+   * Backs up this member into `folder`, or the object store `to`, once in every `everyMs`, and
+   * keeps its newest `keep` backups. The variables are `COXSWAIN_BACKUP_FOLDER`,
+   * `COXSWAIN_BACKUP_EVERY_MS` and `COXSWAIN_BACKUP_KEEP`. Default: none.
    */
-  readonly backups?:
-    | { readonly folder: string; readonly everyMs: number; readonly keep: number }
-    | undefined;
+  readonly backups?: ClusterBackups | undefined;
   /** The name of this site. Default `main`. */
   readonly site?: string | undefined;
   /**

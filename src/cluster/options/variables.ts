@@ -31,6 +31,12 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'replicate',
   'replaceAfterMs',
 ];
+/** The variable for each field of the option `backups`. */
+export const BACKUP_VARIABLES: Readonly<Record<'folder' | 'everyMs' | 'keep', string>> = {
+  folder: 'COXSWAIN_BACKUP_FOLDER',
+  everyMs: 'COXSWAIN_BACKUP_EVERY_MS',
+  keep: 'COXSWAIN_BACKUP_KEEP',
+};
 /** Kubernetes sets these in every pod, for each service whose name begins with `coxswain`. */
 const SERVICE_LINK = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_[A-Z]+)?$/;
 const SERVICE_URL = /^(tcp|udp|sctp):\/\//;
@@ -91,6 +97,7 @@ function checkNames(env: Environment): void {
     const name = variableOf(option);
     return FROM_FILES.includes(option) ? [name, `${name}_FILE`] : [name];
   });
+  known.push(...Object.values(BACKUP_VARIABLES));
   for (const [name, value = ''] of Object.entries(env)) {
     if (!name.toUpperCase().startsWith(PREFIX) || known.includes(name)) continue;
     if (SERVICE_LINK.test(name) || (name.endsWith('_PORT') && SERVICE_URL.test(value))) continue;

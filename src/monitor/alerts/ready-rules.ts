@@ -57,6 +57,7 @@ export function readyRules(call: string, options: AlertRulesOptions): readonly R
     ...replicationRules(),
     ...memberRules(timeoutMs),
     ...capacityRules(minFreeBytes),
+    BACKUP_RULE,
     ...SYNC_RULES,
     ...presenceRules(options.maxSilenceMs ?? 5 * MINUTE_MS),
   ].map((row) => ({ ...row, rule: { keepMs: MINUTE_MS, ...row.rule } }));
@@ -234,6 +235,21 @@ function capacityRules(minFreeBytes: number): readonly ReadyRule[] {
     },
   ];
 }
+
+/** Without any backup the age is decades, so the hold time is what the first one may take. */
+const BACKUP_RULE: ReadyRule = {
+  rule: {
+    name: 'backup-overdue',
+    metric: 'backup_age_periods',
+    when: '>',
+    threshold: 1.5,
+    holdMs: 10 * MINUTE_MS,
+    severity: 'warning',
+    advice: "The last backup is too old, or none exists: the member's log says why they fail.",
+  },
+  query:
+    'max by (cluster_name, member) (coxswain_backup_age_seconds / coxswain_backup_period_seconds)',
+};
 
 const SYNC_RULES: readonly ReadyRule[] = [
   {

@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -79,6 +79,17 @@ describe('coxswain serve', () => {
     await serve([...args, '--show-values'], env);
     await expect.poll(inspect, { timeout: 20_000 }).toEqual([['beta', 'true']]);
   }, 90_000);
+
+  it('makes scheduled backups from flags and variables, and takes --compression', async () => {
+    const [folder, backups, http] = [tempFolder(), tempFolder(), await freeAddress()];
+    const flags = ['--backup-folder', backups, '--backup-every-ms', '86400000', '--compression'];
+    const member = await serve(['--data', folder, '--http', http, ...flags], {
+      COXSWAIN_MEMBERS: `a=${await freeAddress()}`,
+      COXSWAIN_BACKUP_KEEP: '7',
+    });
+    await expect.poll(() => readdirSync(backups).join(), { timeout: 20_000 }).toMatch(/\.backup$/);
+    expect(await member.stop('SIGTERM')).toBe(0);
+  }, 60_000);
 
   it('asks for a folder if it has none', async () => {
     await expect(run('serve')).rejects.toMatchObject({

@@ -77,6 +77,6 @@ test('every alert about nodes has a reading', async () => {
   await world.value(leader.propose('x'));
   const names = new Set([...nodeReadings(leader).read()].map(([metric]) => metric));
   const metrics = alertRules().map(({ metric }) => metric);
-  const missing = metrics.filter((name) => !name.startsWith('sync_') && !names.has(name));
+  const missing = metrics.filter((name) => !/^(sync|backup)_/.test(name) && !names.has(name));
   expect(missing).toEqual([]);
 });

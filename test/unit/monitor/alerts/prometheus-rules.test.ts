@@ -155,6 +155,22 @@ const cases: readonly RulesTest[] = [
     ],
   },
   {
+    name: 'backup-overdue fires for an old backup and for none, but gives the first one time',
+    interval: '1m',
+    input_series: [
+      series('backup_period_seconds', a, '3600x200'),
+      series('backup_age_seconds', a, '1800000000x4', '0+60x195'),
+      series('backup_period_seconds', 'member="b"', '3600x200'),
+      series('backup_age_seconds', 'member="b"', '1800000000x20', '0x180'),
+    ],
+    alert_rule_test: expecting('backup-overdue', {
+      '9m': undefined,
+      '11m': { member: 'b' },
+      '100m': undefined,
+      '110m': { member: 'a' },
+    }),
+  },
+  {
     name: 'no-spare-voter is silent about a cluster of two',
     interval: '15s',
     input_series: [

@@ -1,0 +1,80 @@
+// A `BackupStore` in a folder. A file gets its name only when all of it is durable.
+import { createWriteStream } from 'node:fs';
+import { readdir, rename, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { diskError, makeFolder, syncFolder } from '../disk/index.ts';
+import { checkArgument, type Rule } from '../lib/check-arguments.ts';
+import { parseBackupName } from './backup-name.ts';
+import type { BackupStore } from './backup-store.ts';
+
+const PARTIAL = '.partial';
+const FILE_NAME: Rule = {
+  accepted: 'the name of a file, without a path',
+  accepts: (value) => typeof value === 'string' && /^[^/\\\0]+$/.test(value),
+};
+
+export const BACKUP_FOLDER: Rule = {
+  accepted: "the path of a folder, without '~'",
+  accepts: (value) => typeof value === 'string' && !/^(~([/\\]|$)|$)|\0/.test(value),
+};
+
+/**
+ * Returns a store that keeps each backup as a file in `path`, readable for its owner only. The
+ * folder is created with the first backup. Throws ERR_INVALID_OPTION.
+ */
+export function backupFolder(path: string): BackupStore {
+  checkArgument('backupFolder: path', path, BACKUP_FOLDER);
+  const folder = resolve(path);
+  const pathOf = (name: string) => {
+    checkArgument('backupFolder: name', name, FILE_NAME);
+    return join(folder, name);
+  };
+  const failed = (what: string) => (cause: unknown) => {
+    throw diskError(`${what} in ${folder}`, cause);
+  };
+  return {
+    put: async (name, content, signal) => {
+      const file = pathOf(name);
+      await makeFolder(folder).catch(failed('store backups'));
+      await removeLeftovers(folder, name).catch(failed('remove an incomplete backup'));
+      await writeWhole(file, content, signal).catch(failed('write a backup'));
+      await syncFolder(folder).catch(failed('write a backup'));
+    },
+    list: () => filesIn(folder).catch(failed('list the backups')),
+    remove: async (name) => rm(pathOf(name), { force: true }).catch(failed('remove a backup')),
+  };
+}
+
+async function writeWhole(path: string, content: Readable, signal: AbortSignal): Promise<void> {
+  const partial = path + PARTIAL;
+  try {
+    const file = createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true });
+    await pipeline(content, file, { signal });
+    await rename(partial, path);
+  } finally {
+    await rm(partial, { force: true });
+  }
+}
+
+/** Removes what a crash has left of earlier backups with the same prefix. */
+async function removeLeftovers(folder: string, name: string): Promise<void> {
+  const own = parseBackupName(name);
+  if (own === undefined) return;
+  for (const file of await filesIn(folder)) {
+    const other = file.endsWith(PARTIAL) && parseBackupName(file.slice(0, -PARTIAL.length));
+    if (!other || other.prefix !== own.prefix || other.atMs > own.atMs) continue;
+    await rm(join(folder, file), { force: true });
+  }
+}
+
+async function filesIn(folder: string): Promise<string[]> {
+  try {
+    const entries = await readdir(folder, { withFileTypes: true });
+    return entries.filter((entry) => !entry.isDirectory()).map(({ name }) => name);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+}

@@ -1,0 +1,36 @@
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { backupFolder } from 'coxswain/maintenance';
+import { expect, test } from 'vitest';
+import { tempFolder } from '../../support/front-door/members.ts';
+
+const { signal } = new AbortController();
+const onDay = (day: number, prefix = 'shop') => `${prefix}_2020010${day}T000000.000Z.backup`;
+
+test('a backup folder keeps nothing of a stream that fails', async () => {
+  const folder = join(tempFolder(), 'new', 'backups');
+  const store = backupFolder(folder);
+  expect(await store.list(signal)).toEqual([]);
+  async function* failing() {
+    yield 'the first half';
+    throw new Error('the member has closed');
+  }
+  await expect(store.put(onDay(1), Readable.from(failing()), signal)).rejects.toThrow('has closed');
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test('a backup folder removes what a crash has left, but only for the same prefix', async () => {
+  const folder = tempFolder();
+  const others = ['notes.partial', `${onDay(1, 'other')}.partial`, `${onDay(3)}.partial`];
+  for (const name of [...others, `${onDay(1)}.partial`]) writeFileSync(join(folder, name), '');
+  await backupFolder(folder).put(onDay(2), Readable.from(['whole']), signal);
+  expect(readdirSync(folder).sort()).toEqual([...others, onDay(2)].sort());
+  expect(statSync(join(folder, onDay(2))).mode & 0o777).toBe(0o600);
+});
+
+test('a backup folder refuses a path with ~, and a name with a path', async () => {
+  expect(() => backupFolder('~/backups')).toThrow("without '~'");
+  const store = backupFolder(join(tempFolder(), 'backups'));
+  await expect(store.remove('../other', signal)).rejects.toThrow('without a path');
+});

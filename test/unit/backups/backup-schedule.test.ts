@@ -1,0 +1,197 @@
+// Schedules on a manual clock, with a store in memory that can misbehave.
+import { buffer } from 'node:stream/consumers';
+import { CoxswainError, MemoryStorage, type SnapshotStore } from 'coxswain';
+import {
+  type BackupScheduleOptions,
+  type BackupStore,
+  scheduleBackups,
+} from 'coxswain/maintenance';
+import { AlertManager, alertRules } from 'coxswain/monitor';
+import { ManualClock } from 'coxswain/testkit';
+import { expect, onTestFinished, test } from 'vitest';
+import { World } from '../../support/cluster/nodes.ts';
+
+const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000];
+const named = (time: string, prefix = 'shop') => `${prefix}_${time}00.000Z.backup`;
+
+async function setUp(present: readonly string[] = [], more: Partial<BackupScheduleOptions> = {}) {
+  const [world, storage] = [new World('a'), new MemoryStorage()];
+  await world.open('a', { storage });
+  const node = await world.elect('a');
+  await world.value(node.propose('one'));
+  await world.value(node.takeSnapshot());
+  onTestFinished(() => world.close());
+  const objects = new Map(present.map((name) => [name, Buffer.of()]));
+  const to: BackupStore = {
+    put: async (name, content) => objects.set(name, await buffer(content)),
+    list: async () => [...objects.keys()],
+    remove: async (name) => objects.delete(name),
+  };
+  const errors: string[] = [];
+  const quiet = () => undefined;
+  const error = ({ err }: { err?: Error }, text: string) => errors.push(`${text}: ${err?.message}`);
+  const logger = { debug: quiet, info: quiet, warn: quiet, error };
+  // It begins at midnight on 2020-01-01, and is not the node's, so hours pass quickly.
+  const clock = new ManualClock();
+  const options = { node, to, everyMs: HOUR_MS, keep: 2, prefix: 'shop', clock, logger, ...more };
+  const pass = async (minutes = 0) => {
+    for (let minute = 0; minute <= minutes; minute++) {
+      if (minute > 0) await clock.advance(MINUTE_MS);
+      await world.clock.settle();
+    }
+  };
+  const start = () => {
+    const [backups, stop] = [scheduleBackups(options), new AbortController()];
+    const running = backups.run(stop);
+    const end = () => Promise.all([stop.abort(), running]);
+    onTestFinished(async () => void (await end()));
+    return { backups, end };
+  };
+  const names = () => [...objects.keys()].sort();
+  return { clock, errors, names, node, objects, options, pass, start, storage, to, world };
+}
+
+test('a schedule makes one backup in each period, and removes only its own oldest', async () => {
+  const foreign = [
+    'notes.txt',
+    `${named('20190101T0000')}.gpg`,
+    named('20190101T0000', 'shop_2'),
+    named('20199999T0000'),
+    named('20990101T0000'),
+  ];
+  const { errors, names, pass, start } = await setUp([...foreign, named('20191231T2359')]);
+  start();
+  await pass(150);
+  expect(names()).toEqual([...foreign, named('20200101T0100'), named('20200101T0200')].sort());
+  expect(errors).toEqual([]);
+});
+
+test('restarts every 25 minutes neither put backups off nor add any', async () => {
+  const { names, pass, start } = await setUp([], { keep: 9 });
+  for (let run = 0; run < 5; run++) {
+    const { end } = start();
+    await pass(25);
+    await end();
+  }
+  expect(names()).toEqual(['0000', '0100', '0200'].map((time) => named(`20200101T${time}`)));
+});
+
+test('a failed upload that left a part behind does not count, and removes nothing', async () => {
+  const old = named('20190101T0000');
+  const { errors, names, objects, pass, start, to } = await setUp([old], { keep: 1 });
+  const { put } = to;
+  to.put = async (name, content) => {
+    objects.set(name, (await buffer(content)).subarray(0, 9));
+    throw new Error('the quota is used up');
+  };
+  const { backups } = start();
+  await pass(1);
+  expect(errors).toEqual(Array(2).fill(expect.stringContaining('the quota is used up')));
+  expect(names()).toContain(old);
+  expect(backups.lastBackupAt).toBe(Date.UTC(2019, 0, 1));
+  to.put = put;
+  await pass(1);
+  expect(names()).toEqual([named('20200101T0002')]);
+});
+
+test('a put that resolves without reading the backup does not count', async () => {
+  const { errors, objects, pass, start, to } = await setUp();
+  to.put = async (name) => objects.set(name, Buffer.of());
+  const { backups } = start();
+  await pass(1);
+  expect(errors[0]).toContain('put resolved before it had read the whole backup');
+  expect(backups.lastBackupAt).toBeUndefined();
+});
+
+test('a damaged snapshot never becomes a backup', async () => {
+  const { errors, names, pass, start, storage } = await setUp();
+  const read = storage.snapshots.read.bind(storage.snapshots);
+  storage.snapshots.read = async function* (id) {
+    const bytes = await buffer(read(id));
+    yield bytes.with(-20, (bytes.at(-20) ?? 0) ^ 1);
+  } satisfies SnapshotStore['read'];
+  start();
+  await pass();
+  expect(errors).toEqual([expect.stringMatching(/a backup failed.*(damaged|checksum)/)]);
+  expect(names()).toEqual([]);
+});
+
+test('a backup whose snapshot was replaced on the way is repeated at once', async () => {
+  const { errors, names, pass, start, storage } = await setUp();
+  const { read } = storage.snapshots;
+  storage.snapshots.read = () => {
+    storage.snapshots.read = read;
+    throw new CoxswainError('ERR_COMPACTED', 'the snapshot is gone');
+  };
+  start();
+  await pass();
+  expect([errors, names()]).toEqual([[], ['shop_20200101T000000.001Z.backup']]);
+});
+
+test('a list that returns other names is reported, and causes no further uploads', async () => {
+  const { errors, names, pass, start, to } = await setUp();
+  to.list = async () => names().map((name) => `backups/${name}`);
+  const { backups } = start();
+  await pass(30);
+  expect(errors).toEqual([expect.stringContaining('list does not return its name')]);
+  expect([names().length, backups.lastBackupAt]).toEqual([1, undefined]);
+});
+
+test('a store that cannot remove still gets new backups', async () => {
+  const { errors, names, pass, start, to } = await setUp([], { keep: 1 });
+  to.remove = () => Promise.reject(new Error('access denied'));
+  start();
+  await pass(61);
+  expect(names()).toHaveLength(2);
+  expect(errors).toEqual([expect.stringMatching(/could not be removed: access denied/)]);
+});
+
+test('backup-overdue fires when there is no backup, and when the last is too old', async () => {
+  const { clock, pass, start, to } = await setUp();
+  const { put } = to;
+  const refuse = () => Promise.reject(new Error('access denied'));
+  to.put = refuse;
+  const { backups, end } = start();
+  const sources = [backups];
+  await using alerts = new AlertManager({ clock, rules: alertRules(), sources, everyMs: 60_000 });
+  const after = async (minutes: number) => {
+    await pass(minutes);
+    return alerts.active().map(({ rule }) => rule.name);
+  };
+  expect(await after(12)).toEqual(['backup-overdue']);
+  to.put = put;
+  expect(await after(4)).toEqual([]);
+  to.put = refuse;
+  expect(await after(90)).toEqual([]);
+  expect(await after(10)).toEqual(['backup-overdue']);
+  await end();
+  expect(await after(3)).toEqual([]);
+  expect(backups.collect()).toEqual([]);
+});
+
+test('whileLeader runs a schedule, whose names begin with the id of the cluster', async () => {
+  const { names, node, options, world } = await setUp([], { prefix: undefined });
+  const backups = scheduleBackups(options);
+  const ended = node.whileLeader((leadership) => backups.run(leadership)).catch(({ code }) => code);
+  await world.clock.until(() => backups.lastBackupAt !== undefined);
+  expect(names()).toEqual([named('20200101T0000', node.status().cluster)]);
+  await expect(backups.run(new AbortController())).rejects.toThrow('running already');
+  await world.close();
+  expect(await ended).toBe('ERR_CLOSED');
+});
+
+test('scheduleBackups names the option that is wrong', async () => {
+  const { options } = await setUp();
+  const wrong = {
+    keep: 0,
+    everyMs: '1h',
+    to: '/mnt/backups',
+    node: undefined,
+    prefix: '',
+    evry: 1,
+  };
+  for (const [name, value] of Object.entries(wrong)) {
+    expect(() => scheduleBackups({ ...options, [name]: value })).toThrow(name);
+  }
+  await expect(scheduleBackups(options).run(undefined as never)).rejects.toThrow('run: signal');
+});
