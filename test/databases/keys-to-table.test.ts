@@ -247,6 +247,8 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     const machineOf = new Map<string, KvMachine>();
     const cluster = await createMemoryCluster({
       size: 3,
+      // On a busy machine, an unplanned election would leave `copy` waiting on a follower.
+      electionTimeoutMs: [3000, 3500],
       stateMachine: (id) => {
         const machine = unused.pop();
         if (machine === undefined) throw new Error('three members');
