@@ -48,10 +48,10 @@ export const locks: CliCommand = {
 };
 
 async function reportMembers(call: Invocation, change?: object): Promise<undefined> {
-  const membership = await requestJson<Membership>(call, 'members', change);
+  const membership = await requestJson<Membership & { leader?: string }>(call, 'members', change);
   const { learners, voters } = membership.effective;
   const rows = Object.entries({ voter: voters, learner: learners }).flatMap(([role, all]) => {
-    return all.map(({ address, id }) => [id, address, role]);
+    return all.map(({ address, id }) => [id, address, id === membership.leader ? 'leader' : role]);
   });
   return call.report(membership, table([['ID', 'ADDRESS', 'ROLE'], ...rows]));
 }

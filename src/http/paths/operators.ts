@@ -19,14 +19,16 @@ export async function getStatus(exchange: ApiExchange): Promise<OutgoingResponse
 }
 
 export async function getMembers(exchange: ApiExchange): Promise<OutgoingResponse> {
-  return json(nodeFor(exchange).members());
+  const node = nodeFor(exchange);
+  return json({ ...node.members(), leader: node.status().leader ?? null });
 }
 
 export async function changeMembers(exchange: ApiExchange): Promise<OutgoingResponse> {
   const node = nodeFor(exchange);
   const { ifVersion, ...change } = await readFields(exchange, CHANGES);
   const options = { ifVersion: ifVersion as number | undefined };
-  return json(await node.changeMembers(change as MembershipChange, options));
+  const changed = await node.changeMembers(change as MembershipChange, options);
+  return json({ ...changed, leader: node.status().leader ?? null });
 }
 
 export async function getLeader(exchange: ApiExchange): Promise<OutgoingResponse> {
