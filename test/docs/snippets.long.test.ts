@@ -20,10 +20,9 @@ async function blocksOf(page: string): Promise<{ language: string; text: string 
 }
 
 test('the README starts with the two commands', async () => {
-  expect((await blocksOf('README.md')).slice(0, 2)).toEqual([
-    { language: 'sh', text: 'npm ci && npm run example\n' },
-    { language: 'sh', text: 'npm ci && npm test\n' },
-  ]);
+  const [example, tests] = await blocksOf('README.md');
+  expect(example?.text).toMatch(/^npm ci && npm run example #/);
+  expect(tests?.text).toMatch(/^npm ci && npm test #/);
 });
 
 /** The pages about databases need servers, so `test/databases/guide.long.test.ts` runs theirs. */
@@ -59,7 +58,8 @@ test('most guides have snippets', () => expect(pages.length).toBeGreaterThan(25)
 describe.each(pages)('$page', ({ texts }) => {
   // Snippets run in real time, and try nothing twice: on a busy machine a leader may be lost.
   test.concurrent.each(texts)('snippet $at runs', { retry: 2 }, async ({ name, text }) => {
-    const { stdout } = await run('node', [join(programs, `${name}.mjs`)]);
+    const cwd = await mkdtemp(join(programs, 'cwd-'));
+    const { stdout } = await run('node', [join(programs, `${name}.mjs`)], { cwd });
     const lines = stdout.trim().split('\n');
     const comments = [...text.matchAll(/console\.log\(.*;\s*\/\/ (.*)$/gm)].map(([, said]) => said);
     expect(comments.length).toBeGreaterThan(0);

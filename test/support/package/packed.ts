@@ -78,10 +78,9 @@ export function copyRepository(copy: string): string {
 /** Runs the first example of the README in the folder of a host; gives what it prints. */
 export function runFirstExample(host: string): string {
   const readme = readFileSync(join(REPOSITORY, 'README.md'), 'utf8');
-  const [, code = ''] = /```ts\n([\s\S]*?)```/.exec(readme) ?? [];
-  writeFileSync(join(host, 'first.mts'), code);
-  const tsx = join(REPOSITORY, 'node_modules/.bin/tsx');
-  return execFileSync(tsx, ['first.mts'], { cwd: host, encoding: 'utf8' });
+  const [, code = ''] = /```js\n([\s\S]*?)```/.exec(readme) ?? [];
+  writeFileSync(join(host, 'tickets.mjs'), code);
+  return execFileSync(process.execPath, ['tickets.mjs'], { cwd: host, encoding: 'utf8' });
 }
 
 function packInto(copy: string, folder: string): string {
