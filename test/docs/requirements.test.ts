@@ -28,13 +28,6 @@ describe.each(requirements)('row $id', ({ code, proof }) => {
   });
 });
 
-test.each(['R14', 'G18', 'X5', 'X16'])('row %s names code and tests that exist', async (id) => {
-  const row = page.split('\n').find((line) => line.startsWith(`| ${id} `));
-  const [, , , code = '', proof = ''] = row?.split('|').map((cell) => cell.trim()) ?? [];
-  expect(await readPage(code.replaceAll('`', ''))).not.toBe('');
-  await checkProof(proof);
-});
-
 test('the 28 scripts have a row each, in order', () => {
   const names = scripts.map(({ name }) => name);
   expect(names.length).toBe(28);
