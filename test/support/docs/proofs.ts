@@ -10,7 +10,7 @@ export function readPage(path: string): Promise<string> {
 
 /** Every file named is there, with every title quoted after it; a script needs none. */
 export async function checkProof(proof: string): Promise<void> {
-  const files = [...proof.matchAll(/`(test\/[^`]+)`([^`]*)/g)];
+  const files = [...proof.matchAll(/`(test\/[^`]+)`(.*?)(?=`test\/|$)/g)];
   expect(files.length > 0 || proof.startsWith('Does not apply')).toBe(true);
   for (const [, file = '', after = ''] of files) {
     const text = await readPage(file);
