@@ -6,16 +6,20 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { bundle } from '../support/bundle.ts';
+import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
 
-/** Returns what the program prints. */
-async function run(program: string): Promise<string> {
+/** Returns what the program prints. It gets Enter when it asks for it. */
+async function run(program: string, variables = {}): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'coxswain-guide-'));
   await writeFile(join(folder, 'guide.ts'), program);
   const root = await bundle(['guide.ts'], folder);
   const { host = '', port = 0, user = '' } = server ?? {};
-  const env = { ...process.env, PGHOST: host, PGPORT: String(port), PGUSER: user };
-  const { stdout } = await promisify(execFile)('node', [join(root, 'guide.mjs')], { env });
+  const env = { ...process.env, PGHOST: host, PGPORT: String(port), PGUSER: user, ...variables };
+  const running = promisify(execFile)('node', [join(root, 'guide.mjs')], { env });
+  const { stdin, stdout: output } = running.child;
+  output?.on('data', (text) => text.includes('press Enter') && stdin?.end('\n'));
+  const { stdout } = await running;
   await rm(folder, { recursive: true });
   return stdout;
 }
@@ -32,6 +36,27 @@ test.skipIf(server === undefined)(
       .replace("'reports'", `'${pair.to.options.database}'`);
     expect(await run(program)).toBe('running\n');
     await pair.close();
+  },
+);
+
+test.skipIf(server === undefined || mariadb === undefined)(
+  'the program of the migration guide moves rows and sequences, and removes its triggers',
+  async () => {
+    const [pair, { drop, pool }] = [await openPair('guide_migration'), await openMariadb('guide')];
+    await pool.query(`create table customers (id int auto_increment primary key, name text);
+      create table orders (id int auto_increment primary key, customer int);
+      insert into customers (name) values ('Ann'), ('Bo');
+      insert into orders (customer) values (2)`);
+    const guide = await readFile('docs/guide/database-migration.md', 'utf8');
+    const printed = await run(/```ts\n([\s\S]*?)```/.exec(guide)?.[1] ?? '', {
+      MYSQL_URL: `mysql://${mariadb?.user}@${mariadb?.host}:${mariadb?.port}/coxswain_test_guide`,
+      POSTGRES_URL: `postgres:///${pair.to.options.database}`,
+    });
+    expect(printed).toContain('3 rows have moved');
+    const added = await pair.to.query("insert into customers (name) values ('Cy') returning id");
+    expect(added.rows[0].id).toBeGreaterThan(2);
+    expect((await pool.query('show triggers'))[0]).toEqual([]);
+    await Promise.all([pair.close(), drop()]);
   },
 );
 

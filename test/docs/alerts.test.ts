@@ -20,7 +20,7 @@ import { World } from '../support/cluster/nodes.ts';
 import { readPage } from '../support/docs/proofs.ts';
 
 const alerts = await readPage('docs/guide/alerts.md');
-const metrics = await readPage('docs/guide/metrics.md');
+const metrics = await readPage('docs/reference/metrics.md');
 const world = new World('ab');
 beforeAll(async () => {
   for (const id of 'ab') await world.open(id);
@@ -58,7 +58,7 @@ test('the table of readings has all of them', async () => {
     BusinessMonitor: business,
   };
   for (const [name, source] of Object.entries(sources)) {
-    const [, list = ''] = new RegExp(`^\\| \`${name}\` +\\| (.*?) +\\|$`, 'm').exec(alerts) ?? [];
+    const [, list = ''] = new RegExp(`^\\| \`${name}\` +\\| (.*?) +\\|$`, 'm').exec(metrics) ?? [];
     const read = new Set([...source.read()].map(([metric]) => metric));
     expect(list.split(', ').sort()).toEqual([...read].map((metric) => `\`${metric}\``).sort());
   }

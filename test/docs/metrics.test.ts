@@ -5,9 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { World } from '../support/cluster/nodes.ts';
 
 const root = new URL('../../', import.meta.url);
-const page = await readFile(new URL('docs/guide/metrics.md', root), 'utf8');
+const page = await readFile(new URL('docs/reference/metrics.md', root), 'utf8');
+const [ofNodes = ''] = page.split('\n## Monitors\n');
 
-const rows = [...page.matchAll(/^\| `([A-Za-z.[\]]+)` +\| (.+?) +\|/gm)].map(
+const rows = [...ofNodes.matchAll(/^\| `([A-Za-z.[\]]+)` +\| (.+?) +\|/gm)].map(
   ([, name = '', unit = '']) => ({ name, unit }),
 );
 /** Their keys are codes or kinds, and what a histogram holds is said once. */

@@ -1,5 +1,5 @@
 // What `metrics()` returns: plain data, made at the call. Names end in their unit, `Ms`, `Bytes` or
-// `Index`; all others are counts. docs/guide/metrics.md lists all of them.
+// `Index`; all others are counts. docs/reference/metrics.md lists all of them.
 import type { MemberId } from '../../contracts/index.ts';
 import {
   bytesOf,
