@@ -58,9 +58,48 @@ describe('docs', () => {
   it.each(['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'docs/a/b.md'])(
     'include %s',
     (path) => {
-      expect(placesWith({ [path]: '# One\n`src/none.ts`' })).toEqual([`${path}:2 docs`]);
+      expect(placesWith({ [path]: '# Title\n`src/none.ts`' })).toEqual([`${path}:2 docs`]);
     },
   );
+
+  const HEADINGS = [
+    '# Page',
+    '## `node.read`: what is [stale](page.md)?',
+    '### Größe',
+    '## Limits',
+    '## Limits',
+    '```sh',
+    '## In code',
+    '```',
+  ];
+
+  it.each([
+    'page.md#page',
+    'page.md#noderead-what-is-stale',
+    'page.md#gr%C3%B6%C3%9Fe',
+    'page.md#limits-1',
+    '#links',
+    '../src/raft/raft.ts#L12',
+    'https://example.org/page.md#none',
+  ])('accept the anchor in %s', (link) => {
+    const files = { 'docs/page.md': HEADINGS, 'docs/links.md': `# Links\n[a](${link})` };
+    expect(placesWith(files)).toEqual([]);
+  });
+
+  it.each(['page.md#none', 'page.md#limits-2', 'page.md#in-code', 'page.md#links', '#limits'])(
+    'catch the missing anchor in %s',
+    (link) => {
+      const files = { 'docs/page.md': HEADINGS, 'docs/links.md': `# Links\n[a](${link})` };
+      expect(placesWith(files)).toEqual(['docs/links.md:2 docs']);
+    },
+  );
+
+  it('limit a guide to 12,000 bytes, and no other page', () => {
+    const full = `# Ab\n${'é'.repeat(5997)}`;
+    const over = full.replace('Ab', 'Abc');
+    const files = { 'docs/guide/full.md': full, 'docs/guide/over.md': over, 'docs/over.md': over };
+    expect(placesWith(files)).toEqual(['docs/guide/over.md:1 docs']);
+  });
 
   it('catch a page with no title, or two', () => {
     expect(placesWith({ 'docs/none.md': 'Text.', 'docs/two.md': '# One\n\n# Two' })).toEqual([

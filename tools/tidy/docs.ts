@@ -1,17 +1,24 @@
-// Checks the documentation against the repository: every link, path and script that it names must
-// exist, and a page must have one title.
+// Checks the documentation against the repository: every link, anchor, path and script that it
+// names must exist, a page must have one title, and a guide must be short.
 import { posix } from 'node:path';
 import type { Finding } from './finding.ts';
-import { listMentions, type Mention } from './markdown.ts';
+import { listAnchors, listMentions, type Mention } from './markdown.ts';
 import type { Page, Tree } from './tree.ts';
 
+/** The anchors of each page, by its path. */
+type Anchors = ReadonlyMap<string, ReadonlySet<string>>;
+
+const MAX_GUIDE_BYTES = 12_000;
+
 export function checkDocs(tree: Tree): readonly Finding[] {
+  const anchors = new Map(tree.pages.map((page) => [page.path, listAnchors(page)]));
   return tree.pages.flatMap((page) => {
     const mentions = listMentions(page);
     return [
       ...checkTitles(page, mentions),
+      ...checkSize(page),
       ...mentions.flatMap((mention) => {
-        const message = judgeMention(page, mention, tree);
+        const message = judgeMention(page, mention, tree, anchors);
         return message === undefined ? [] : [found(page, mention.line, message)];
       }),
     ];
@@ -24,16 +31,29 @@ function checkTitles(page: Page, mentions: readonly Mention[]): readonly Finding
   return [found(page, titles[1]?.line ?? 1, `${titles.length} titles (# …) instead of one`)];
 }
 
-function judgeMention(page: Page, { kind, text }: Mention, tree: Tree): string | undefined {
+function checkSize(page: Page): readonly Finding[] {
+  if (!page.path.startsWith('docs/guide/')) return [];
+  const bytes = page.lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0);
+  if (bytes <= MAX_GUIDE_BYTES) return [];
+  return [found(page, 1, `${bytes} bytes, at most ${MAX_GUIDE_BYTES}: shorten or split the guide`)];
+}
+
+function judgeMention(
+  page: Page,
+  { kind, text }: Mention,
+  tree: Tree,
+  anchors: Anchors,
+): string | undefined {
   switch (kind) {
     case 'title':
+    case 'heading':
       return undefined;
     case 'script':
       return tree.scripts.has(text) ? undefined : `package.json has no script '${text}'`;
     case 'path':
       return tree.paths.has(fixedPart(text)) ? undefined : `there is no ${text}`;
     case 'link':
-      return isLive(page.path, text, tree) ? undefined : `the link to ${text} leads nowhere`;
+      return judgeLink(page.path, text, tree, anchors);
     default:
       return kind satisfies never;
   }
@@ -50,11 +70,18 @@ function fixedPart(path: string): string {
   return fixed.replace(/\/$/, '');
 }
 
-function isLive(from: string, link: string, tree: Tree): boolean {
-  const path = decodeURIComponent(link.replace(/[#?].*$/, ''));
-  if (path === '' || /^[a-z][a-z\d+.-]*:/i.test(path)) return true;
-  const target = posix.join(path.startsWith('/') ? '.' : posix.dirname(from), path);
-  return target === './' || target === '.' || tree.paths.has(target.replace(/\/$/, ''));
+function judgeLink(from: string, link: string, tree: Tree, anchors: Anchors): string | undefined {
+  if (/^[a-z][a-z\d+.-]*:/i.test(link)) return undefined;
+  const [path = '', anchor = ''] = link
+    .replace(/\?[^#]*/, '')
+    .split('#')
+    .map(decodeURIComponent);
+  const folder = path.startsWith('/') ? '.' : posix.dirname(from);
+  const target = path === '' ? from : posix.join(folder, path).replace(/\/$/, '');
+  if (target !== '.' && !tree.paths.has(target)) return `the link to ${link} leads nowhere`;
+  // Only pages have headings. An anchor in another file is a line, such as `#L12`.
+  if (anchor === '' || anchors.get(target)?.has(anchor) !== false) return undefined;
+  return `${target} has no heading with the anchor #${anchor}`;
 }
 
 function found(page: Page, line: number, message: string): Finding {
