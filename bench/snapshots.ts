@@ -1,5 +1,8 @@
 // Measures three nodes in one process, without a disk: what snapshots cost the commands that go on
-// meanwhile, depending on how often they are taken and how large the state is.
+// meanwhile, depending on how often they are taken and how large the state is. Also counts the
+// bytes of an incremental snapshot of keys.
+import { createMemoryCluster } from 'coxswain';
+import { KvMachine } from 'coxswain/kv';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { formatNumber, formatRate, formatRatio } from './report/numbers.ts';
 import { median, medianRatio } from './report/statistics.ts';
@@ -9,6 +12,9 @@ import type { ClosedSpec, LoadResult, SnapshotLoad } from './rows/row-types.ts';
 const IN_FLIGHT = 256;
 const MIB = 1024 * 1024;
 const TO_REACH = 0.8;
+const VALUE_BYTES = 100;
+const BATCH = 1000;
+const MAX_SHARE = 0.05;
 
 /** The others are compared with the first one. */
 const LOADS: readonly SnapshotLoad[] = [
@@ -24,6 +30,12 @@ interface Row {
   readonly results: LoadResult[];
 }
 
+interface Sizes {
+  readonly keys: number;
+  readonly wholeBytes: number;
+  readonly changedBytes: number;
+}
+
 export const snapshots: Bench = {
   name: 'snapshots',
   async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
@@ -36,9 +48,48 @@ export const snapshots: Bench = {
         results.push(await runner.measure(spec));
       }
     }
-    return { tables: [tableOf(rows)], records: rows };
+    progress('snapshots: the bytes of an incremental one');
+    const sizes = await measureSizes(options.smoke ? 2000 : 1_000_000);
+    return { tables: [tableOf(rows), tableOfSizes(sizes)], records: [...rows, sizes] };
   },
 };
+
+/** The bytes that a member stores, before and after every hundredth key is written again. */
+async function measureSizes(keys: number): Promise<Sizes> {
+  const never = Number.MAX_SAFE_INTEGER;
+  await using cluster = await createMemoryCluster({
+    size: 1,
+    stateMachine: () => KvMachine.create(),
+    snapshot: { maxParts: 2, everyEntries: never, everyBytes: never },
+  });
+  const node = await cluster.leader();
+  const content = Buffer.alloc(VALUE_BYTES, 1);
+  const writeEvery = async (step: number) => {
+    for (let first = 0; first < keys; first += BATCH * step) {
+      const length = Math.min(BATCH, (keys - first) / step);
+      const writes = Array.from({ length }, (_, at) => {
+        return { namespace: 'bench', key: `key-${first + at * step}`, content };
+      });
+      const { result } = await node.propose({ type: 'write', writes });
+      if (!result.ok) throw new Error(`a write was refused: ${result.reason}`);
+    }
+    await node.takeSnapshot({ timeoutMs: 600_000 });
+    return node.status().snapshot?.bytes ?? Number.NaN;
+  };
+  return { keys, wholeBytes: await writeEvery(1), changedBytes: await writeEvery(100) };
+}
+
+function tableOfSizes({ changedBytes, keys, wholeBytes }: Sizes): Table {
+  const share = changedBytes / wholeBytes;
+  const text = (100 * share).toFixed(1);
+  const cell: string | Cell = share > MAX_SHARE ? { text: `▼ ${text}`, tone: 'bad' } : text;
+  return {
+    title: `an incremental snapshot: 1 % of the keys have changed; values of ${VALUE_BYTES} bytes`,
+    columns: ['keys', 'whole, bytes', 'incremental, bytes', '%'],
+    rows: [[String(keys), String(wholeBytes), String(changedBytes), cell]],
+    notes: [`to reach: at most ${100 * MAX_SHARE} % (▼)`],
+  };
+}
 
 function specOf(snapshots: SnapshotLoad, smoke: boolean): ClosedSpec {
   const times = smoke ? { warmMs: 4, windowMs: 10 } : { warmMs: 1000, windowMs: 3000 };

@@ -26,6 +26,9 @@ import type {
 type UntypedPart = StateMachine<unknown, unknown, unknown, unknown>;
 type PartEnvelope = { readonly part: string; readonly command: unknown };
 
+/** In an incremental snapshot, one of these precedes each name, and says what the bytes are. */
+const [CHANGES, WHOLE] = ['+', '='];
+
 /**
  * Several state machines in one log. `combineMachines` creates it, and `partOf` uses its parts.
  *
@@ -36,6 +39,11 @@ export class CombinedMachine<P extends Parts>
 {
   readonly version: number;
   readonly returnsCopies: boolean;
+  readonly changesSince?: (index: number) => Promise<SnapshotSource>;
+  readonly restoreChanges?: (
+    chunks: AsyncIterable<Uint8Array>,
+    meta: SnapshotMeta,
+  ) => Promise<void>;
   readonly digest?: () => Promise<string>;
   readonly nextDeadlineMs?: () => number | undefined;
   readonly ownCommand?: (context: OwnCommandContext) => unknown;
@@ -63,6 +71,10 @@ export class CombinedMachine<P extends Parts>
         const deadlines = all.flatMap((part) => part.nextDeadlineMs?.() ?? []);
         return deadlines.length === 0 ? undefined : Math.min(...deadlines);
       };
+    }
+    if (all.some(isIncremental)) {
+      this.changesSince = (index) => this.#changesSince(index);
+      this.restoreChanges = (chunks, meta) => this.#restore(chunks, meta, true);
     }
     if (all.some((part) => part.ownCommand !== undefined)) {
       this.ownCommand = (context) => this.#ownCommand(context);
@@ -126,18 +138,43 @@ export class CombinedMachine<P extends Parts>
     return packParts(machineVersion, await Promise.all(taken));
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+  restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+    return this.#restore(chunks, meta, false);
+  }
+
+  /** A part that cannot tell its changes gives its whole state. */
+  async #changesSince(index: number): Promise<SnapshotSource> {
+    const machineVersion = this.#machineVersion;
+    const taken = [...this.#parts].map(async ([name, part]): Promise<PartSnapshot> => {
+      const changes = isIncremental(part) ? await part.changesSince?.(index) : undefined;
+      if (changes !== undefined) return [CHANGES + name, changes];
+      return [WHOLE + name, await part.snapshot()];
+    });
+    return packParts(machineVersion, await Promise.all(taken));
+  }
+
+  async #restore(
+    chunks: AsyncIterable<Uint8Array>,
+    meta: SnapshotMeta,
+    isMarked: boolean,
+  ): Promise<void> {
     const reader = new PartsReader(chunks);
     this.#machineVersion = await reader.machineVersion();
-    for (let name = await reader.next(); name !== undefined; name = await reader.next()) {
+    for (let label = await reader.next(); label !== undefined; label = await reader.next()) {
+      const name = isMarked ? label.slice(1) : label;
       const part = this.#parts.get(name);
       if (part === undefined) {
         const message = `the snapshot has a part '${name}', which this combined machine lacks`;
         throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
       }
       const machineVersion = this.#versionOf(name, meta.machineVersion) ?? 1;
+      const restore = isMarked && label.startsWith(CHANGES) ? part.restoreChanges : part.restore;
+      if (restore === undefined) {
+        const message = `the snapshot has changes for '${name}', which lacks restoreChanges()`;
+        throw new CoxswainError('ERR_STORE_FORMAT', message);
+      }
       const own = reader.chunks();
-      await part.restore(unended(own), { ...meta, machineVersion });
+      await restore.call(part, unended(own), { ...meta, machineVersion });
       // A machine need not read to the end.
       for await (const _ of own);
     }
@@ -180,6 +217,10 @@ export class CombinedMachine<P extends Parts>
     const row = this.#versions[machineVersion - 1];
     return row !== undefined && Object.hasOwn(row, name) ? row[name] : undefined;
   }
+}
+
+function isIncremental({ changesSince, restoreChanges }: UntypedPart): boolean {
+  return changesSince !== undefined && restoreChanges !== undefined;
 }
 
 /** The same entry, for a part whose version has another number. */

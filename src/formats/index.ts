@@ -67,6 +67,7 @@ export {
 } from './session-entries.ts';
 export { encodeSessions, readTable } from './sessions-table.ts';
 export { type EntryRun, placeEntry, type SizedEntry } from './sized-entry.ts';
+export { chainOf, readPart, withPrevious } from './snapshot-chain.ts';
 export type { ReceivedChunk } from './snapshot-chunk.ts';
 export { decodeContent, encodeContent, type SnapshotContent } from './snapshot-content.ts';
 export { decodeSnapshotHeader, encodeSnapshotHeader, headOf } from './snapshot-header.ts';

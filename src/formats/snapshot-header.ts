@@ -1,12 +1,16 @@
-// The header of a snapshot: log time, versions and members at its last entry.
+// The header of a snapshot: log time, versions and members at its last entry. That of an
+// incremental snapshot also lists the parts before it.
 import type { StoredSnapshot } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
-import type { SnapshotHead } from '../raft/index.ts';
+import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
+import { readText, textBytes, writeText } from '../lib/text.ts';
+import type { SnapshotChain, SnapshotHead } from '../raft/index.ts';
 import { decodeMembers, encodeMembers, type MembersEntry } from './members-entry.ts';
 
 /** Format 2 is used with features 2 only, so members that do not support it never get one. */
 const FORMAT = 2;
+/** Format 3 is never sent. A release that cannot read a chain refuses the store by this number. */
+const CHAINED_FORMAT = 3;
 /** format u8 · timeMs u53 · machineVersion u32 · configIndex u53 · [features u32 · wallMs u53]. */
 const FIXED_BYTES = 1 + 8 + 4 + 8;
 const ADDED_BYTES = 4 + 8;
@@ -21,6 +25,14 @@ export interface SnapshotHeader {
   readonly members: MembersEntry;
   /** Exists only in format 2. */
   readonly added?: AddedFields;
+  /** Exists only in format 3: the parts before this one, the oldest first. */
+  readonly earlier?: readonly EarlierPart[];
+}
+
+/** All parts of a chain have the same versions and members, so these are all that differs. */
+export interface EarlierPart extends Omit<StoredSnapshot, 'header'> {
+  readonly timeMs: number;
+  readonly wallMs: number;
 }
 
 export interface AddedFields {
@@ -30,8 +42,23 @@ export interface AddedFields {
   readonly wallMs: number;
 }
 
-/** The fixed fields · the body of a `members` entry. */
+/** Format 3 is: format u8 · number of earlier parts u32 · those · a header of format 1 or 2. */
 export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
+  const { earlier = [] } = header;
+  if (earlier.length === 0) return encodeOwn(header);
+  const length = earlier.reduce((sum, { id }) => sum + 5 * 8 + textBytes(id), 1 + 4);
+  const writer = new ByteWriter(new Uint8Array(length));
+  writer.u8(CHAINED_FORMAT);
+  writer.u32(earlier.length);
+  for (const { bytes, id, index, term, timeMs, wallMs } of earlier) {
+    for (const number of [index, term, bytes, timeMs, wallMs]) writer.u53(number);
+    writeText(writer, id);
+  }
+  return joinBytes([writer.block(), encodeOwn(header)]);
+}
+
+/** The fixed fields · the body of a `members` entry. */
+function encodeOwn(header: SnapshotHeader): Uint8Array {
   const members = encodeMembers(header.members);
   const { added } = header;
   const bytes = FIXED_BYTES + (added === undefined ? 0 : ADDED_BYTES) + members.length;
@@ -52,11 +79,23 @@ export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
-  if (format > FORMAT) {
-    const message = `a snapshot of format ${format}; this build reads up to ${FORMAT}`;
+  if (format > CHAINED_FORMAT) {
+    const message = `a snapshot of format ${format}; this build reads up to ${CHAINED_FORMAT}`;
     throw new CoxswainError('ERR_STORE_FORMAT', message);
   }
-  if (format === 0) throw frameError(`a snapshot of format ${format}`);
+  if (format !== CHAINED_FORMAT) return readOwn(reader, format);
+  const earlier: EarlierPart[] = [];
+  for (let left = reader.u32(); left > 0; left--) {
+    const [index, term, length] = [reader.u53(), reader.u53(), reader.u53()];
+    const [timeMs, wallMs] = [reader.u53(), reader.u53()];
+    earlier.push({ id: readText(reader), index, term, bytes: length, timeMs, wallMs });
+  }
+  if (earlier.length === 0) throw frameError('an incremental snapshot without earlier parts');
+  return { ...readOwn(reader, reader.u8()), earlier };
+}
+
+function readOwn(reader: ByteReader, format: number): SnapshotHeader {
+  if (format === 0 || format > FORMAT) throw frameError(`a snapshot of format ${format}`);
   const [timeMs, machineVersion, configIndex] = [reader.u53(), reader.u32(), reader.u53()];
   const added = format === 1 ? {} : { added: readAdded(reader) };
   if (machineVersion === 0) throw frameError('a machine of version 0');
@@ -74,7 +113,12 @@ function readAdded(reader: ByteReader): AddedFields {
 
 /** The description of a snapshot that the core uses. Throws like `decodeSnapshotHeader`. */
 export function headOf({ bytes, header, id, index, term }: StoredSnapshot): SnapshotHead {
-  const { configIndex, members, timeMs } = decodeSnapshotHeader(header);
+  const { configIndex, earlier = [], members, timeMs } = decodeSnapshotHeader(header);
   const config = { index: configIndex, config: members.config };
-  return { id, index, term, timeMs, bytes, config };
+  const head = { id, index, term, timeMs, bytes, config };
+  const [base, ...changes] = earlier;
+  if (base === undefined) return head;
+  const changedBytes = changes.reduce((sum, part) => sum + part.bytes, bytes);
+  const chain: SnapshotChain = { base, parts: earlier.length + 1, changedBytes };
+  return { ...head, chain };
 }

@@ -2,7 +2,7 @@
 // store is not copied, and a copy only counts after all of it was read again.
 import type { HardState, LogEntry, Storage } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { encodeIdentity, type StoreIdentity } from '../formats/index.ts';
+import { chainOf, encodeIdentity, type StoreIdentity } from '../formats/index.ts';
 import { type Finding, Findings } from './findings.ts';
 import {
   type OpenStorage,
@@ -23,7 +23,7 @@ export interface Original extends StoredMember {
 export interface CopyChanges {
   readonly identity: StoreIdentity;
   readonly hardState: HardState;
-  /** Changes the header of the snapshot. */
+  /** Changes the header of each part of the snapshot. */
   readonly header: (header: Uint8Array) => Uint8Array;
   readonly entry: (entry: LogEntry) => LogEntry;
 }
@@ -61,9 +61,8 @@ async function write(
     if ((there.identity ?? there.snapshot) !== undefined || there.log.last.index > 0) {
       throw refused('the new store is not empty; accepted: an empty one');
     }
-    if (snapshot !== undefined) {
-      const { id, index, term } = snapshot;
-      const info = { id, index, term, header: changes.header(snapshot.header) };
+    for (const { header, id, index, term } of snapshot === undefined ? [] : chainOf(snapshot)) {
+      const info = { id, index, term, header: changes.header(header) };
       await to.snapshots.save(info, from.snapshots.read(id), new AbortController().signal);
     }
     const { base, last } = log;

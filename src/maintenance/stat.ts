@@ -62,6 +62,8 @@ export interface SnapshotSummary extends Omit<StoredSnapshot, 'header'> {
   /** When its last entry was written, in ms since 1970. */
   readonly timeMs: number;
   readonly machineVersion: number;
+  /** Exists if it is incremental: the number of parts. `bytes` is the length of all of them. */
+  readonly parts?: number;
 }
 
 /**
@@ -121,6 +123,9 @@ function membershipOf({ log, members }: StoredMember): Membership {
 }
 
 function snapshotOf({ header, ...snapshot }: StoredSnapshot): SnapshotSummary {
-  const { machineVersion, timeMs } = decodeSnapshotHeader(header);
-  return { ...snapshot, timeMs, machineVersion };
+  const { earlier, machineVersion, timeMs } = decodeSnapshotHeader(header);
+  const summary = { ...snapshot, timeMs, machineVersion };
+  if (earlier === undefined) return summary;
+  const bytes = earlier.reduce((sum, part) => sum + part.bytes, snapshot.bytes);
+  return { ...summary, bytes, parts: earlier.length + 1 };
 }

@@ -1,7 +1,14 @@
 // Reads everything in a store, and lists all that is wrong with it.
 import type { LogEntry, LogStore, SnapshotStore, Storage, StoredLog } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { decodeContent, rawCodec, readStored, readTable } from '../formats/index.ts';
+import {
+  chainOf,
+  decodeContent,
+  rawCodec,
+  readPart,
+  readStored,
+  readTable,
+} from '../formats/index.ts';
 import { decodeBody } from './entry-body.ts';
 import { type Finding, Findings } from './findings.ts';
 import { type MemberStore, sourceOf } from './folder.ts';
@@ -13,7 +20,7 @@ export interface Verification {
   readonly findings: readonly Finding[];
   /** The number of entries that could be read. */
   readonly entries: number;
-  /** The length of the latest snapshot. 0 if there is none, or if it could not be read. */
+  /** The length of the latest snapshot with all its parts. 0 if none could be read. */
   readonly snapshotBytes: number;
 }
 
@@ -56,12 +63,15 @@ export async function inspect(storage: Storage, findings: Findings): Promise<Ins
 async function checkSnapshot(snapshots: SnapshotStore): Promise<number> {
   const snapshot = await snapshots.latest();
   if (snapshot === undefined) return 0;
-  const { bytes, id, index } = snapshot;
-  const { library, machine } = await decodeContent(id, snapshots.read(id));
-  readTable(library, index);
-  // Reading checks the blocks. Only the state machine knows their content.
-  while (!(await machine.next()).done);
-  return bytes;
+  let total = 0;
+  for (const { bytes, id, index } of chainOf(snapshot)) {
+    const { library, machine } = await decodeContent(id, readPart(snapshots, id, snapshot));
+    readTable(library, index);
+    // Reading checks the blocks. Only the state machine knows their content.
+    while (!(await machine.next()).done);
+    total += bytes;
+  }
+  return total;
 }
 
 /** Returns the number of entries that could be read. */

@@ -48,6 +48,7 @@ export function summaryText(summary: StoreSummary): string {
     `members   ${membersText(members.effective)}${isCommitted ? '' : '; not committed'}`,
     `snapshot  ${snapshot === undefined ? 'none' : `${nameOf(snapshot)}, ${snapshot.bytes} bytes`}`,
   ];
+  if (snapshot?.parts !== undefined) lines.push(`parts     ${snapshot.parts}`);
   if (isDiverged) lines.push('its state machine differs from those of a majority');
   return textOf(lines);
 }

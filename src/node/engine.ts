@@ -7,7 +7,7 @@
 import type { Cancel, LogPosition, MemberId, Membership } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { FrameCodec, introduce } from '../formats/index.ts';
-import { createState, type RaftState } from '../raft/index.ts';
+import { baseOf, createState, type RaftState } from '../raft/index.ts';
 import { EffectRunner } from './effect-runner.ts';
 import { EventLoop } from './event-loop.ts';
 import { EventQueue } from './event-queue.ts';
@@ -180,18 +180,21 @@ export class Engine<C, R, Q, A> {
     this.#basics.queue.wake();
   }
 
-  /** Resolves with the index of a snapshot that holds everything that is applied here now. */
-  takeSnapshot(wait: Wait): Promise<number> {
+  /**
+   * Resolves with the index of a snapshot that holds everything that is applied here now. With
+   * `isWhole`, an incremental one does not count.
+   */
+  takeSnapshot(wait: Wait, isWhole: boolean): Promise<number> {
     const { snapshots } = this.#state;
     const wanted = Math.max(1, this.#machine.applier.applied);
-    this.#basics.queue.push({ type: 'take-snapshot', index: wanted });
+    this.#basics.queue.push({ type: 'take-snapshot', index: wanted, isWhole });
     return this.requests.waitFor(() => {
-      const index = snapshots.latest?.index ?? 0;
+      const index = (isWhole ? baseOf(snapshots.latest) : snapshots.latest)?.index ?? 0;
       return index >= wanted ? index : undefined;
     }, wait);
   }
 
-  /** Copies the latest snapshot, which `takeSnapshot` has made, to a folder or a stream. */
+  /** Copies the latest whole snapshot, which `takeSnapshot` has made, to a folder or a stream. */
   backUp(target: BackupTarget, signal: AbortSignal | undefined): Promise<LogPosition> {
     const { options, record } = this.#basics;
     const { identity } = record;

@@ -53,7 +53,11 @@ export {
   type StallLimits,
   type TimingPreset,
 } from './options/options.ts';
-export { defaultSnapshotSettings, type SnapshotSettings } from './options/snapshot-settings.ts';
+export {
+  defaultSnapshotSettings,
+  MAX_PARTS,
+  type SnapshotSettings,
+} from './options/snapshot-settings.ts';
 export {
   type ChangeOptions,
   type CloseOptions,

@@ -281,10 +281,13 @@ export class RaftNode<C, R, Q = never, A = never>
    */
   async takeSnapshot(options: WaitOptions = {}): Promise<{ readonly index: number }> {
     const wait = this.#checkWait('takeSnapshot', options, ['signal', 'timeoutMs']);
-    const { calls } = this.#options.stateMachine;
+    return { index: await this.#takeSnapshot(wait, false) };
+  }
+
+  #takeSnapshot(wait: Wait, isWhole: boolean): Promise<number> {
     const begin = (signal: AbortSignal | undefined) =>
-      this.#engine.takeSnapshot({ ...wait, signal });
-    return { index: await calls.begin('takeSnapshot', wait.signal, begin) };
+      this.#engine.takeSnapshot({ ...wait, signal }, isWhole);
+    return this.#options.stateMachine.calls.begin('takeSnapshot', wait.signal, begin);
   }
 
   /**
@@ -292,7 +295,7 @@ export class RaftNode<C, R, Q = never, A = never>
    * stream, which it ends. Resolves with the last entry in it. `npx coxswain log recover` begins a
    * new cluster with a backup.
    *
-   * It takes a snapshot first, unless one is up to date. `timeoutMs` limits that, an hour by
+   * It takes a whole snapshot first, unless one is up to date. `timeoutMs` limits that, an hour by
    * default, and `signal` ends all of it. Rejects like `takeSnapshot`, with the errors of the
    * folder or the stream, and with ERR_INVALID_OPTION if the folder is not empty.
    */
@@ -302,7 +305,7 @@ export class RaftNode<C, R, Q = never, A = never>
     checkObject('backup: options', options);
     const known = ['signal', 'timeoutMs'];
     const wait = this.#checkWait('backup', { timeoutMs: BACKUP_MS, ...options }, known);
-    const snapshot = (signal: AbortSignal) => this.takeSnapshot({ ...wait, signal });
+    const snapshot = (signal: AbortSignal) => this.#takeSnapshot({ ...wait, signal }, true);
     return runBackup(failure, wait.signal, snapshot, (signal) => this.#engine.backUp(to, signal));
   }
 

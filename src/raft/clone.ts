@@ -187,10 +187,10 @@ function cloneSnapshots(snapshots: Snapshots): Snapshots {
 
 function snapshotsOf({ snapshots, writes }: RaftState): readonly unknown[] {
   const { distrusted, incoming, installing, latest, machineDurable } = snapshots;
-  const { repairFrom, restoring, taking, wanted } = snapshots;
+  const { repairFrom, restoring, taking, wanted, wantedWhole } = snapshots;
   return [
     [latest?.id, latest?.index, taking, wanted, distrusted, machineDurable, repairFrom],
-    [restoring?.id, restoring?.index],
+    [restoring?.id, restoring?.index, wantedWhole],
     incoming && [incoming.head.id, incoming.term, incoming.stream, incoming.taken],
     incoming && [incoming.stored, incoming.storing, incoming.isWhole, incoming.ask],
     installing && [installing.head.id, Math.max(installing.write - writes.completed, 0)],

@@ -114,6 +114,8 @@ export interface Apply {
  */
 export interface TakeSnapshotNow {
   readonly type: 'take-snapshot';
+  /** It may be incremental, and build on the snapshot of this name. Undefined: it is whole. */
+  readonly after?: string;
 }
 
 /**

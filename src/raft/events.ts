@@ -125,6 +125,8 @@ export interface Clocks {
 export interface TakeSnapshot {
   readonly type: 'take-snapshot';
   readonly index: number;
+  /** True if an incremental snapshot is not enough. */
+  readonly isWhole?: boolean;
 }
 
 /** The disk is low: remove the entries that are only kept because of `keepBytes`. */

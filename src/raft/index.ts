@@ -154,9 +154,11 @@ export {
   type Verdict,
 } from './sessions.ts';
 export {
+  baseOf,
   type Incoming,
   NO_SNAPSHOTS,
   type Sending,
+  type SnapshotChain,
   type SnapshotHead,
   type SnapshotOptions,
   type Snapshots,

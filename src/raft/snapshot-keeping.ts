@@ -1,10 +1,14 @@
 // When a new snapshot is taken, how much of the log is then removed, and when this member asks for
 // a snapshot from the leader (§7; thesis §5.1).
+//
+// An incremental snapshot never leaves its member. A follower or a backup gets a whole one, which
+// is taken for it. So members need not agree on `maxParts`, older releases can join at any time,
+// and nothing is sent that a later part replaces.
 import { membersOf, NO_CONFIGURATION, otherMembers } from './configuration.ts';
 import type { SnapshotTaken, TakeSnapshot } from './events.ts';
 import { bytesOf, compactLog, fitBytesBefore, termAt } from './log.ts';
 import { send } from './outbox.ts';
-import type { SnapshotHead } from './snapshots.ts';
+import { baseOf, type SnapshotHead } from './snapshots.ts';
 import type { RaftState } from './state.ts';
 
 /** Shorter snapshots are not staggered, because they delay nobody. */
@@ -14,7 +18,9 @@ const MAX_STAGGER = 1 / 4;
 
 /** The host asks for a snapshot of what is applied by now. */
 export function wantSnapshot(state: RaftState, event: TakeSnapshot): void {
-  state.snapshots.wanted = Math.max(state.snapshots.wanted, event.index);
+  const { snapshots } = state;
+  snapshots.wanted = Math.max(snapshots.wanted, event.index);
+  if (event.isWhole) snapshots.wantedWhole = Math.max(snapshots.wantedWhole, event.index);
 }
 
 /** At the end of a step: takes a snapshot if it is time for one. */
@@ -23,7 +29,9 @@ export function advanceSnapshots(state: RaftState): void {
   if (snapshots.taking || snapshots.installing !== undefined) return;
   if (snapshots.restoring !== undefined || !isDue(state)) return;
   snapshots.taking = true;
-  state.effects.push({ type: 'take-snapshot' });
+  const { latest } = snapshots;
+  const isIncremental = latest !== undefined && hasRoom(state, latest) && !needsWhole(state);
+  state.effects.push({ type: 'take-snapshot', ...(isIncremental && { after: latest.id }) });
 }
 
 /** The snapshot is durable, or none was taken after all. */
@@ -42,7 +50,8 @@ export function keepSnapshot(state: RaftState, head: SnapshotHead): void {
   const { snapshots } = state;
   const { latest } = snapshots;
   const isNewer = latest === undefined || head.index > latest.index;
-  const isInPlace = head.index === latest?.index && latest.id === snapshots.distrusted;
+  const isBetter = latest?.id === snapshots.distrusted || latest?.chain !== undefined;
+  const isInPlace = head.index === latest?.index && isBetter;
   if (isNewer || isInPlace) snapshots.latest = head;
   if (snapshots.wanted <= (snapshots.latest?.index ?? 0)) snapshots.wanted = 0;
   compact(state, catchUpBytes(state));
@@ -84,17 +93,37 @@ function isDue(state: RaftState): boolean {
   const last = snapshots.latest?.index ?? 0;
   if (applied < Math.max(last, log.base.index) || snapshots.repairFrom > 0) return false;
   if (snapshots.latest !== undefined && snapshots.latest.id === snapshots.distrusted) return true;
+  if (snapshots.latest?.chain !== undefined && needsWhole(state)) return true;
   if (snapshots.wanted > last) return applied >= snapshots.wanted;
   if (applied === last) return false;
   const bytes = bytesOf(log, last + 1, applied + 1);
-  const { everyBytes, everyEntries, expansionFactor } = options.snapshot;
+  const { everyBytes, everyEntries, expansionFactor, maxParts = 1 } = options.snapshot;
   if (applied - last < everyEntries && bytes < everyBytes) return false;
   // The log has to grow to `expansionFactor` times the last snapshot first (thesis §5.1.2). So a
   // large state costs no more than a part of what the log costs. When only entries were counted, 16
   // MiB for every 100,000 commands took almost a third of a member's throughput.
-  const lastBytes = snapshots.latest?.bytes ?? 0;
-  if (bytes < expansionFactor * lastBytes) return false;
-  return lastBytes < STAGGERED_BYTES || bytes >= expansionFactor * lastBytes * staggerOf(state);
+  const lastBytes = baseOf(snapshots.latest)?.bytes ?? 0;
+  // The parts of a chain share that growth, so a full chain lasts as long as a whole snapshot.
+  const dueBytes = (expansionFactor * lastBytes) / maxParts;
+  if (bytes < dueBytes) return false;
+  return lastBytes < STAGGERED_BYTES || bytes >= dueBytes * staggerOf(state);
+}
+
+/** A chain ends when its changes are as long as its base, which limits disk space and restarts. */
+function hasRoom({ options }: RaftState, { chain }: SnapshotHead): boolean {
+  if (chain === undefined) return true;
+  return chain.parts < (options.snapshot.maxParts ?? 1) && chain.changedBytes < chain.base.bytes;
+}
+
+/** True while an incremental snapshot is not enough. */
+function needsWhole({ leading, options, snapshots }: RaftState): boolean {
+  const base = baseOf(snapshots.latest);
+  if (base === undefined || (options.snapshot.maxParts ?? 1) === 1) return true;
+  if (base.id === snapshots.distrusted || base.index < snapshots.wantedWhole) return true;
+  for (const { sending } of leading?.progress.values() ?? []) {
+    if (sending?.head.chain !== undefined) return true;
+  }
+  return false;
 }
 
 /**
@@ -114,7 +143,7 @@ function staggerOf({ configs, id }: RaftState): number {
  */
 function catchUpBytes({ config, id, options, snapshots }: RaftState): number {
   if (otherMembers(config, id).length === 0) return 0;
-  return Math.min(options.snapshot.keepBytes ?? 0, snapshots.latest?.bytes ?? 0);
+  return Math.min(options.snapshot.keepBytes ?? 0, baseOf(snapshots.latest)?.bytes ?? 0);
 }
 
 /**

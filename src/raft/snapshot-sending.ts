@@ -21,6 +21,7 @@ export const AWAY_TIMEOUTS = 10;
 
 /**
  * Starts to send the latest snapshot. First the follower is asked how much of it it has already.
+ * If the snapshot is incremental, nothing is sent: the follower waits for a whole one.
  */
 export function startSending(state: RaftState, to: MemberId, progress: Progress): void {
   const { latest, repairFrom } = state.snapshots;
@@ -31,7 +32,9 @@ export function startSending(state: RaftState, to: MemberId, progress: Progress)
   const begun = { stored: 0, next: 0, asked: 0, answered: 0, storedBefore: 0 };
   progress.sending = { head: latest, ...begun, window: Number.POSITIVE_INFINITY };
   progress.heldFrom = latest.index;
-  askStored(state, to, progress, progress.sending);
+  // No chunk leaves while a question is open, and this one is never answered.
+  if (latest.chain !== undefined) progress.sending.asked++;
+  else askStored(state, to, progress, progress.sending);
 }
 
 export function receiveSnapshotAck(state: RaftState, from: MemberId, ack: SnapshotAck): void {
@@ -102,6 +105,10 @@ export function checkSending(
   const { sending } = progress;
   if (sending === undefined || ack.stream !== progress.stream) return;
   const { distrusted, latest } = state.snapshots;
+  if (sending.head.chain !== undefined) {
+    if (latest?.chain === undefined) startSending(state, from, progress);
+    return;
+  }
   if (sending.head.id === distrusted) {
     if (latest?.id !== distrusted) startSending(state, from, progress);
     return;

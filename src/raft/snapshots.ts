@@ -20,6 +20,23 @@ export interface SnapshotHead extends LogPosition {
   readonly config: ConfigurationAt;
   /** Its length in bytes. */
   readonly bytes: number;
+  /** Exists if the snapshot is incremental: it has only the changes since the one before it. */
+  readonly chain?: SnapshotChain;
+}
+
+/** An incremental snapshot together with all parts before it. */
+export interface SnapshotChain {
+  /** The first part, which is a whole snapshot. */
+  readonly base: Pick<SnapshotHead, 'bytes' | 'id' | 'index'>;
+  /** The number of parts, including the base. */
+  readonly parts: number;
+  /** The length of all parts after the base. */
+  readonly changedBytes: number;
+}
+
+/** The whole snapshot that a snapshot is, or builds on. @internal */
+export function baseOf(head: SnapshotHead | undefined): SnapshotChain['base'] | undefined {
+  return head?.chain?.base ?? head;
 }
 
 /**
@@ -34,6 +51,8 @@ export interface SnapshotOptions {
   readonly everyBytes: number;
   /** But not before those bytes are this many times as many as the last snapshot has. */
   readonly expansionFactor: number;
+  /** The most parts in a chain of incremental snapshots. Default 1: all snapshots are whole. */
+  readonly maxParts?: number;
   /**
    * The number of entries before the latest snapshot that are kept, for followers that are a little
    * behind.
@@ -79,6 +98,8 @@ export interface Snapshots {
   taking: boolean;
   /** Somebody needs a snapshot that covers at least this index; 0 for nobody. */
   wanted: number;
+  /** The highest index for which somebody has needed a whole snapshot. */
+  wantedWhole: number;
   /**
    * The name of a snapshot that arrived damaged on another member. The next snapshot replaces it,
    * even if it is no newer.
@@ -159,6 +180,7 @@ export function createSnapshots(stored: {
     latest,
     taking: false,
     wanted: 0,
+    wantedWhole: 0,
     distrusted: undefined,
     machineDurable: Number.POSITIVE_INFINITY,
     incoming: undefined,

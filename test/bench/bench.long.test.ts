@@ -135,6 +135,11 @@ describe('npm run bench -- --smoke', () => {
     expect(table?.rows).toHaveLength(4);
   });
 
+  it('has the bytes of an incremental snapshot, which are at most 5 % of a whole one', () => {
+    const [, table] = tablesOf('snapshots');
+    expect(Number(table && column(table, '%')[0])).toBeLessThanOrEqual(5);
+  });
+
   it('has the core as leader and as follower, one entry at a time and 64', () => {
     const [table] = tablesOf('core');
     expect(table && column(table, 'batch')).toEqual(['1', '64', '1', '64']);

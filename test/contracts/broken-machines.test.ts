@@ -212,7 +212,61 @@ class CountsDown extends Stock {
   }
 }
 
+/** Compares its rows with those at the last snapshot. A row without a count was deleted. */
+class IncrementalStock extends Stock {
+  protected saved = new Map<string, Row>();
+
+  override snapshot() {
+    this.saved = new Map(this.rows);
+    return super.snapshot();
+  }
+
+  override digest() {
+    return String(super.snapshot());
+  }
+
+  changesSince(): Uint8Array {
+    const changed = [...this.rows.values()].filter((row) => this.saved.get(row[0]) !== row);
+    const deleted = [...this.saved.keys()].filter((article) => !this.rows.has(article));
+    this.saved = new Map(this.rows);
+    return Buffer.from(JSON.stringify({ changed, deleted }));
+  }
+
+  async restoreChanges(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const { changed, deleted } = JSON.parse(await text(chunks));
+    for (const article of deleted) this.rows.delete(article);
+    for (const [article, count, endMs] of changed) {
+      this.rows.set(article, [article, count, endMs ?? undefined]);
+    }
+  }
+}
+
+test('a machine with correct incremental snapshots passes', async () => {
+  expect((await complaintsOf(IncrementalStock)).trim()).toBe('');
+});
+
+class OmitsDeletions extends IncrementalStock {
+  override changesSince() {
+    for (const article of this.saved.keys())
+      if (!this.rows.has(article)) this.saved.delete(article);
+    return super.changesSince();
+  }
+}
+
+class ReadsChangesLate extends IncrementalStock {
+  override *changesSince() {
+    yield super.changesSince();
+  }
+}
+
+class CannotRestoreChanges extends Stock {
+  changesSince = () => undefined;
+}
+
 test.each([
+  [OmitsDeletions, 'parts at index 13: the state differs'],
+  [ReadsChangesLate, 'restored from 2 parts at index 1: the state differs'],
+  [CannotRestoreChanges, 'needs both changesSince and restoreChanges'],
   [ReadsClock, 'two machines at index 1: nextDeadlineMs differs'],
   [DrawsNumbers, 'two machines give different results at index 1'],
   [ChangesCommands, 'the machine has changed the command it was given at 1'],

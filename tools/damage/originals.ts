@@ -1,7 +1,7 @@
 // Writes the folders that are damaged. Each belongs to the only member of a cluster. Of each
-// storage, one was closed, and the other one's process was killed. Also says what a copy has to
-// return, if it returns anything.
-import { cpSync } from 'node:fs';
+// storage, one was closed, and the other one's process was killed. One more has a snapshot in
+// parts. Also says what a copy has to return, if it returns anything.
+import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
@@ -31,12 +31,30 @@ const unlocked: System = {
 };
 
 const COMMANDS = 12;
+/** The commands after which a part of an incremental snapshot is taken. */
+const PARTS_AT = [6, 10, 11];
 /** By then, the vote file says how far the log is durable. */
 const REST_MS = 1500;
 
 /** Beside each folder, `…-older` is a copy from when half of it was written. */
 export async function writeOriginals(root: string): Promise<readonly Original[]> {
-  return [...(await writePair(root, 'level')), ...(await writePair(root, 'file'))];
+  const pairs = [...(await writePair(root, 'level')), ...(await writePair(root, 'file'))];
+  return [...pairs, await writeChain(join(root, 'chain'))];
+}
+
+/** The log can stand in for the last part, but for no other. */
+async function writeChain(folder: string): Promise<Original> {
+  const node = await openNode(folder, 'file');
+  node.configure({ snapshot: { maxParts: PARTS_AT.length, keepEntries: 1 } });
+  for (let at = 1; at <= COMMANDS; at++) {
+    await node.propose(`command ${at}`);
+    if (PARTS_AT.includes(at)) await node.takeSnapshot();
+  }
+  const content = await node.read();
+  await node.close();
+  const { length } = readdirSync(join(folder, 'snapshots'));
+  if (length !== PARTS_AT.length) throw new Error(`the snapshot has ${length} parts`);
+  return { name: 'file, in parts', storage: 'file', folder, content };
 }
 
 async function writePair(root: string, storage: StorageName): Promise<readonly Original[]> {
@@ -75,6 +93,8 @@ export async function contentOf(folder: string, storage: StorageName): Promise<s
 
 class Journal implements StateMachine<string, number, void, string> {
   #lines: string[] = [];
+  /** The number of lines at the last snapshot. */
+  #saved = 0;
 
   apply(command: string): number {
     return this.#lines.push(command);
@@ -85,7 +105,18 @@ class Journal implements StateMachine<string, number, void, string> {
   }
 
   snapshot(): Uint8Array {
-    return Buffer.from(JSON.stringify(this.#lines));
+    this.#saved = 0;
+    return this.changesSince();
+  }
+
+  changesSince(): Uint8Array {
+    const added = this.#lines.slice(this.#saved);
+    this.#saved = this.#lines.length;
+    return Buffer.from(JSON.stringify(added));
+  }
+
+  async restoreChanges(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#lines.push(...JSON.parse(await text(chunks)));
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -21,7 +21,7 @@ import { CoxswainError } from '../../errors.ts';
 import { markParts, offerShortCommands, shortenerOf } from '../../host/index.ts';
 import type { KvCommand, KvMachine } from '../../kv/index.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
-import { readSnapshot, writeSnapshot } from './cluster-snapshot.ts';
+import { readSnapshot, type SnapshotReaders, writeSnapshot } from './cluster-snapshot.ts';
 import {
   areVersions,
   type ClusterCommand,
@@ -137,7 +137,24 @@ export class ClusterMachine
   }
 
   snapshot(): SnapshotSource {
-    const keys = this.#keys.snapshot();
+    return this.#withOwn(this.#keys.snapshot());
+  }
+
+  /** Only the keys are incremental. Each part has the whole state of the own machines. */
+  changesSince(index: number): SnapshotSource | undefined {
+    const keys = this.#keys.changesSince(index);
+    return keys && this.#withOwn(keys);
+  }
+
+  restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+    return this.#restore(chunks, meta, (bytes) => this.#keys.restore(bytes, meta));
+  }
+
+  restoreChanges(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+    return this.#restore(chunks, meta, (bytes) => this.#keys.restoreChanges(bytes, meta));
+  }
+
+  #withOwn(keys: SnapshotSource): SnapshotSource {
     if (this.#inForce.length === 0) return keys;
     const own = this.#inForce.map(
       ({ machine, name }) => [name, machine.snapshot() as SnapshotSource] as const,
@@ -145,14 +162,18 @@ export class ClusterMachine
     return writeSnapshot(this.versions, keys, own);
   }
 
-  restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+  #restore(
+    chunks: AsyncIterable<Uint8Array>,
+    meta: SnapshotMeta,
+    keys: SnapshotReaders['keys'],
+  ): Promise<void> {
     return readSnapshot(chunks, {
       versions: (versions) => {
         this.#inForce = versions.map(([name, version]) => this.#at(name, version));
       },
-      keys: (bytes) => this.#keys.restore(bytes),
+      keys,
       machine: (name, bytes) => {
-        const own = this.#find(name);
+        const own = meta.hasMore ? undefined : this.#find(name);
         return own?.machine.restore(bytes, { ...meta, machineVersion: own.version });
       },
     });

@@ -165,7 +165,9 @@ export class MemberBackend implements Backend {
     const { clock, logger, sites } = this;
     const stateMachine = this.#machine;
     const nodeLogger = forNode(logger, this.#settings.listed.length);
-    const node = await RaftNode.open({ ...options, stateMachine, clock, logger: nodeLogger });
+    const snapshot = { maxParts: this.#settings.snapshotParts };
+    const own = { stateMachine, snapshot, clock, logger: nodeLogger };
+    const node = await RaftNode.open({ ...options, ...own });
     this.node = node;
     this.#transport = options.transport;
     node.on('fault', (error) => this.#fail(error));

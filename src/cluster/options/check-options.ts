@@ -27,6 +27,7 @@ import {
   type Rules,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { MAX_PARTS } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
@@ -60,6 +61,7 @@ export interface ClusterSettings {
   readonly sites: SiteSettings;
   readonly backups: BackupSettings | undefined;
   readonly replaceAfterMs: number;
+  readonly snapshotParts: number;
   readonly logger: Logger;
   /** False if the log goes to stderr. */
   readonly hasOwnLogger: boolean;
@@ -127,11 +129,13 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     listen,
     secret,
     showValues = false,
+    snapshotParts = 1,
     tls,
   } = options;
   const folder = folderOf(options, nameOf);
   checkText(nameOf('name'), name, 255);
   checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
+  checkInteger(nameOf('snapshotParts'), snapshotParts, 1, MAX_PARTS);
   checkBoolean('insecure', insecure);
   checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
@@ -162,6 +166,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     sites: sitesOf(options, nameOf),
     backups: checkBackups(options.backups, folder, env),
     replaceAfterMs,
+    snapshotParts,
     logger,
     hasOwnLogger: options.logger !== undefined,
     clock,

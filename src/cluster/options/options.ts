@@ -104,6 +104,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * `COXSWAIN_BACKUP_EVERY_MS` and `COXSWAIN_BACKUP_KEEP`. Default: none.
    */
   readonly backups?: ClusterBackups | undefined;
+  /**
+   * Above 1, this member writes incremental snapshots of the keys, in chains of up to this many
+   * parts. A count from 1 to 100. Default 1.
+   */
+  readonly snapshotParts?: number | undefined;
   /** The name of this site. Default `main`. */
   readonly site?: string | undefined;
   /**

@@ -9,6 +9,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const PREFIX = 'COXSWAIN_';
 const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
 const SWITCHES: readonly string[] = ['compression', 'insecure', 'showValues'];
+const NUMBERS: readonly string[] = ['replaceAfterMs', 'snapshotParts'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
   'name',
@@ -30,6 +31,7 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'peerSecret',
   'replicate',
   'replaceAfterMs',
+  'snapshotParts',
 ];
 /** The variable for each field of the option `backups`. */
 export const BACKUP_VARIABLES: Readonly<Record<'folder' | 'everyMs' | 'keep', string>> = {
@@ -71,7 +73,7 @@ function readVariable(env: Environment, option: string): unknown {
     return lines.length === 1 ? lines[0] : lines;
   }
   if (text === undefined) return undefined;
-  if (option === 'replaceAfterMs') return /^\d+$/.test(text) ? Number(text) : text;
+  if (NUMBERS.includes(option)) return /^\d+$/.test(text) ? Number(text) : text;
   if (!SWITCHES.includes(option)) return text;
   if (/^(true|false|1|0)$/i.test(text)) return /^(true|1)$/i.test(text);
   throw invalidOption(name, text, 'true or false');

@@ -3,6 +3,7 @@ import type {
   ApplyContext,
   OwnCommandContext,
   Quota,
+  SnapshotMeta,
   SnapshotSource,
   StateMachine,
 } from '../../contracts/index.ts';
@@ -29,16 +30,18 @@ import { maxBytesQuota } from '../quota/max-bytes.ts';
 import { MemoryQuota } from '../quota/memory-quota.ts';
 import type { Transaction } from '../state/change-log.ts';
 import { nameOf } from '../state/key-name.ts';
+import { readChanges, writeChanges } from '../state/kv-changes.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
 import { KvState } from '../state/kv-state.ts';
 import type { WriteOrigin } from '../state/new-version.ts';
-import { ownContent } from '../state/rows/row.ts';
 import { changeAfter } from './changes.ts';
 import { type ClosingListener, ClosingListeners } from './closing-listeners.ts';
+import { configure } from './configure.ts';
 import { copyVersion } from './copy-version.ts';
-import { beginEpoch, configureSite } from './epochs.ts';
+import { beginEpoch } from './epochs.ts';
 import { GrantWaiters, type GrantWake } from './grant-waiters.ts';
 import { openCommand } from './open-command.ts';
+import { pin } from './pin.ts';
 import { prune } from './prune.ts';
 import { answer, answerPage, namesOfLease, type SizedAnswer } from './queries.ts';
 import { findRefusal } from './refusals.ts';
@@ -48,8 +51,6 @@ import { overviewOf, type StateOverview } from './state-overview.ts';
 import { wantedSettings } from './wanted-settings.ts';
 import { type Wake, type WatchedNames, Watchers } from './watchers.ts';
 
-type PinCommand = KvCommand & { readonly type: 'pin' };
-type ConfigureCommand = KvCommand & { readonly type: 'configure' };
 type AcquireCommand = KvCommand & { readonly type: 'acquire' };
 
 /** Limits the transactions, and the writes in each, with which one tick deletes expired keys. */
@@ -92,6 +93,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   readonly #memory = new MemoryQuota();
   #hasRun = false;
   #state: KvState;
+  /** The state from the first parts of an incremental snapshot, which nobody sees yet. */
+  #restoring: KvState | undefined;
   /** A live view of this member's state, from which the sync engine replicates. */
   readonly siteLog: SiteLog = new StateLog(() => this.#state);
 
@@ -162,13 +165,13 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
       case 'evict':
         return this.#evict(command.lock, command.token);
       case 'configure':
-        this.#configure(command);
+        configure(this.#state, command);
         return this.#done();
       case 'compact':
         this.#state.retention.compact(command.revision);
         return this.#done();
       case 'pin':
-        this.#pin(command);
+        pin(this.#state, command);
         return this.#done();
       case 'unpin':
         this.#state.unpin(nameOf(command), command.version);
@@ -235,12 +238,25 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return writeState(this.#state);
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  changesSince(index: number): SnapshotSource | undefined {
+    return writeChanges(this.#state, index);
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
+    this.#restoring = undefined;
+    const empty = new KvState(initialSettings(this.#given), this.#checksum);
+    this.#restored(await readState(empty, chunks), meta);
+  }
+
+  async restoreChanges(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
+    this.#restored(await readChanges(this.#restoring ?? this.#state, chunks), meta);
+  }
+
+  #restored(state: KvState, meta: SnapshotMeta | undefined): void {
+    this.#restoring = meta?.hasMore ? state : undefined;
+    if (meta?.hasMore) return;
     const seen = this.revision;
-    this.#state = await readState(
-      new KvState(initialSettings(this.#given), this.#checksum),
-      chunks,
-    );
+    this.#state = state;
     this.#watchers.ended = undefined;
     this.#watchers.notifyAll(seen);
     for (const lease of this.#grants.leases) {
@@ -370,19 +386,6 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     return cancel;
   }
 
-  #configure({ adopts, settings: changes }: ConfigureCommand): void {
-    const { adopted, machineVersion, settings } = this.#state;
-    const given = defined(changes);
-    if (adopts !== undefined) {
-      if (adopts !== adopted.count) return;
-      this.#state.adopted = { count: adopts + 1, settings: { ...adopted.settings, ...given } };
-    }
-    const next = { ...settings, ...given };
-    const site =
-      machineVersion < 3 ? next.site : configureSite(this.#state, next.site, adopts === 0);
-    this.#state.configure({ ...next, site });
-  }
-
   #write(command: WriteCommand, timeMs: number, checked: CheckedWrites): KvResult {
     const { by = '', labels, reason, writes } = command;
     const versions = this.#commit(writes, { timeMs, by, reason, labels }, checked);
@@ -393,13 +396,6 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const added = this.#state.chunks.add(command, context.timeMs);
     if ('reason' in added) return { ok: false, ...added };
     return added.transaction === undefined ? this.#done() : this.apply(added.transaction, context);
-  }
-
-  #pin({ tag, version: number, ...key }: PinCommand): void {
-    const version = this.#state.versionOf(nameOf(key), number);
-    if (version === undefined) return;
-    const own = { ...version, content: ownContent(version) };
-    this.#state.pins.put(nameOf(key), { tag, version: own });
   }
 
   #commit(

@@ -107,9 +107,9 @@ export class ChangeLog {
   }
 
   /** Lists each revision that is not the last of its transaction, with that last revision. */
-  ends(): readonly (readonly [revision: number, end: number])[] {
+  ends(after: number = this.#floor): readonly (readonly [revision: number, end: number])[] {
     const ends: [number, number][] = [];
-    for (let revision = this.#floor + 1; revision <= this.#last; revision++) {
+    for (let revision = after + 1; revision <= this.#last; revision++) {
       if (this.endOf(revision) !== revision) ends.push([revision, this.endOf(revision)]);
     }
     return ends;

@@ -56,10 +56,10 @@ export class HistoryHashes {
     this.#set(++this.#to, mark);
   }
 
-  /** A copy of all hashes after the first one. */
-  later(): Float64Array {
-    const marks = new Float64Array(this.#to - this.#from);
-    for (let at = 0; at < marks.length; at++) marks[at] = this.#get(this.#from + 1 + at);
+  /** A copy of all hashes after a known revision, by default the first one. */
+  later(revision: number = this.#from): Float64Array {
+    const marks = new Float64Array(this.#to - revision);
+    for (let at = 0; at < marks.length; at++) marks[at] = this.#get(revision + 1 + at);
     return marks;
   }
 

@@ -1,8 +1,6 @@
 // Writes a KvState to a snapshot and reads it back, as length-prefixed blocks of MessagePack. The
 // state can change while the snapshot is streamed, because everything is captured at the call.
 import { CoxswainError } from '../../errors.ts';
-import { joinBytes } from '../../lib/bytes.ts';
-import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
 import { HybridClock, type HybridTime, type Version } from '../../versions/index.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import type { KvSettings } from '../commands/settings.ts';
@@ -23,6 +21,7 @@ import {
   toRowBlocks,
   VERSION_BYTES,
 } from './rows/row-blocks.ts';
+import { block, readBlocks } from './snapshot-blocks.ts';
 import type { Forgotten } from './tombstones.ts';
 
 /** Machine versions 1 to 4, 7 and 8 each have a new format, which older releases cannot read. */
@@ -31,7 +30,6 @@ const EXPIRIES_PER_BLOCK = 1024;
 const HASHES_PER_BLOCK = 16_384;
 /** A history hash is stored as a big-endian double. */
 const HASH_BYTES = 8;
-const LENGTH_BYTES = 4;
 
 interface KvSnapshotHeader {
   readonly format: number;
@@ -48,7 +46,7 @@ interface KvSnapshotHeader {
   readonly more?: HeaderOfFormat2;
 }
 
-interface HeaderOfFormat2 extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
+export interface HeaderOfFormat2 extends Pick<KvState, 'adopted' | 'machineVersion' | 'term'> {
   readonly settings: Partial<KvSettings>;
   /** From format 3 on. */
   readonly sites?: HeaderOfFormat3;
@@ -68,8 +66,6 @@ interface HeaderOfFormat3 {
   readonly forgotten: Forgotten;
 }
 
-const [reader, writer] = [new MsgpackReader(), new MsgpackWriter()];
-
 /** Captures the state at the call. */
 export function writeState(state: KvState): Iterable<Uint8Array> {
   const { clock, log, machineVersion, revision } = state;
@@ -86,6 +82,7 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
     ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
   };
   const hashes = head.format < 6 ? undefined : log.hashes?.later();
+  state.captured();
   return blocks(head, pins, state.expiries.all(), hashes, state.rows.capture());
 }
 
@@ -94,7 +91,7 @@ function formatOf(machineVersion: number): number {
   return machineVersion === 7 ? 5 : NEWEST_FORMAT;
 }
 
-function moreOf(state: KvState): HeaderOfFormat2 {
+export function moreOf(state: KvState): HeaderOfFormat2 {
   const { adopted, epochs, log, machineVersion, settings, term, tombstones } = state;
   const more = { adopted, machineVersion, settings, term };
   if (machineVersion < 3) return more;
@@ -119,7 +116,7 @@ function* blocks(
   rows: Iterable<RowCursor>,
 ): Generator<Uint8Array, void, undefined> {
   yield block(head);
-  yield* inBlocks(pins, ({ version }) => version);
+  yield* pinBlocks(pins);
   for (let at = 0; at < expiries.length; at += EXPIRIES_PER_BLOCK) {
     yield block(expiries.slice(at, at + EXPIRIES_PER_BLOCK));
   }
@@ -128,8 +125,25 @@ function* blocks(
   else for (const rowBlock of toRowBlocks(rows)) yield block(rowBlock);
 }
 
+export function pinBlocks(pins: readonly Pin[]): Iterable<Uint8Array> {
+  return inBlocks(pins, ({ version }) => version);
+}
+
+/** Reads blocks of pins until the state has `count`. */
+export async function readPins(
+  state: KvState,
+  count: number,
+  nextBlock: () => Promise<unknown>,
+): Promise<void> {
+  while (state.pins.size < count) {
+    for (const pin of (await nextBlock()) as readonly Pin[]) {
+      state.pins.put(nameOf(pin.version), pin, checksumOf(state, pin.version));
+    }
+  }
+}
+
 /** Computing them again would block the end of a restore for as long as it takes to visit rows. */
-function* hashBlocks(hashes: Float64Array): Generator<Uint8Array> {
+export function* hashBlocks(hashes: Float64Array): Generator<Uint8Array> {
   for (let first = 0; first < hashes.length; first += HASHES_PER_BLOCK) {
     const some = hashes.subarray(first, first + HASHES_PER_BLOCK);
     const bytes = Buffer.alloc(some.length * HASH_BYTES);
@@ -138,13 +152,13 @@ function* hashBlocks(hashes: Float64Array): Generator<Uint8Array> {
   }
 }
 
-async function readHashes(
-  first: FirstHistoryHash,
-  lastRevision: number,
+/** Appends `count` hashes to `hashes`. */
+export async function readHashes(
+  hashes: HistoryHashes,
+  count: number,
   nextBlock: () => Promise<unknown>,
 ): Promise<HistoryHashes> {
-  const hashes = new HistoryHashes(first);
-  for (let left = lastRevision - first.revision; left > 0; left -= HASHES_PER_BLOCK) {
+  for (let left = count; left > 0; left -= HASHES_PER_BLOCK) {
     const bytes = await nextBlock();
     const length = Math.min(left, HASHES_PER_BLOCK) * HASH_BYTES;
     if (!(bytes instanceof Uint8Array) || bytes.length !== length) {
@@ -195,17 +209,14 @@ export async function readState(
     state.hash.loose = undefined;
     for (const upload of head.more.uploads ?? []) state.chunks.restore(upload);
   }
-  while (state.pins.size < head.pins) {
-    for (const pin of (await next()) as readonly Pin[]) {
-      state.pins.put(nameOf(pin.version), pin, checksumOf(state, pin.version));
-    }
-  }
+  await readPins(state, head.pins, next);
   while (state.expiries.size < (head.more?.expiries ?? 0)) {
     for (const expiry of (await next()) as readonly Expiry[]) state.expiries.set(...expiry);
   }
   const sites = head.format > 2 ? head.more?.sites : undefined;
+  const mark = head.format > 5 ? sites?.mark : undefined;
   const hashes =
-    head.format > 5 && sites?.mark ? await readHashes(sites.mark, head.revision, next) : undefined;
+    mark && (await readHashes(new HistoryHashes(mark), head.revision - mark.revision, next));
   const restored = await readVersions(state, head, values);
   state.revision = head.revision;
   state.clock = new HybridClock(head.clock);
@@ -279,37 +290,4 @@ function logOf(
 /** Recomputes the checksum of the content, instead of trusting the stored one. */
 function checksumOf({ checksum }: KvState, { checksumAlgorithm, content }: Version): string {
   return contentChecksum(content, checksumAlgorithm, checksum);
-}
-
-function block(value: unknown): Uint8Array {
-  const packed = writer.write(value);
-  const length = new Uint8Array(LENGTH_BYTES);
-  new DataView(length.buffer).setUint32(0, packed.length);
-  return joinBytes([length, packed]);
-}
-
-/** The bytes may be split into chunks anywhere. A long block is only joined when it is complete. */
-async function* readBlocks(
-  chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<unknown, void, undefined> {
-  let pending: Uint8Array[] = [];
-  let missingBytes = LENGTH_BYTES;
-  for await (const chunk of chunks) {
-    pending.push(chunk);
-    missingBytes -= chunk.length;
-    if (missingBytes > 0) continue;
-    let bytes = pending.length === 1 ? chunk : joinBytes(pending);
-    for (let end = blockEnd(bytes); end <= bytes.length; end = blockEnd(bytes)) {
-      yield reader.read(bytes.subarray(LENGTH_BYTES, end));
-      bytes = bytes.subarray(end);
-    }
-    pending = bytes.length === 0 ? [] : [bytes];
-    missingBytes = blockEnd(bytes) - bytes.length;
-  }
-}
-
-/** The end of the first block, or of its length if that is incomplete. */
-function blockEnd(bytes: Uint8Array): number {
-  if (bytes.length < LENGTH_BYTES) return LENGTH_BYTES;
-  return LENGTH_BYTES + new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
 }

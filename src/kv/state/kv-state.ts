@@ -81,6 +81,10 @@ export class KvState implements StateParts {
   revision = 0;
   clock: HybridClock = new HybridClock();
   log: ChangeLog;
+  /** Where the last snapshot was taken, if an incremental one can follow it. */
+  lastSnapshot: { readonly index: number; readonly revision: number } | undefined;
+  /** The last entry that has changed this state. */
+  #index = 0;
 
   constructor(settings: KvSettings, checksum: Checksum) {
     this.settings = settings;
@@ -94,7 +98,8 @@ export class KvState implements StateParts {
    * Is called before anything else that an entry changes. A new leader extends all leases by the
    * outage. Before machine version 7 its length is unknown, and they get their whole time again.
    */
-  begin({ machineVersion, term, timeMs }: Omit<ApplyContext, 'random'>): void {
+  begin({ index, machineVersion, term, timeMs }: Omit<ApplyContext, 'random'>): void {
+    this.#index = index;
     this.rows.compact();
     if (machineVersion < 2) return;
     this.machineVersion = machineVersion;
@@ -108,6 +113,14 @@ export class KvState implements StateParts {
     if (term === this.term) return;
     this.term = term;
     this.leases.extendAll(timeMs, timeMs - lastMs);
+  }
+
+  /** A snapshot has captured the state. From machine version 8 on, later changes are recorded. */
+  captured(): void {
+    if (this.machineVersion < 8) return;
+    this.lastSnapshot = { index: this.#index, revision: this.revision };
+    this.rows.changed.restart();
+    this.pins.hasChanged = false;
   }
 
   /** When the next tick is needed, in log time. */

@@ -175,6 +175,19 @@ export class Leases {
     ]);
   }
 
+  /** The leases without their keys, and the lease of each key. Later changes do not show. */
+  capture(): { readonly leases: readonly Lease[]; readonly leaseOf: ReadonlyMap<string, number> } {
+    return { leases: [...this.#leases.values()], leaseOf: new Map(this.#leaseOf) };
+  }
+
+  /** Takes the leases from a snapshot. Those that were known before keep their keys. */
+  replaceAll(leases: readonly Lease[], nextMs: number | undefined): void {
+    const ids = new Set(leases.map(({ id }) => id));
+    for (const id of [...this.#leases.keys()]) if (!ids.has(id)) this.end(id);
+    this.#nextMs = nextMs ?? Number.POSITIVE_INFINITY;
+    for (const lease of leases) this.put(lease);
+  }
+
   #forget(id: number): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;

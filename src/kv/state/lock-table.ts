@@ -147,7 +147,9 @@ export class LockTable {
     };
   }
 
+  /** Replaces all locks. */
   restore({ lastToken, locks }: StoredLocks): void {
+    for (const lease of [...this.#byLease.keys()]) this.end(lease);
     this.#lastToken = lastToken;
     for (const [limit, claims] of locks) {
       for (const claim of claims) this.add(claim, limit);

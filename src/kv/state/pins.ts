@@ -15,6 +15,8 @@ export class Pins {
   /** An estimate, without the contents. */
   heapBytes = 0;
   contentBytes = 0;
+  /** True if a pin was added or removed since the last snapshot. */
+  hasChanged = false;
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -63,6 +65,7 @@ export class Pins {
   }
 
   #count(sign: 1 | -1, { tag, version }: Pin): void {
+    this.hasChanged = true;
     this.#size += sign;
     this.heapBytes += sign * (heapBytesOf(version) + textBytes(tag));
     this.contentBytes += sign * (lengthOf(version) ?? 0);

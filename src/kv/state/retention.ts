@@ -87,6 +87,16 @@ export class Retention {
     }
   }
 
+  /** Removes a key whose versions have all been superseded. */
+  discard(id: number): void {
+    const { hash, rows } = this.#state;
+    this.cut({ id }, Number.POSITIVE_INFINITY, 1);
+    const last = rows.latest(id);
+    this.#oldBytes -= bytesOf(last);
+    hash.row(-1, last);
+    rows.remove(id);
+  }
+
   /**
    * Removes the versions of a key that no readable state needs, except for the last `keepVersions`.
    * A deleted key is removed entirely, unless other sites still need its tombstone.

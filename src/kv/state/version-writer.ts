@@ -105,6 +105,12 @@ export class VersionWriter {
     return rows.pushCopy(known, stored);
   }
 
+  /** Removes a key with all its versions, because an incremental snapshot no longer has it. */
+  discard(id: number): void {
+    this.#count(id, this.#state.rows.latest(id).version().namespace, undefined);
+    this.#retention.discard(id);
+  }
+
   /** True if the new version fits into the head of a row, and the clock needs no correction. */
   #isPlain(id: number, write: Write, origin: WriteOrigin): boolean {
     const { clock, machineVersion, rows, settings } = this.#state;

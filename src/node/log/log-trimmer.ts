@@ -1,7 +1,7 @@
 // Frees the entries that are only kept for lagging followers (`snapshot.keepBytes`) when the disk
 // is low. This cannot wait for the next snapshot: there may be no room for it, and a leader with a
 // low disk refuses the commands that would make it due.
-import type { RaftState } from '../../raft/index.ts';
+import { baseOf, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import { type DiskOptions, diskOf } from './disk.ts';
 
@@ -28,7 +28,7 @@ export class LogTrimmer {
     if (state.log.base.index >= latest.index - keepEntries) return;
     const { freeBytes = Number.POSITIVE_INFINITY } = diskOf(options);
     // The next snapshot is written before this one is removed.
-    if (freeBytes >= options.minFreeBytes + latest.bytes) return;
+    if (freeBytes >= options.minFreeBytes + (baseOf(latest)?.bytes ?? 0)) return;
     this.#trimmedFor = latest.id;
     queue.push({ type: 'trim-log' });
   }

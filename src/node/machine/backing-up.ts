@@ -7,6 +7,7 @@ import { CoxswainError } from '../../errors.ts';
 import {
   type BackupHead,
   backupOf,
+  chainOf,
   decodeContent,
   encodeBackupHead,
   encodeIdentity,
@@ -92,8 +93,10 @@ export async function backUp(
 ): Promise<LogPosition> {
   const { identity, storage, term } = parts;
   for (let attempt = 1; ; attempt++) {
-    const snapshot = await storage.snapshots.latest();
-    if (snapshot === undefined) throw new Error('a snapshot was taken before');
+    const latest = await storage.snapshots.latest();
+    if (latest === undefined) throw new Error('a snapshot was taken before');
+    // Incremental snapshots may have followed the whole one that was taken for this backup.
+    const [snapshot] = chainOf(latest);
     try {
       const head = backupOf(identity, term, snapshot);
       if (typeof target === 'string') await toFolder(storage, target, head, signal);

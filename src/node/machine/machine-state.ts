@@ -1,6 +1,11 @@
 // The whole state at one entry: it is captured for a snapshot, or replaced by one. It consists of
 // the host's state machine and of the library's own part, the sessions.
-import type { LogPosition, SnapshotSource, StateMachine } from '../../contracts/index.ts';
+import type {
+  LogPosition,
+  SnapshotMeta,
+  SnapshotSource,
+  StateMachine,
+} from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { encodeSessions, readTable, type SnapshotContent } from '../../formats/index.ts';
 import { isOfStore, isThenable } from '../../host/index.ts';
@@ -14,7 +19,7 @@ import { WatchedChunks } from './watched.ts';
 export interface MachineStateParts {
   readonly machine: Pick<
     StateMachine<never, unknown>,
-    'lastApplied' | 'restore' | 'snapshot' | 'version'
+    'changesSince' | 'lastApplied' | 'restore' | 'restoreChanges' | 'snapshot' | 'version'
   >;
   readonly applier: Pick<
     Applier<never, unknown, never, unknown>,
@@ -29,8 +34,16 @@ export interface Captured {
   readonly library: readonly Uint8Array[];
   /** May be read later, while further entries are applied. */
   readonly machine: SnapshotSource;
+  /** True if `machine` has only the changes since the previous snapshot. */
+  readonly isIncremental?: boolean;
   /** How far a state machine that keeps its state itself has stored it. */
   readonly durable: LogPosition | undefined;
+}
+
+/** A part of a chain of incremental snapshots. */
+export interface ChainPart {
+  readonly open: () => PromiseLike<SnapshotContent>;
+  readonly at: AppliedAt;
 }
 
 export class MachineState {
@@ -45,16 +58,23 @@ export class MachineState {
     return this.#parts.applier.applied;
   }
 
-  /** Captures the state at one entry. Rejects with what the state machine throws. */
-  capture(): Promise<Captured> {
+  /**
+   * Captures the state at one entry. With `previous`, the position of the last capture, it may
+   * capture only the changes since then. Rejects with what the state machine throws.
+   */
+  capture(previous?: AppliedAt): Promise<Captured> {
     return this.#exclusive((at) => {
       const { machine, sessions } = this.#parts;
       const library = encodeSessions(sessions.table);
-      const source = machine.snapshot();
-      if (isThenable(source)) {
-        return source.then((taken) => this.#withDurable({ at, library, machine: taken }));
-      }
-      return this.#withDurable({ at, library, machine: source });
+      const whole = () =>
+        andThen(machine.snapshot(), (source) =>
+          this.#withDurable({ at, library, machine: source }),
+        );
+      if (previous === undefined || !canFollow(previous, at)) return whole();
+      return andThen(machine.changesSince?.(previous.index), (changes) => {
+        if (changes === undefined) return whole();
+        return this.#withDurable({ at, library, machine: changes, isIncremental: true });
+      });
     });
   }
 
@@ -65,12 +85,13 @@ export class MachineState {
    *
    * Resolves with false, without calling `open`, when the entries up to `at` have been applied by
    * then. A repair restores the snapshot in any case, because the state is wrong. If a restore
-   * fails, the node stops.
+   * fails, the node stops. An incremental snapshot needs the `earlier` parts, the oldest first.
    */
   restore(
     open: () => PromiseLike<SnapshotContent>,
     at: AppliedAt,
     isRepair = false,
+    earlier: readonly ChainPart[] = [],
   ): Promise<boolean> {
     const { applier, sessions } = this.#parts;
     let begun = false;
@@ -81,7 +102,7 @@ export class MachineState {
           begun = true;
           if (isRepair) applier.keep(0);
           else if (at.index <= now.index) return undefined;
-          return this.#read(open, at);
+          return this.#read({ open, at }, earlier);
         },
         done: (table) => {
           if (table !== undefined) {
@@ -102,24 +123,38 @@ export class MachineState {
   }
 
   /** Restores the state machine, and returns the sessions of the snapshot. */
-  async #read(open: () => PromiseLike<SnapshotContent>, at: AppliedAt): Promise<Sessions> {
+  async #read(last: ChainPart, earlier: readonly ChainPart[]): Promise<Sessions> {
     const { applier, machine } = this.#parts;
-    const { index, machineVersion, term, timeMs } = at;
+    const { at, open } = last;
+    const { index } = at;
     checkVersion(at, machine.version ?? 1, index);
+    const isKept = index <= applier.kept;
+    if (!isKept && earlier.length > 0 && machine.restoreChanges === undefined) {
+      const message =
+        `the snapshot at index ${index} is incremental, but the state machine has no ` +
+        'restoreChanges(). Start this member once with the machine that has it, and maxParts 1';
+      throw new CoxswainError('ERR_STORE_FORMAT', message);
+    }
+    for (const [place, part] of isKept ? [] : earlier.entries()) {
+      const content = await opened(part.open, part.at.index);
+      await this.#feed(content, { ...metaOf(part.at), hasMore: true }, place > 0);
+    }
     const content = await opened(open, index);
     const table = readTable(content.library, index);
-    if (index <= applier.kept) {
-      await content.machine.return();
-      return table;
-    }
+    if (isKept) await content.machine.return();
+    else await this.#feed(content, metaOf(at), earlier.length > 0);
+    return table;
+  }
+
+  async #feed(content: SnapshotContent, meta: SnapshotMeta, isChanges: boolean): Promise<void> {
+    const { machine } = this.#parts;
     const pieces = new WatchedChunks(content.machine);
     try {
-      await machine.restore(pieces, { index, term, timeMs, machineVersion });
+      await (isChanges ? machine.restoreChanges?.(pieces, meta) : machine.restore(pieces, meta));
     } catch (cause) {
-      throw pieces.failure === undefined ? cause : unreadable(pieces.failure.cause, index);
+      throw pieces.failure === undefined ? cause : unreadable(pieces.failure.cause, meta.index);
     }
-    if (pieces.failure !== undefined) throw unreadable(pieces.failure.cause, index);
-    return table;
+    if (pieces.failure !== undefined) throw unreadable(pieces.failure.cause, meta.index);
   }
 
   #withDurable(taken: Omit<Captured, 'durable'>): Captured | PromiseLike<Captured> {
@@ -134,6 +169,24 @@ export class MachineState {
       this.#parts.applier.exclusive<T>({ inStep: true, run, done: resolve, failed: reject });
     });
   }
+}
+
+/** The parts of a chain share their versions and members, which only the last one has to store. */
+function canFollow(previous: AppliedAt, at: AppliedAt): boolean {
+  if (at.index <= previous.index || at.members?.index !== previous.members?.index) return false;
+  return at.features === previous.features && at.machineVersion === previous.machineVersion;
+}
+
+function metaOf({ index, machineVersion, term, timeMs }: AppliedAt): SnapshotMeta {
+  return { index, term, timeMs, machineVersion };
+}
+
+/** Waits only for a promise, so that a synchronous machine delays no entry. */
+function andThen<T, U>(
+  value: T | PromiseLike<T>,
+  next: (value: T) => U | PromiseLike<U>,
+): U | PromiseLike<U> {
+  return isThenable(value) ? value.then(next) : next(value);
 }
 
 async function opened(

@@ -4,6 +4,7 @@
 import type { Clock, Logger, SnapshotStore, StoredSnapshot } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
+  chainOf,
   decodeContent,
   decodeMembers,
   decodeSnapshotHeader,
@@ -11,6 +12,8 @@ import {
   encodeMembers,
   encodeSnapshotHeader,
   headOf,
+  readPart,
+  withPrevious,
 } from '../../formats/index.ts';
 import { storeError } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
@@ -21,7 +24,7 @@ import type { Roster } from '../peers/roster.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { AppliedAt } from './applied-point.ts';
 import { IncomingSnapshot } from './incoming-snapshot.ts';
-import type { Captured, MachineState } from './machine-state.ts';
+import type { Captured, ChainPart, MachineState } from './machine-state.ts';
 import { paced } from './paced.ts';
 import { WatchedChunks } from './watched.ts';
 
@@ -44,6 +47,12 @@ export interface SnapshotterParts {
 /** What came of an attempt to take one. */
 type SnapshotOutcome = Omit<SnapshotTaken, 'type'>;
 
+/** A snapshot that this member has taken and stored. */
+interface OwnSnapshot {
+  readonly stored: StoredSnapshot;
+  readonly at: AppliedAt;
+}
+
 /** Each attempt fills the disk anew: the pause doubles from the shortest to the longest. */
 const [SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS] = [1000, 3_600_000];
 
@@ -56,6 +65,11 @@ export class Snapshotter {
   readonly #headers = new Map<string, Uint8Array>();
   /** Aborts the snapshot that is being taken. */
   #taking: AbortController | undefined;
+  /**
+   * The snapshot since which the state machine counts its changes. Undefined after a restore, a
+   * divergence or a failed attempt, so the next snapshot is whole.
+   */
+  #previous: OwnSnapshot | undefined;
   #incoming: IncomingSnapshot | undefined;
   #taken = 0;
   #pauseMs = SHORTEST_PAUSE_MS;
@@ -74,14 +88,18 @@ export class Snapshotter {
     return this.#headers.get(id);
   }
 
-  take(): void {
+  /** `after` is the snapshot on which the new one may build. */
+  take(after?: string): void {
     const taking = new AbortController();
+    const previous = this.#previous?.stored.id === after ? this.#previous : undefined;
     this.#taking = taking;
-    this.#run(() => this.#take(taking));
+    this.#previous = undefined;
+    this.#run(() => this.#take(taking, previous));
   }
 
   /** Aborts the snapshot that is being taken, if any. */
   giveUp(): void {
+    this.#previous = undefined;
     this.#taking?.abort(GIVEN_UP);
   }
 
@@ -118,10 +136,19 @@ export class Snapshotter {
     });
   }
 
+  /** Also keeps the parts on which the kept snapshots build. */
   prune(keep: readonly string[]): void {
+    const needed = new Set(keep.flatMap((id) => [...this.#earlierIds(id), id]));
+    const earlier = [...this.#headers.keys()].flatMap((id) => this.#earlierIds(id));
+    const unneeded = earlier.filter((id) => !needed.has(id));
     for (const id of this.#headers.keys()) if (!keep.includes(id)) this.#headers.delete(id);
     this.#run(() => {
-      const pruned = this.#afterPruning(() => this.#parts.store.prune(keep));
+      const pruned = this.#afterPruning(async () => {
+        const { store } = this.#parts;
+        // The last part of a chain goes first. After a crash it could be the latest snapshot.
+        if (unneeded.length > 0) await store.prune([...needed, ...unneeded]);
+        await store.prune([...needed]);
+      });
       const end = () => {
         if (this.#pruning === over) this.#pruning = undefined;
       };
@@ -138,8 +165,13 @@ export class Snapshotter {
     const header = this.#headers.get(head.id);
     if (header === undefined) return;
     this.#run(async () => {
-      const open = async () => decodeContent(head.id, paced(store.read(head.id), clock));
-      await machine.restore(open, appliedAt(head, header), isRepair);
+      const partOf = (part: StoredSnapshot): ChainPart => ({
+        open: () => decodeContent(part.id, paced(readPart(store, part.id, head), clock)),
+        at: appliedAt(part),
+      });
+      const last = { ...head, header };
+      const { at, open } = partOf(last);
+      await machine.restore(open, at, isRepair, chainOf(last).slice(0, -1).map(partOf));
       if (this.#stopped) return;
       meter.restored(head.index);
       upkeep.restored(head.index);
@@ -156,19 +188,27 @@ export class Snapshotter {
     await Promise.allSettled(this.#pending);
   }
 
-  async #take(taking: AbortController): Promise<void> {
+  #earlierIds(id: string): readonly string[] {
+    const header = this.#headers.get(id);
+    return (header && decodeSnapshotHeader(header).earlier?.map((part) => part.id)) ?? [];
+  }
+
+  async #take(taking: AbortController, previous: OwnSnapshot | undefined): Promise<void> {
     const { signal } = taking;
-    const taken = await this.#attempt(signal).catch((cause) => this.#waitForRoom(cause, signal));
+    const taken = await this.#attempt(signal, previous).catch((cause) =>
+      this.#waitForRoom(cause, signal),
+    );
     if (this.#taking === taking) this.#taking = undefined;
     if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-taken', ...taken });
   }
 
-  async #attempt(signal: AbortSignal): Promise<SnapshotOutcome> {
-    const captured = await this.#parts.machine.capture().catch((cause: unknown) => {
+  async #attempt(signal: AbortSignal, previous: OwnSnapshot | undefined): Promise<SnapshotOutcome> {
+    const captured = await this.#parts.machine.capture(previous?.at).catch((cause: unknown) => {
       throw machineError(cause);
     });
     const machineDurable = captured.durable?.index ?? Number.POSITIVE_INFINITY;
-    const head = signal.aborted ? undefined : await this.#save(captured, signal);
+    const header = headerAt(captured.at, captured.isIncremental ? previous?.stored : undefined);
+    const head = signal.aborted ? undefined : await this.#save(captured, header, signal);
     if (head !== undefined) this.#pauseMs = SHORTEST_PAUSE_MS;
     return { head, machineDurable };
   }
@@ -197,17 +237,21 @@ export class Snapshotter {
   }
 
   /** Undefined when the snapshot was aborted. */
-  async #save(captured: Captured, signal: AbortSignal): Promise<SnapshotHead | undefined> {
+  async #save(
+    captured: Captured,
+    header: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<SnapshotHead | undefined> {
     const { at, library, machine } = captured;
     const { clock, origin, store } = this.#parts;
     const { index, term } = at;
     const id = `${index}-${term}-${origin}-${++this.#taken}`;
-    const header = headerAt(at);
     const content = new WatchedChunks(paced(encodeContent(id, library, machine), clock));
     try {
       const info = { id, index, term, header };
       const stored = await this.#afterPruning(() => store.save(info, content, signal));
       this.#headers.set(id, header);
+      if (!signal.aborted) this.#previous = { stored, at };
       return headOf(stored);
     } catch (cause) {
       if (signal.aborted) return undefined;
@@ -245,20 +289,21 @@ function machineError(cause: unknown, index?: number): CoxswainError {
   return new CoxswainError('ERR_STATE_MACHINE', message, details);
 }
 
-function headerAt(at: AppliedAt): Uint8Array {
+function headerAt(at: AppliedAt, previous: StoredSnapshot | undefined): Uint8Array {
   const { features, machineVersion, members, timeMs, wallMs } = at;
   assert(members !== undefined, 'the first entry of a log says who the members are');
   const { body, index: configIndex } = members;
-  return encodeSnapshotHeader({
+  const header = {
     timeMs,
     machineVersion,
     configIndex,
     ...(features === 1 ? {} : { added: { features, wallMs } }),
     members: decodeMembers(body),
-  });
+  };
+  return encodeSnapshotHeader(previous === undefined ? header : withPrevious(header, previous));
 }
 
-function appliedAt({ index, term }: SnapshotHead, header: Uint8Array): AppliedAt {
+function appliedAt({ header, index, term }: StoredSnapshot): AppliedAt {
   const { added, configIndex, machineVersion, members, timeMs } = decodeSnapshotHeader(header);
   const body = encodeMembers(members);
   return {

@@ -48,7 +48,7 @@ export interface SnapshotEvent {
   /** Index and term of the last entry that it holds. */
   readonly index: number;
   readonly term: number;
-  /** Length of the snapshot. */
+  /** Length of the snapshot. For an incremental one, the length of the new part. */
   readonly bytes: number;
   /** Whether this member took the snapshot or received it from the leader. */
   readonly origin: 'taken' | 'received';

@@ -88,7 +88,7 @@ export interface SnapshotStatus {
   /** Index and term of the last entry that it holds. */
   readonly index: number;
   readonly term: number;
-  /** Length of the snapshot. */
+  /** Length of the snapshot. For an incremental one, the length of its last part. */
   readonly bytes: number;
 }
 

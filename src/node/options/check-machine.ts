@@ -18,6 +18,9 @@ export function checkMachine<C, R, Q, A>(machine: StateMachine<C, R, Q, A>): voi
   for (const name of [...optional, 'isAllowedOverQuota'] as const) {
     if (machine[name] !== undefined) checkFunctions('stateMachine', machine, [name]);
   }
+  if ((machine.changesSince ?? machine.restoreChanges) !== undefined) {
+    checkFunctions('stateMachine', machine, ['changesSince', 'restoreChanges']);
+  }
   if (machine.returnsCopies !== undefined) {
     checkBoolean('stateMachine.returnsCopies', machine.returnsCopies);
   }

@@ -16,7 +16,7 @@ import {
   type Limits,
   type RaftNodeOptions,
 } from './options.ts';
-import { checkSnapshotSettings } from './snapshot-settings.ts';
+import { checkMaxParts, checkSnapshotSettings } from './snapshot-settings.ts';
 
 /**
  * Options that `configure` can change, with the same meaning as in `open`.
@@ -42,9 +42,11 @@ export interface OptionChanges
 
 type Checked = CheckedOptions<never, never, never, never>;
 type Tunable = Pick<Checked, keyof OptionChanges>;
-type CurrentOptions = Tunable & Pick<Checked, 'electionMinMs'> & TransportBound;
+type CurrentOptions = Tunable & Pick<Checked, 'electionMinMs'> & OptionBounds;
 
-interface TransportBound {
+/** The parts of a node that limit what its options may be. */
+interface OptionBounds {
+  readonly stateMachine: Pick<Checked['stateMachine'], 'changesSince'>;
   readonly transport: Pick<Checked['transport'], 'supports'>;
 }
 
@@ -71,13 +73,13 @@ const checks: Checks = {
     checkObject('sessions', given);
     return checkSessions({ ...sessions, ...defined(given) });
   },
-  snapshot: (given, { snapshot, transport }) => {
+  snapshot: (given, { snapshot, stateMachine, transport }) => {
     checkObject('snapshot', given);
     const { maxFrameBytes } = transport.supports;
     // An explicit undefined removes the limit.
     const unlimited = 'maxBytesPerSec' in given ? { maxBytesPerSec: given.maxBytesPerSec } : {};
     const wanted = { ...snapshot, ...defined(given), ...unlimited };
-    return checkSnapshotSettings(wanted, maxFrameBytes);
+    return checkMaxParts(checkSnapshotSettings(wanted, maxFrameBytes), stateMachine);
   },
   stall: (given, { electionMinMs, stall }) => {
     checkObject('stall', given);

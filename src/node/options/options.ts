@@ -28,7 +28,11 @@ import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import { type HostMachine, hostMachine } from '../machine/host-machine.ts';
 import type { TraceLine } from '../observe/trace.ts';
 import { checkMachine } from './check-machine.ts';
-import { checkSnapshotSettings, type SnapshotSettings } from './snapshot-settings.ts';
+import {
+  checkMaxParts,
+  checkSnapshotSettings,
+  type SnapshotSettings,
+} from './snapshot-settings.ts';
 
 /**
  * The options of `RaftNode.open`.
@@ -325,7 +329,10 @@ export function checkOptions<C, R, Q, A>(
     limits: checkLimits(options.limits ?? {}, maxFrameBytes),
     sessions: checkSessions(options.sessions ?? {}),
     lease: checkLease(options.lease ?? {}),
-    snapshot: checkSnapshotSettings(options.snapshot ?? {}, maxFrameBytes),
+    snapshot: checkMaxParts(
+      checkSnapshotSettings(options.snapshot ?? {}, maxFrameBytes),
+      options.stateMachine,
+    ),
     stall: checkStall(options.stall ?? {}, electionMinMs),
     maxClockOffsetMs: checkMaxClockOffset(maxClockOffsetMs),
     verifyEveryEntries: checkVerifyEvery(options.verifyEveryEntries ?? 10_000),

@@ -20,6 +20,12 @@ export interface SnapshotSettings {
    */
   readonly expansionFactor: number;
   /**
+   * Above 1, snapshots are incremental: after a whole one, up to `maxParts - 1` write only what has
+   * changed. They are taken up to `maxParts` times as often, so the log stays shorter. The state
+   * machine needs `changesSince`. A count from 1 to 100. Default 1.
+   */
+  readonly maxParts: number;
+  /**
    * This many entries before the latest snapshot stay in the log, for members that lag a little. A
    * count from 0. Default 10 000.
    */
@@ -52,6 +58,7 @@ export const defaultSnapshotSettings: SnapshotSettings = {
   everyEntries: 100_000,
   everyBytes: 64 * 1024 * 1024,
   expansionFactor: 4,
+  maxParts: 1,
   keepEntries: 10_000,
   keepBytes: 256 * 1024 * 1024,
   maxHeldBytes: 1024 * 1024 * 1024,
@@ -62,6 +69,9 @@ export const defaultSnapshotSettings: SnapshotSettings = {
 
 /** A chunk starts with a header, which lists the members among other things. */
 const HEADER_ROOM_BYTES = 128 * 1024;
+
+/** The header of a part lists those before it, and its length is limited. */
+export const MAX_PARTS = 100;
 
 const MAY_BE_NONE: ReadonlySet<string> = new Set([
   'expansionFactor',
@@ -84,7 +94,8 @@ export function checkSnapshotSettings(
   for (const [name, value] of Object.entries(settings)) {
     const least = MAY_BE_NONE.has(name) ? 0 : 1;
     if (value === undefined) continue;
-    checkInteger(`snapshot.${name}`, value, least, Number.MAX_SAFE_INTEGER);
+    const most = name === 'maxParts' ? MAX_PARTS : Number.MAX_SAFE_INTEGER;
+    checkInteger(`snapshot.${name}`, value, least, most);
   }
   const room = Math.max(maxFrameBytes - HEADER_ROOM_BYTES, Math.floor(maxFrameBytes / 2));
   if (given.chunkBytes === undefined) {
@@ -93,6 +104,16 @@ export function checkSnapshotSettings(
   if (settings.chunkBytes <= room) return settings;
   const accepted = `at most ${room}: the transport carries frames of ${maxFrameBytes} bytes`;
   throw invalidOption('snapshot.chunkBytes', settings.chunkBytes, accepted);
+}
+
+/** Throws ERR_INVALID_OPTION if the settings ask for parts that the machine cannot give. */
+export function checkMaxParts(
+  settings: SnapshotSettings,
+  machine: { readonly changesSince?: unknown },
+): SnapshotSettings {
+  if (settings.maxParts === 1 || machine.changesSince !== undefined) return settings;
+  const accepted = '1, because the state machine has no changesSince()';
+  throw invalidOption('snapshot.maxParts', settings.maxParts, accepted);
 }
 
 /** The same settings as the core expects them. */

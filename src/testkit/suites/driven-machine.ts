@@ -107,12 +107,22 @@ export class DrivenMachine implements AppliedPosition {
     return this.#run('snapshot', () => this.machine.snapshot());
   }
 
-  async restore(pieces: readonly Uint8Array[], at: AppliedPosition): Promise<void> {
+  /** Like `snapshot`, for the changes since the last one. Undefined if the machine declines. */
+  changesSince(index: number): Promise<SnapshotSource | undefined> {
+    return this.#run('changesSince', () => this.machine.changesSince?.(index));
+  }
+
+  async restore(
+    pieces: readonly Uint8Array[],
+    at: AppliedPosition,
+    { hasMore = false, isChanges = false }: { hasMore?: boolean; isChanges?: boolean } = {},
+  ): Promise<void> {
     this.index = at.index;
     this.timeMs = at.timeMs;
     const { index, machineVersion, term, timeMs } = this.#context();
-    const meta = { index, machineVersion, term, timeMs };
-    await this.#run('restore', () => this.machine.restore(each(pieces), meta));
+    const meta = { index, machineVersion, term, timeMs, ...(hasMore && { hasMore }) };
+    const method = isChanges ? 'restoreChanges' : 'restore';
+    await this.#run(method, () => this.machine[method]?.(each(pieces), meta));
   }
 
   async state(): Promise<ObservedState> {

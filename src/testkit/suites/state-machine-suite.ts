@@ -57,6 +57,10 @@ const cases: readonly (readonly [string, (trial: MachineFixture) => Promise<void
   ['restore does not change the chunks, not even later', keepsPieces],
   ['restore replaces the whole state', replacesAll],
   ['a snapshot shows the state at the moment of the call, however late it is read', isReadLate],
+  [
+    'a chain of incremental snapshots restores the same state, however late it is read',
+    restoresChains,
+  ],
   ['different states have different digests', tellsApart],
   ['tick expires everything that is due', fallsDue],
 ];
@@ -199,6 +203,67 @@ async function isReadLate({ last, start }: MachineFixture): Promise<void> {
       `restored from a snapshot that was read late, at index ${place.index}`,
     );
   }
+}
+
+/** A part of an incremental snapshot, whose bytes have not been read yet. */
+interface TakenPart extends AppliedPosition {
+  readonly source: SnapshotSource;
+  readonly isChanges: boolean;
+  readonly state: ObservedState;
+}
+
+async function restoresChains({ last, start }: MachineFixture): Promise<void> {
+  const { changesSince, restoreChanges } = (await start()).machine;
+  if (changesSince === undefined && restoreChanges === undefined) return;
+  const hasBoth = changesSince !== undefined && restoreChanges !== undefined;
+  expectTrue(hasBoth, 'the machine needs both changesSince and restoreChanges, or neither');
+  const first = await start();
+  const results = await first.applyTo(last);
+  for (const step of [1, 3]) {
+    let chain: (Omit<TakenPart, 'source'> & { readonly bytes: Uint8Array })[] = [];
+    for (const { source, ...part } of await takeParts(start, last, step)) {
+      chain = [...(part.isChanges ? chain : []), { ...part, bytes: await readSource(source) }];
+      const next = await start();
+      for (const [at, { bytes, isChanges, ...place }] of chain.entries()) {
+        await next.restore(cut(bytes, 61), place, { isChanges, hasMore: at < chain.length - 1 });
+      }
+      const where = `restored from ${chain.length} parts at index ${part.index}`;
+      expectSame(await next.state(), part.state, where);
+      if (part.index >= last) continue;
+      const later = await next.applyTo(last);
+      expectEqual(later, results.slice(part.index), `${where}, it gives other results`);
+    }
+  }
+}
+
+/** Takes a snapshot every `step` entries, and one after a last tick. A chain has up to 6 parts. */
+async function takeParts(
+  start: MachineFixture['start'],
+  last: number,
+  step: number,
+): Promise<readonly TakenPart[]> {
+  // Observing a state may take a snapshot, after which a machine forgets its changes.
+  const [writer, observed] = [await start(), await start()];
+  const parts: TakenPart[] = [];
+  const take = async () => {
+    const previous = parts.length % 6 === 0 ? undefined : parts.at(-1);
+    const changes = previous && (await writer.changesSince(previous.index));
+    const [source, state] = [changes ?? (await writer.snapshot()), await observed.state()];
+    const { index, timeMs } = writer;
+    parts.push({ index, timeMs, source, state, isChanges: changes !== undefined });
+    return state;
+  };
+  let { dueMs } = await take();
+  while (writer.index < last) {
+    const index = Math.min(writer.index + step, last);
+    for (const machine of [writer, observed]) await machine.applyTo(index);
+    ({ dueMs } = await take());
+  }
+  if (dueMs === undefined) return parts;
+  const timeMs = Math.max(dueMs, writer.timeMs);
+  for (const machine of [writer, observed]) await machine.tick(timeMs);
+  await take();
+  return parts;
 }
 
 async function tellsApart({ last, start }: MachineFixture): Promise<void> {

@@ -85,11 +85,14 @@ test('every optional method of a StateMachine reaches keys and own machines', as
   // Neither kind of machine has the first two, which cannot be passed on for one part of a log.
   const absent = ['applyBatch', 'lastApplied'];
   const fields = ['version', 'returnsCopies'];
-  const methods = optional.filter((name) => ![...absent, ...fields].includes(name));
+  // Defined machines lack these. The tests of `snapshotParts` show that they reach the keys.
+  const ofKeys = ['changesSince', 'restoreChanges'];
+  const methods = optional.filter((name) => ![...absent, ...fields, ...ofKeys].includes(name));
   expect(methods).toContain('memberEnded');
 
   const [keys, own] = [await KvMachine.create(), Bank.create()];
   expect(absent.filter((name) => name in keys || name in own)).toEqual([]);
+  expect(ofKeys.filter((name) => name in own)).toEqual([]);
   for (const name of methods) for (const part of [keys, own]) part[name] = vi.fn();
   const full = [{ name: 'heap', usedBytes: 1, limitBytes: 1, advice: '' }];
   for (const part of [keys, own]) part.quotas.mockReturnValue(full);

@@ -1,8 +1,14 @@
 // Pieces of snapshots as frames: what is read of them is what was sent, or they are refused.
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { withPrevious } from '../../../src/formats/snapshot-chain.ts';
 import type { ReceivedChunk } from '../../../src/formats/snapshot-chunk.ts';
-import { encodeSnapshotHeader, headOf } from '../../../src/formats/snapshot-header.ts';
+import {
+  decodeSnapshotHeader,
+  encodeSnapshotHeader,
+  headOf,
+} from '../../../src/formats/snapshot-header.ts';
 import type { SnapshotChunk } from '../../../src/raft/index.ts';
 import {
   chunk,
@@ -119,7 +125,13 @@ describe('a piece that cannot be is refused', () => {
     },
   );
 
-  it.each([0, 3, 255])('when its header is of format %d, as a damaged frame is', (format) => {
+  it('when it belongs to an incremental snapshot', () => {
+    const base = { id: 'base', index: 1, term: 1, bytes: 1, header: snapshotHeader };
+    const header = encodeSnapshotHeader(withPrevious(decodeSnapshotHeader(snapshotHeader), base));
+    expect(() => read(chunkFrame(chunk, piece, header))).toThrow(refused(/incremental/));
+  });
+
+  it.each([0, 4, 255])('when its header is of format %d, as a damaged frame is', (format) => {
     const header = snapshotHeader.with(0, format);
     expect(() => read(chunkFrame(chunk, piece, header))).toThrow(refused(/format/));
   });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { firstMembers } from '../../../src/formats/members-entry.ts';
+import { chainOf, withPrevious } from '../../../src/formats/snapshot-chain.ts';
 import {
   decodeSnapshotHeader,
   encodeSnapshotHeader,
@@ -36,9 +37,20 @@ describe('the header of a snapshot', () => {
     expect(() => decodeSnapshotHeader(none)).toThrow(bad);
   });
 
+  it('of an incremental snapshot gives back each earlier part as it was saved', () => {
+    const saved = [];
+    for (const at of [1, 2, 3]) {
+      const own = { ...header, timeMs: at, added: { features: 2, wallMs: 10 * at } };
+      const bytes = encodeSnapshotHeader(at === 1 ? own : withPrevious(own, saved.at(-1)));
+      saved.push({ id: `part-${at}`, index: 10 + at, term: at, bytes: at, header: bytes });
+    }
+    expect(chainOf(saved[2])).toEqual(saved);
+    expect(saved.map((part) => part.header[0])).toEqual([2, 3, 3]);
+  });
+
   it('of a newer format is told apart from a damaged one', () => {
     const bytes = encodeSnapshotHeader(header);
-    bytes[0] = 3;
+    bytes[0] = 4;
     expect(() => decodeSnapshotHeader(bytes)).toThrow(
       expect.objectContaining({ code: 'ERR_STORE_FORMAT' }),
     );

@@ -20,6 +20,36 @@ export const SNAPSHOTS_DRIVER: readonly Mutant[] = [
     ],
   },
   {
+    name: 'chain-goes-on-after-a-failed-part',
+    bug: 'the changes in a snapshot that found no room are missing from the next one',
+    source: 'Raft §7',
+    edits: [
+      {
+        file: SNAPSHOTTER,
+        find: '    this.#taking = taking;\n    this.#previous = undefined;\n',
+        replace: '    this.#taking = taking;\n',
+      },
+    ],
+  },
+  {
+    name: 'base-of-a-chain-removed',
+    bug: 'old snapshots are removed although the latest one builds on them',
+    source: 'Raft §7',
+    edits: [{ file: SNAPSHOTTER, find: '[...this.#earlierIds(id), id]', replace: '[id]' }],
+  },
+  {
+    name: 'pruned-versions-not-in-a-part',
+    bug: 'versions that were removed without a write come back from an incremental snapshot',
+    source: 'Raft §7',
+    edits: [
+      {
+        file: 'src/kv/state/rows/row-store.ts',
+        find: '    this.table.shift(id);\n    this.changed.add(id);\n',
+        replace: '    this.table.shift(id);\n',
+      },
+    ],
+  },
+  {
     name: 'sessions-not-restored',
     bug: 'the sessions of a snapshot are read, and those of before go on',
     source: 'RedisRaft#568',

@@ -16,6 +16,8 @@ export interface NodesPlan {
     readonly everyEntries: number;
     readonly expansionFactor: number;
     readonly keepEntries: number;
+    readonly keepBytes: number;
+    readonly maxParts: number;
     readonly chunkBytes: number;
   };
   /** The bytes of entries that are kept in memory. Older ones are read from the disk. */
@@ -84,6 +86,8 @@ export function drawNodesPlan(seed: number, confirmsEarly = false): NodesPlan {
       everyEntries: draw.pick([3, 10, 30, 100]),
       expansionFactor: 0,
       keepEntries: draw.pick([0, 3, 10]),
+      keepBytes: new Random(seed, 'logs for catching up').pick([0, 0, 1 << 20]),
+      maxParts: new Random(seed, 'parts of snapshots').pick([1, 3, 16]),
       chunkBytes: draw.pick([100, 1000, 10_000]),
     },
     memoryWindowBytes: draw.pick([1, 1000, 1 << 20]),

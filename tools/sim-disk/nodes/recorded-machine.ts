@@ -38,6 +38,8 @@ export function recorded(
     nextDeadlineMs: () => machine.nextDeadlineMs(),
     query: (query) => machine.query(query),
     snapshot: () => machine.snapshot(),
-    restore: (chunks) => machine.restore(chunks),
+    changesSince: (index) => machine.changesSince(index),
+    restore: (chunks, meta) => machine.restore(chunks, meta),
+    restoreChanges: (chunks, meta) => machine.restoreChanges(chunks, meta),
   };
 }

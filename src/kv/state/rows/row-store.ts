@@ -5,6 +5,7 @@ import type { Version } from '../../../versions/index.ts';
 import { SYNC_NAMESPACE } from '../../commands/check-command.ts';
 import type { KeyName } from '../../commands/commands.ts';
 import { AddressTable } from './address-table.ts';
+import { ChangedKeys } from './changed-keys.ts';
 import { encodeExtras, parentOf } from './extras.ts';
 import { HashIndex, NO_KEY } from './hash-index.ts';
 import { MAX_NAME_BYTES, NameBytes } from './name-bytes.ts';
@@ -29,6 +30,7 @@ const MAX_EXTRAS_BYTES = 512;
 
 export class RowStore {
   readonly table: AddressTable = new AddressTable();
+  readonly changed: ChangedKeys = new ChangedKeys();
   readonly #slabs = new Slabs();
   readonly #traits = new TraitsTable();
   readonly #objects = new Map<number, Version>();
@@ -127,6 +129,7 @@ export class RowStore {
 
   /** Replaces a version by one with the same name, revision and number. */
   replace(id: number, position: number, version: Version): void {
+    this.changed.stop();
     this.#free(this.table.at(id, position));
     this.table.set(id, position, this.#store(id, version));
   }
@@ -135,11 +138,14 @@ export class RowStore {
   shift(id: number): void {
     this.#free(this.table.at(id, 0));
     this.table.shift(id);
+    this.changed.add(id);
   }
 
   /** Removes a key that has one version. */
   remove(id: number): void {
-    const name = this.#name.set(this.latest(id).name);
+    const text = this.latest(id).name;
+    this.changed.addRemoved(text, this.rowBytes);
+    const name = this.#name.set(text);
     this.#byHash.remove(id, name);
     this.#inOrder.remove(name);
     this.#free(this.table.latest(id));
@@ -161,13 +167,17 @@ export class RowStore {
    * cursor is only valid until the next one is requested.
    */
   capture(): Iterable<RowCursor> {
+    return rowsOf(this.#inOrder.all(), this.table.copy(), this.#frozenCursor());
+  }
+
+  /** Like `capture`, for the keys in `changed`. Each row comes with its position in its key. */
+  captureChanged(): Iterable<readonly [row: RowCursor, position: number]> {
+    return positionsOf(this.changed.ids(), this.table.copy(), this.#frozenCursor());
+  }
+
+  #frozenCursor(): RowCursor {
     const { objects, slabs, traits } = this.#memory;
-    const row = new RowCursor({
-      slabs: [...slabs],
-      traits: [...traits],
-      objects: new Map(objects),
-    });
-    return rowsOf(this.#inOrder.all(), this.table.copy(), row);
+    return new RowCursor({ slabs: [...slabs], traits: [...traits], objects: new Map(objects) });
   }
 
   #probeKey(id: number): RowCursor {
@@ -219,6 +229,7 @@ export class RowStore {
   #link(known: number, address: number, isDeletion: boolean): number {
     const id = known === NO_KEY ? this.table.add() : known;
     this.table.push(id, address, isDeletion);
+    this.changed.add(id);
     if (known !== NO_KEY) return id;
     this.#byHash.insert(id, this.#name);
     this.#inOrder.insert(id, this.#name);
@@ -261,5 +272,15 @@ function tryEncodeExtras(version: Version): Uint8Array | undefined | false {
 function* rowsOf(ids: Int32Array, table: AddressTable, row: RowCursor): Generator<RowCursor> {
   for (const id of ids) {
     for (let at = 0; at < table.count(id); at++) yield row.moveTo(table.at(id, at));
+  }
+}
+
+function* positionsOf(
+  ids: Iterable<number>,
+  table: AddressTable,
+  row: RowCursor,
+): Generator<readonly [RowCursor, number]> {
+  for (const id of ids) {
+    for (let at = 0; at < table.count(id); at++) yield [row.moveTo(table.at(id, at)), at];
   }
 }
