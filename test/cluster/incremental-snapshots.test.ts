@@ -139,6 +139,23 @@ test('a machine without restoreChanges is refused a chain, and maxParts above 1'
   await expect(restart('a', { ...plain(), snapshot: {} })).rejects.toMatchObject(refused);
 });
 
+test.each([
+  ['no part, if it has stored the last one', 2, 0],
+  ['all parts, if it has stored only the first ones', 1, 3],
+])('a machine with lastApplied gets %s', async (_, part, restores) => {
+  await start('a');
+  await snapshots(3);
+  const [{ applied }, commands] = [fleet.replica('a'), commandsOf('a')];
+  const { index, term } = (await chainAt())[part];
+  await fleet.stop('a');
+  const stateMachine = Object.assign(new Appending({ clock: fleet.world.clock }), {
+    applied: applied.filter((entry) => entry.index <= index),
+    lastApplied: () => ({ index, term }),
+  });
+  expect(await restart('a', { stateMachine })).toEqual(commands);
+  expect(stateMachine.restores).toHaveLength(restores);
+});
+
 test('lowering maxParts to 1 replaces a chain by a whole snapshot at once', async () => {
   await start('a');
   await snapshots(3);

@@ -242,3 +242,18 @@ describe('a snapshot that has arrived damaged on another member', () => {
     expect(leader.state.snapshots.latest?.id).toBe('again');
   });
 });
+
+describe('an incremental snapshot', () => {
+  it('is replaced by a whole one when a follower has found its base damaged', () => {
+    const leader = sendingLeader({ maxParts: 4 });
+    const base = leader.state.snapshots.latest;
+    leader.step({ type: 'take-snapshot', index: 12 });
+    expect(leader.effects).toContainEqual({ type: 'take-snapshot', after: base.id });
+    const chain = { base, parts: 2, changedBytes: 1 };
+    const head = { ...headAt({ index: 12, term: 1 }), chain };
+    leader.step({ type: 'snapshot-taken', head, machineDurable: Infinity });
+    expect(asks(leader, 'take-snapshot')).toBe(false);
+    stored(leader, 'b', 0, true);
+    expect(leader.effects).toContainEqual({ type: 'take-snapshot' });
+  });
+});
