@@ -269,6 +269,17 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     expect(await rows()).toBe('(1,a) (2,b) (3,p) (4,s) (5,p) (6,s)');
   });
 
+  test.each(['int', 'numeric(20)'])(
+    'refuse colliding sequences that are only named in the default of a key of the type %s',
+    async (type) => {
+      await create(`id ${type} primary key`);
+      await pair.both(`create sequence ${table}_ids;
+        alter table ${table} alter id set default nextval('${table}_ids')`);
+      await run(primary, 'insert into @ values (default), (7)');
+      await expect(start()).rejects.toThrow(`${table}_ids increment by 2 start with 8 restart`);
+    },
+  );
+
   test('refuse other databases, unfit keys, and a one-way stream beside them', async () => {
     await create('id numeric primary key');
     const mysql = fromMysql2({ getConnection: () => Promise.reject(new Error('unused')) });

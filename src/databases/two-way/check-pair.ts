@@ -66,9 +66,17 @@ interface KeySequence {
   readonly highest: bigint;
 }
 
+/** A sequence that the column does not own counts if the default is its next value, unchanged. */
 const SEQUENCE = `
   select name, seqstart, seqincrement, case when seqincrement > 0 then seqmax else seqmin end
-  from pg_get_serial_sequence($1, $2) name join pg_sequence on seqrelid = name::regclass`;
+  from coalesce((
+    select format('%s.%I', s.relnamespace::regnamespace, s.relname)
+    from pg_attribute a join pg_attrdef d on (d.adrelid, d.adnum) = (a.attrelid, a.attnum)
+      join pg_depend p on (p.classid, p.objid) = ('pg_attrdef'::regclass, d.oid)
+      join pg_class s on s.oid = p.refobjid and s.relkind = 'S'
+    where a.attrelid = $1::text::regclass and a.attname = $2::text
+      and pg_get_expr(d.adbin, d.adrelid) = format('nextval(%L::regclass)', s.oid::regclass)
+  ), pg_get_serial_sequence($1, $2)) name join pg_sequence on seqrelid = name::regclass`;
 
 /** A key of several columns may have one that tells the databases apart, so it is not checked. */
 async function readSequence(
@@ -77,7 +85,7 @@ async function readSequence(
   signal: AbortSignal,
 ): Promise<KeySequence | undefined> {
   const [column] = key;
-  if (column === undefined || key.length > 1 || !/int/.test(column.type)) return undefined;
+  if (column === undefined || key.length > 1 || !/int|numeric/.test(column.type)) return undefined;
   return inTransaction(database, BEGIN_READING, signal, async (connection) => {
     const [found] = (await connection.query(SEQUENCE, [catalog.sql, column.name])).rows;
     if (found === undefined) return undefined;
@@ -85,7 +93,8 @@ async function readSequence(
     // A role that may not read the sequence has to rely on its definition.
     const position = await tryQuery(connection, `select last_value from ${name}`);
     const last = ('rows' in position ? position.rows[0]?.[0] : undefined) ?? start;
-    const text = `select greatest(max(${quoteName(column.name)}), ${last}) from ${catalog.sql}`;
+    const largest = `trunc(max(${quoteName(column.name)})::numeric)`;
+    const text = `select greatest(${largest}, ${last}) from ${catalog.sql}`;
     const highest = (await connection.query(text)).rows[0]?.[0] ?? last;
     return {
       name,
