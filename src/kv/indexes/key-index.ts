@@ -171,7 +171,8 @@ export class KeyIndex<V> implements Disposable {
     const { consistency, signal: given, timeoutMs = TIMEOUT_MS } = options;
     const follower = this.#follower;
     const limits = { clock: this.#clock, closing: follower.ended, cause: () => follower.failure };
-    const query = { type: 'list', namespace: this.#namespace, prefix: '', limit: 0 } as const;
+    // Any key will do. A list would walk over the deleted keys, even with the limit 0.
+    const query = { type: 'get', namespace: this.#namespace, key: '\0' } as const;
     return withWaitOptions(call, { signal: given, timeoutMs }, limits, async (signal) => {
       const read = { consistency, signal, timeoutMs };
       const { revision } = await this.#client.proposer.read(query, read);

@@ -120,3 +120,11 @@ test('wrong arguments of an index are refused by name', async () => {
   await expect(index.find(5)).rejects.toThrow(/term is 5/);
   await expect(index.range({ after: 'ann' })).rejects.toThrow(/{ term, key }/);
 });
+
+test('a query of an index does not scan the deleted keys of its namespace', async () => {
+  const { client, index } = await indexed();
+  const read = vi.spyOn(client.proposer, 'read');
+  await index.find('a');
+  // A list walks over deleted keys until it finds a present one, even with the limit 0.
+  expect(read.mock.calls.map(([query]) => query.type)).toEqual(['get']);
+});
