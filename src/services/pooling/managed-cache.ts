@@ -173,9 +173,9 @@ export class ManagedCache<V> {
   }
 
   /**
-   * Warms the cache by key: loads those that it lacks, a few at a time. Keys after the first `max`
-   * are left out, because they would evict the earlier ones. A load that fails stops no other.
-   * Rejects with ERR_ABORTED.
+   * Warms the cache by key: loads those that it lacks, a few at a time. Keys beyond `max` or
+   * `maxBytes` are left out, because they would evict the earlier ones. A load that fails stops no
+   * other. Rejects with ERR_ABORTED.
    */
   async preload(keys: Iterable<string>, options: PreloadOptions = {}): Promise<Preloaded> {
     checkArgument('preload: keys', keys, KEYS);
@@ -183,20 +183,31 @@ export class ManagedCache<V> {
     const { concurrency = 8, signal = new AbortController().signal } = options;
     const wanted = [...new Set(keys)].slice(0, this.#cache.max);
     for (const key of wanted) checkArgument('preload: a key', key, TEXT);
-    const queue = wanted.values();
+    const { maxBytes = Number.POSITIVE_INFINITY } = this.#options;
+    const missing = wanted.filter((key) => this.#fresh(key, this.#cache.get(key)) === undefined);
+    const sizeOf = (key: string) => this.#cache.info(key)?.size ?? 0;
     const failed = new Map<string, unknown>();
-    let loaded = 0;
+    let bytes = wanted.reduce((sum, key) => sum + sizeOf(key), 0);
+    let [loaded, running, largest, next] = [0, 0, 0, 0];
     const work = async () => {
-      for (const key of queue) {
+      // Each running load is expected to be as large as the largest so far.
+      while (next < missing.length && bytes + (running + 1) * largest <= maxBytes) {
+        const key = missing[next++] as string;
         if (this.#fresh(key, this.#cache.peek(key)) !== undefined) continue;
+        running += 1;
         const value = await this.#loadNew(key, signal).catch(
           (error) => void failed.set(key, error),
         );
         throwIfAborted('preload', signal);
+        running -= 1;
         if (value !== undefined) loaded += 1;
+        bytes += sizeOf(key);
+        largest = Math.max(largest, sizeOf(key));
       }
     };
-    await Promise.all(Array.from({ length: Math.min(concurrency, wanted.length) }, work));
+    await Promise.all(Array.from({ length: Math.min(concurrency, missing.length) }, work));
+    // The first key becomes the most recently used one, as in `recentKeys`.
+    for (const key of wanted.reverse()) this.#cache.get(key);
     return { loaded, failed };
   }
 

@@ -261,3 +261,19 @@ test('preload stops when it is aborted, and refuses a string for its list', asyn
   expect(loads.map(({ signal }) => signal.aborted)).toEqual([true]);
   await expect(cache.preload('abc')).rejects.toThrow(/a list of keys/);
 });
+
+test('preload keeps the order of recentKeys, so the first keys are evicted last', async () => {
+  const cache = await ManagedCache.create({ load: async (key) => key, max: 3 });
+  for (const key of ['a', 'x', 'y']) await cache.get(key);
+  await cache.preload(['b', 'a', 'c'], { concurrency: 1 });
+  expect(cache.recentKeys(3)).toEqual(['b', 'a', 'c']);
+  expect((await cache.preload(['c', 'd', 'e'])).loaded).toBe(2);
+  expect(cache.recentKeys(3)).toEqual(['c', 'd', 'e']);
+});
+
+test('preload stops at maxBytes, instead of evicting its first keys', async () => {
+  const cache = await ManagedCache.create({ load: async () => '0123456789', maxBytes: 205 });
+  const keys = Array.from({ length: 100 }, (_, at) => `k${at}`);
+  expect((await cache.preload(keys)).loaded).toBe(20);
+  expect(cache.recentKeys(100)).toEqual(keys.slice(0, 20));
+});
