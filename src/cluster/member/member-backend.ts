@@ -1,7 +1,7 @@
 // The backend of a process that is a member: it puts storage, transport, node, sites and HTTP
 // together, and takes them apart again.
 import type { Server } from 'node:http';
-import { type BackupSchedule, scheduleBackups } from '../../backups/index.ts';
+import { type BackedUpNode, type BackupSchedule, scheduleBackups } from '../../backups/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { FileStorage } from '../../file/index.ts';
@@ -195,7 +195,7 @@ export class MemberBackend implements Backend {
     const { backups, clock, logger } = this.#settings;
     if (backups === undefined) return;
     const prefix = `${node.id}_${incarnation}`;
-    this.#backups = scheduleBackups({ ...backups, node, prefix, clock, logger });
+    this.#backups = scheduleBackups({ ...backups, node: upToDate(node), prefix, clock, logger });
     this.#backingUp = this.#backups.run(this.#stopping);
   }
 
@@ -236,6 +236,22 @@ export class MemberBackend implements Backend {
     const reason = this.#lastFailure?.message ?? 'it waits for a leader';
     return isWaitingToBeAdded(reason) ? NOT_ADDED : reason;
   }
+}
+
+/**
+ * Catches up before each backup. A member that is cut off would otherwise store its old state under
+ * new names, which would push out its other backups and keep `backup-overdue` from firing.
+ */
+function upToDate(node: MemberNode): BackedUpNode {
+  return {
+    status: () => node.status(),
+    metrics: () => node.metrics(),
+    backup: async (to, options) => {
+      const query = { type: 'get', namespace: '.cluster', key: 'any' } as const;
+      await node.read(query, { signal: options.signal });
+      return node.backup(to, options);
+    },
+  };
 }
 
 /** The node advises a call of `changeMembers`, which the leader makes by itself here. */
