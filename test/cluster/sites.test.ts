@@ -1,4 +1,5 @@
 // Two sites that are clusters of three, and replicate to each other while leaders are killed.
+import { KvClient } from 'coxswain/kv';
 import { SyncObserver } from 'coxswain/sync';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -191,4 +192,52 @@ test('waitForAll names an unreachable peer, stops asking, and checks its revisio
   const before = asks();
   await clock.advance(10_000);
   expect(asks()).toBe(before);
+});
+
+/** Restarts the engines, so that `us` connects only to `eu/a`, and `eu` has no addresses. */
+async function connectOneWay(): Promise<void> {
+  const engines = [...eu.engines.values(), ...us.engines.values()];
+  await value(Promise.all(engines.map((engine) => engine.close())));
+  const start = (id) => [eu.startEngine(id, 'us', []), us.startEngine(id, 'eu', ['a'])];
+  await value(Promise.all(eu.ids.flatMap(start)));
+}
+
+test('waitForAll resolves on members to which a peer without addresses never connects', async () => {
+  await connectOneWay();
+  const wait = async (id: string, key: string) => {
+    const { revision } = await eu.keys(id).set(key, 1);
+    const [peer] = await eu.engines.get(id).waitForAll({ sent: revision }, { timeoutMs: 3000 });
+    expect(peer.sent).toBeGreaterThanOrEqual(revision);
+    expect(us.ids.some((each) => us.text(each).includes(key))).toBe(true);
+  };
+  for (const round of [1, 2]) await value(Promise.all(eu.ids.map((id) => wait(id, id + round))));
+  await clock.advance(1000);
+  const { revision } = eu.machine('a');
+  await clock.advance(5000);
+  expect(eu.machine('a').revision, 'an idle site writes nothing').toBe(revision);
+});
+
+test('a receipt covers no later write, and one that is overdue delays no earlier write', async () => {
+  await connectOneWay();
+  const [b, c] = ['b', 'c'].map((id) => eu.engines.get(id));
+  const first = await value(eu.keys('b').set('first', 1));
+  await value(b.waitForAll());
+  for (const engine of us.engines.values()) engine.pause();
+  await clock.advance(100);
+  await value(eu.keys('b').set('second', 1));
+  const late = b.waitForAll({}, { timeoutMs: 5000 }).catch((error) => error);
+  await clock.advance(500);
+  await value(c.waitForAll({ sent: first.revision }, { timeoutMs: 1000 }));
+  const { revision } = eu.machine('a');
+  expect(await value(late)).toMatchObject({ code: 'ERR_TIMEOUT' });
+  expect(eu.machine('a').revision - revision, 'requests are not repeated').toBeLessThan(3);
+});
+
+test('a member answers a request for a receipt in format 1', async () => {
+  await connectOneWay();
+  const stored = new KvClient({ proposer: eu.node('b'), namespace: '.sync' });
+  await value(stored.set('receipt-request us', { format: 1, revision: 1 }));
+  await clock.advance(1000);
+  const receipt = await value(stored.get('receipt us'));
+  expect(receipt?.content).toEqual({ format: 1, revision: expect.any(Number) });
 });

@@ -328,6 +328,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       defaults: () => [new PushStrategy(), new PullStrategy()],
       onChange: (link) => {
         reports.report(link);
+        link.receipts.answer();
         this.#waits.look();
       },
     };
@@ -394,7 +395,10 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       [METADATA_NAMESPACE],
       this.#clock,
     );
-    const unsubscribeMetadata = metadataNotifier.listen(() => this.#waits.look());
+    const unsubscribeMetadata = metadataNotifier.listen(() => {
+      for (const link of this.#links.values()) link.receipts.answer();
+      this.#waits.look();
+    });
     return () => {
       unsubscribe();
       unsubscribeMetadata();

@@ -1,8 +1,9 @@
 // Waits until every peer has this site's writes, on any member.
 //
 // Only the leader replicates, so another member does not see the peers' progress. It asks for it
-// with handshakes, which move no data. It must also have applied the write itself first: compared
-// with a log that lacks the write, every peer looks up to date.
+// with handshakes, which move no data, or for a receipt if the peer has no address. It must also
+// have applied the write itself first: compared with a log that lacks the write, every peer looks
+// up to date.
 import type { Clock, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { pause, type Waits } from '../../../host/index.ts';
@@ -23,17 +24,19 @@ export interface DeliveryParts {
 interface AwaitedWrite {
   /** Undefined until this member has applied the write. */
   revision: number | undefined;
+  /** The revision of this member at the time of the call. */
+  readonly since: number;
   failure?: unknown;
 }
 
 const POLL_MS = 25;
 const DELAYS = { firstMs: 100, maxMs: 1000 };
-const REVISION = { type: 'list', namespace: METADATA_NAMESPACE, prefix: '', limit: 0 } as const;
+const REVISION = { type: 'get', namespace: METADATA_NAMESPACE, key: 'any' } as const;
 
 export class DeliveryWaits {
   readonly #parts: DeliveryParts;
   readonly #waiting = new Set<AwaitedWrite>();
-  /** All calls share one loop of handshakes for each peer. The value is its last failure. */
+  /** All calls share one loop of requests for each peer. The value is its last failure. */
   readonly #polled = new Map<PeerLink, string | undefined>();
 
   constructor(parts: DeliveryParts) {
@@ -42,14 +45,18 @@ export class DeliveryWaits {
 
   async until(sent: number | undefined, options: WaitOptions): Promise<readonly SyncPeerStatus[]> {
     const { links, machine, waits } = this.#parts;
-    const isApplied = sent !== undefined && sent <= machine.revision;
-    const delivery: AwaitedWrite = { revision: isApplied ? sent : undefined };
+    const since = machine.revision;
+    const isApplied = sent !== undefined && sent <= since;
+    const delivery: AwaitedWrite = { revision: isApplied ? sent : undefined, since };
     const find = () => {
-      if (delivery.failure !== undefined) throw delivery.failure;
-      if (delivery.revision === undefined) return undefined;
-      const lagging = this.#lagging(delivery.revision);
+      const { failure, revision } = delivery;
+      if (failure !== undefined) throw failure;
+      if (revision === undefined) return undefined;
+      const lagging = this.#lagging(revision, since);
       for (const link of lagging) void this.#poll(link);
-      return lagging.length > 0 ? undefined : [...links.values()].map((link) => link.status());
+      if (lagging.length > 0) return undefined;
+      const peers = [...links.values()].map((link) => link.status());
+      return peers.map((peer) => ({ ...peer, sent: Math.max(peer.sent, revision) }));
     };
     this.#waiting.add(delivery);
     if (!isApplied) void this.#catchUp(delivery, sent, options);
@@ -76,29 +83,33 @@ export class DeliveryWaits {
     waits.look();
   }
 
-  #lagging(revision: number): readonly PeerLink[] {
-    return [...this.#parts.links.values()].filter((link) => !link.hasDelivered('push', revision));
+  #lagging(revision: number, since: number): readonly PeerLink[] {
+    return [...this.#parts.links.values()].filter((link) => !hasReached(link, revision, since));
   }
 
-  #isAwaited(link: PeerLink): boolean {
+  /** The lowest revision that a call awaits from this peer. Undefined if no call waits for it. */
+  #awaited(link: PeerLink): number | undefined {
     const { closing, links } = this.#parts;
-    if (closing.aborted || links.get(link.peer.site) !== link) return false;
-    for (const { revision } of this.#waiting) {
-      if (revision !== undefined && !link.hasDelivered('push', revision)) return true;
+    if (closing.aborted || links.get(link.peer.site) !== link) return undefined;
+    let lowest: number | undefined;
+    for (const { revision, since } of this.#waiting) {
+      if (revision === undefined || (lowest !== undefined && revision >= lowest)) continue;
+      if (!hasReached(link, revision, since)) lowest = revision;
     }
-    return false;
+    return lowest;
   }
 
   async #poll(link: PeerLink): Promise<void> {
-    if (!link.hasAddress || this.#polled.has(link)) return;
+    if (this.#polled.has(link)) return;
     const { clock, closing, waits } = this.#parts;
     this.#polled.set(link, undefined);
     // A leader's own streams usually bring the news before the first pause is over.
     for (let failures = 0; ; ) {
       await pause(clock, failures === 0 ? POLL_MS : retryDelayMs(failures, DELAYS, 1), closing);
-      if (!this.#isAwaited(link)) break;
+      const revision = this.#awaited(link);
+      if (revision === undefined) break;
       try {
-        await link.handshake(closing);
+        await (link.hasAddress ? link.handshake(closing) : link.receipts.request(revision));
         failures = 0;
         this.#polled.set(link, undefined);
       } catch (error) {
@@ -111,14 +122,18 @@ export class DeliveryWaits {
     waits.look();
   }
 
-  #describe({ revision }: AwaitedWrite): string {
+  #describe({ revision, since }: AwaitedWrite): string {
     if (revision === undefined) return 'this member did not catch up with its cluster';
-    const reasons = this.#lagging(revision).map((link) => {
+    const reasons = this.#lagging(revision, since).map((link) => {
       const why = this.#polled.get(link) ?? link.obstacle({ asks: true });
       return [`${link.peer.site} did not apply revision ${revision}`, why ?? []].flat().join(': ');
     });
     return reasons.join('; ');
   }
+}
+
+function hasReached(link: PeerLink, revision: number, since: number): boolean {
+  return link.receipts.covers(revision, since) || link.hasDelivered('push', revision);
 }
 
 function unknownRevision(sent: number, revision: number): CoxswainError {

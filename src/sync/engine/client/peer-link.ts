@@ -23,6 +23,7 @@ import { describeGap, isCutOff, type NamespaceGap, namespaceGap } from '../site/
 import { PeerSession } from '../site/peer-session.ts';
 import { SilenceTimeout } from '../site/silence-timeout.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
+import { DeliveryReceipts } from './delivery-receipts.ts';
 import { StreamDriver } from './stream-driver.ts';
 import { type ExchangeResult, SyncClient, type Traffic } from './sync-client.ts';
 
@@ -113,6 +114,7 @@ export class PeerLink {
   readonly expiryMs: number;
   /** This site can send requests to the peer. */
   readonly hasAddress: boolean;
+  readonly receipts: DeliveryReceipts;
   readonly #site: LocalSite;
   readonly #client: SyncClient;
   readonly #limiter: BandwidthLimiter | undefined;
@@ -140,6 +142,8 @@ export class PeerLink {
     const { clock } = parts.site;
     const { carrier, members, random } = parts;
     const { peer } = this;
+    const hasDelivered = (revision: number) => this.hasDelivered('push', revision);
+    this.receipts = new DeliveryReceipts({ site: parts.site, peer, members, hasDelivered });
     this.#failureDetector = new FailureDetector(clock, addresses);
     const failureDetector = {
       recordContact: () => this.#failureDetector.recordContact(),

@@ -1,0 +1,93 @@
+// Passes on to all members how far a peer without addresses is. Only the members to which such a
+// peer connects see its headers, so the others ask them, through two keys in the site's own log.
+//
+// A member that waits writes a request with a revision. A member that sees the peer reach it writes
+// a receipt. A request is open while it is newer than the receipt. Nothing is written unless a call
+// waits.
+import { decodeUtf8, encodeUtf8 } from '../../../lib/encodings.ts';
+import { METADATA_NAMESPACE } from '../../stream/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import type { PeerSession } from '../site/peer-session.ts';
+
+export interface ReceiptParts {
+  readonly site: LocalSite;
+  readonly peer: PeerSession;
+  /** The number of members of this site. */
+  readonly members: () => number;
+  /** True if this member has seen that the peer has this site's writes up to a revision. */
+  readonly hasDelivered: (revision: number) => boolean;
+}
+
+type Kind = 'receipt' | 'receipt-request';
+
+interface StoredRevision {
+  readonly revision: number;
+  /** The revision of the key, or 0 if it does not exist. */
+  readonly writtenAt: number;
+}
+
+/** A member that had contact with the peer this recently expects to get the next header itself. */
+const CONTACT_MS = 1000;
+
+export class DeliveryReceipts {
+  readonly #parts: ReceiptParts;
+  /** Identifies the last request that this member has answered, or is answering. */
+  #answered = 0;
+
+  constructor(parts: ReceiptParts) {
+    this.#parts = parts;
+  }
+
+  /** Only a receipt written after `since` counts, because the peer may have been restored. */
+  covers(revision: number, since: number): boolean {
+    const receipt = this.#read('receipt');
+    return receipt.writtenAt > since && receipt.revision >= revision;
+  }
+
+  /** Asks for a receipt, unless an open request will be answered no later than this one. */
+  async request(revision: number): Promise<void> {
+    const { members, peer, site } = this.#parts;
+    const contactMs = Math.max(peer.respondedMs, peer.lastContactMs ?? Number.NEGATIVE_INFINITY);
+    if (members() === 1 || site.clock.now() - contactMs < CONTACT_MS) return;
+    const request = this.#read('receipt-request');
+    const isOpen = request.writtenAt > this.#read('receipt').writtenAt;
+    if (isOpen && request.revision <= revision) return;
+    await this.#write('receipt-request', revision, request);
+  }
+
+  /** Answers the open request if the peer is far enough. The next call repeats a failed write. */
+  answer(): void {
+    const { hasDelivered, peer, site } = this.#parts;
+    const [request, receipt] = [this.#read('receipt-request'), this.#read('receipt')];
+    if (request.writtenAt <= Math.max(receipt.writtenAt, this.#answered)) return;
+    if (!hasDelivered(request.revision)) return;
+    // The furthest revision also serves the calls that have not asked yet.
+    const further = [site.log.revision, peer.acknowledged].find(hasDelivered) ?? 0;
+    this.#answered = request.writtenAt;
+    this.#write('receipt', Math.max(request.revision, further), receipt).catch(() => {
+      this.#answered = 0;
+    });
+  }
+
+  #read(kind: Kind): StoredRevision {
+    const { peer, site } = this.#parts;
+    const version = site.log.latest(METADATA_NAMESPACE, `${kind} ${peer.site}`);
+    if (version?.content === undefined) return { revision: 0, writtenAt: 0 };
+    const { revision } = JSON.parse(decodeUtf8(version.content)) as { revision: number };
+    return { revision, writtenAt: version.revision };
+  }
+
+  /** Does nothing if another member has replaced `previous` first. */
+  async #write(kind: Kind, revision: number, previous: StoredRevision): Promise<void> {
+    const { peer, site } = this.#parts;
+    const name = { namespace: METADATA_NAMESPACE, key: `${kind} ${peer.site}` };
+    const content = encodeUtf8(JSON.stringify({ format: 1, revision }));
+    const writes = [{ ...name, content, contentType: 'application/json' }];
+    const conditions = [{ ...name, revision: previous.writtenAt }];
+    try {
+      await site.propose({ type: 'write', by: `sync ${peer.site}`, writes, conditions });
+    } catch (error) {
+      if ((error as { code?: unknown }).code !== 'ERR_CONDITION') throw error;
+    }
+  }
+}
