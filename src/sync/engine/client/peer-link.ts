@@ -343,7 +343,8 @@ export class PeerLink {
       return 'this member is not the leader, and only the leader connects to peers';
     if (this.hasAddress) return this.#drivers.length > 0 ? undefined : 'the peer has no strategies';
     const hasContact = this.peer.lastContactMs !== undefined;
-    return hasContact ? undefined : `${this.peer.site} has no address here, and has not connected`;
+    const silence = asks ? 'has not connected to this member' : 'has not connected';
+    return hasContact ? undefined : `${this.peer.site} has no address here, and ${silence}`;
   }
 
   #send(event: StreamEvent): void {
