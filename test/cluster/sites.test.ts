@@ -202,7 +202,7 @@ async function connectOneWay(): Promise<void> {
   await value(Promise.all(eu.ids.flatMap(start)));
 }
 
-test('waitForAll resolves on members to which a peer without addresses never connects', async () => {
+test('waitForAll resolves on members that a peer without addresses never contacts', async () => {
   await connectOneWay();
   const wait = async (id: string, key: string) => {
     const { revision } = await eu.keys(id).set(key, 1);
@@ -217,7 +217,7 @@ test('waitForAll resolves on members to which a peer without addresses never con
   expect(eu.machine('a').revision, 'an idle site writes nothing').toBe(revision);
 });
 
-test('a receipt covers no later write, and one that is overdue delays no earlier write', async () => {
+test('a receipt covers no later write, and an overdue one delays no earlier write', async () => {
   await connectOneWay();
   const [b, c] = ['b', 'c'].map((id) => eu.engines.get(id));
   const first = await value(eu.keys('b').set('first', 1));
