@@ -93,10 +93,14 @@ export function encodeValue(value: unknown): Uint8Array {
   return writer.write(value);
 }
 
-/** Throws ERR_FRAME. */
-export function decodeValue(bytes: Uint8Array, from: 'client' | 'member'): unknown {
+/** Throws ERR_FRAME. `asViews` saves copies of bytes that are only decoded, and not kept. */
+export function decodeValue(
+  bytes: Uint8Array,
+  from: 'client' | 'member',
+  asViews: boolean = false,
+): unknown {
   try {
-    return (from === 'client' ? limitedReader : reader).read(bytes);
+    return (from === 'client' ? limitedReader : reader).read(bytes, asViews);
   } catch (cause) {
     throw frameError(`the ${from}'s message cannot be decoded: ${(cause as Error).message}`, cause);
   }
@@ -119,7 +123,7 @@ export class CallDecoder {
 
 /** Throws ERR_FRAME. */
 export function decodeRequest(bytes: Uint8Array): CallsRequest {
-  const value = decodeValue(bytes, 'client');
+  const value = decodeValue(bytes, 'client', true);
   const {
     calls,
     cluster,
@@ -141,7 +145,7 @@ export function decodeRequest(bytes: Uint8Array): CallsRequest {
 
 /** Throws ERR_FRAME. `count` is the number of calls in the request. */
 export function decodeResponse(bytes: Uint8Array, count: number): CallsResponse {
-  const value = decodeValue(bytes, 'member');
+  const value = decodeValue(bytes, 'member', true);
   const { cluster, index, replies, revision, urls = [] } = isPlainObject(value) ? value : NO_FIELDS;
   const hasHead = typeof cluster === 'string' && isCount(index) && isCount(revision);
   const hasReplies = replies === undefined || (Array.isArray(replies) && replies.length === count);

@@ -35,7 +35,7 @@ export interface SessionQuestion<T> {
   /** Called once. `isKnown`: it is certain whether the command was applied. */
   readonly onEnd: (isKnown: boolean) => void;
   /** True if a client in another process keeps track of the other attempts at this command. */
-  readonly isRelayed?: true;
+  readonly isRelayed?: true | undefined;
 }
 
 /** Implemented by `SessionRequests`. */

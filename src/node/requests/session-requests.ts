@@ -59,7 +59,18 @@ export class SessionRequests<C, R> {
         this.#calls.delete(call);
         what.onEnd(isKnown);
       };
-      const init = { ...what, resolve, reject, signal: wait.signal, onEnd };
+      // Spreading `what` would take a tenth of the time of a command.
+      const { entry, isRelayed, read, sequence } = what;
+      const init = {
+        entry,
+        isRelayed,
+        read,
+        sequence,
+        resolve,
+        reject,
+        signal: wait.signal,
+        onEnd,
+      };
       const call = new SessionCall<T>(init, this.#parts);
       this.#calls.add(call);
       // `close` waits for other calls first. If the node ends meanwhile, no turn would end this
