@@ -6,6 +6,9 @@ import { defineConfig } from 'vitest/config';
 /** Tests that only `npm run search` runs: they take long, or try the checks themselves. */
 const LONG = 'test/**/*.long.test.ts';
 
+/** Files of several seconds each. `npm run test:slow` runs them, so that `npm test` stays short. */
+const SLOW = readFileSync('test/slow-files.txt', 'utf8').trim().split('\n');
+
 /** Tests that need a PostgreSQL server. */
 const DATABASES = 'test/databases/**/*.test.ts';
 
@@ -56,7 +59,12 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: 'shared', include: SHARED, exclude: SIMULATIONS, isolate: false },
+        test: {
+          name: 'shared',
+          include: SHARED,
+          exclude: [...SIMULATIONS, ...SLOW],
+          isolate: false,
+        },
       },
       {
         extends: true,
@@ -75,7 +83,16 @@ export default defineConfig({
         test: {
           name: 'databases',
           include: [DATABASES],
-          exclude: [LONG],
+          exclude: [LONG, ...SLOW],
+          isolate: false,
+          globalSetup: 'test/databases/server.ts',
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'slow',
+          include: SLOW,
           isolate: false,
           globalSetup: 'test/databases/server.ts',
         },

@@ -40,11 +40,17 @@ describe('the scripts', () => {
     expect(writers).toEqual(['fix']);
   });
 
-  it('run verify and then the tests in npm test', () => {
-    expect(listCommands('test')).toEqual([
+  it('run the gates, npm test and the slow tests in test:all', () => {
+    expect(listCommands('test:all')).toEqual([
       'tsx tools/verify/main.ts',
       'vitest run --project=shared --project=alone --project=databases',
+      'vitest run --project=slow',
     ]);
+  });
+
+  it('leave only files that exist to the slow tests', () => {
+    const files = readFileSync(join(REPOSITORY, 'test/slow-files.txt'), 'utf8').trim().split('\n');
+    for (const file of files) expect(statSync(join(REPOSITORY, file)).isFile()).toBe(true);
   });
 
   it('look for faults that no test knows in npm run search', () => {
@@ -71,6 +77,7 @@ describe('the scripts', () => {
     expect(statSync(path).mode & 0o111).toBe(0o111);
     expect(text).toMatch(/^set -euo pipefail$/m);
     expect(text).toMatch(/^stage npm ci$.*^stage npm test$.*^stage npm run search$/ms);
+    expect(text).toMatch(/^stage npm run verify\nstage npm run test:slow$/m);
     expect(readFileSync(join(REPOSITORY, 'README.md'), 'utf8')).toMatch(/\bnpm test\b/);
   });
 });
