@@ -1,5 +1,6 @@
 // What a KvMachine puts into an incremental snapshot, and when it gives none.
 import { expect, test } from 'vitest';
+import { ChangedKeys } from '../../../src/kv/state/rows/changed-keys.ts';
 import { bytesOf, LATEST, observe, restoreChain } from '../../support/kv/chains.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 
@@ -75,6 +76,15 @@ test('the names of keys that come and go are not collected without limit', async
     site.write([{ key: `${at}`.repeat(500), delete: true }]);
   }
   expect(site.machine.changesSince(LATEST)).toBeUndefined();
+});
+
+test('the names of removed keys take at most 16 MiB of the heap, however large the rows', () => {
+  const [changed, name] = [new ChangedKeys(), 'x'.repeat(1000)];
+  changed.restart();
+  for (let at = 0; at < 16_000; at++) changed.addRemoved(name, 2 ** 33);
+  expect(changed.removed?.length).toBe(16_000);
+  for (let at = 0; at < 1000; at++) changed.addRemoved(name, 2 ** 33);
+  expect(changed.removed?.length).toBeUndefined();
 });
 
 test('a part that does not follow the state is refused, and no earlier part shows', async () => {

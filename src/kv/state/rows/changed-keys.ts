@@ -3,6 +3,8 @@
 
 /** The names of removed keys may take this share of the bytes of all rows, and a little more. */
 const [MAX_REMOVED_SHARE, MIN_REMOVED_BYTES] = [1 / 16, 64 * 1024];
+/** The names are on the heap, which may be much smaller than the rows, and no quota counts them. */
+const MAX_REMOVED_BYTES = 16 * 1024 * 1024;
 /** What a string takes besides its characters. */
 const STRING_BYTES = 32;
 
@@ -45,7 +47,8 @@ export class ChangedKeys {
   addRemoved(name: string, rowBytes: number): void {
     this.#removed?.push(name);
     this.#removedBytes += STRING_BYTES + name.length;
-    if (this.#removedBytes > MIN_REMOVED_BYTES + rowBytes * MAX_REMOVED_SHARE) this.stop();
+    const shareBytes = MIN_REMOVED_BYTES + rowBytes * MAX_REMOVED_SHARE;
+    if (this.#removedBytes > Math.min(shareBytes, MAX_REMOVED_BYTES)) this.stop();
   }
 
   /** The ids at the call, including those of removed keys. Later changes do not show. */
