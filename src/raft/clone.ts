@@ -3,8 +3,7 @@
 import type { ConfigurationAt } from './configuration.ts';
 import type { Progress } from './follower-progress.ts';
 import type { ReadAsk } from './read-state.ts';
-import { AWAY_TIMEOUTS } from './snapshot-sending.ts';
-import type { Snapshots } from './snapshots.ts';
+import { AWAY_TIMEOUTS, type Snapshots } from './snapshots.ts';
 import type { Leading, RaftState } from './state.ts';
 
 /**
@@ -190,7 +189,7 @@ function snapshotsOf({ snapshots, writes }: RaftState): readonly unknown[] {
   const { repairFrom, restoring, taking, wanted, wantedWhole } = snapshots;
   return [
     [latest?.id, latest?.index, taking, wanted, distrusted, machineDurable, repairFrom],
-    [restoring?.id, restoring?.index, wantedWhole],
+    [restoring?.id, restoring?.index, wantedWhole, snapshots.isDeclined],
     incoming && [incoming.head.id, incoming.term, incoming.stream, incoming.taken],
     incoming && [incoming.stored, incoming.storing, incoming.isWhole, incoming.ask],
     installing && [installing.head.id, Math.max(installing.write - writes.completed, 0)],

@@ -146,6 +146,8 @@ export interface SnapshotTaken {
    * machine that stores nothing.
    */
   readonly machineDurable: number;
+  /** True if the state machine was asked for its changes, and gave its whole state instead. */
+  readonly isDeclined?: boolean;
 }
 
 /**

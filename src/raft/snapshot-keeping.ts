@@ -8,7 +8,7 @@ import { membersOf, NO_CONFIGURATION, otherMembers } from './configuration.ts';
 import type { SnapshotTaken, TakeSnapshot } from './events.ts';
 import { bytesOf, compactLog, fitBytesBefore, termAt } from './log.ts';
 import { send } from './outbox.ts';
-import { baseOf, type SnapshotHead } from './snapshots.ts';
+import { AWAY_TIMEOUTS, baseOf, type SnapshotHead } from './snapshots.ts';
 import type { RaftState } from './state.ts';
 
 /** Shorter snapshots are not staggered, because they delay nobody. */
@@ -40,6 +40,7 @@ export function snapshotTaken(state: RaftState, event: SnapshotTaken): void {
   snapshots.taking = false;
   if (event.head === undefined) return pruneSnapshots(state);
   snapshots.machineDurable = event.machineDurable;
+  snapshots.isDeclined = event.isDeclined === true;
   // A snapshot of a state machine that has diverged is deleted again.
   if (snapshots.repairFrom > 0) pruneSnapshots(state);
   else keepSnapshot(state, event.head);
@@ -104,7 +105,9 @@ function isDue(state: RaftState): boolean {
   // MiB for every 100,000 commands took almost a third of a member's throughput.
   const lastBytes = baseOf(snapshots.latest)?.bytes ?? 0;
   // The parts of a chain share that growth, so a full chain lasts as long as a whole snapshot.
-  const dueBytes = (expansionFactor * lastBytes) / maxParts;
+  // A machine that has declined to give its changes may do so again, and must not be written whole
+  // at the pace of parts.
+  const dueBytes = (expansionFactor * lastBytes) / (snapshots.isDeclined ? 1 : maxParts);
   if (bytes < dueBytes) return false;
   return lastBytes < STAGGERED_BYTES || bytes >= dueBytes * staggerOf(state);
 }
@@ -116,12 +119,14 @@ function hasRoom({ options }: RaftState, { chain }: SnapshotHead): boolean {
 }
 
 /** True while an incremental snapshot is not enough. */
-function needsWhole({ leading, options, snapshots }: RaftState): boolean {
+function needsWhole({ leading, now, options, snapshots }: RaftState): boolean {
   const base = baseOf(snapshots.latest);
   if (base === undefined || (options.snapshot.maxParts ?? 1) === 1) return true;
   if (base.id === snapshots.distrusted || base.index < snapshots.wantedWhole) return true;
-  for (const { sending } of leading?.progress.values() ?? []) {
-    if (sending?.head.chain !== undefined) return true;
+  for (const { contactMs, sending } of leading?.progress.values() ?? []) {
+    // A follower that is down needs a snapshot again after each compaction, but cannot take one.
+    const isAway = now - contactMs > AWAY_TIMEOUTS * options.electionMaxMs;
+    if (sending?.head.chain !== undefined && !isAway) return true;
   }
   return false;
 }

@@ -10,14 +10,8 @@ import type { MemberId } from './member-id.ts';
 import type { HeartbeatAck, SnapshotAck, SnapshotChunk, SnapshotRequest } from './messages.ts';
 import { send } from './outbox.ts';
 import { pruneSnapshots } from './snapshot-keeping.ts';
-import type { Sending, SnapshotHead } from './snapshots.ts';
+import { AWAY_TIMEOUTS, type Sending, type SnapshotHead } from './snapshots.ts';
 import type { Leading, RaftState } from './state.ts';
-
-/**
- * A follower that was not heard for that many longest election timeouts is sent no snapshot, and no
- * log is kept for it.
- */
-export const AWAY_TIMEOUTS = 10;
 
 /**
  * Starts to send the latest snapshot. First the follower is asked how much of it it has already.

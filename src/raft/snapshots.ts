@@ -10,6 +10,12 @@
 import type { ConfigurationAt } from './configuration.ts';
 import type { LogPosition } from './log.ts';
 
+/**
+ * A follower that was not heard for that many longest election timeouts is sent no snapshot, and no
+ * log is kept for it.
+ */
+export const AWAY_TIMEOUTS = 10;
+
 /** Where a snapshot is in the log, and what it says beside the state of the machine. */
 export interface SnapshotHead extends LogPosition {
   /** Its name. No other snapshot, of any member, has the same. */
@@ -100,6 +106,8 @@ export interface Snapshots {
   wanted: number;
   /** The highest index for which somebody has needed a whole snapshot. */
   wantedWhole: number;
+  /** The last snapshot is whole only because the state machine declined to give its changes. */
+  isDeclined: boolean;
   /**
    * The name of a snapshot that arrived damaged on another member. The next snapshot replaces it,
    * even if it is no newer.
@@ -181,6 +189,7 @@ export function createSnapshots(stored: {
     taking: false,
     wanted: 0,
     wantedWhole: 0,
+    isDeclined: false,
     distrusted: undefined,
     machineDurable: Number.POSITIVE_INFINITY,
     incoming: undefined,

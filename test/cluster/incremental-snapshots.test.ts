@@ -185,6 +185,41 @@ test('a machine that declines to give its changes gets a whole snapshot', async 
   expect(await snapshots(1)).toEqual([1]);
 });
 
+test('a machine that declines is not written whole as often as parts are due', async () => {
+  await start('a', { everyEntries: 1, expansionFactor: 4 });
+  await snapshots(1);
+  const machine = fleet.machines.get('a');
+  const isTakenAfter = async (bases: number) => {
+    const before = await chainAt();
+    await fleet.propose(1, 'x'.repeat(bases * before[0].bytes));
+    await fleet.world.clock.advance(10);
+    return (await chainAt()).at(-1).id !== before.at(-1).id;
+  };
+  machine.declines = true;
+  expect([await isTakenAfter(1), await isTakenAfter(3)]).toEqual([true, false]);
+  machine.declines = false;
+  expect([await isTakenAfter(1), (await chainAt()).length]).toEqual([true, 2]);
+  expect(await isTakenAfter(1)).toBe(true);
+});
+
+test('a leader takes no whole snapshots for a member that is down', async () => {
+  await start('abc', { maxParts: 100 });
+  await fleet.stop('c');
+  // A new leader probes, so the entry that it would send next soon leaves its log.
+  await fleet.world.value(fleet.world.node('a').transferLeadership('b'));
+  const lengths: number[] = [];
+  for (let round = 0; round < 4; round++) {
+    await fleet.world.clock.advance(30_000);
+    await snapshots(1, 'b');
+    await fleet.world.clock.advance(10);
+    lengths.push((await chainAt('b')).length);
+  }
+  expect(lengths).toEqual([1, 2, 3, 4]);
+  await restart('c');
+  await fleet.inStep();
+  expect(commandsOf('c')).toEqual(commandsOf('a'));
+});
+
 test('a chain does not go on across a change of members', async () => {
   await start('abc');
   await snapshots(2);

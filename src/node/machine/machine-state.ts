@@ -36,6 +36,8 @@ export interface Captured {
   readonly machine: SnapshotSource;
   /** True if `machine` has only the changes since the previous snapshot. */
   readonly isIncremental?: boolean;
+  /** True if the state machine was asked for its changes, and gave none. */
+  readonly isDeclined?: boolean;
   /** How far a state machine that keeps its state itself has stored it. */
   readonly durable: LogPosition | undefined;
 }
@@ -66,13 +68,13 @@ export class MachineState {
     return this.#exclusive((at) => {
       const { machine, sessions } = this.#parts;
       const library = encodeSessions(sessions.table);
-      const whole = () =>
+      const whole = (why?: Pick<Captured, 'isDeclined'>) =>
         andThen(machine.snapshot(), (source) =>
-          this.#withDurable({ at, library, machine: source }),
+          this.#withDurable({ at, library, machine: source, ...why }),
         );
       if (previous === undefined || !canFollow(previous, at)) return whole();
       return andThen(machine.changesSince?.(previous.index), (changes) => {
-        if (changes === undefined) return whole();
+        if (changes === undefined) return whole({ isDeclined: true });
         return this.#withDurable({ at, library, machine: changes, isIncremental: true });
       });
     });

@@ -210,7 +210,7 @@ export class Snapshotter {
     const header = headerAt(captured.at, captured.isIncremental ? previous?.stored : undefined);
     const head = signal.aborted ? undefined : await this.#save(captured, header, signal);
     if (head !== undefined) this.#pauseMs = SHORTEST_PAUSE_MS;
-    return { head, machineDurable };
+    return { head, machineDurable, ...(captured.isDeclined && { isDeclined: true }) };
   }
 
   /**
