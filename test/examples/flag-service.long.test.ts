@@ -35,7 +35,8 @@ async function expectFlags(fleet: Fleet, id: string, names: readonly string[]) {
     const { body } = await fleet.call(id, 'GET', '/flags');
     return names.filter((name) => body[name] === undefined);
   };
-  await expect.poll(missing, { ...PATIENTLY, interval: 100 }).toEqual([]);
+  // A site whose peer was down for all of its retries tries again only after a minute.
+  await expect.poll(missing, { timeout: 120_000, interval: 100 }).toEqual([]);
 }
 
 async function expectNothingLost(fleet: Fleet, load: Load) {
