@@ -54,13 +54,14 @@ describe('the scripts', () => {
   });
 
   it('look for faults that no test knows in npm run search', () => {
+    const slowdown = `\${SLOWDOWN:-1}`;
     const commands = [
       `vitest run --project=long --shard=\${SHARD:-1/1}`,
-      `npm run -s sim -- --seeds $((300 / \${SLOWDOWN:-1}))`,
-      `npm run -s sim:disk -- --seeds $((30 / \${SLOWDOWN:-1}))`,
-      `npm run -s sim:sites -- --seeds $((150 / \${SLOWDOWN:-1}))`,
+      `npm run -s sim -- --seeds $((300 / ${slowdown}))`,
+      `npm run -s sim:disk -- --seeds $((30 / ${slowdown}))`,
+      `npm run -s sim:sites -- --seeds $((150 / ${slowdown}))`,
       'npm run -s sim:tables -- --from 0 --seeds 200 --budget 32',
-      `npm run -s mutants -- --rotate 64 --budget $((240 / \${SLOWDOWN:-1}))`,
+      `npm run -s mutants -- --rotate $((64 * ${slowdown})) --budget $((240 * ${slowdown}))`,
     ];
     expect(listCommands('search')).toEqual(commands);
     expect(listCommands('test:search')).toEqual(commands);
