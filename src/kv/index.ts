@@ -36,6 +36,8 @@ export {
   refusalError,
   type WrittenTransaction,
 } from './client/propose-writes.ts';
+/** @internal */
+export { revisionQuery } from './client/revision-query.ts';
 export {
   byteValues,
   decodeAmongOthers,

@@ -59,7 +59,10 @@ export function compressed(transport: Transport, options: CompressionOptions = {
   const rule = withMethods('open', 'setPeers', 'send', 'close');
   checkArgument('compressed: transport', transport, rule);
   checkOptions('compressed', options, RULES);
-  if (transport instanceof CompressingTransport) return transport;
+  checkArgument('compressed: transport', transport, {
+    accepted: 'a transport that does not compress already',
+    accepts: (value) => !(value instanceof CompressingTransport),
+  });
   return new CompressingTransport(transport, options);
 }
 

@@ -6,7 +6,13 @@
 import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, whenAborted, withWaitOptions } from '../../host/index.ts';
-import { jsonValues, KvClient, type KvVersion, type ValueCodec } from '../../kv/index.ts';
+import {
+  jsonValues,
+  KvClient,
+  type KvVersion,
+  revisionQuery,
+  type ValueCodec,
+} from '../../kv/index.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import type { Backend } from '../backend.ts';
 import { CacheFile } from './cache-file.ts';
@@ -247,7 +253,7 @@ export class LiveMap<V> implements LiveKeys<V> {
   async #confirm(): Promise<void> {
     const { clock, feed, proposer } = this.#backend;
     const { signal } = this.#stopping;
-    const query = { type: 'list', namespace: this.#namespace, prefix: '', limit: 0 } as const;
+    const query = revisionQuery(this.#namespace);
     for (await pause(clock, CONFIRM_EVERY_MS, signal); !signal.aborted; ) {
       const askedMs = clock.now();
       const answer = await proposer.read(query, { signal }).catch(() => undefined);

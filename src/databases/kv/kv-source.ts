@@ -12,7 +12,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
-import type { KeyName, KvMachine, KvProposer } from '../../kv/index.ts';
+import { type KeyName, type KvMachine, type KvProposer, revisionQuery } from '../../kv/index.ts';
 import {
   checkArgument,
   checkOptions,
@@ -122,7 +122,7 @@ export class KvSource implements ChangeSource {
   async #catchUp(signal: AbortSignal): Promise<void> {
     const { proposer, tables } = this.#options;
     const { namespace = '' } = tables[0] ?? {};
-    await proposer.read({ type: 'list', namespace, prefix: '', limit: 0 }, { signal });
+    await proposer.read(revisionQuery(namespace), { signal });
   }
 
   /** Before the first write, all histories are the same. */

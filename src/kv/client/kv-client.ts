@@ -34,6 +34,7 @@ import type { WatchedNames } from '../machine/watchers.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
 import { Pages, readHistory } from './pages.ts';
 import { isBytes, type KvProposer, ownBytes, refusalError } from './propose-writes.ts';
+import { revisionQuery } from './revision-query.ts';
 import {
   decodeAmongOthers,
   decodeVersion,
@@ -348,8 +349,7 @@ export class KvClient<V> {
       after: after ?? now,
       signal,
       readRevision: async () => {
-        const query = { type: 'list', namespace, prefix: '', limit: 0 } as const;
-        return (await proposer.read(query, { signal })).revision;
+        return (await proposer.read(revisionQuery(namespace), { signal })).revision;
       },
       name: `${namespace}/${name}`,
       isPrefix,

@@ -23,6 +23,7 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { KvClient } from '../client/kv-client.ts';
+import { revisionQuery } from '../client/revision-query.ts';
 import type { KvVersion } from '../client/value-codec.ts';
 import type { IndexEntries, IndexEntry } from './index-entries.ts';
 import { IndexFollower } from './index-follower.ts';
@@ -171,8 +172,7 @@ export class KeyIndex<V> implements Disposable {
     const { consistency, signal: given, timeoutMs = TIMEOUT_MS } = options;
     const follower = this.#follower;
     const limits = { clock: this.#clock, closing: follower.ended, cause: () => follower.failure };
-    // Any key will do. A list would walk over the deleted keys, even with the limit 0.
-    const query = { type: 'get', namespace: this.#namespace, key: '\0' } as const;
+    const query = revisionQuery(this.#namespace);
     return withWaitOptions(call, { signal: given, timeoutMs }, limits, async (signal) => {
       const read = { consistency, signal, timeoutMs };
       const { revision } = await this.#client.proposer.read(query, read);

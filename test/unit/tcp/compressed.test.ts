@@ -96,6 +96,7 @@ test('the wrapper has the optional methods of its transport, and no others', () 
   expect(() => tcp.checkAddress?.('no port')).toThrow(/no port/);
   expect(compressed(new MemoryNetwork().transport('a')).checkAddress).toBeUndefined();
   expect(() => compressed(TcpTransport)).toThrow(/transport is a function/);
+  expect(() => compressed(tcp, { minBytes: 1 })).toThrow(/compress already/);
   expect(() => compressed(tcp, { level: 9 })).toThrow(/no option 'level'/);
 });
 
