@@ -4,9 +4,9 @@
 import type { Socket } from 'node:net';
 import type { Cancel, Clock, Lane, MemberId } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { MessageReader } from '../framing/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { FrameWriter } from './frame-writer.ts';
-import { MessageReader } from './message-reader.ts';
 import {
   decodeHello,
   decodeRefusal,

@@ -1,10 +1,9 @@
 // The format of messages between two members: length u32 · kind u8 · body. The length includes the
 // kind and the body.
 import type { MemberId } from '../contracts/index.ts';
+import { HEADER_BYTES, writeHeader } from '../framing/index.ts';
 import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
-
-export const HEADER_BYTES: number = 4 + 1;
 
 const MAGIC = 0x4358_5357;
 /** The version of these messages. Frames have a version of their own. */
@@ -42,12 +41,6 @@ export function messageOf(kind: TcpMessageKind, body: Uint8Array = NOTHING): Uin
   writeHeader(message, KINDS[kind], body.length);
   message.set(body, HEADER_BYTES);
   return message;
-}
-
-export function writeHeader(target: Uint8Array, kind: number, bodyBytes: number): void {
-  const writer = new ByteWriter(target);
-  writer.u32(1 + bodyBytes);
-  writer.u8(kind);
 }
 
 export function encodeHello({ clusterId, from, maxFrameBytes, to }: Hello): Uint8Array {

@@ -47,6 +47,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: [],
     filePackages: { 'checksum.ts': ['xxhash-wasm'] },
   },
+  framing: { imports: LEAVES, packages: [] },
   msgpack: { imports: LEAVES, packages: ['node:util'] },
   raft: { pure: true, imports: LEAVES, packages: [] },
   versions: { pure: true, imports: LEAVES, packages: [] },
@@ -99,7 +100,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: ['node:*'],
   },
   tcp: {
-    imports: ['formats', 'contracts', 'host', ...LEAVES],
+    imports: ['framing', 'formats', 'contracts', 'host', ...LEAVES],
     packages: ['node:crypto', 'node:events', 'node:net', 'node:tls', 'node:zlib'],
   },
   kv: {
@@ -163,15 +164,24 @@ export const IMPORT_TABLE: ImportTable = {
     ],
   },
   http: {
-    imports: ['http/protocol', 'defined', 'kv', 'formats', 'contracts', 'host', ...LEAVES],
+    imports: [
+      'http/protocol',
+      'framing',
+      'defined',
+      'kv',
+      'formats',
+      'contracts',
+      'host',
+      ...LEAVES,
+    ],
     types: ['node', 'raft', 'versions'],
-    packages: ['node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:stream'],
+    packages: ['node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream'],
   },
-  'http/protocol': { imports: ['msgpack', ...LEAVES], packages: [] },
+  'http/protocol': { imports: ['framing', 'msgpack', ...LEAVES], packages: ['node:stream'] },
   client: {
-    imports: ['http/protocol', 'kv', 'formats', 'raft', 'contracts', 'host', ...LEAVES],
+    imports: ['http/protocol', 'framing', 'kv', 'formats', 'raft', 'contracts', 'host', ...LEAVES],
     types: ['services'],
-    packages: ['node:crypto', 'node:http', 'node:https', 'node:url'],
+    packages: ['node:crypto', 'node:http', 'node:https', 'node:net', 'node:url'],
   },
   cluster: {
     imports: [

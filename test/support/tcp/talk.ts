@@ -1,9 +1,9 @@
 // One side of a connection over a fake socket. The test plays the other side, byte by byte.
 import type { MemberId } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
+import { MessageReader } from '../../../src/framing/index.ts';
 import { joinBytes } from '../../../src/lib/bytes.ts';
 import { Connection } from '../../../src/tcp/connection.ts';
-import { MessageReader } from '../../../src/tcp/message-reader.ts';
 import {
   encodeHello,
   type Hello,

@@ -1,7 +1,7 @@
-// Splits the received bytes into messages. Until the other side is known, it allocates at most
+// Splits the received bytes into messages. Unless the other side is known, it allocates at most
 // twice what has arrived, not what a message claims as its length.
 import { frameError } from '../lib/bytes.ts';
-import { HEADER_BYTES } from './messages.ts';
+import { HEADER_BYTES, lengthIn } from './message-header.ts';
 
 /** Returns false to stop reading. */
 export type TakeMessage = (kind: number, body: Uint8Array) => boolean;
@@ -11,7 +11,7 @@ const NOTHING = new Uint8Array(0);
 export class MessageReader {
   /** The longest body to accept. */
   maxBytes: number;
-  /** The sender is a known member, so a message gets its whole room at once. That saves copies. */
+  /** The sender is trusted, so a message gets its whole room at once. That saves copies. */
   isKnown = false;
   /** The beginning of an incomplete message. */
   #held: Uint8Array = NOTHING;
@@ -77,7 +77,7 @@ export class MessageReader {
    */
   #totalOf(bytes: Uint8Array): number {
     if (bytes.length < HEADER_BYTES) return HEADER_BYTES;
-    const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
+    const length = lengthIn(bytes);
     if (length === 0) throw frameError('received an empty message');
     if (length - 1 > this.maxBytes) {
       throw frameError(`received a message of ${length - 1} bytes; at most ${this.maxBytes} fit`);
