@@ -69,8 +69,8 @@ export function isRecognisedVoter(state: RaftState, config: RaftState['config'])
  */
 export function isPassive(state: RaftState): boolean {
   const { config, id } = state;
-  if (membersOf(config).length === 0) return true;
-  return isVoter(config, id) && !isRecognisedVoter(state, config);
+  if (isVoter(config, id)) return !isRecognisedVoter(state, config);
+  return membersOf(config).length === 0;
 }
 
 /**

@@ -116,6 +116,7 @@ export class ClusterMachine
   }
 
   quotas(): readonly Quota[] {
+    if (this.#inForce.length === 0) return this.#keys.quotas();
     return this.#all.flatMap((machine) => machine.quotas?.() ?? []);
   }
 

@@ -21,10 +21,13 @@ export type DigestVerdict =
 /** The latest digests of each member. */
 export class DigestReports {
   readonly #told = new Map<MemberId, ReadonlyMap<number, string>>();
+  /** No digest has a higher index. */
+  #highest = 0;
 
   add(from: MemberId, digests: readonly DigestAt[]): void {
     const latest = digests.slice(-MAX_DIGESTS);
     this.#told.set(from, new Map(latest.map(({ digest, index }) => [index, digest])));
+    this.#highest = Math.max(this.#highest, ...latest.map(({ index }) => index));
   }
 
   clear(): void {
@@ -43,6 +46,8 @@ export class DigestReports {
 
   /** Indexes above `index` with at least one digest, ascending. */
   above(index: number): readonly number[] {
+    // A leader asks after each batch of entries, and there is seldom a new digest.
+    if (this.#highest <= index) return [];
     const all = new Set([...this.#told.values()].flatMap((each) => [...each.keys()]));
     return [...all].filter((each) => each > index).sort((a, b) => a - b);
   }
