@@ -127,6 +127,8 @@ export class ClusterLink {
   /** Turns to the next member, unless the client has left this one already. */
   avoid(endpoint: MemberEndpoint): void {
     if (endpoint !== this.#current) return;
+    // Behind a load balancer, a new connection may lead to another member.
+    endpoint.upgraded.closeIdle();
     const next = (this.#endpoints.indexOf(endpoint) + 1) % this.#endpoints.length;
     this.#moveTo(this.#endpoints[next] as MemberEndpoint);
   }
@@ -153,6 +155,7 @@ export class ClusterLink {
     this.saw(index);
     this.revision = Math.max(this.revision, revision);
     this.contactMs = systemClock.now();
+    if (response.canUpgrade === true) endpoint.upgraded.offered();
     if (urls !== undefined && urls.length > 0) this.#learn(urls);
     if (isLeader && urls !== undefined) this.#moveTo(endpoint);
     else if (!isLeader && endpoint === this.#current) this.#findLeader();

@@ -13,21 +13,18 @@ import { CoxswainError } from '../errors.ts';
 import { readStream } from '../host/index.ts';
 import { CALLS_TYPE, decodeError } from '../http/protocol/index.ts';
 import type { ClientSettings } from './options.ts';
+import { MAX_RESPONSE_BYTES, type Posted } from './upgraded-connection.ts';
+import { UpgradedPool } from './upgraded-pool.ts';
 
-/** A transaction is never split, and may be this long. */
-const RESPONSE_LIMITS = { maxBytes: 1024 * 1024 * 1024 };
+const RESPONSE_LIMITS = { maxBytes: MAX_RESPONSE_BYTES };
 const ERROR_LIMITS = { maxBytes: 64 * 1024 };
 /** With a timeout, an agent also drops an idle connection before the server says that it will. */
 const AGENT = { keepAlive: true, timeout: 60_000 };
 const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
-export interface Posted {
-  readonly body: Promise<Uint8Array>;
-  readonly abort: () => void;
-}
-
 export class MemberEndpoint {
   readonly url: URL;
+  readonly upgraded: UpgradedPool;
   readonly #agent: HttpAgent;
   readonly #send: (options: RequestOptions) => ClientRequest;
   readonly #target: RequestOptions;
@@ -41,7 +38,11 @@ export class MemberEndpoint {
     this.#send = isSecure ? httpsRequest : httpRequest;
     this.#target = urlToHttpOptions(url);
     const authorization = token === undefined ? [] : ['authorization', `Bearer ${token}`];
-    this.#headers = ['host', url.host, 'content-type', CALLS_TYPE, ...authorization];
+    this.#headers = ['host', url.host, ...authorization];
+    this.upgraded = new UpgradedPool({
+      get: (headers, timeoutMs) => this.#request('GET', headers, timeoutMs),
+      lost: (cause) => this.#lost(cause),
+    });
   }
 
   /**
@@ -49,19 +50,10 @@ export class MemberEndpoint {
    * `not-applied` only if no connection was made, or if the member says so.
    */
   post(bytes: Uint8Array, silentMs: number): Posted {
-    const { hostname, path, port } = this.#target;
-    // Node.js writes a list of headers as it is, which is much faster than an object.
-    const headers = [...this.#headers, 'content-length', String(bytes.length)] as never;
-    const options = {
-      hostname,
-      port,
-      path,
-      method: 'POST',
-      headers,
-      agent: this.#agent,
-      timeout: silentMs,
-    };
-    const request = this.#send(options);
+    const connection = this.upgraded.take();
+    if (connection !== undefined) return connection.request(bytes, silentMs);
+    const headers = ['content-type', CALLS_TYPE, 'content-length', String(bytes.length)];
+    const request = this.#request('POST', headers, silentMs);
     const body = new Promise<Uint8Array>((resolve, reject) => {
       const fail = (cause: unknown) => reject(this.#lost(cause as NodeJS.ErrnoException));
       request.on('error', fail);
@@ -78,7 +70,15 @@ export class MemberEndpoint {
   }
 
   close(): void {
+    this.upgraded.close();
     this.#agent.destroy();
+  }
+
+  #request(method: string, more: readonly string[], timeout: number): ClientRequest {
+    const { hostname, path, port } = this.#target;
+    // Node.js writes a list of headers as it is, which is much faster than an object.
+    const headers = [...this.#headers, ...more] as never;
+    return this.#send({ hostname, port, path, method, headers, agent: this.#agent, timeout });
   }
 
   #lost(cause: NodeJS.ErrnoException): CoxswainError {

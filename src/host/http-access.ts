@@ -22,12 +22,16 @@ export function hostOf({ headers }: IncomingMessage): string | undefined {
  * this server from a visitor's browser. Such a request has that site's name as its host.
  */
 export function isLocalRequest(request: IncomingMessage): boolean {
-  const { headers, socket } = request;
   return (
-    LOOPBACK_SOCKET.test(socket.remoteAddress ?? '') &&
+    LOOPBACK_SOCKET.test(request.socket.remoteAddress ?? '') &&
     LOOPBACK_HOST.test(hostOf(request) ?? '') &&
-    PROXY_HEADERS.every((name) => headers[name] === undefined)
+    !isForwarded(request)
   );
+}
+
+/** True if a proxy says that it has passed the request on. */
+export function isForwarded({ headers }: IncomingMessage): boolean {
+  return PROXY_HEADERS.some((name) => headers[name] !== undefined);
 }
 
 /** False if the request has crossed a network without TLS. A Unix socket has no address. */

@@ -9,6 +9,7 @@ export {
   checkToken,
   hostOf,
   isConfidential,
+  isForwarded,
   isLocalRequest,
   secretDigest,
 } from './http-access.ts';

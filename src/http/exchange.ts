@@ -13,7 +13,7 @@ import type { Authenticator } from './access/authenticator.ts';
 import type { Principal } from './access/tokens.ts';
 import type { Gateway } from './gateway.ts';
 import type { KeyReader } from './key-reader.ts';
-import { badRequest, StatusError } from './responses.ts';
+import { badRequest, StatusError, unavailable } from './responses.ts';
 import type { WatcherLimit } from './watcher-limit.ts';
 
 export interface ApiParts {
@@ -40,6 +40,18 @@ export interface ApiExchange {
   /** The raw segments of the path, after the name of the resource. */
   readonly segments: readonly string[];
   readonly query: string;
+}
+
+/** What the calls of a client use of their request, which need not have come by HTTP. */
+export type CallsExchange = Pick<
+  ApiExchange,
+  'ended' | 'principal' | 'reader' | 'request' | 'reservation'
+>;
+
+/** Throws ERR_ACCESS_DENIED, or ERR_CLOSED once the handler is closed. */
+export function principalOf(parts: ApiParts, request: FrameworkRequest): Principal {
+  if (parts.closing.aborted) throw unavailable('this member is closing; use another one');
+  return parts.authenticator.principalOf(request);
 }
 
 export async function readBody(

@@ -1,5 +1,5 @@
 // Authenticates a request, reserves memory for it, and passes it to its path.
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CoxswainError } from '../errors.ts';
 import {
   backgroundClock,
@@ -16,7 +16,8 @@ import {
 } from '../host/index.ts';
 import { Authenticator } from './access/authenticator.ts';
 import { CallServer } from './calls/call-server.ts';
-import type { ApiExchange, ApiParts } from './exchange.ts';
+import { ServedConnection, type UpgradeParts } from './calls/served-connection.ts';
+import { type ApiExchange, type ApiParts, principalOf } from './exchange.ts';
 import { Gateway } from './gateway.ts';
 import { KeyReader } from './key-reader.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
@@ -42,6 +43,12 @@ export interface ApiHandler extends NodeHandler {
    * Call it before you close the server.
    */
   close(): void;
+  /**
+   * Takes over the connection of an `UpgradableRequest`, at the event `upgrade` of its server.
+   *
+   * @internal
+   */
+  upgrade(request: IncomingMessage, head: Uint8Array): void;
 }
 
 /** Resolves with undefined if it has written the response itself. */
@@ -75,7 +82,8 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
     parts.authenticator.close();
     closing.abort();
   };
-  return Object.assign(handler, { close });
+  const upgrade: ApiHandler['upgrade'] = (request, head) => router.upgrade(request, head);
+  return Object.assign(handler, { close, upgrade });
 }
 
 /**
@@ -91,13 +99,12 @@ export function refuseUnready(request: FrameworkRequest, response: ServerRespons
 }
 
 class ApiRouter {
-  readonly #parts: ApiParts;
-  readonly #budget = new RequestBudget();
+  readonly #parts: UpgradeParts;
   readonly #paths: PathTable;
 
   constructor(parts: ApiParts) {
     const calls = new CallServer(parts);
-    this.#parts = parts;
+    this.#parts = { ...parts, calls, budget: new RequestBudget() };
     this.#paths = new Map<string, Readonly<Record<string, PathMethod>>>([
       ['calls', { POST: (exchange) => calls.answer(exchange) }],
       ['keys', { GET: getKeys, HEAD: getKeys, PUT: putKey, DELETE: deleteKey }],
@@ -126,6 +133,16 @@ class ApiRouter {
       .catch(() => void response.destroy());
   }
 
+  /** A client whose upgrade fails goes on with `POST`, whose response tells it the reason. */
+  upgrade(request: IncomingMessage, head: Uint8Array): void {
+    try {
+      principalOf(this.#parts, request);
+    } catch {
+      return void request.socket.destroy();
+    }
+    new ServedConnection(this.#parts, request, head);
+  }
+
   async #answer(
     methods: Readonly<Record<string, PathMethod>> | undefined,
     {
@@ -140,14 +157,13 @@ class ApiRouter {
       const accepted = [...this.#paths.keys()].map((name) => `/v1/${name}`).join(', ');
       throw new StatusError(404, 'ERR_INVALID_OPTION', `unknown path; accepted: ${accepted}`);
     }
-    if (parts.closing.aborted) throw unavailable('this member is closing; use another one');
-    const principal = parts.authenticator.principalOf(request);
+    const principal = principalOf(parts, request);
     const method = methods[request.method ?? ''];
     if (method === undefined) {
       const allow = Object.keys(methods).join(', ');
       throw new StatusError(405, 'ERR_INVALID_OPTION', `this path accepts ${allow}`, { allow });
     }
-    const reservation = this.#budget.open(principal.name ?? 'this machine');
+    const reservation = parts.budget.open(principal.name ?? 'this machine');
     const ended = parts.connections.ended(request, response).then(reservation.release);
     const reader = new KeyReader(parts.gateway, principal, reservation);
     const exchange = {

@@ -1,7 +1,7 @@
 // JSON responses, and the status of each error.
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import type { HttpHeaders, OutgoingResponse } from '../host/index.ts';
-import { encodeError } from './protocol/index.ts';
+import { encodeError, type WireError } from './protocol/index.ts';
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_INVALID_OPTION: 400,
@@ -45,10 +45,15 @@ export function jsonResponse(json: string, status = 200, more: HttpHeaders = {})
   return { status, headers, body: Buffer.from(`${json}\n`) };
 }
 
-export function errorResponse(thrown: unknown): OutgoingResponse {
+/** The error of a whole request. Every error that may follow a proposal has an outcome. */
+export function requestError(thrown: unknown): WireError {
   const error = encodeError(thrown);
-  // Every error that may follow a proposal has an outcome.
-  const json = JSON.stringify({ error: { ...error, outcome: error.outcome ?? 'not-applied' } });
+  return { ...error, outcome: error.outcome ?? 'not-applied' };
+}
+
+export function errorResponse(thrown: unknown): OutgoingResponse {
+  const error = requestError(thrown);
+  const json = JSON.stringify({ error });
   if (thrown instanceof StatusError) return jsonResponse(json, thrown.status, thrown.headers);
   return jsonResponse(json, STATUSES[error.code] ?? (error.retryable ? 503 : 500));
 }

@@ -178,3 +178,8 @@ export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
 export function frameError(message: string, cause?: unknown): CoxswainError {
   return new CoxswainError('ERR_FRAME', message, cause === undefined ? {} : { cause });
 }
+
+/** The same memory as a plain Uint8Array, so that its parts and their copies are no Buffers. */
+export function plainView(bytes: Uint8Array): Uint8Array {
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+}

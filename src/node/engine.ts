@@ -216,9 +216,11 @@ export class Engine<C, R, Q, A> {
   /**
    * What `waitFor` looks at in every turn. A whole status would take a tenth of a follower's time.
    */
-  get place(): Pick<NodeStatus, 'applied' | 'leader' | 'role'> {
+  get place(): Pick<NodeStatus, 'applied' | 'cluster' | 'leader' | 'role' | 'running'> {
     const running = this.#fault === undefined && this.#closing === undefined;
-    return { ...standingOf(this.#state, running), applied: this.#machine.applier.applied };
+    const { leader, role } = standingOf(this.#state, running);
+    const { applied } = this.#machine.applier;
+    return { applied, cluster: this.#basics.record.identity.clusterId, leader, role, running };
   }
 
   status(): NodeStatus {

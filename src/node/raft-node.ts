@@ -242,8 +242,9 @@ export class RaftNode<C, R, Q = never, A = never>
    * @internal
    */
   get relay(): SessionRelay<C, R> {
-    this.#relay ??= this.#engine.sessions.relay((call, options) =>
-      this.#checkWait(`session.${call}`, options, ['signal', 'timeoutMs']),
+    this.#relay ??= this.#engine.sessions.relay(
+      (call, options) => this.#checkWait(`session.${call}`, options, ['signal', 'timeoutMs']),
+      () => this.#engine.place,
     );
     return this.#relay;
   }

@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { HttpServer } from '../../src/cluster/member/http-server.ts';
 import { createHandler, type ServedNode } from '../../src/http/index.ts';
 import type { Logger, RaftNode } from '../../src/index.ts';
 import type { KvAnswer, KvCommand, KvMachine, KvQuery, KvResult } from '../../src/kv/index.ts';
@@ -27,7 +28,13 @@ export async function serveHttp(
     token: tokenOf('admin', secret),
     tokens: [{ name: 'app', token: tokenOf('app', secret), may: 'write', namespaces: [NAMESPACE] }],
   });
-  const server = createServer(handler);
+  // One member takes calls only by POST, as in a host's own server.
+  const server =
+    setup.id === 'a'
+      ? createServer(handler)
+      : new HttpServer(handler).on('upgrade', (request, _socket, head) =>
+          handler.upgrade(request, head),
+        );
   server.listen(host === undefined ? 0 : HTTP_PORT, host ?? '127.0.0.1');
   await once(server, 'listening');
   return (server.address() as AddressInfo).port;

@@ -77,6 +77,12 @@ export class Endpoints {
     else say(response, 404, 'Not found. The paths are /live, /ready, /metrics, /v1/, /inspector/.');
   };
 
+  /** Closes the connection unless it is a client's, and this member serves clients. */
+  upgrade(request: IncomingMessage, head: Uint8Array): void {
+    if (this.#api !== undefined && request.url === '/v1/calls') this.#api.upgrade(request, head);
+    else request.socket.destroy();
+  }
+
   serveClients(api: ApiHandler): void {
     this.#api = api;
     if (this.#isClosing) api.close();

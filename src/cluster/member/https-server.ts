@@ -3,6 +3,7 @@ import type { RequestListener } from 'node:http';
 import { Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { Clock, Logger } from '../../contracts/index.ts';
+import { UpgradableRequest } from '../../http/index.ts';
 import type { ServerCertificate } from '../options/options.ts';
 
 const RELOAD_MS = 1000;
@@ -17,7 +18,7 @@ export class HttpsServer extends Server {
     handler: RequestListener,
     { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   ) {
-    super(read(), handler);
+    super({ ...read(), IncomingMessage: UpgradableRequest }, handler);
     // This listener runs before the one that begins the handshake.
     this.prependListener('connection', (socket: Duplex) => {
       this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
@@ -27,7 +28,7 @@ export class HttpsServer extends Server {
     });
   }
 
-  /** Node.js leaves out those in a handshake, and `close` would wait two minutes for them. */
+  /** Node.js leaves out upgraded ones, and those in a handshake. `close` would wait for them. */
   override closeAllConnections(): void {
     super.closeAllConnections();
     for (const socket of this.#sockets) socket.destroy();

@@ -134,7 +134,7 @@ export class MemberBackend implements Backend {
     const settings = this.#settings;
     const { clock, folder, self, tcp } = settings;
     if (folder !== undefined) await checkMemberPort(settings);
-    this.#server = await listenForHttp(settings, this.endpoints.handler);
+    this.#server = await listenForHttp(settings, this.endpoints);
     let caughtUp: () => void = () => undefined;
     const writable = new Promise<void>((resolve) => {
       caughtUp = resolve;

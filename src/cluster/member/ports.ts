@@ -1,21 +1,24 @@
 // Opens a member's HTTP port, and checks its other port before its folder is touched.
 import { once } from 'node:events';
-import { createServer, type RequestListener, type Server } from 'node:http';
+import type { Server } from 'node:http';
 import { CoxswainError } from '../../errors.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
+import type { Endpoints } from './endpoints.ts';
+import { HttpServer } from './http-server.ts';
 import { HttpsServer } from './https-server.ts';
 
 /** Rejects with ERR_TRANSPORT. */
 export async function listenForHttp(
   { clock, http, https, logger }: ClusterSettings,
-  handler: RequestListener,
+  endpoints: Pick<Endpoints, 'handler' | 'upgrade'>,
 ): Promise<Server | undefined> {
   if (http === undefined) return undefined;
   const server: Server = https
-    ? new HttpsServer(https, handler, { clock, logger })
-    : createServer(handler);
+    ? new HttpsServer(https, endpoints.handler, { clock, logger })
+    : new HttpServer(endpoints.handler);
+  server.on('upgrade', (request, _socket, head) => endpoints.upgrade(request, head));
   try {
     await once(server.listen(http), 'listening');
   } catch (cause) {

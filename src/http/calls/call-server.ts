@@ -3,11 +3,17 @@
 import type { Consistency, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isJoinerClusterId } from '../../formats/index.ts';
-import type { OutgoingResponse } from '../../host/index.ts';
+import { isForwarded, type OutgoingResponse } from '../../host/index.ts';
 import type { KvQuery } from '../../kv/index.ts';
 import { requireRight } from '../access/rights.ts';
 import { SessionProofs } from '../access/session-proofs.ts';
-import { type ApiExchange, type ApiParts, mediaTypeOf, readBody } from '../exchange.ts';
+import {
+  type ApiExchange,
+  type ApiParts,
+  type CallsExchange,
+  mediaTypeOf,
+  readBody,
+} from '../exchange.ts';
 import { ANSWER_BYTES } from '../key-reader.ts';
 import {
   CALLS_TYPE,
@@ -31,6 +37,7 @@ import {
 } from '../protocol/index.ts';
 import { badRequest, StatusError, unavailable } from '../responses.ts';
 import { LongPolls } from './long-polls.ts';
+import { UpgradableRequest } from './upgradable-request.ts';
 
 /** The memory that a waiting call takes besides its body. */
 const CALL_BYTES = 512;
@@ -43,7 +50,7 @@ const NO_ROOM = Symbol('no room');
 
 /** What the calls of one request share. */
 interface CallBatch {
-  readonly exchange: ApiExchange;
+  readonly exchange: CallsExchange;
   readonly request: CallsRequest;
   readonly bodyBytes: number;
   readonly decoder: CallDecoder;
@@ -65,23 +72,36 @@ export class CallServer {
   }
 
   async answer(exchange: ApiExchange): Promise<OutgoingResponse> {
-    const { gateway, urls } = this.#parts;
-    if (mediaTypeOf(exchange.request.headers['content-type']) !== CALLS_TYPE) {
+    const { request } = exchange;
+    if (mediaTypeOf(request.headers['content-type']) !== CALLS_TYPE) {
       const message = `this path is for coxswain/client, and takes ${CALLS_TYPE}`;
       throw new StatusError(415, 'ERR_INVALID_OPTION', message);
     }
     const body = await readBody(exchange, MAX_REQUEST_BYTES);
+    // A proxy could no longer log, limit or balance the requests on an upgraded connection.
+    const canUpgrade = request instanceof UpgradableRequest && !isForwarded(request);
+    return { status: 200, headers: HEADERS, body: await this.respond(exchange, body, canUpgrade) };
+  }
+
+  /** Takes an encoded `CallsRequest`, and resolves with its encoded `CallsResponse`. */
+  async respond(
+    exchange: CallsExchange,
+    body: Uint8Array,
+    canUpgrade: boolean,
+  ): Promise<Uint8Array> {
+    const { gateway, urls } = this.#parts;
+    const { relay } = gateway.node;
     const request = decodeRequest(body);
     exchange.reservation.add(request.calls.length * CALL_BYTES);
     const wait = { timeoutMs: Math.max(1, Math.min(request.waitMs, MAX_WAIT_MS)) };
-    const { applied, cluster, running } = gateway.node.status();
+    const { applied, cluster, running } = relay.standing();
     if (!running) throw unavailable('this member has stopped; use another one');
     if (isJoinerClusterId(cluster)) throw unavailable('this member has not joined its cluster yet');
     let isOurs = request.cluster === '' || request.cluster === cluster;
     if (isOurs && request.index > applied) {
       // Either this member lags, or the cluster was recreated under the same id.
       await gateway.catchUp(wait);
-      isOurs = request.index <= gateway.node.status().applied;
+      isOurs = request.index <= relay.standing().applied;
     }
     const sessionRefusal = this.#sessions.refusalOf(exchange.principal, cluster, request);
     const batch = {
@@ -94,7 +114,7 @@ export class CallServer {
       sessionRefusal,
     };
     const replies = isOurs ? await this.#replies(batch) : undefined;
-    const status = gateway.node.status();
+    const status = relay.standing();
     if (!status.running) {
       const details = { outcome: 'unknown', retryable: true } as const;
       throw new CoxswainError('ERR_CLOSED', 'this member has stopped; use another one', details);
@@ -107,7 +127,7 @@ export class CallServer {
       urls: request.calls.length === 0 ? urls : undefined,
       replies,
     };
-    return { status: 200, headers: HEADERS, body: encodeValue(response) };
+    return encodeValue(canUpgrade ? { ...response, canUpgrade } : response);
   }
 
   #replies(batch: CallBatch): Promise<Uint8Array[]> {
@@ -143,7 +163,7 @@ export class CallServer {
       if (session === 0 || sequence <= floor)
         throw badRequest('a command needs a session and a sequence number above the floor');
       return gateway
-        .propose(principal, decoder.decode(body), wait, { session, sequence, floor })
+        .propose(principal, decoder.decode(body, true), wait, { session, sequence, floor })
         .then(({ index, result, term }) => [result, index, term]);
     }
     if (kind === QUERY) {

@@ -6,7 +6,7 @@ import { requireLease } from '../access/lease-owners.ts';
 import { requireKey } from '../access/rights.ts';
 import type { Principal } from '../access/tokens.ts';
 import { aheadError, readChanges } from '../changes.ts';
-import type { ApiExchange, ApiParts } from '../exchange.ts';
+import type { ApiParts, CallsExchange } from '../exchange.ts';
 import {
   encodeError,
   FAILED,
@@ -40,7 +40,7 @@ export class LongPolls {
   }
 
   async answer(
-    exchange: ApiExchange,
+    exchange: CallsExchange,
     question: unknown,
     waitMs: number,
     bodyBytes: number,
@@ -70,7 +70,7 @@ export class LongPolls {
 
   /** Resolves with the position up to which each watch is known to have no change. */
   #wait(
-    { ended }: ApiExchange,
+    { ended }: CallsExchange,
     client: string,
     [, watches, leases]: PollQuestion,
     waitMs: number,

@@ -1,4 +1,4 @@
-export { decodeError, encodeError } from './errors.ts';
+export { decodeError, encodeError, type WireError } from './errors.ts';
 export {
   CALLS_TYPE,
   CallDecoder,
@@ -27,3 +27,4 @@ export {
   type WireCall,
   type WireReply,
 } from './messages.ts';
+export { CALLS_PROTOCOL, REFUSAL, REQUEST, RESPONSE, sendMessage } from './upgrade.ts';

@@ -60,6 +60,8 @@ export interface CallsResponse {
   readonly isLeader: boolean;
   /** The URLs of all members, in response to a request without calls. */
   readonly urls: readonly string[] | undefined;
+  /** The client may upgrade a connection to this URL: see `upgrade.ts`. */
+  readonly canUpgrade?: true;
   /** Undefined if this cluster lacks the history that the client has seen. No call was made. */
   readonly replies: readonly Uint8Array[] | undefined;
 }
@@ -110,12 +112,12 @@ export function decodeValue(
 export class CallDecoder {
   items = 0;
 
-  /** Throws ERR_FRAME. */
-  decode(body: Uint8Array): unknown {
+  /** Throws ERR_FRAME. `asViews` is as in `decodeValue`. */
+  decode(body: Uint8Array, asViews: boolean = false): unknown {
     if (this.items > MAX_REQUEST_ITEMS) {
       throw frameError(`the calls of a request have more than ${MAX_REQUEST_ITEMS} items`);
     }
-    const value = decodeValue(body, 'client');
+    const value = decodeValue(body, 'client', asViews);
     this.items += Math.min(body.length, MAX_ITEMS) - limitedReader.itemsLeft;
     return value;
   }

@@ -7,6 +7,7 @@ import {
   type SessionAnswer,
 } from '../../formats/index.ts';
 import type { SequenceName } from '../../raft/index.ts';
+import type { NodeStatus } from '../observe/status.ts';
 import type { NodeSessionParts } from './node-session.ts';
 
 /** @internal */
@@ -16,16 +17,21 @@ export interface SessionRelay<C, R> {
   /** The outcome of an error is that of this call alone, not of others with the same name. */
   propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
   close(session: number, options: WaitOptions): Promise<void>;
+  /** What each response tells its client. A whole status is too costly for that. */
+  standing(): Pick<NodeStatus, 'applied' | 'cluster' | 'role' | 'running'>;
 }
+
+const NO_RESULT = new Uint8Array(0);
 
 /** The methods throw for invalid arguments, and when the node has ended. */
 export function createRelay<C, R>(
   { calls, checkWait, requests, results }: NodeSessionParts<C, R>,
-  open: SessionRelay<C, R>['open'],
+  { open, standing }: Pick<SessionRelay<C, R>, 'open' | 'standing'>,
 ): SessionRelay<C, R> {
   const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer, results);
   return {
     open,
+    standing,
     propose: (name, command, options) => {
       const wait = checkWait('propose', options);
       const body = encodeSessionCommand(name, requests.encode(command).bytes);
@@ -43,10 +49,13 @@ export function createRelay<C, R>(
   };
 }
 
-/** Decodes a copy: a codec may return views of the bytes, which belong to the session table. */
+/**
+ * Decodes a copy: a codec may return views of the bytes, which belong to the session table. A short
+ * Buffer comes from a pool, and the result is kept only until it has been sent.
+ */
 function proposedOf<R>(answer: SessionAnswer, results: Pick<Codec<R>, 'decode'>): Proposed<R> {
-  const { index, result = [], term } = answer;
-  return { result: results.decode(new Uint8Array(result)), index, term };
+  const { index, result = NO_RESULT, term } = answer;
+  return { result: results.decode(Buffer.from(result)), index, term };
 }
 
 function nothing(): undefined {

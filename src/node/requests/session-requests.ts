@@ -38,13 +38,12 @@ export class SessionRequests<C, R> {
     return new NodeSession(id, { checkWait, requests, results, calls: this });
   }
 
-  relay(checkWait: CheckWait): SessionRelay<C, R> {
+  relay(checkWait: CheckWait, standing: SessionRelay<C, R>['standing']): SessionRelay<C, R> {
     const { options, requests } = this.#parts;
     const parts = { checkWait, requests, results: options.codec.result, calls: this };
-    return createRelay(
-      parts,
-      async (wait) => (await this.open(checkWait, checkWait('open', wait))).id,
-    );
+    const open = async (wait: WaitOptions) =>
+      (await this.open(checkWait, checkWait('open', wait))).id;
+    return createRelay(parts, { open, standing });
   }
 
   failAll(error: CoxswainError): void {

@@ -7,12 +7,15 @@ import { connect } from 'coxswain/client';
 import { createHandler } from 'coxswain/http';
 import { KvMachine } from 'coxswain/kv';
 import { onTestFinished, vi } from 'vitest';
+import { HttpServer } from '../../../src/cluster/member/http-server.ts';
 import { CALLS_TYPE, decodeValue, encodeValue } from '../../../src/http/protocol/index.ts';
 
 export const until = (check) => vi.waitFor(check, { timeout: 20_000, interval: 5 });
 
-export async function listen(listener) {
-  const server = createServer(listener).listen(0, '127.0.0.1');
+/** With `upgrade`, clients may upgrade their connections, as on the port of `openCluster`. */
+export async function listen(listener, upgrade?) {
+  const server = upgrade ? new HttpServer(listener).on('upgrade', upgrade) : createServer(listener);
+  server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => stop(server));
   return { server, url: `http://127.0.0.1:${server.address().port}` };
@@ -23,7 +26,13 @@ export function stop(server) {
   server.closeAllConnections();
 }
 
-export async function served({ size = 1, handler = {}, isUpgrading = false, ...options } = {}) {
+export async function served({
+  size = 1,
+  handler = {},
+  isUpgrading = false,
+  postOnly = false,
+  ...options
+} = {}) {
   const cluster = await createMemoryCluster({
     size,
     stateMachine: () => KvMachine.create(),
@@ -33,11 +42,16 @@ export async function served({ size = 1, handler = {}, isUpgrading = false, ...o
   });
   const members = {};
   for (const id of cluster.ids) {
-    const own = await listen((...both) => {
+    const answer = (...both) => {
       members[id].requests++;
       members[id].handler(...both);
-    });
-    members[id] = { ...own, requests: 0 };
+    };
+    const upgrade = (request, socket, head) => {
+      members[id].upgraded.push(socket);
+      members[id].handler.upgrade(request, head);
+    };
+    const own = await listen(answer, postOnly ? undefined : upgrade);
+    members[id] = { ...own, requests: 0, upgraded: [] };
   }
   const urls = cluster.ids.map((id) => members[id].url);
   const mount = (id) => {

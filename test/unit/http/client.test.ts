@@ -55,7 +55,7 @@ test('1,000 increments total 1,000 despite lost answers and killed leaders', asy
 });
 
 test('calls of one turn share requests, also beyond the window of a session', async () => {
-  const { members, url } = await served();
+  const { members, url } = await served({ postOnly: true });
   const keys = keysOf(await connected({ urls: url }));
   const written = await Promise.all(range(3000).map((at) => keys.set(`k${at}`, at)));
   expect(new Set(written.map(({ revision }) => revision)).size).toBe(3000);
@@ -133,7 +133,7 @@ test('a watch from a compacted or a future revision fails with ERR_COMPACTED', a
 });
 
 test('a client with one URL learns the others, prefers the leader, and fails over', async () => {
-  const { cluster, leader, members } = await served({ size: 3 });
+  const { cluster, leader, members } = await served({ size: 3, postOnly: true });
   const first = members[cluster.ids.find((id) => id !== leader.id)];
   const keys = keysOf(await connected({ urls: first.url }));
   await until(async () => {

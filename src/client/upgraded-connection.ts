@@ -1,0 +1,106 @@
+// One connection to a member that was upgraded from HTTP. It carries one request at a time.
+import type { Socket } from 'node:net';
+import { MessageReader } from '../framing/index.ts';
+import {
+  decodeError,
+  decodeValue,
+  REFUSAL,
+  REQUEST,
+  RESPONSE,
+  sendMessage,
+} from '../http/protocol/index.ts';
+import { frameError, plainView } from '../lib/bytes.ts';
+
+/** A transaction is never split, and may be this long. */
+export const MAX_RESPONSE_BYTES: number = 1024 * 1024 * 1024;
+/** An idle client asks for the revision more often, so it keeps one connection. */
+const IDLE_MS = 10_000;
+
+export interface Posted {
+  readonly body: Promise<Uint8Array>;
+  readonly abort: () => void;
+}
+
+export interface ConnectionOwner {
+  /** The connection can take the next request. */
+  idle(connection: UpgradedConnection): void;
+  closed(connection: UpgradedConnection): void;
+  /** The error for a request that got no response. */
+  lost(cause: Error): Error;
+}
+
+interface PendingResponse {
+  readonly resolve: (body: Uint8Array) => void;
+  readonly reject: (error: Error) => void;
+}
+
+export class UpgradedConnection {
+  readonly #socket: Socket;
+  readonly #owner: ConnectionOwner;
+  readonly #reader = new MessageReader(MAX_RESPONSE_BYTES);
+  #pending: PendingResponse | undefined;
+
+  constructor(socket: Socket, owner: ConnectionOwner) {
+    this.#socket = socket;
+    this.#owner = owner;
+    socket.on('data', (bytes: Uint8Array) => this.#receive(bytes));
+    socket.on('timeout', () => this.#timedOut());
+    socket.on('error', (error) => this.close(error));
+    socket.on('end', () => this.close()).on('close', () => this.close());
+    socket.setNoDelay(true).setTimeout(IDLE_MS).unref();
+  }
+
+  /** The body rejects with the member's refusal, and after `silentMs` without a byte. */
+  request(bytes: Uint8Array, silentMs: number): Posted {
+    const socket = this.#socket;
+    // Each byte restarts the timer. Setting a timeout would create a new one.
+    if (socket.timeout !== silentMs) socket.setTimeout(silentMs);
+    socket.ref();
+    const body = new Promise<Uint8Array>((resolve, reject) => {
+      this.#pending = { resolve, reject };
+    });
+    const pending = this.#pending;
+    sendMessage(socket, REQUEST, bytes);
+    // After the response, the connection may carry another caller's request.
+    return { body, abort: () => void (this.#pending === pending && this.close()) };
+  }
+
+  close(cause?: Error): void {
+    this.#socket.destroy();
+    this.#owner.closed(this);
+    this.#pending?.reject(this.#owner.lost(cause ?? new Error('the connection was closed')));
+    this.#pending = undefined;
+  }
+
+  #receive(bytes: Uint8Array): void {
+    try {
+      this.#reader.push(plainView(bytes), this.#take);
+    } catch (error) {
+      this.close(error as Error);
+    }
+  }
+
+  readonly #take = (kind: number, body: Uint8Array): boolean => {
+    const pending = this.#pending;
+    const refusal = kind === REFUSAL ? decodeError(decodeValue(body, 'member')) : undefined;
+    if (pending === undefined || (kind !== RESPONSE && refusal === undefined)) {
+      throw frameError('it sent a message that is not a response');
+    }
+    this.#pending = undefined;
+    if (refusal !== undefined) {
+      this.close();
+      pending.reject(refusal);
+      return false;
+    }
+    this.#socket.unref();
+    this.#owner.idle(this);
+    pending.resolve(body);
+    return true;
+  };
+
+  #timedOut(): void {
+    const { timeout } = this.#socket;
+    if (this.#pending === undefined && timeout !== IDLE_MS) this.#socket.setTimeout(IDLE_MS);
+    else this.close(new Error(`it was silent for ${timeout} ms`));
+  }
+}

@@ -1,0 +1,21 @@
+// An HTTP server on which clients may upgrade their connections.
+import { type RequestListener, Server } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { UpgradableRequest } from '../../http/index.ts';
+
+export class HttpServer extends Server {
+  readonly #upgraded = new Set<Duplex>();
+
+  constructor(handler: RequestListener) {
+    super({ IncomingMessage: UpgradableRequest }, handler);
+    this.on('upgrade', (_request, socket) => {
+      this.#upgraded.add(socket.once('close', () => this.#upgraded.delete(socket)));
+    });
+  }
+
+  /** Node.js leaves out upgraded ones, and `close` would wait for them. */
+  override closeAllConnections(): void {
+    super.closeAllConnections();
+    for (const socket of this.#upgraded) socket.destroy();
+  }
+}

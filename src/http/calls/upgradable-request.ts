@@ -1,0 +1,24 @@
+// The requests of a server on which clients may upgrade their connections.
+import { IncomingMessage } from 'node:http';
+import { CALLS_PROTOCOL } from '../protocol/index.ts';
+
+/**
+ * Once a server listens for `upgrade`, Node.js passes that listener every request that asks for any
+ * protocol. Java's HttpClient and `curl --http2` ask for h2c, and expect an ordinary response. This
+ * class stands in for the option `shouldUpgradeCallback`, which Node.js 20 lacks.
+ *
+ * @internal
+ */
+export class UpgradableRequest extends IncomingMessage {
+  /** The constructor of the base class sets it, before a `#private` field would exist. */
+  declare private asksForUpgrade: boolean | null;
+
+  get upgrade(): boolean {
+    if (this.asksForUpgrade !== true) return false;
+    return this.method === 'CONNECT' || this.headers.upgrade === CALLS_PROTOCOL;
+  }
+
+  set upgrade(isAsked: boolean | null) {
+    this.asksForUpgrade = isAsked;
+  }
+}
