@@ -1,5 +1,5 @@
 // Measures keys through `coxswain/client` beside etcd's own Go client, each with three processes
-// that fsync; and how soon many clients have a change. A round takes about a minute and a half.
+// that fsync; and how soon many clients have a change. A round takes about three minutes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import type { WatchLoad } from './clients/watchers.ts';
 import { etcdStarter, type StartKeyCluster } from './keys/key-clusters.ts';
 import { clientPlan } from './keys/key-plans.ts';
 import { callsTable, type KeyRow } from './keys/key-tables.ts';
-import { type KeySystem, measureCluster } from './keys/measure-cluster.ts';
+import { type KeySystem, measureClusters } from './keys/measure-clusters.ts';
 import { startScript } from './processes/contenders.ts';
 import type { ProcessResult } from './processes/messages.ts';
 import { findPeers, noPeers } from './processes/peers.ts';
@@ -20,6 +20,7 @@ import type { Table } from './report/table.ts';
 
 const CLIENT = new URL('./clients/client.ts', import.meta.url);
 const WATCHERS = new URL('./clients/watchers.ts', import.meta.url);
+const WINDOWS = 5;
 const CALLERS = { title: 'clients: one client of', place: 'a process of their own' };
 
 export const clients: Bench = {
@@ -46,15 +47,17 @@ async function measureAll({ options, progress }: BenchContext, dir: string): Pro
     : { clients: 1000, changes: 9, settleMs: 700, windowMs: 0 };
   const watches: ProcessResult[] = [];
   for (let round = 1; round <= rounds; round++) {
-    for (const system of systems) {
-      progress(`clients, round ${round}: ${system[0]}`);
-      await measureCluster(rows, system, dir);
-    }
+    progress(`clients, round ${round}: sets and gets`);
+    await measureClusters(rows, systems, dir, smoke ? 1 : WINDOWS);
     systems.reverse();
     progress(`clients, round ${round}: watchers`);
     watches.push(await measureWatchers(load, mkdtempSync(join(dir, 'watchers'))));
   }
-  const tables = [callsTable(CALLERS, rows, peers.missing.socket), watchTable(load, watches)];
+  const notes = [
+    `a warm row has ${WINDOWS} windows a round, in turns with etcd's`,
+    ...peers.missing.socket,
+  ];
+  const tables = [callsTable(CALLERS, rows, notes), watchTable(load, watches)];
   return { tables, records: [...rows, ...watches] };
 }
 

@@ -1,13 +1,14 @@
 // Measures locks through the client of three processes on disk, beside redlock on one Redis and
 // etcd3 on three etcd, where this machine has them.
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { type LockLoad, type LockResult, measureLocks } from './locks/lock-load.ts';
 import {
+  type LockSystem,
   peers,
   type StartLocks,
   startCoxswain,
@@ -37,7 +38,12 @@ const CONTENDERS: readonly Contender[] = [
   { name: 'redlock, one Redis', start: startRedlock, needs: ['redis-server', 'redlock'] },
   { name: 'etcd3, three etcd', start: startEtcd, needs: ['etcd', 'etcd3'] },
 ];
-const WARM_UP = { clients: 64, isShared: false };
+const WINDOWS = 3;
+/** V8 optimizes the path of a lone call after some 10 000 calls. */
+const WARM_UP = [
+  { clients: 64, isShared: false, windows: 2 },
+  { clients: 1, isShared: false, windows: 8 },
+] as const;
 const LOADS = [
   { clients: 1, isShared: false },
   { clients: 64, isShared: false },
@@ -48,7 +54,7 @@ export const locks: Bench = {
   name: 'locks',
   async run({ options, progress }: BenchContext): Promise<BenchReport> {
     const { rounds, smoke } = options;
-    const windowMs = smoke ? 50 : 3000;
+    const windowMs = smoke ? 50 : 2000;
     const missing: string[] = [];
     const rows: Row[] = [];
     for (const contender of CONTENDERS) {
@@ -62,30 +68,42 @@ export const locks: Bench = {
       for (const { name } of present) rows.push({ name, load: { ...load, windowMs }, results: [] });
     }
     for (let round = 0; round < rounds; round++) {
-      for (const { name, start } of present) {
-        progress(`locks, round ${round + 1}: ${name}`);
-        await measure(
-          start,
-          rows.filter((row) => row.name === name),
-        );
-      }
+      progress(`locks, round ${round + 1}`);
+      await measure(present, rows, smoke ? 1 : WINDOWS);
     }
     return { tables: LOADS.map((load) => tableOf(load, rows, missing)), records: rows };
   },
 };
 
-/** All loads of a round share the processes, which are new in each round. */
-async function measure(start: StartLocks, rows: readonly Row[]): Promise<void> {
+/**
+ * All loads of a round share the processes, which are new in each round. The systems take turns,
+ * because the speed of a shared machine changes within a minute.
+ */
+async function measure(
+  contenders: readonly Contender[],
+  rows: readonly Row[],
+  windows: number,
+): Promise<void> {
   const root = mkdtempSync(join(tmpdir(), 'coxswain-locks-'));
   const group = new ProcessGroup();
-  const folder = join(root, 'data');
-  mkdirSync(folder);
+  const systems = new Map<string, LockSystem>();
   try {
-    const system = await start(group, folder);
-    // New processes are slow until their code is optimised.
-    await measureLocks(system, { ...WARM_UP, windowMs: 2 * (rows[0]?.load.windowMs ?? 0) });
-    for (const { load, results } of rows) results.push(await measureLocks(system, load));
-    await system.close();
+    for (const { name, start } of contenders) {
+      const system = await start(group, mkdtempSync(join(root, 'data')));
+      systems.set(name, system);
+      for (const load of WARM_UP) {
+        await measureLocks(system, {
+          ...load,
+          windowMs: load.windows * (rows[0]?.load.windowMs ?? 0),
+        });
+      }
+    }
+    for (let window = 0; window < windows; window++) {
+      for (const { load, name, results } of rows) {
+        results.push(await measureLocks(systems.get(name) as LockSystem, load));
+      }
+    }
+    for (const system of systems.values()) await system.close();
   } finally {
     await group.end();
     rmSync(root, { recursive: true, force: true });

@@ -57,16 +57,18 @@ function onlySets(seconds: number, target?: number): readonly Outline[] {
   ];
 }
 
-/** For one client in a process of its own. */
+/** For a client in its own process. V8 optimizes the path of a lone call after some 10 000. */
 const THROUGH_CLIENT: readonly Outline[] = [
+  ['cold', 'leader', 'set', 1, 4],
   FILL,
-  ['preparation', 'leader', 'set', 1, 6],
-  ['warm', 'leader', 'set', 1, 3, 0.8],
-  ['warm', 'leader', 'set', 64, 3, 2],
+  ['preparation', 'leader', 'set', 1, 15],
+  ['warm', 'leader', 'set', 1, 1, 0.8],
+  ['preparation', 'leader', 'set', 64, 2],
+  ['warm', 'leader', 'set', 64, 2, 2],
   ['preparation', 'leader', 'get', 64, 1],
   ['preparation', 'leader', 'get', 1, 2],
-  ['warm', 'leader', 'get', 1, 2, 0.8],
-  ['warm', 'leader', 'get', 64, 2, 2],
+  ['warm', 'leader', 'get', 1, 1, 0.8],
+  ['warm', 'leader', 'get', 64, 1, 2],
 ];
 
 /** The first number of keys gets every kind of load, and the others only sets. */

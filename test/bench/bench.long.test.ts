@@ -88,7 +88,7 @@ describe('npm run bench -- --smoke', () => {
 
   it('has sets and gets through a client, and a change that many clients watch', () => {
     const [calls, watches] = tablesOf('clients');
-    expect(column(calls, 'call')).toEqual(['set', 'set', 'get', 'get']);
+    expect(column(calls, 'call')).toEqual(['set, cold', 'set', 'set', 'get', 'get']);
     expect(column(watches, 'clients')).toEqual(['10']);
   });
 
