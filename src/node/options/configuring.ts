@@ -16,7 +16,11 @@ import {
   type Limits,
   type RaftNodeOptions,
 } from './options.ts';
-import { checkMaxParts, checkSnapshotSettings } from './snapshot-settings.ts';
+import {
+  checkMaxParts,
+  checkSnapshotSettings,
+  defaultSnapshotSettings,
+} from './snapshot-settings.ts';
 
 /**
  * Options that `configure` can change, with the same meaning as in `open`.
@@ -78,7 +82,10 @@ const checks: Checks = {
     const { maxFrameBytes } = transport.supports;
     // An explicit undefined removes the limit.
     const unlimited = 'maxBytesPerSec' in given ? { maxBytesPerSec: given.maxBytesPerSec } : {};
-    const wanted = { ...snapshot, ...defined(given), ...unlimited };
+    // As in `open`, `keepEntries` replaces the default of `keepBytes`.
+    const isDefault = snapshot.keepBytes === defaultSnapshotSettings.keepBytes;
+    const exact = isDefault && given.keepEntries !== undefined ? { keepBytes: 0 } : {};
+    const wanted = { ...snapshot, ...exact, ...defined(given), ...unlimited };
     return checkMaxParts(checkSnapshotSettings(wanted, maxFrameBytes), stateMachine);
   },
   stall: (given, { electionMinMs, stall }) => {

@@ -33,7 +33,7 @@ export interface SnapshotSettings {
   /**
    * Older entries stay too, up to this many bytes, as long as they are cheaper to send than the
    * snapshot. None stay while the disk is low, or in a cluster of one. Bytes from 0. Default
-   * 256 MiB, or 0 if `open` is given `keepEntries`.
+   * 256 MiB, or 0 if `keepEntries` is set.
    */
   readonly keepBytes: number;
   /**

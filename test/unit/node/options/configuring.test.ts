@@ -39,7 +39,18 @@ describe('changes of options', () => {
     changeOptions(current, { snapshot: { keepEntries: 3 } });
     expect(current.snapshot.maxBytesPerSec).toBe(1000);
     changeOptions(current, { snapshot: { maxBytesPerSec: undefined } as never });
-    expect(current.snapshot).toEqual({ ...defaultSnapshotSettings, keepEntries: 3 });
+    expect(current.snapshot).toEqual({ ...defaultSnapshotSettings, keepEntries: 3, keepBytes: 0 });
+  });
+
+  it('limit the log to keepEntries, as open does, unless keepBytes was set', () => {
+    const [plain, before, together] = [settings(), settings(), settings()];
+    changeOptions(plain, { snapshot: { keepEntries: 3 } });
+    changeOptions(before, { snapshot: { keepBytes: 500 } });
+    changeOptions(before, { snapshot: { keepEntries: 3 } });
+    changeOptions(together, { snapshot: { keepEntries: 3, keepBytes: 700 } });
+    expect([plain, before, together].map(({ snapshot }) => snapshot.keepBytes)).toEqual([
+      0, 500, 700,
+    ]);
   });
 
   it('are of what is named, and leave the rest', () => {
@@ -64,7 +75,7 @@ describe('changes of options', () => {
       limits: { ...defaultLimits, maxQueuedReads: 3 },
       sessions: { max: 4, idleMs: 1000 },
       stall: { storeMs: 1000, applyMs: 9, loopMs: 1000 },
-      snapshot: { ...defaultSnapshotSettings, keepEntries: 3 },
+      snapshot: { ...defaultSnapshotSettings, keepEntries: 3, keepBytes: 0 },
     });
   });
 
