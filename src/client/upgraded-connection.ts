@@ -13,7 +13,7 @@ import { frameError, plainView } from '../lib/bytes.ts';
 
 /** A transaction is never split, and may be this long. */
 export const MAX_RESPONSE_BYTES: number = 1024 * 1024 * 1024;
-/** An idle client asks for the revision more often, so it keeps one connection. */
+/** An idle client asks for the revision every few seconds, which keeps one connection open. */
 const IDLE_MS = 10_000;
 
 export interface Posted {

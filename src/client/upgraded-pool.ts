@@ -1,8 +1,8 @@
-// The upgraded connections to one member. They are opened in the background, so no call waits for
-// an upgrade, or fails with one. While none is idle, requests go by `POST`.
+// The upgraded connections to one member. They are opened and tried in the background, so no call
+// waits for an upgrade, or fails with one. While none is idle, requests go by `POST`.
 import type { ClientRequest } from 'node:http';
 import { systemClock } from '../host/index.ts';
-import { CALLS_PROTOCOL } from '../http/protocol/index.ts';
+import { CALLS_PROTOCOL, type CallsRequest, encodeValue } from '../http/protocol/index.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { type ConnectionOwner, UpgradedConnection } from './upgraded-connection.ts';
 
@@ -11,6 +11,8 @@ const IGNORED_OFFERS = 4;
 const UPGRADE_MS = 5000;
 /** A proxy that refuses upgrades will go on doing so. */
 const RETRY_DELAYS = { firstMs: 1000, maxMs: 3_600_000 };
+/** A firewall may pass the handshake, and then nothing but WebSocket frames. */
+const PROBE: CallsRequest = { cluster: '', index: 0, waitMs: 1, session: 0, floor: 0, calls: [] };
 
 export interface PoolParts {
   /** Creates a `GET` for the path of calls, on one of the connections that are kept alive. */
@@ -69,6 +71,7 @@ export class UpgradedPool {
     const request = this.#parts.get(headers, UPGRADE_MS);
     const giveUp = () => void request.destroy();
     this.#upgrading = request;
+    // It counts as failed until the probe has been answered.
     this.#failures++;
     request.on('socket', (socket) => socket.unref());
     request.on('error', giveUp).on('timeout', giveUp).on('response', giveUp);
@@ -77,13 +80,15 @@ export class UpgradedPool {
       if (!isOurs || this.#isClosed) return void socket.destroy();
       const connection = new UpgradedConnection(socket, this.#owner);
       this.#all.add(connection);
-      this.#idle.push(connection);
-      this.#failures = 0;
+      const worked = () => {
+        [this.#failures, this.#retryMs] = [0, 0];
+      };
+      connection.request(encodeValue(PROBE), UPGRADE_MS).body.then(worked, () => undefined);
+      socket.unref();
     });
     request.on('close', () => {
       this.#upgrading = undefined;
-      const delayMs = this.#failures && retryDelayMs(this.#failures, RETRY_DELAYS, Math.random());
-      this.#retryMs = systemClock.now() + delayMs;
+      this.#retryMs = systemClock.now() + retryDelayMs(this.#failures, RETRY_DELAYS, Math.random());
     });
     request.end();
   }

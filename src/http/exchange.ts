@@ -42,7 +42,7 @@ export interface ApiExchange {
   readonly query: string;
 }
 
-/** What the calls of a client use of their request, which need not have come by HTTP. */
+/** The parts of a request that a client's calls use. It may have come on an upgraded connection. */
 export type CallsExchange = Pick<
   ApiExchange,
   'ended' | 'principal' | 'reader' | 'request' | 'reservation'

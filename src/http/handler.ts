@@ -7,6 +7,7 @@ import {
   type FrameworkRequest,
   guardLogger,
   HostMistakes,
+  isForwarded,
   type NodeHandler,
   type OutgoingResponse,
   pathUnder,
@@ -135,6 +136,7 @@ class ApiRouter {
 
   /** A client whose upgrade fails goes on with `POST`, whose response tells it the reason. */
   upgrade(request: IncomingMessage, head: Uint8Array): void {
+    if (isForwarded(request)) return void request.socket.destroy();
     try {
       principalOf(this.#parts, request);
     } catch {

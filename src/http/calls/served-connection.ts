@@ -50,7 +50,7 @@ export class ServedConnection {
   readonly #request: IncomingMessage;
   readonly #socket: Socket;
   readonly #reader = new MessageReader(MAX_REQUEST_BYTES);
-  #open: CurrentRequest | undefined;
+  #current: CurrentRequest | undefined;
   #isOver = false;
 
   /** `head` is what has arrived after the headers of `request`. */
@@ -70,13 +70,13 @@ export class ServedConnection {
   #receive(bytes: Uint8Array): void {
     if (this.#isOver) return;
     try {
-      this.#open ??= this.#begin();
+      this.#current ??= this.#begin();
       this.#requireArriving().reservation.add(bytes.length);
       this.#reader.push(plainView(bytes), this.#take);
       if (this.#reader.isAmidst) this.#requireInTime();
     } catch (error) {
       // A refusal would pass for the response to a request whose calls were made.
-      if (this.#open?.end === undefined) this.#refuse(error);
+      if (this.#current?.end === undefined) this.#refuse(error);
       else this.#socket.destroy();
     }
   }
@@ -89,7 +89,7 @@ export class ServedConnection {
   }
 
   #requireArriving(): CurrentRequest {
-    if (this.#open !== undefined && this.#open.end === undefined) return this.#open;
+    if (this.#current !== undefined && this.#current.end === undefined) return this.#current;
     throw frameError('a request has come before the response to the last one');
   }
 
@@ -100,12 +100,12 @@ export class ServedConnection {
   }
 
   readonly #take = (kind: number, body: Uint8Array): boolean => {
-    const open = this.#requireArriving();
+    const current = this.#requireArriving();
     if (kind !== REQUEST) throw frameError(`a message of kind ${kind} is not a request`);
     const parts = this.#parts;
-    const { principal, reservation } = open;
+    const { principal, reservation } = current;
     const ended = new Promise<void>((resolve) => {
-      open.end = () => {
+      current.end = () => {
         reservation.release();
         resolve();
       };
@@ -115,10 +115,10 @@ export class ServedConnection {
     parts.calls.respond(exchange, body, false).then(
       (response) => {
         if (this.#isOver) return;
-        this.#open = undefined;
+        this.#current = undefined;
         reader.release();
         reservation.hold(response.length);
-        sendMessage(this.#socket, RESPONSE, response, open.end);
+        sendMessage(this.#socket, RESPONSE, response, current.end);
       },
       (error: unknown) => this.#refuse(error),
     );
@@ -136,8 +136,8 @@ export class ServedConnection {
 
   #end(): void {
     this.#isOver = true;
-    this.#open?.reservation.release();
-    this.#open?.end?.();
-    this.#open = undefined;
+    this.#current?.reservation.release();
+    this.#current?.end?.();
+    this.#current = undefined;
   }
 }

@@ -15,7 +15,10 @@ export class UpgradableRequest extends IncomingMessage {
 
   get upgrade(): boolean {
     if (this.asksForUpgrade !== true) return false;
-    return this.method === 'CONNECT' || this.headers.upgrade === CALLS_PROTOCOL;
+    const { 'content-length': length, 'transfer-encoding': encoding, upgrade } = this.headers;
+    // For an upgrade with a body, Node.js 26 wraps the socket in a stream with errors of its own.
+    const hasBody = length !== undefined || encoding !== undefined;
+    return this.method === 'CONNECT' || (upgrade === CALLS_PROTOCOL && !hasBody);
   }
 
   set upgrade(isAsked: boolean | null) {

@@ -17,7 +17,7 @@ export interface SessionRelay<C, R> {
   /** The outcome of an error is that of this call alone, not of others with the same name. */
   propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
   close(session: number, options: WaitOptions): Promise<void>;
-  /** What each response tells its client. A whole status is too costly for that. */
+  /** The fields of the status that go into each response. A whole status is too costly for that. */
   standing(): Pick<NodeStatus, 'applied' | 'cluster' | 'role' | 'running'>;
 }
 

@@ -7,9 +7,14 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { UpgradedConnection } from '../../../src/client/upgraded-connection.ts';
-import { MAX_REQUEST_BYTES, REFUSAL, RESPONSE } from '../../../src/http/protocol/index.ts';
+import {
+  decodeRequest,
+  MAX_REQUEST_BYTES,
+  REFUSAL,
+  RESPONSE,
+} from '../../../src/http/protocol/index.ts';
 import { createPrng } from '../../../src/lib/prng.ts';
 import { mutate } from '../../../tools/fuzz/mutate.ts';
 import { freeAddress, open, tempFolder } from '../../support/front-door/members.ts';
@@ -19,8 +24,15 @@ import { Authority } from '../../support/tcp/authority.ts';
 import { FakeSocket } from '../../support/tcp/fake-socket.ts';
 
 const token = '0123456789abcdef';
+const SWITCHING = 'HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: coxswain-calls/1\r\n\r\n';
 
 const keysOf = (client) => new KvClient({ proposer: client, machine: client.feed, namespace: 'a' });
+
+function spyOnConnections(method) {
+  const spy = vi.spyOn(UpgradedConnection.prototype, method);
+  onTestFinished(() => spy.mockRestore());
+  return spy;
+}
 
 /** Calls until a call makes no HTTP request. */
 async function untilUpgraded(keys, member) {
@@ -110,7 +122,9 @@ describe('a client', () => {
 
   test('closes its connections on both sides', async () => {
     const { client, member } = await upgradedClient();
+    const close = spyOnConnections('close');
     await client.close();
+    expect(close).toHaveBeenCalled();
     await until(() => expect(member.upgraded.filter(({ closed }) => !closed)).toEqual([]));
   });
 
@@ -118,6 +132,8 @@ describe('a client', () => {
     ['refuses', (socket) => socket.end('HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n')],
     ['drops', (socket) => socket.destroy()],
     ['never answers', () => undefined],
+    ['passes nothing after', (socket) => socket.write(SWITCHING)],
+    ['resets after', (socket) => socket.on('data', () => socket.destroy()).write(SWITCHING)],
     [
       'misunderstands',
       (socket) => socket.write('HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n'),
@@ -130,11 +146,13 @@ describe('a client', () => {
       answer(socket.on('error', () => undefined));
     });
     const keys = keysOf(await connected({ urls: url }));
+    const sent = spyOnConnections('request');
     for (let version = 1; version <= 40; version++) {
       expect(await keys.set('k', version)).toMatchObject({ version });
     }
     expect(asked).toBeGreaterThan(0);
-    expect(asked).toBeLessThan(20);
+    expect(asked).toBeLessThan(10);
+    expect(sent.mock.calls.flatMap(([bytes]) => decodeRequest(bytes).calls)).toEqual([]);
   });
 
   test('is offered no upgrade through a proxy that names itself', async () => {
@@ -182,6 +200,7 @@ describe('a member', () => {
   test.each([
     ['no token', { token }, {}],
     ['a wrong token', { token }, { authorization: `Bearer x${token}` }],
+    ["a proxy's header", { token }, { authorization: `Bearer ${token}`, via: '1.1 proxy' }],
     ['the origin of a page', {}, { origin: 'https://example.org' }],
   ])('does not upgrade a request with %s', async (_, handler, headers) => {
     const { url } = await served({ handler });
@@ -326,6 +345,12 @@ describe('the port of openCluster', () => {
     },
   );
 
+  test('does not upgrade a request with a body', async () => {
+    const headers = { connection: 'upgrade', upgrade: 'coxswain-calls/1', 'content-length': 2 };
+    const { url } = await opened();
+    expect(await ask(url, 'GET /v1/calls', { headers, body: 'ab' })).toMatchObject({ status: 405 });
+  });
+
   test('drops CONNECT, and an upgrade of another path', async () => {
     const { http, url } = await opened();
     const socket = connectTcp(Number(http.split(':')[1]), '127.0.0.1');
@@ -343,7 +368,11 @@ describe('the port of openCluster', () => {
     const url = http.replace('127.0.0.1', `${scheme}://${authority ? 'localhost' : '127.0.0.1'}`);
     const trust = authority && { ca: authority.certificate };
     const client = await connected({ urls: url, ...trust });
-    for (let at = 1; at <= 20; at++) expect((await keysOf(client).set('k', at)).version).toBe(at);
+    const sent = spyOnConnections('request');
+    await until(async () => {
+      await keysOf(client).set('through-an-upgrade', 1);
+      expect(Buffer.concat(sent.mock.calls.map(([bytes]) => bytes)).includes('through')).toBe(true);
+    });
     const peer = await upgraded(url, {}, trust);
     expect((await peer.call(callsMessage()))[0]).toBe(RESPONSE);
     await cluster.close();
