@@ -45,16 +45,17 @@ async function measureAll({ options, progress }: BenchContext, dir: string): Pro
   const load: WatchLoad = smoke
     ? { clients: 10, changes: 1, settleMs: 0, windowMs: 0 }
     : { clients: 1000, changes: 9, settleMs: 700, windowMs: 0 };
+  const windows = smoke ? 1 : WINDOWS;
   const watches: ProcessResult[] = [];
   for (let round = 1; round <= rounds; round++) {
     progress(`clients, round ${round}: sets and gets`);
-    await measureClusters(rows, systems, dir, smoke ? 1 : WINDOWS);
+    await measureClusters(rows, systems, dir, windows);
     systems.reverse();
     progress(`clients, round ${round}: watchers`);
     watches.push(await measureWatchers(load, mkdtempSync(join(dir, 'watchers'))));
   }
   const notes = [
-    `a warm row has ${WINDOWS} windows a round, in turns with etcd's`,
+    `warm rows: medians of all windows, also for p99 and max; windows a round: ${windows}`,
     ...peers.missing.socket,
   ];
   const tables = [callsTable(CALLERS, rows, notes), watchTable(load, watches)];

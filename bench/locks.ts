@@ -33,6 +33,8 @@ interface Row {
   readonly results: LockResult[];
 }
 
+type LockCallers = Pick<LockLoad, 'clients' | 'isShared'>;
+
 const CONTENDERS: readonly Contender[] = [
   { name: 'coxswain', start: startCoxswain },
   { name: 'redlock, one Redis', start: startRedlock, needs: ['redis-server', 'redlock'] },
@@ -70,6 +72,7 @@ export const locks: Bench = {
     for (let round = 0; round < rounds; round++) {
       progress(`locks, round ${round + 1}`);
       await measure(present, rows, smoke ? 1 : WINDOWS);
+      present.reverse();
     }
     return { tables: LOADS.map((load) => tableOf(load, rows, missing)), records: rows };
   },
@@ -99,8 +102,11 @@ async function measure(
       }
     }
     for (let window = 0; window < windows; window++) {
-      for (const { load, name, results } of rows) {
-        results.push(await measureLocks(systems.get(name) as LockSystem, load));
+      for (const load of LOADS) {
+        for (const [name, system] of systems) {
+          const row = rows.find((one) => one.name === name && isSameLoad(one.load, load)) as Row;
+          row.results.push(await measureLocks(system, row.load));
+        }
       }
     }
     for (const system of systems.values()) await system.close();
@@ -108,6 +114,10 @@ async function measure(
     await group.end();
     rmSync(root, { recursive: true, force: true });
   }
+}
+
+function isSameLoad(a: LockCallers, b: LockCallers): boolean {
+  return a.clients === b.clients && a.isShared === b.isShared;
 }
 
 async function whyNot({ needs }: Contender): Promise<string | undefined> {
@@ -131,7 +141,7 @@ function tableOf(
   rows: readonly Row[],
   missing: readonly string[],
 ): Table {
-  const own = rows.filter(({ load }) => load.clients === clients && load.isShared === isShared);
+  const own = rows.filter(({ load }) => isSameLoad(load, { clients, isShared }));
   const of = ({ results }: Row, pick: (result: LockResult) => number) => median(results.map(pick));
   const title = isShared
     ? `locks: ${clients} clients want the same one`
@@ -144,7 +154,7 @@ function tableOf(
       formatRate(of(row, ({ perSecond }) => perSecond)),
       isShared ? formatNumber(of(row, ({ handOverMs }) => handOverMs)) : '-',
       isShared ? formatRate(of(row, (all) => (all.handOvers * 1000) / row.load.windowMs)) : '-',
-      formatNumber(of(row, ({ longestWaitMs }) => longestWaitMs)),
+      formatNumber(Math.max(...row.results.map(({ longestWaitMs }) => longestWaitMs))),
     ]),
     notes: [
       'a lock is taken and released; each system is asked by its client, and all write to disk',

@@ -12,7 +12,7 @@ export interface KeyResult extends ProcessResult {
   readonly cpuUs: number;
 }
 
-/** One result for each round. */
+/** One result for each window. */
 export interface KeyRow {
   readonly step: KeyStep;
   readonly coxswain: KeyResult[];
@@ -25,7 +25,7 @@ export interface KeyStateRow {
 }
 
 const COLD_NOTE =
-  'cold: the first calls of a new, empty cluster. snapshots: of that member, in one round';
+  'cold: the first calls of a new, empty cluster. snapshots: of that member, in one window';
 
 export function callsTable(
   { place, title }: { readonly title: string; readonly place: string },
