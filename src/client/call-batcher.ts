@@ -1,7 +1,7 @@
 // Sends calls in batches, and sends them again until they settle. The calls of one turn of the
 // event loop share a request. While all requests are in flight, later calls gather for the next.
 import type { Cancel } from '../contracts/index.ts';
-import type { CoxswainError } from '../errors.ts';
+import { CoxswainError } from '../errors.ts';
 import { systemClock } from '../host/index.ts';
 import {
   COMMAND,
@@ -215,9 +215,11 @@ export class CallBatcher {
     } catch (thrown) {
       const error = thrown as CoxswainError;
       const mayPass = error.retryable && isMemberFault(error);
+      const isWrapped = error.code === 'ERR_TIMEOUT' && error.cause instanceof CoxswainError;
+      const attempt = isWrapped ? (error.cause as CoxswainError) : error;
       const calls = [this.#repeats, this.#waiting].flatMap((queue) => queue.slice(0, queue.length));
       for (const call of calls) {
-        call.failure = error;
+        call.failure = attempt;
         if (!mayPass) call.failWith(error);
       }
     }

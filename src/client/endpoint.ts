@@ -11,7 +11,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import { CoxswainError } from '../errors.ts';
 import { readStream } from '../host/index.ts';
-import { CALLS_TYPE, decodeError } from '../http/protocol/index.ts';
+import { CALLS_TYPE, DIRECT_CONNECTION, decodeError } from '../http/protocol/index.ts';
 import type { ClientSettings } from './options.ts';
 import { MAX_RESPONSE_BYTES, type Posted } from './upgraded-connection.ts';
 import { UpgradedPool } from './upgraded-pool.ts';
@@ -20,6 +20,7 @@ const RESPONSE_LIMITS = { maxBytes: MAX_RESPONSE_BYTES };
 const ERROR_LIMITS = { maxBytes: 64 * 1024 };
 /** With a timeout, an agent also drops an idle connection before the server says that it will. */
 const AGENT = { keepAlive: true, timeout: 60_000 };
+const POST_HEADERS = ['connection', DIRECT_CONNECTION, 'content-type', CALLS_TYPE];
 const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
 export class MemberEndpoint {
@@ -52,7 +53,7 @@ export class MemberEndpoint {
   post(bytes: Uint8Array, silentMs: number): Posted {
     const connection = this.upgraded.take();
     if (connection !== undefined) return connection.request(bytes, silentMs);
-    const headers = ['content-type', CALLS_TYPE, 'content-length', String(bytes.length)];
+    const headers = [...POST_HEADERS, 'content-length', String(bytes.length)];
     const request = this.#request('POST', headers, silentMs);
     const body = new Promise<Uint8Array>((resolve, reject) => {
       const fail = (cause: unknown) => reject(this.#lost(cause as NodeJS.ErrnoException));

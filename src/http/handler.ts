@@ -7,7 +7,6 @@ import {
   type FrameworkRequest,
   guardLogger,
   HostMistakes,
-  isForwarded,
   type NodeHandler,
   type OutgoingResponse,
   pathUnder,
@@ -34,7 +33,7 @@ import {
   transferLeadership,
 } from './paths/operators.ts';
 import { watchKeys } from './paths/watch.ts';
-import { errorResponse, StatusError, unavailable } from './responses.ts';
+import { errorResponse, refuseUpgrade, StatusError, unavailable } from './responses.ts';
 import { WatcherLimit } from './watcher-limit.ts';
 
 /** A request listener for `node:http` and `node:http2`, which is also Express middleware. */
@@ -56,6 +55,7 @@ export interface ApiHandler extends NodeHandler {
 type PathMethod = (exchange: ApiExchange) => Promise<OutgoingResponse | undefined>;
 type PathTable = ReadonlyMap<string, Readonly<Record<string, PathMethod>>>;
 
+const UNREADY = 'this member is not ready yet';
 const PATHS = /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup)\b/;
 
 /**
@@ -95,8 +95,17 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
  */
 export function refuseUnready(request: FrameworkRequest, response: ServerResponse): boolean {
   if (!PATHS.test(request.url ?? '')) return false;
-  sendResponse(request, response, errorResponse(unavailable('this member is not ready yet')));
+  sendResponse(request, response, errorResponse(unavailable(UNREADY)));
   return true;
+}
+
+/**
+ * Like `refuseUnready`, for an upgrade.
+ *
+ * @internal
+ */
+export function refuseUnreadyUpgrade(request: IncomingMessage): void {
+  refuseUpgrade(request, unavailable(UNREADY));
 }
 
 class ApiRouter {
@@ -134,13 +143,11 @@ class ApiRouter {
       .catch(() => void response.destroy());
   }
 
-  /** A client whose upgrade fails goes on with `POST`, whose response tells it the reason. */
   upgrade(request: IncomingMessage, head: Uint8Array): void {
-    if (isForwarded(request)) return void request.socket.destroy();
     try {
       principalOf(this.#parts, request);
-    } catch {
-      return void request.socket.destroy();
+    } catch (error) {
+      return refuseUpgrade(request, error);
     }
     new ServedConnection(this.#parts, request, head);
   }

@@ -19,6 +19,6 @@ export type { NodeHandler } from '../host/index.ts';
 export { Authenticator } from './access/authenticator.ts';
 export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
 export { UpgradableRequest } from './calls/upgradable-request.ts';
-export { type ApiHandler, createHandler, refuseUnready } from './handler.ts';
+export { type ApiHandler, createHandler, refuseUnready, refuseUnreadyUpgrade } from './handler.ts';
 export type { ApiHandlerOptions, ServedNode } from './options.ts';
 export { versionJson } from './paths/contents.ts';

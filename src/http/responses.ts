@@ -1,6 +1,7 @@
 // JSON responses, and the status of each error.
+import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import { CoxswainError, type ErrorCode } from '../errors.ts';
-import type { HttpHeaders, OutgoingResponse } from '../host/index.ts';
+import { type HttpHeaders, headersOf, type OutgoingResponse } from '../host/index.ts';
 import { encodeError, type WireError } from './protocol/index.ts';
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
@@ -56,4 +57,18 @@ export function errorResponse(thrown: unknown): OutgoingResponse {
   const json = JSON.stringify({ error });
   if (thrown instanceof StatusError) return jsonResponse(json, thrown.status, thrown.headers);
   return jsonResponse(json, STATUSES[error.code] ?? (error.retryable ? 503 : 500));
+}
+
+/**
+ * Answers a request whose socket Node.js has handed over for an upgrade. If it were only closed, a
+ * proxy would count this member as down, for all clients.
+ */
+export function refuseUpgrade({ socket }: IncomingMessage, thrown: unknown): void {
+  const outgoing = errorResponse(thrown);
+  const { body, status } = outgoing;
+  const headers = Object.entries({ ...headersOf(outgoing), connection: 'close' });
+  const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
+  const destroy = () => void socket.destroy();
+  socket.on('error', destroy).write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines}\r\n`);
+  socket.end(body, destroy);
 }

@@ -2,7 +2,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../../carriers/index.ts';
 import { isLocalRequest } from '../../host/index.ts';
-import { type ApiHandler, type Authenticator, refuseUnready } from '../../http/index.ts';
+import {
+  type ApiHandler,
+  type Authenticator,
+  refuseUnready,
+  refuseUnreadyUpgrade,
+} from '../../http/index.ts';
 import {
   type Authorize,
   createInspector,
@@ -77,10 +82,10 @@ export class Endpoints {
     else say(response, 404, 'Not found. The paths are /live, /ready, /metrics, /v1/, /inspector/.');
   };
 
-  /** Closes the connection unless it is a client's, and this member serves clients. */
+  /** The listener for `upgrade`, on a server whose requests are `UpgradableRequest`s. */
   upgrade(request: IncomingMessage, head: Uint8Array): void {
-    if (this.#api !== undefined && request.url === '/v1/calls') this.#api.upgrade(request, head);
-    else request.socket.destroy();
+    if (this.#api === undefined) refuseUnreadyUpgrade(request);
+    else this.#api.upgrade(request, head);
   }
 
   serveClients(api: ApiHandler): void {

@@ -68,8 +68,10 @@ export class Authenticator {
     const principal = this.bearerOf(request);
     if (principal !== undefined) return principal;
     const hasToken = bearerDigest(request.headers.authorization) !== undefined;
-    const reason = hasToken ? 'the token is unknown' : 'the request has no token';
-    const message = `${reason}; accepted: the header 'authorization: Bearer TOKEN'`;
+    const advice = "accepted: the header 'authorization: Bearer TOKEN'";
+    const message = hasToken
+      ? 'the token is unknown to this member'
+      : `the request has no token; ${advice}`;
     throw new StatusError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
   }
 

@@ -3,7 +3,7 @@
 import type { Consistency, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isJoinerClusterId } from '../../formats/index.ts';
-import { isForwarded, type OutgoingResponse } from '../../host/index.ts';
+import type { OutgoingResponse } from '../../host/index.ts';
 import type { KvQuery } from '../../kv/index.ts';
 import { requireRight } from '../access/rights.ts';
 import { SessionProofs } from '../access/session-proofs.ts';
@@ -78,8 +78,7 @@ export class CallServer {
       throw new StatusError(415, 'ERR_INVALID_OPTION', message);
     }
     const body = await readBody(exchange, MAX_REQUEST_BYTES);
-    // A proxy could no longer log, limit or balance the requests on an upgraded connection.
-    const canUpgrade = request instanceof UpgradableRequest && !isForwarded(request);
+    const canUpgrade = request instanceof UpgradableRequest && request.isDirect;
     return { status: 200, headers: HEADERS, body: await this.respond(exchange, body, canUpgrade) };
   }
 

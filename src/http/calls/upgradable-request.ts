@@ -1,6 +1,7 @@
 // The requests of a server on which clients may upgrade their connections.
 import { IncomingMessage } from 'node:http';
-import { CALLS_PROTOCOL } from '../protocol/index.ts';
+import { isForwarded } from '../../host/index.ts';
+import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
 
 /**
  * Once a server listens for `upgrade`, Node.js passes that listener every request that asks for any
@@ -13,12 +14,18 @@ export class UpgradableRequest extends IncomingMessage {
   /** The constructor of the base class sets it, before a `#private` field would exist. */
   declare private asksForUpgrade: boolean | null;
 
+  /** True if it is from a client, and no proxy has touched it. */
+  get isDirect(): boolean {
+    return this.headers.connection === DIRECT_CONNECTION && !isForwarded(this);
+  }
+
   get upgrade(): boolean {
     if (this.asksForUpgrade !== true) return false;
+    if (this.method === 'CONNECT') return true;
     const { 'content-length': length, 'transfer-encoding': encoding, upgrade } = this.headers;
     // For an upgrade with a body, Node.js 26 wraps the socket in a stream with errors of its own.
-    const hasBody = length !== undefined || encoding !== undefined;
-    return this.method === 'CONNECT' || (upgrade === CALLS_PROTOCOL && !hasBody);
+    if (length !== undefined || encoding !== undefined) return false;
+    return upgrade === CALLS_PROTOCOL && this.url === '/v1/calls' && !isForwarded(this);
   }
 
   set upgrade(isAsked: boolean | null) {

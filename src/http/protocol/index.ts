@@ -27,4 +27,11 @@ export {
   type WireCall,
   type WireReply,
 } from './messages.ts';
-export { CALLS_PROTOCOL, REFUSAL, REQUEST, RESPONSE, sendMessage } from './upgrade.ts';
+export {
+  CALLS_PROTOCOL,
+  DIRECT_CONNECTION,
+  REFUSAL,
+  REQUEST,
+  RESPONSE,
+  sendMessage,
+} from './upgrade.ts';

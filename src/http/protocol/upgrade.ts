@@ -8,6 +8,12 @@ import { HEADER_BYTES, writeHeader } from '../../framing/index.ts';
 
 /** The value of the header `upgrade`. A web page cannot ask for it. */
 export const CALLS_PROTOCOL = 'coxswain-calls/1';
+/**
+ * A client's value of the header `connection`, which a proxy replaces (RFC 9110, §7.6.1). A member
+ * offers the upgrade only if it arrives intact. Otherwise a proxy could no longer log, limit or
+ * balance the requests, and would wait for ever for the connection when it stops or reloads.
+ */
+export const DIRECT_CONNECTION = 'keep-alive, coxswain-direct';
 
 /** The body is a `CallsRequest`. */
 export const REQUEST = 1;

@@ -40,6 +40,7 @@ export async function upgraded(url, more = {}, options = {}) {
   const headers = { connection: 'upgrade', upgrade: CALLS_PROTOCOL, ...more };
   const { get } = url.startsWith('https') ? https : http;
   const sent = get(url, { path: '/v1/calls', headers, agent: false, ...options });
+  sent.on('response', ({ statusCode }) => sent.destroy(new Error(`status ${statusCode}`)));
   const [, socket] = await once(sent, 'upgrade');
   onTestFinished(() => void socket.destroy());
   const [reader, messages] = [new MessageReader(2 ** 30), []];

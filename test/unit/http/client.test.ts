@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { retryDelaysFor } from '../../../src/client/cluster-link.ts';
 import { checkConnectOptions } from '../../../src/client/options.ts';
 import { retryDelayMs } from '../../../src/lib/retry-delay.ts';
-import { connected, proxy, served, stop, until } from '../../support/http/served.ts';
+import { connected, listen, proxy, served, stop, until } from '../../support/http/served.ts';
 
 const Counter = defineMachine({
   state: () => ({ count: 0 }),
@@ -318,4 +318,17 @@ test.each([
   expect(() => checkConnectOptions(options)).toThrow(
     expect.objectContaining({ code: 'ERR_INVALID_OPTION' }),
   );
+});
+
+test('a write that cannot open its session names the cause once', async () => {
+  const { members } = await served({ handler: { urls: [] } });
+  let isDown = false;
+  const { url } = await listen((request, response) => {
+    if (isDown) response.writeHead(502).end();
+    else members.a.handler(request, response);
+  });
+  const keys = keysOf(await connected({ urls: url }));
+  isDown = true;
+  const { message } = await keys.set('k', 1, { timeoutMs: 1000 }).catch((error) => error);
+  expect(message.match(/no result in time/g)).toHaveLength(1);
 });

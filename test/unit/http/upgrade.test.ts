@@ -17,7 +17,7 @@ import {
 } from '../../../src/http/protocol/index.ts';
 import { createPrng } from '../../../src/lib/prng.ts';
 import { mutate } from '../../../tools/fuzz/mutate.ts';
-import { freeAddress, open, tempFolder } from '../../support/front-door/members.ts';
+import { freeAddress, listOf, open, tempFolder } from '../../support/front-door/members.ts';
 import { ask, connected, listen, served, until } from '../../support/http/served.ts';
 import { callsMessage, headerOf, POLLING, upgraded } from '../../support/http/upgraded.ts';
 import { Authority } from '../../support/tcp/authority.ts';
@@ -155,17 +155,24 @@ describe('a client', () => {
     expect(sent.mock.calls.flatMap(([bytes]) => decodeRequest(bytes).calls)).toEqual([]);
   });
 
-  test('is offered no upgrade through a proxy that names itself', async () => {
+  test.each([
+    ['names itself', { 'x-forwarded-for': '192.0.2.1' }],
+    ['drops the header connection', { connection: undefined }],
+    ['keeps its own connections alive', { connection: 'keep-alive' }],
+    ['drops only keep-alive', { connection: 'coxswain-direct' }],
+  ])('is offered no upgrade through a proxy that %s', async (_, changed) => {
     const { members } = await served({ handler: { token, urls: [] } });
-    let asked = 0;
+    const seen = { posts: 0, others: 0 };
     const forward = (incoming, outgoing) => {
-      incoming.headers['x-forwarded-for'] = '192.0.2.1';
+      seen[incoming.method === 'POST' ? 'posts' : 'others']++;
+      Object.assign(incoming.headers, changed);
       members.a.handler(incoming, outgoing);
     };
-    const { url } = await listen(forward, () => asked++);
+    const { url } = await listen(forward, () => seen.others++);
     const keys = keysOf(await connected({ urls: url, token }));
     for (let at = 0; at < 20; at++) await keys.set('k', at);
-    expect(asked).toBe(0);
+    expect(seen.others).toBe(0);
+    expect(seen.posts).toBeGreaterThan(20);
   });
 
   test('does not abort the next request on the connection of an answered one', async () => {
@@ -198,13 +205,13 @@ describe('a member', () => {
   });
 
   test.each([
-    ['no token', { token }, {}],
-    ['a wrong token', { token }, { authorization: `Bearer x${token}` }],
-    ["a proxy's header", { token }, { authorization: `Bearer ${token}`, via: '1.1 proxy' }],
-    ['the origin of a page', {}, { origin: 'https://example.org' }],
-  ])('does not upgrade a request with %s', async (_, handler, headers) => {
+    ['no token', 401, { token }, {}],
+    ['a wrong token', 401, { token }, { authorization: `Bearer x${token}` }],
+    ["a proxy's header", 405, { token }, { authorization: `Bearer ${token}`, via: '1.1 proxy' }],
+    ['the origin of a page', 403, {}, { origin: 'https://example.org' }],
+  ])('answers an upgrade with %s with the status %i', async (_, status, handler, headers) => {
     const { url } = await served({ handler });
-    await expect(upgraded(url, headers)).rejects.toMatchObject({ code: 'ECONNRESET' });
+    await expect(upgraded(url, headers)).rejects.toThrow(`status ${status}`);
   });
 
   test('checks the token of each request', async () => {
@@ -351,14 +358,18 @@ describe('the port of openCluster', () => {
     expect(await ask(url, 'GET /v1/calls', { headers, body: 'ab' })).toMatchObject({ status: 405 });
   });
 
-  test('drops CONNECT, and an upgrade of another path', async () => {
+  test('drops CONNECT, and does not upgrade another path', async () => {
     const { http, url } = await opened();
     const socket = connectTcp(Number(http.split(':')[1]), '127.0.0.1');
     socket.write(`CONNECT ${http} HTTP/1.1\r\nhost: ${http}\r\n\r\n`);
     expect(await text(socket)).toBe('');
-    await expect(upgraded(url, {}, { path: '/live' })).rejects.toMatchObject({
-      code: 'ECONNRESET',
-    });
+    await expect(upgraded(url, {}, { path: '/live' })).rejects.toThrow('status 200');
+  });
+
+  test('answers an upgrade with the status 503 before the member is ready', async () => {
+    const [http, optionsOf] = [await freeAddress(), await listOf('abc')];
+    await open({ ...optionsOf('a'), http });
+    await expect(upgraded(`http://${http}`)).rejects.toThrow('status 503');
   });
 
   test.each(['http', 'https'])('serves upgraded %s, and ends it when it closes', async (scheme) => {
