@@ -128,7 +128,7 @@ export class ClusterLink {
   avoid(endpoint: MemberEndpoint): void {
     if (endpoint !== this.#current) return;
     // Behind a load balancer, a new connection may lead to another member.
-    endpoint.upgraded.closeIdle();
+    endpoint.closeIdle();
     const next = (this.#endpoints.indexOf(endpoint) + 1) % this.#endpoints.length;
     this.#moveTo(this.#endpoints[next] as MemberEndpoint);
   }

@@ -70,6 +70,12 @@ export class MemberEndpoint {
     return { body, abort: () => void request.destroy() };
   }
 
+  /** The next request opens a new connection, unless one that is in use becomes idle first. */
+  closeIdle(): void {
+    this.upgraded.closeIdle();
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
+  }
+
   close(): void {
     this.upgraded.close();
     this.#agent.destroy();

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { connect as connectTcp } from 'node:net';
+import { connect as connectTcp, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { KvClient } from 'coxswain/kv';
@@ -116,6 +116,20 @@ describe('a client', () => {
     const keys = keysOf(await connected({ urls: (await listen(answer, upgrade)).url }));
     await untilUpgraded(keys, balancer);
     balancer.upgradesTo = leader.id;
+    cluster.network.isolate(follower);
+    expect(await keys.set('k', 1)).toMatchObject({ version: 1 });
+  });
+
+  test('reaches another member behind a TCP load balancer without upgrades, too', async () => {
+    const options = { size: 3, handler: { urls: [] }, postOnly: true };
+    const { cluster, leader, members } = await served(options);
+    const follower = cluster.ids.find((id) => id !== leader.id);
+    let target = follower;
+    const balancer = createServer((socket) => members[target].server.emit('connection', socket));
+    await once(balancer.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void balancer.close());
+    const keys = keysOf(await connected({ urls: `http://127.0.0.1:${balancer.address().port}` }));
+    target = leader.id;
     cluster.network.isolate(follower);
     expect(await keys.set('k', 1)).toMatchObject({ version: 1 });
   });
