@@ -1,5 +1,5 @@
 // Measures keys through `coxswain/client` beside etcd's own Go client, each with three processes
-// that fsync; and how soon many clients have a change. A round takes about three minutes.
+// that fsync; and how soon many clients have a change. A round takes a few minutes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

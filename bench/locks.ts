@@ -41,7 +41,7 @@ const CONTENDERS: readonly Contender[] = [
   { name: 'etcd3, three etcd', start: startEtcd, needs: ['etcd', 'etcd3'] },
 ];
 const WINDOWS = 3;
-/** V8 optimizes the path of a lone call after some 10 000 calls. */
+/** A single caller reaches its rate only after thousands of calls. */
 const WARM_UP = [
   { clients: 64, isShared: false, windows: 2 },
   { clients: 1, isShared: false, windows: 8 },

@@ -57,7 +57,7 @@ function onlySets(seconds: number, target?: number): readonly Outline[] {
   ];
 }
 
-/** For a client in its own process. V8 optimizes the path of a lone call after some 10 000. */
+/** For a client in its own process. A single caller reaches its rate after thousands of calls. */
 const THROUGH_CLIENT: readonly Outline[] = [
   ['cold', 'leader', 'set', 1, 4],
   FILL,

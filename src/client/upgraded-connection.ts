@@ -1,4 +1,4 @@
-// One connection to a member that was upgraded from HTTP. It carries one request at a time.
+// The client's side of an upgraded connection. It carries one request at a time.
 import type { Socket } from 'node:net';
 import { MessageReader } from '../framing/index.ts';
 import {

@@ -6,7 +6,7 @@ import { CALLS_PROTOCOL, type CallsRequest, encodeValue } from '../http/protocol
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { type ConnectionOwner, UpgradedConnection } from './upgraded-connection.ts';
 
-/** A program that makes one call and ends, such as a command, has no use for an upgrade. */
+/** A program that makes a few requests and ends gains nothing from an upgrade. */
 const IGNORED_OFFERS = 4;
 const UPGRADE_MS = 5000;
 /** A proxy that refuses upgrades will go on doing so. */

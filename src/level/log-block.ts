@@ -8,7 +8,7 @@
 import type { EntryKind, HardState, LogEntry, LogPosition } from '../contracts/index.ts';
 import type { ReplayedRun } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { ByteReader, ByteWriter } from '../lib/bytes.ts';
+import { ByteReader, ByteWriter, plainView } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 
@@ -89,7 +89,7 @@ export class BlockEncoder {
  */
 export function decodeBlock(sequence: number, value: Uint8Array, checksum: Checksum): LogBlock {
   // LevelDB returns Buffers, whose `slice` does not copy.
-  const bytes = new Uint8Array(value.buffer, value.byteOffset, value.length);
+  const bytes = plainView(value);
   try {
     const reader = new ByteReader(bytes);
     const expected = reader.u64();

@@ -214,7 +214,8 @@ export class Engine<C, R, Q, A> {
   }
 
   /**
-   * What `waitFor` looks at in every turn. A whole status would take a tenth of a follower's time.
+   * The fields that `waitFor` reads in every turn, and the relay for every request. A whole status
+   * would take a tenth of a follower's time.
    */
   get place(): Pick<NodeStatus, 'applied' | 'cluster' | 'leader' | 'role' | 'running'> {
     const running = this.#fault === undefined && this.#closing === undefined;

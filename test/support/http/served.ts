@@ -102,9 +102,9 @@ export async function ask(url, line, options) {
   return { status, headers, bytes, text: String(bytes), json: () => JSON.parse(bytes) };
 }
 
-/** Sends calls `[kind, sequence, value]` without a client, and returns their replies. */
-export async function sendCalls(url, calls, { token, ...head } = {}) {
-  const body = encodeValue({
+/** Encodes a request with the calls `[kind, sequence, value]`. */
+export function encodeCalls(calls, head) {
+  return encodeValue({
     cluster: '',
     index: 0,
     waitMs: 10_000,
@@ -113,6 +113,11 @@ export async function sendCalls(url, calls, { token, ...head } = {}) {
     ...head,
     calls: calls.map(([kind, sequence, value]) => [kind, sequence, encodeValue(value)]),
   });
+}
+
+/** Sends calls without a client, and returns their replies. */
+export async function sendCalls(url, calls, { token, ...head } = {}) {
+  const body = encodeCalls(calls, head);
   const headers = { 'content-type': CALLS_TYPE };
   const { bytes } = await ask(url, 'POST /v1/calls', { body, token, headers });
   return decodeValue(bytes, 'member').replies.map((reply) => decodeValue(reply, 'member'));

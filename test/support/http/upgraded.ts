@@ -4,14 +4,8 @@ import http from 'node:http';
 import https from 'node:https';
 import { onTestFinished } from 'vitest';
 import { HEADER_BYTES, MessageReader, writeHeader } from '../../../src/framing/index.ts';
-import {
-  CALLS_PROTOCOL,
-  decodeValue,
-  encodeValue,
-  POLL,
-  REQUEST,
-} from '../../../src/http/protocol/index.ts';
-import { until } from './served.ts';
+import { CALLS_PROTOCOL, decodeValue, POLL, REQUEST } from '../../../src/http/protocol/index.ts';
+import { encodeCalls, until } from './served.ts';
 
 /** A call that waits for a key that nobody writes. */
 export const POLLING = [POLL, 0, ['id', [['a/never', false, 0]], []]];
@@ -24,15 +18,7 @@ export function headerOf(kind, bodyBytes) {
 
 /** A request with the calls `[kind, sequence, value]`. */
 export function callsMessage(calls = [], more = {}) {
-  const body = encodeValue({
-    cluster: '',
-    index: 0,
-    waitMs: 10_000,
-    session: 0,
-    floor: 0,
-    calls: calls.map(([kind, sequence, value]) => [kind, sequence, encodeValue(value)]),
-    ...more,
-  });
+  const body = encodeCalls(calls, more);
   return Buffer.concat([headerOf(REQUEST, body.length), body]);
 }
 
