@@ -2,6 +2,7 @@
 // bytes can bring back. The copy has the same shared references and cycles as the value.
 import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
 import { isPlainObject } from '../lib/check-arguments.ts';
+import type { ExtensibleClass } from './check-extensions.ts';
 import { type Escape, MARK } from './escapes.ts';
 
 /** Far below the depth at which the stack overflows, which differs between members. */
@@ -37,6 +38,8 @@ export interface Escaped {
   readonly hasEscapes: boolean;
   /** True if some object is reached by more than one path. */
   readonly hasReferences: boolean;
+  /** The classes in the value that a host's extension of msgpackr could change. */
+  readonly extensible: ReadonlySet<ExtensibleClass> | undefined;
 }
 
 /** Throws `UnsupportedValue`, with a path that begins with `root`. */
@@ -63,6 +66,7 @@ class Escaper implements Escaped {
   value: unknown;
   hasEscapes = false;
   hasReferences = false;
+  extensible: Set<ExtensibleClass> | undefined;
   readonly #copies = new Map<object, unknown>();
 
   copy(value: unknown, depth: number): unknown {
@@ -72,6 +76,9 @@ class Escaper implements Escaped {
       case 'number':
         if (Number.isNaN(value)) return this.#escape('number', ['NaN']);
         return Object.is(value, -0) ? this.#escape('number', ['-0']) : value;
+      case 'bigint':
+        if (BigInt.asIntN(64, value) !== value) this.#met('BigInt');
+        return value;
       case 'object':
         return value === null ? null : this.#object(value, depth + 1);
       case 'function':
@@ -94,6 +101,7 @@ class Escaper implements Escaped {
     const name: unknown = Object.getPrototypeOf(value)?.constructor?.name;
     if (name === 'Array' && Array.isArray(value)) return this.#array(value, depth);
     if (name === 'Map' && isMap(value)) return this.#map(bare(value), depth);
+    this.#met(name as string);
     if (name === 'Set' && isSet(value)) return this.#set(bare(value), depth);
     if (name === 'Date' && isDate(value)) return this.#keep(value, new Date(bare(value).getTime()));
     if (name === 'ArrayBuffer' && isArrayBuffer(value)) {
@@ -191,6 +199,11 @@ class Escaper implements Escaped {
   #escape(kind: Escape[typeof MARK], parts: readonly unknown[]): object {
     this.hasEscapes = true;
     return { [MARK]: kind, parts };
+  }
+
+  #met(name: ExtensibleClass): void {
+    this.extensible ??= new Set();
+    this.extensible.add(name);
   }
 
   #keep<T>(value: object, copy: T): T {

@@ -9,7 +9,8 @@
 import type { Packr as Packer } from 'msgpackr';
 import { Packr } from 'msgpackr/pack';
 import type { Codec, MachineCodec } from '../contracts/index.ts';
-import { escapeValue } from './escape-value.ts';
+import { survives } from './check-extensions.ts';
+import { escapeValue, UnsupportedValue } from './escape-value.ts';
 import { unescapeValue } from './escapes.ts';
 
 const DIRECT = 1;
@@ -28,6 +29,13 @@ const graphs: Packer = /* @__PURE__ */ new Packr({ ...OPTIONS, structuredClone: 
  */
 export function encodeValue(value: unknown, root: string): Uint8Array {
   const escaped = escapeValue(value, root);
+  for (const name of escaped.extensible ?? []) {
+    if (survives(trees, name)) continue;
+    throw new UnsupportedValue(
+      `${root} contains a ${name}, which would be changed by an extension that this process has ` +
+        "added with msgpackr's addExtension; extend a class of your own instead",
+    );
+  }
   const bytes = (escaped.hasReferences ? graphs : trees).pack(escaped.value, RESERVE_ONE_BYTE);
   bytes[0] = escaped.hasEscapes ? ESCAPED : DIRECT;
   return bytes;
