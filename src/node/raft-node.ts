@@ -225,8 +225,8 @@ export class RaftNode<C, R, Q = never, A = never>
   /**
    * Opens a session. Commands that are proposed in it are applied exactly once. See `Session`.
    *
-   * Rejects like `propose`, and with ERR_QUEUE_FULL when `sessions.max` sessions are open. A call
-   * that fails, or outlives its leader, may leave an unused session behind: it expires by itself.
+   * Rejects like `propose`, and with ERR_QUEUE_FULL when `sessions.max` sessions are in use. A
+   * call that fails, or outlives its leader, may leave an unused session behind, which expires.
    */
   async openSession(options?: WaitOptions): Promise<Session<C, R>> {
     const known = ['signal', 'timeoutMs'];

@@ -124,8 +124,8 @@ export function createSessions(): Sessions {
 }
 
 /**
- * Opens a session. Returns false when there are `max` sessions already: none of them is given up
- * for a new one.
+ * Opens a session. Returns false when there are `max` sessions already. Only an entry that closes
+ * one makes room.
  *
  * @internal
  */

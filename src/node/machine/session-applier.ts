@@ -168,7 +168,7 @@ function refused(
 }
 
 function tableFull(max: number, index: number): Refusal {
-  const message = `there are sessions.max, ${max}, sessions`;
+  const message = `all ${max} sessions that sessions.max allows are in use`;
   const details = { outcome: 'not-applied', retryable: true, index } as const;
   return new Refusal(new CoxswainError('ERR_QUEUE_FULL', message, details));
 }

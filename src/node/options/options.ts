@@ -114,7 +114,10 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
  * @category Options
  */
 export interface SessionLimits {
-  /** Most open sessions: a count, at least 1. Further ones are refused. Default 10 000. */
+  /**
+   * Most open sessions: a count, at least 1. A further one evicts the least recently used, if that
+   * has been idle for 3 s, and is refused otherwise. Default 10 000.
+   */
   readonly max: number;
   /** A session expires when it is not used for this long, in ms, at least 1. Default one hour. */
   readonly idleMs: number;

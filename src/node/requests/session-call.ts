@@ -34,7 +34,10 @@ export interface SessionQuestion<T> {
   readonly read: (answer: Proposed<unknown>) => T;
   /** Called once. `isKnown`: it is certain whether the command was applied. */
   readonly onEnd: (isKnown: boolean) => void;
-  /** True if a client in another process keeps track of the other attempts at this command. */
+  /**
+   * True for a client in another process. It keeps track of the other attempts at a command, and
+   * waits for a session while the table is full.
+   */
   readonly isRelayed?: true | undefined;
 }
 
@@ -54,6 +57,8 @@ export class SessionCall<T> extends PendingCall<T> {
   /** True while no attempt can have left an entry that may still be applied. */
   #isSure: boolean;
   #isAnswered = false;
+  /** The end of a timeout's message, once the session table has refused an attempt. */
+  #fullTable = '';
   /** The metrics count an attempt that is still under way as failed with this error. */
   #failure: unknown;
 
@@ -97,7 +102,7 @@ export class SessionCall<T> extends PendingCall<T> {
     const { requests } = this.#parts;
     const { trouble } = requests;
     if (this.#outcome() === 'unknown' || requests.knowsLeader()) {
-      return this.#error(code, `no answer in time${trouble}`);
+      return this.#error(code, `no answer in time${this.#fullTable}${trouble}`);
     }
     return this.#error('ERR_NO_LEADER', `no leader was known in time${trouble}`);
   }
@@ -135,9 +140,11 @@ export class SessionCall<T> extends PendingCall<T> {
     if (known === undefined) return this.fail(cause);
     const { code, index, message, retryable } = known;
     if (code === 'ERR_QUOTA_EXCEEDED') return this.fail(this.#error(code, message, { cause }));
-    // A refusal by the log itself (it has an index) would be repeated, and a full disk needs
-    // people.
-    const isKnown = code === 'ERR_DISK_FULL' || (code === 'ERR_QUEUE_FULL' && index !== undefined);
+    // A refusal by the log itself (it has an index) means that all sessions are in use. A full disk
+    // needs people.
+    const isTableFull = code === 'ERR_QUEUE_FULL' && index !== undefined;
+    if (isTableFull) this.#fullTable = `; ${message}`;
+    const isKnown = code === 'ERR_DISK_FULL' || (isTableFull && this.#init.isRelayed !== true);
     const isFinal = !retryable || isKnown;
     if (isFinal) return this.fail(this.#error(code, message, { cause, index, retryable }));
     if (code === 'ERR_TIMEOUT' || code === 'ERR_NO_LEADER') {

@@ -29,11 +29,7 @@ export class SessionRequests<C, R> {
 
   async open(checkWait: CheckWait, wait: Wait): Promise<Session<C, R>> {
     const { options, requests } = this.#parts;
-    // Another member than the leader sends this as well: the leader puts in limits of its own.
-    const entry = { kind: 'session-open', body: encodeSessionOpen(options.sessions) } as const;
-    const read = ({ index }: Proposed<unknown>) => index;
-    const onEnd = () => undefined;
-    const id = await this.call({ entry, sequence: undefined, read, onEnd }, wait);
+    const id = await this.call(this.#opening(), wait);
     const results = options.codec.result;
     return new NodeSession(id, { checkWait, requests, results, calls: this });
   }
@@ -42,8 +38,21 @@ export class SessionRequests<C, R> {
     const { options, requests } = this.#parts;
     const parts = { checkWait, requests, results: options.codec.result, calls: this };
     const open = async (wait: WaitOptions) =>
-      (await this.open(checkWait, checkWait('open', wait))).id;
+      this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', wait));
     return createRelay(parts, { open, standing });
+  }
+
+  /** Its answer is the id of the new session. */
+  #opening(): SessionQuestion<number> {
+    // Another member than the leader sends this as well: the leader puts in limits of its own.
+    const body = encodeSessionOpen(this.#parts.options.sessions);
+    const read = ({ index }: Proposed<unknown>) => index;
+    return {
+      entry: { kind: 'session-open', body },
+      sequence: undefined,
+      read,
+      onEnd: () => undefined,
+    };
   }
 
   failAll(error: CoxswainError): void {

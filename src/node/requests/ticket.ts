@@ -15,9 +15,9 @@ import type { Expiring } from './deadlines.ts';
 export type TicketPlace = 'queued' | 'forwarded' | 'logged';
 
 /** Kinds of entries that a leader logs of its own accord. */
-export type OwnKind = 'command' | 'tick' | 'verify' | 'version';
+export type OwnKind = 'command' | 'session-close' | 'tick' | 'verify' | 'version';
 
-/** Other members never forward the leader's own kinds, except for commands. */
+/** Other members never forward ticks, comparisons and versions. */
 export type TicketKind = ForwardedKind | OwnKind;
 
 export interface Ticket {

@@ -1,6 +1,6 @@
 // Background work for the state machine, which nobody asks for: ticks when its deadlines pass,
 // comparisons of all members' states, version upgrades, commands of its own. It also takes care of
-// members that have moved to another address.
+// members that have moved to another address, and of abandoned sessions.
 import type { Clock, Codec, LogEntry, Logger, MemberId, Transport } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import {
@@ -25,6 +25,7 @@ import { Moving } from './moving.ts';
 import { OwnCommands } from './own-commands.ts';
 import { OwnEntries } from './own-entries.ts';
 import { ReportSender } from './report-sender.ts';
+import { SessionEvictor } from './session-evictor.ts';
 import { Ticker } from './ticker.ts';
 import { TimeOfDay } from './time-of-day.ts';
 import { Upgrades } from './upgrades.ts';
@@ -35,7 +36,7 @@ export interface MachineUpkeepParts {
   readonly state: RaftState;
   readonly options: Pick<
     CheckedOptions<never, unknown, never, unknown>,
-    'address' | 'bootstrap' | 'electionMinMs' | 'stateMachine' | 'verifyEveryEntries'
+    'address' | 'bootstrap' | 'electionMinMs' | 'sessions' | 'stateMachine' | 'verifyEveryEntries'
   > & {
     readonly clock: Clock;
     readonly codec: { readonly command: Pick<Codec<unknown>, 'encode'> };
@@ -63,6 +64,7 @@ export class MachineUpkeep {
   readonly #ownCommands: OwnCommands;
   readonly #moving: Moving;
   readonly #timeOfDay: TimeOfDay;
+  readonly #evictor: SessionEvictor;
 
   constructor(parts: MachineUpkeepParts) {
     const { applied, options, peers, proposals, queue, roster, state } = parts;
@@ -71,6 +73,7 @@ export class MachineUpkeep {
     const offset = new WallOffset(state, clock);
     this.#parts = parts;
     this.#ticker = new Ticker({ state, clock, proposals, queue });
+    this.#evictor = new SessionEvictor(parts);
     this.#moving = new Moving({ state, options, roster, peers, reports, queue });
     this.#upgrades = new Upgrades({
       state,
@@ -101,6 +104,7 @@ export class MachineUpkeep {
 
   /** Called just before the leader appends the proposals that wait. */
   proposing(): void {
+    this.#evictor.makeRoom();
     this.#timeOfDay.tell();
   }
 
@@ -153,6 +157,7 @@ export class MachineUpkeep {
     if (this.#parts.state.role !== 'leader') {
       this.#ticker.stepDown();
       this.#ownCommands.stepDown();
+      this.#evictor.stepDown();
       this.#timeOfDay.stepDown();
       this.#verifier.stepDown();
     }
