@@ -1,5 +1,6 @@
 export { type ApplyByKeyOptions, type ApplyKey, applyByKey } from './apply-by-key.ts';
 export { checkSecrets } from './check-secrets.ts';
+export { containerMemory, limitOf } from './container-memory.ts';
 export { pause, untilClosing, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';

@@ -83,4 +83,7 @@ export { type ClosingListener, ClosingListeners } from './machine/closing-listen
 export { GrantWaiters, type GrantWake } from './machine/grant-waiters.ts';
 export { KvMachine } from './machine/kv-machine.ts';
 export type { Ended, Wake, WatchedNames } from './machine/watchers.ts';
+/** @internal */
+export { MEMORY_BYTES } from './quota/memory-limits.ts';
+export type { KvMachineOptions } from './quota/memory-quota.ts';
 export type { Transaction } from './state/change-log.ts';

@@ -116,6 +116,11 @@ export const OPTIONS_TABLES: readonly OptionsTable[] = [
     areOptional: true,
   },
   {
+    title: 'KvMachine.create: second argument',
+    about: 'Options of one member, which are not replicated.',
+    type: 'KvMachineOptions',
+  },
+  {
     title: 'new KvClient',
     about: 'Reads and writes the keys of one namespace.',
     type: 'KvClientOptions',

@@ -58,7 +58,11 @@ export class MemberBackend implements Backend {
   /** Resolves when the folder and the ports are open. It waits for no other member. */
   static async open(settings: ClusterSettings): Promise<MemberBackend> {
     const { isNamed, site } = settings.sites;
-    const keys = await KvMachine.create({ ...settings.kv, ...(isNamed && { site: `${site}@1` }) });
+    const { kv, memoryBytes } = settings;
+    const keys = await KvMachine.create(
+      { ...kv, ...(isNamed && { site: `${site}@1` }) },
+      { memoryBytes },
+    );
     const backend = new MemberBackend(settings, keys);
     try {
       await backend.#start();

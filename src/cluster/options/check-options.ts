@@ -17,6 +17,7 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import { type ApiHandlerOptions, checkTokens } from '../../http/index.ts';
+import { MEMORY_BYTES } from '../../kv/index.ts';
 import {
   ANYTHING,
   CLOCK,
@@ -58,6 +59,7 @@ export interface ClusterSettings {
   readonly showValues: boolean;
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
+  readonly memoryBytes: number | undefined;
   readonly sites: SiteSettings;
   readonly backups: BackupSettings | undefined;
   readonly replaceAfterMs: number;
@@ -163,6 +165,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     showValues,
     machines: machinesOf(options),
     kv: options.settings ?? {},
+    memoryBytes: memoryOf(options, nameOf),
     sites: sitesOf(options, nameOf),
     backups: checkBackups(options.backups, folder, env),
     replaceAfterMs,
@@ -210,6 +213,11 @@ function apiOf(options: ClusterOptions, nameOf: NameOf): ClusterSettings['api'] 
   if (!Array.isArray(urls)) throw invalidOption('httpUrls', urls, 'a list of URLs');
   for (const url of urls) parseHttpUrl(nameOf('httpUrls'), url, insecure);
   return { insecure, token, tokens, urls };
+}
+
+function memoryOf({ memoryBytes }: ClusterOptions, nameOf: NameOf): number | undefined {
+  if (memoryBytes === undefined || MEMORY_BYTES.accepts(memoryBytes)) return memoryBytes;
+  throw invalidOption(nameOf('memoryBytes'), memoryBytes, `bytes, as ${MEMORY_BYTES.accepted}`);
 }
 
 function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {

@@ -99,6 +99,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    */
   readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
   /**
+   * The memory that this process may use, in bytes, at least 16 MiB. The keys may take about a
+   * third of it. Default: the limit of the container, or else the memory of the machine.
+   */
+  readonly memoryBytes?: number | undefined;
+  /**
    * Backs up this member into `folder`, or the object store `to`, once in every `everyMs`, and
    * keeps its newest `keep` backups. The variables are `COXSWAIN_BACKUP_FOLDER`,
    * `COXSWAIN_BACKUP_EVERY_MS` and `COXSWAIN_BACKUP_KEEP`. Default: none.

@@ -9,7 +9,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const PREFIX = 'COXSWAIN_';
 const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
 const SWITCHES: readonly string[] = ['compression', 'insecure', 'showValues'];
-const NUMBERS: readonly string[] = ['replaceAfterMs', 'snapshotParts'];
+const NUMBERS: readonly string[] = ['memoryBytes', 'replaceAfterMs', 'snapshotParts'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
   'name',
@@ -32,6 +32,7 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'replicate',
   'replaceAfterMs',
   'snapshotParts',
+  'memoryBytes',
 ];
 /** The variable for each field of the option `backups`. */
 export const BACKUP_VARIABLES: Readonly<Record<'folder' | 'everyMs' | 'keep', string>> = {

@@ -27,7 +27,7 @@ import { checkSettings, defined, initialSettings, type KvSettings } from '../com
 import { SHORT_WRITE_VERSION, shortenWrite } from '../commands/short-write.ts';
 import { growthOf } from '../quota/growth.ts';
 import { maxBytesQuota } from '../quota/max-bytes.ts';
-import { MemoryQuota } from '../quota/memory-quota.ts';
+import { type KvMachineOptions, MemoryQuota } from '../quota/memory-quota.ts';
 import type { Transaction } from '../state/change-log.ts';
 import { nameOf } from '../state/key-name.ts';
 import { readChanges, writeChanges } from '../state/kv-changes.ts';
@@ -90,7 +90,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
   readonly #watchers = new Watchers();
   readonly #grants = new GrantWaiters();
   readonly #closing = new ClosingListeners();
-  readonly #memory = new MemoryQuota();
+  readonly #memory: MemoryQuota;
   #hasRun = false;
   #state: KvState;
   /** The state from the first parts of an incremental snapshot, which nobody sees yet. */
@@ -103,13 +103,17 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
    * are part of the replicated state: `settings` shows those in force, and `changeSettings` changes
    * them. Rejects with ERR_INVALID_OPTION.
    */
-  static async create(settings: Partial<KvSettings> = {}): Promise<KvMachine> {
+  static async create(
+    settings: Partial<KvSettings> = {},
+    options: KvMachineOptions = {},
+  ): Promise<KvMachine> {
     checkSettings(settings);
-    return new KvMachine(defined(settings), await loadChecksum());
+    return new KvMachine(defined(settings), await loadChecksum(), options);
   }
 
-  private constructor(given: Partial<KvSettings>, checksum: Checksum) {
+  private constructor(given: Partial<KvSettings>, checksum: Checksum, options: KvMachineOptions) {
     this.#given = given;
+    this.#memory = new MemoryQuota(options);
     this.#checksum = checksum;
     this.#state = new KvState(initialSettings(given), checksum);
     markExclusive(this, 'KvMachine');

@@ -1,4 +1,6 @@
 // Finds out how much memory this process may use.
+import { containerMemory, limitOf } from '../../host/index.ts';
+import { type Rule, wholeNumber } from '../../lib/check-arguments.ts';
 import type { Footprint } from '../state/footprint.ts';
 
 const MIB = 1024 * 1024;
@@ -6,13 +8,15 @@ const MIB = 1024 * 1024;
 const MAX_YOUNG_BYTES = 192 * MIB;
 const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/g;
 
+/**
+ * The lower bound catches a number that was meant as MiB or KiB.
+ *
+ * @internal
+ */
+export const MEMORY_BYTES: Rule = wholeNumber(16 * MIB);
+
 /** The limits of the old generation of the heap, and of the container or the machine. */
-export function readMemoryLimits(): Footprint {
-  const totalBytes = Math.min(
-    // Without a limit it returns 0, undefined or 2 ** 64, depending on the release of Node.js.
-    limitOf(() => process.constrainedMemory()),
-    limitOf(() => process.getBuiltinModule('node:os').totalmem()),
-  );
+export function readMemoryLimits(totalBytes: number = containerMemory()): Footprint {
   // Bun's heap has no limit of its own.
   const heapBytes = 'bun' in process.versions ? totalBytes : limitOf(oldGenerationBytes);
   return { heapBytes, totalBytes };
@@ -31,13 +35,4 @@ function oldGenerationBytes(): number {
 function flaggedBytes(): number {
   const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
   return Number([...flags.matchAll(OLD_SPACE_FLAG)].at(-1)?.[1] ?? 0) * MIB;
-}
-
-/** Infinity if there is no limit, or the runtime does not permit the question. */
-function limitOf(read: () => number | undefined): number {
-  try {
-    return read() || Number.POSITIVE_INFINITY;
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
 }

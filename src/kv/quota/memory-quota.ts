@@ -7,10 +7,11 @@
 //
 // These quotas differ between members. They decide what a leader logs, and never what `apply` does.
 import type { Quota } from '../../contracts/index.ts';
+import { checkOptions } from '../../lib/check-arguments.ts';
 import { type Footprint, footprintOf } from '../state/footprint.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { type Growth, JOBS_NAMESPACE } from './growth.ts';
-import { readMemoryLimits } from './memory-limits.ts';
+import { MEMORY_BYTES, readMemoryLimits } from './memory-limits.ts';
 import { NO_MEMORY, processMemory } from './process-memory.ts';
 
 const MIB = 1024 * 1024;
@@ -29,13 +30,29 @@ const MAKE_ROOM =
   'changeSettings';
 const ADVICE = {
   heap: `${MAKE_ROOM}, or restart the members with a larger --max-old-space-size.`,
-  memory: `${MAKE_ROOM}, or restart the members with more memory.`,
+  memory: `${MAKE_ROOM}, or restart the members with more memory, or a larger memoryBytes.`,
   rows: `${MAKE_ROOM}. More memory does not raise this quota.`,
 };
 
+/** Options of one member's `KvMachine`. Unlike its settings, they are not replicated. */
+export interface KvMachineOptions {
+  /**
+   * The memory that this process may use, in bytes, at least 16 MiB. The quota `memory` is about a
+   * third of it. Default: the limit of the container, or else the memory of the machine.
+   */
+  readonly memoryBytes?: number | undefined;
+}
+
 export class MemoryQuota {
   readonly #account = processMemory.open(this);
+  readonly #memoryBytes: number | undefined;
   #limits: Footprint | undefined;
+
+  /** Throws ERR_INVALID_OPTION. */
+  constructor(options: KvMachineOptions) {
+    checkOptions('KvMachine.create', options, { memoryBytes: MEMORY_BYTES });
+    this.#memoryBytes = options.memoryBytes;
+  }
 
   /**
    * A `keepBytes` that leaves most of the quotas to current keys. Of what it counts, at most about
@@ -80,7 +97,9 @@ export class MemoryQuota {
   }
 
   #quota(name: 'heap' | 'memory', kind: keyof Footprint): Quota {
-    const usedBytes = processMemory.states[kind];
+    // Each thread has its own heap.
+    const elsewhereBytes = kind === 'totalBytes' ? processMemory.otherThreadsBytes : 0;
+    const usedBytes = processMemory.states[kind] + elsewhereBytes;
     const usualBytes = this.#usualBytes(kind);
     if (usedBytes > usualBytes / 8) processMemory.watch();
     const leftBytes = this.#limitOf(kind) * USABLE_SHARE - processMemory.others[kind];
@@ -95,7 +114,7 @@ export class MemoryQuota {
   }
 
   #limitOf(kind: keyof Footprint): number {
-    this.#limits ??= readMemoryLimits();
+    this.#limits ??= readMemoryLimits(this.#memoryBytes);
     return Math.min(this.#limits[kind], Number.MAX_SAFE_INTEGER);
   }
 }

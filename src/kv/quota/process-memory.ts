@@ -4,6 +4,7 @@
 // Everything else is measured just after a full garbage collection, because at any other time the
 // figures include garbage. Only such a collection frees an object in a FinalizationRegistry.
 import type { Footprint } from '../state/footprint.ts';
+import { ThreadSums } from './thread-sums.ts';
 
 export const NO_MEMORY: Footprint = { heapBytes: 0, totalBytes: 0 };
 /** The code and the stacks of the runtime, which V8 does not count. */
@@ -15,12 +16,15 @@ export interface MemoryAccount {
 }
 
 class ProcessMemory {
-  /** The sum of all accounts. */
+  /** The sum of all accounts in this thread. */
   states: Footprint = NO_MEMORY;
+  /** The states in the other threads, at the last update. */
+  otherThreadsBytes = 0;
   /** The lower of the last two measurements, so that a short peak does not count. */
   others: Footprint = NO_MEMORY;
   #measured: Footprint = NO_MEMORY;
   #isWatching = false;
+  readonly #threads = new ThreadSums();
   readonly #abandoned = new FinalizationRegistry<MemoryAccount>((account) => {
     this.update(account, NO_MEMORY);
   });
@@ -40,6 +44,7 @@ class ProcessMemory {
       heapBytes: this.states.heapBytes - heapBytes + footprint.heapBytes,
       totalBytes: this.states.totalBytes - totalBytes + footprint.totalBytes,
     };
+    this.otherThreadsBytes = this.#threads.exchange(this.states.totalBytes);
   }
 
   /** From now on, measures `others` after each full collection. */

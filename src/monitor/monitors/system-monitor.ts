@@ -1,9 +1,8 @@
 // The resource usage of the process: CPU, memory, disk, network and event loop.
 import { statfs } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import type { Clock } from '../../contracts/index.ts';
-import { systemClock } from '../../host/index.ts';
+import { containerMemory, systemClock } from '../../host/index.ts';
 import { checkOptions, type Rules, TEXT, withMethods } from '../../lib/check-arguments.ts';
 import type { Reading, Readings } from '../alerts/alert-rule.ts';
 import { Lookback } from '../lookback.ts';
@@ -75,7 +74,7 @@ export class SystemMonitor implements MetricSource, Readings {
     const now = this.#readTotals();
     const before = this.#totals.add(now, nowMs);
     const passedMs = nowMs - (before?.atMs ?? nowMs);
-    const memory = { memory_usage: process.memoryUsage.rss() / memoryLimit() };
+    const memory = { memory_usage: process.memoryUsage.rss() / containerMemory() };
     const disk = { disk_usage: this.#diskUsage };
     if (before === undefined || passedMs === 0) {
       const rates = {
@@ -136,10 +135,4 @@ export class SystemMonitor implements MetricSource, Readings {
       },
     );
   }
-}
-
-/** Without a limit, the system reports either none or an impossibly large one. */
-function memoryLimit(): number {
-  const limit = process.constrainedMemory();
-  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }

@@ -43,6 +43,8 @@ test.each([
   [{}, { COXSWAIN_SECRET_FILE: 'no such file' }, /COXSWAIN_SECRET_FILE cannot be read \(ENOENT/],
   [{}, { COXSWAIN_TOKEN: 'a', COXSWAIN_TOKEN_FILE: 'b' }, /both set/],
   [{}, { COXSWAIN_INSECURE: 'no' }, /COXSWAIN_INSECURE is 'no'; accepted: true or false/],
+  [{}, { COXSWAIN_MEMORY_BYTES: '512' }, /COXSWAIN_MEMORY_BYTES is 512; accepted: bytes/],
+  [{}, { COXSWAIN_MEMORY_BYTES: '1Gi' }, /COXSWAIN_MEMORY_BYTES is '1Gi'/],
   [{}, { COXSWAIN_REPLACE_AFTER_MS: '10s' }, /COXSWAIN_REPLACE_AFTER_MS is '10s'/],
   [{ http: 8080 }, {}, /http is 8080; accepted: 'host:port'/],
   [{ machines: { bank: Bank.create() } }, {}, /machines.bank .* the result of defineMachine/],

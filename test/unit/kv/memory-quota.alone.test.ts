@@ -1,8 +1,13 @@
 // The quotas of memory, in a process that is told that its container has 16 MiB. The keys may then
 // take 1 MiB. All machines of a process share that, so this file has a process of its own.
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { Worker } from 'node:worker_threads';
 import { createMemoryCluster } from 'coxswain';
+import { openCluster } from 'coxswain/cluster';
 import { changeSettings, KvClient, KvMachine, proposeWrites } from 'coxswain/kv';
 import { Locks } from 'coxswain/services';
+import { transform } from 'esbuild';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { readMemoryLimits } from '../../../src/kv/quota/memory-limits.ts';
 import { processMemory } from '../../../src/kv/quota/process-memory.ts';
@@ -167,10 +172,48 @@ test('a new cluster proposes a keepBytes that fits, unless that would remove his
 
 test.each([0, undefined, 2 ** 64])('a container limit of %s means none', (limit) => {
   vi.mocked(process.constrainedMemory).mockReturnValue(limit);
-  expect(readMemoryLimits().totalBytes).toBe(process.getBuiltinModule('node:os').totalmem());
+  const { totalBytes } = readMemoryLimits();
+  expect(totalBytes).toBeGreaterThan(256 * MIB);
+  expect(totalBytes).toBeLessThanOrEqual(process.getBuiltinModule('node:os').totalmem());
 });
 
 test('the limit of the heap is that of its old generation', () => {
   vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=100 --max_old_space_size=64');
   expect(readMemoryLimits().heapBytes).toBe(64 * MIB);
+});
+
+test('memoryBytes replaces the limit of the container', async () => {
+  processMemory.others = { heapBytes: 0, totalBytes: 0 };
+  const machine = await KvMachine.create({}, { memoryBytes: 460 * MIB });
+  expect(quotaOf({ machine }).limitBytes).toBe(100 * MIB);
+  await using cluster = await openCluster({ data: ':memory:', memoryBytes: 190 * MIB });
+  await cluster.keys('shop').set('key', 'x'.repeat(100_000));
+  expect(cluster.node.metrics().gauges.quotaLimitBytes).toBe((190 / 16) * MIB);
+  await expect(KvMachine.create({}, { memoryBytes: 512 })).rejects.toThrow(/memoryBytes is 512/);
+});
+
+test('the quota memory counts the states of worker threads until they end', async () => {
+  const site = ending(await TestMachine.create());
+  site.set('key', 'x'.repeat(100_000));
+  const { usedBytes } = quotaOf(site);
+  const heapBytes = quotaOf(site, 'heap').usedBytes;
+  const source = new URL('../../../src/kv/quota/thread-sums.ts', import.meta.url);
+  const { code } = await transform(await readFile(source, 'utf8'), { loader: 'ts', format: 'cjs' });
+  const script = `${code}; const sums = new module.exports.ThreadSums();
+    const port = require('node:worker_threads').parentPort;
+    port.on('message', () => port.postMessage(sums.exchange(${5 * MIB})));`;
+  const workers = [0, 1].map(() => new Worker(script, { eval: true }));
+  onTestFinished(async () => void (await Promise.all(workers.map((each) => each.terminate()))));
+  await Promise.all(workers.map((worker) => once(worker, 'online')));
+  const seen: number[] = [];
+  for (const worker of workers) {
+    worker.postMessage('go');
+    seen.push(...(await once(worker, 'message')));
+  }
+  const rounded = Math.ceil(usedBytes / 1024) * 1024;
+  expect(seen).toEqual([rounded, rounded + 5 * MIB]);
+  expect(quotaOf(site).usedBytes).toBe(usedBytes + 10 * MIB);
+  expect(quotaOf(site, 'heap').usedBytes).toBe(heapBytes);
+  await workers[0].terminate();
+  expect(quotaOf(site).usedBytes).toBe(usedBytes + 5 * MIB);
 });
