@@ -115,7 +115,8 @@ function* list(state: KvState, query: QueryOfType<'list'>): Generator<Version, v
   const then = pastRevisionOf(state, query.revision);
   const beginning = `${namespace}/${prefix}`;
   const from = after === undefined ? beginning : `${namespace}/${after}\0`;
-  for (const [name, history] of state.histories.entriesFrom(from < beginning ? beginning : from)) {
+  const start = from < beginning ? beginning : from;
+  for (const [name, history] of state.histories.candidatesFrom(start, then)) {
     if (!name.startsWith(beginning)) return;
     const version = versionAt(history, then);
     if (version?.deleted === false) yield version;

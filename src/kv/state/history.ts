@@ -26,6 +26,16 @@ export class Histories {
   *entriesFrom(from: string): Generator<readonly [string, KeyHistory], void, undefined> {
     for (const history of this.values(from)) yield [this.#rows.latest(history.id).name, history];
   }
+
+  /** Like `entriesFrom`, but it may leave out keys that do not exist at `revision`, or now. */
+  *candidatesFrom(
+    from: string,
+    revision: number | undefined,
+  ): Generator<readonly [string, KeyHistory], void, undefined> {
+    for (const id of this.#rows.undeletedFrom(from, revision)) {
+      yield [this.#rows.latest(id).name, new KeyHistory(this.#rows, id)];
+    }
+  }
 }
 
 /** A handle, valid until its key is removed. Compare histories by `id`, never by identity. */

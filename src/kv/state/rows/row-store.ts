@@ -22,7 +22,7 @@ import {
   type RowMemory,
 } from './row.ts';
 import { Slabs } from './slabs.ts';
-import { SortedIndex } from './sorted-index.ts';
+import { type Deletions, SortedIndex } from './sorted-index.ts';
 import { type Traits, TraitsTable, traitsOf } from './traits.ts';
 
 /** Longer extras stay objects: the versions of a transaction then share their labels. */
@@ -49,6 +49,10 @@ export class RowStore {
     const { nameAt, nameBytes, slab } = this.#probeKey(id);
     return new DataView(slab.memory.slice(nameAt, nameAt + nameBytes));
   });
+  readonly #deletions: Deletions = {
+    isDeleted: (id) => this.table.isDeleted(id),
+    revisionOf: (id) => this.#probeKey(id).revision,
+  };
 
   #objectHeapBytes = 0;
   /** The contents of the versions that are objects. They lie outside the heap. */
@@ -82,6 +86,11 @@ export class RowStore {
   /** The keys from a full name on, in ascending order. None may be added or removed meanwhile. */
   idsFrom(name: string): Iterable<number> {
     return this.#inOrder.from(this.#name.set(name));
+  }
+
+  /** Like `idsFrom`, without the keys that have been deleted since `revision` or earlier. */
+  *undeletedFrom(name: string, revision: number | undefined): Generator<number, void, undefined> {
+    yield* this.#inOrder.undeletedFrom(this.#name.set(name), this.#deletions, revision);
   }
 
   /** Returns a test for keys whose full names begin with `prefix`, valid until the next lookup. */
@@ -228,6 +237,7 @@ export class RowStore {
 
   #link(known: number, address: number, isDeletion: boolean): number {
     const id = known === NO_KEY ? this.table.add() : known;
+    if (known !== NO_KEY && this.table.isDeleted(id)) this.#inOrder.rewritten(this.#name);
     this.table.push(id, address, isDeletion);
     this.changed.add(id);
     if (known !== NO_KEY) return id;

@@ -66,6 +66,10 @@ class Histories extends SortedMap<KeyHistory> {
   override *values(from = '') {
     for (const [, history] of this.entriesFrom(from)) yield history;
   }
+
+  candidatesFrom(from: string) {
+    return this.entriesFrom(from);
+  }
 }
 
 export class KvState {
