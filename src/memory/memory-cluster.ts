@@ -21,6 +21,7 @@ import {
 } from '../node/index.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import { MemoryStorage } from './memory-storage.ts';
+import { PausingClock } from './pausing-clock.ts';
 
 /**
  * The options of `createMemoryCluster`.
@@ -55,6 +56,10 @@ export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachi
   readonly verifyEveryEntries?: number;
   /** The seed of every random choice, a whole number below 2^32. Default 1. */
   readonly seed?: number;
+  /**
+   * Default: a clock that stands still while the process is paused, so that a pause causes no
+   * election and no timeout. If `stall.loopMs` is given, the default is `systemClock`.
+   */
   readonly clock?: Clock;
   readonly logger?: Logger;
   readonly checkInvariants?: boolean;
@@ -73,6 +78,7 @@ export class MemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q,
   readonly #ids: MemberId[];
   readonly #first: readonly MemberId[];
   readonly #options: MemoryClusterOptions<C, R, Q, A, M>;
+  readonly #clock: Clock;
   readonly #storages = new Map<MemberId, MemoryStorage>();
   readonly #nodes = new Map<MemberId, RaftNode<C, R, Q, A>>();
   readonly #machines = new Map<MemberId, M>();
@@ -80,11 +86,12 @@ export class MemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q,
 
   /** Use `createMemoryCluster`. */
   constructor(options: MemoryClusterOptions<C, R, Q, A, M>, ids: readonly MemberId[]) {
-    const { clock, seed = 1 } = options;
+    const { clock = defaultClock(options), seed = 1 } = options;
     this.#options = options;
+    this.#clock = clock;
     this.#ids = [...ids];
     this.#first = [...ids];
-    this.network = new MemoryNetwork(clock === undefined ? { seed } : { seed, clock });
+    this.network = new MemoryNetwork({ seed, clock });
     for (const id of ids) this.#storages.set(id, new MemoryStorage());
   }
 
@@ -137,7 +144,7 @@ export class MemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q,
         end();
         resolve(found);
       };
-      const cancel = (this.#options.clock ?? systemClock).after(timeoutMs, () => {
+      const cancel = this.#clock.after(timeoutMs, () => {
         end();
         reject(new CoxswainError('ERR_TIMEOUT', `no leader within ${timeoutMs} ms`));
       });
@@ -183,8 +190,11 @@ export class MemoryCluster<C, R, Q = never, A = never, M = StateMachine<C, R, Q,
     const machine = (isThenable(created) ? await created : created) as M & StateMachine<C, R, Q, A>;
     const node = await RaftNode.open<C, R, Q, A>({
       heartbeatMs: 20,
-      electionTimeoutMs: [150, 300],
+      electionTimeoutMs: ELECTION_TIMEOUT_MS,
+      // All members have the same wall clock, and a pause looks like a jump of that clock.
+      maxClockOffsetMs: MAX_TIMER_MS,
       ...rest,
+      clock: this.#clock,
       stall: typeof stall === 'object' ? { ...patient, ...stall } : (stall ?? patient),
       cluster: 'memory',
       id,
@@ -241,6 +251,9 @@ const known = [
   'maxClockOffsetMs',
   'trace',
 ];
+const ELECTION_TIMEOUT_MS = [150, 300] as const;
+/** A vote takes up to six turns of the event loop, and the process may be paused before each. */
+const STEPS_PER_TIMEOUT = 6;
 const patient: StallLimits = { storeMs: 10_000, applyMs: 10_000, loopMs: 10_000 };
 
 /**
@@ -303,6 +316,16 @@ export async function createMemoryCluster<C, R, Q, A, M>(
     throw cause;
   }
   return cluster;
+}
+
+/** The options have not been checked yet. */
+function defaultClock({
+  electionTimeoutMs,
+  stall,
+}: Pick<MemoryClusterOptions<unknown, unknown>, 'electionTimeoutMs' | 'stall'>): Clock {
+  if (stall?.loopMs !== undefined) return systemClock;
+  const timeoutMs = Number(electionTimeoutMs?.[0]) || ELECTION_TIMEOUT_MS[0];
+  return new PausingClock(timeoutMs / STEPS_PER_TIMEOUT);
 }
 
 function leadsIn({ role, term }: NodeStatus, highest: number): boolean {
