@@ -85,6 +85,7 @@ export {
   type RecordedConflict,
   type ResolveOptions,
 } from './receiver/conflict-store.ts';
+export { type SkipOptions, skipLostRevisions } from './receiver/skip-lost-revisions.ts';
 export type { ConflictRecord, StoredConflict } from './receiver/stored-conflict.ts';
 export { VersionManager, type VersionRange } from './receiver/version-manager.ts';
 export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';

@@ -36,6 +36,7 @@ export function drawPlan(seed: number): Plan {
     restore: random() < 0.7 ? 'none' : random() < 0.5 ? 'announced' : 'unannounced',
     hasWrongClock: random() < 0.2,
   };
+  if (seed % 8 === 3) return { ...plan, restore: 'skipping' };
   return seed % 8 === 6 ? withExtremes(plan, below) : plan;
 }
 

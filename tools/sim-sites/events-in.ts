@@ -5,6 +5,7 @@ import { type DeadLetter, decodeRecord, METADATA_NAMESPACE } from '../../src/syn
 
 export function* eventsIn(command: KvCommand): Generator<string, void, undefined> {
   if (command.type === 'forget') yield 'deletions forgotten';
+  if (command.type === 'skip') yield 'lost revisions skipped';
   if (command.type === 'restamp') yield 'unnamed writes restamped';
   if (command.type !== 'write') return;
   const received = command.writes.filter((write) => write.received !== undefined);

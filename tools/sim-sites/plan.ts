@@ -19,10 +19,10 @@ export interface Plan {
   readonly loss: number;
   readonly hasCrashes: boolean;
   /**
-   * Whether a site is restored to an earlier state. `announced` begins an epoch, and `unannounced`
-   * leaves the detection to the peers.
+   * Whether a site is restored to an earlier state. `announced` begins an epoch, `skipping` first
+   * skips the lost revisions, and `unannounced` leaves the detection to the peers.
    */
-  readonly restore: 'none' | 'announced' | 'unannounced';
+  readonly restore: 'none' | 'announced' | 'skipping' | 'unannounced';
   readonly hasWrongClock: boolean;
   /** Undefined in most runs: users write short values to short keys, and commands have no limit. */
   readonly extremes?: Extremes;

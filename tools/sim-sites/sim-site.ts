@@ -1,18 +1,24 @@
 // A simulated site: the log that its members share, and the writes of its users.
 import type { Clock } from '../../src/contracts/index.ts';
-import { DEFAULT_SITE, type KvCommand, type KvResult } from '../../src/kv/index.ts';
+import {
+  DEFAULT_SITE,
+  type KvCommand,
+  type KvProposer,
+  type KvResult,
+} from '../../src/kv/index.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
+import { skipLostRevisions } from '../../src/sync/index.ts';
 import { SyncMetadata } from '../../src/sync/stream/index.ts';
 import type { Vector, Version } from '../../src/versions/index.ts';
 import { eventsIn } from './events-in.ts';
 import type { JudgedSite, Ledger } from './ledger.ts';
 import { CommandOpener } from './opened-commands.ts';
-import { KEYS, NAMESPACE } from './plan.ts';
+import { KEYS, NAMESPACE, type Plan } from './plan.ts';
 import type { SimCarrier } from './sim-carrier.ts';
 import { type SharedLog, SimMember } from './sim-member.ts';
 import type { World } from './world.ts';
 
-const NEWEST_VERSION = 7;
+const NEWEST_VERSION = 9;
 
 interface Entry {
   readonly command: KvCommand;
@@ -65,7 +71,7 @@ export class SimSite implements SharedLog, JudgedSite {
    * Starts the site's processes from its log, followed by `unconfirmed` writes that a majority
    * never committed.
    */
-  async start(unconfirmed = 0): Promise<void> {
+  async start(unconfirmed = 0, skips = false): Promise<void> {
     const ids = ['a', 'b'].slice(0, 1 + this.#world.below(2));
     const opened = ids.map((id) => SimMember.open(this.#world, this, id));
     this.members = await Promise.all(opened);
@@ -76,11 +82,32 @@ export class SimSite implements SharedLog, JudgedSite {
       for (let count = 0; count < 3; count++) this.write([this.#world.pick(KEYS)], false);
     }
     for (let count = 0; count < unconfirmed; count++) this.write([this.#world.pick(KEYS)], false);
+    if (skips) await this.#skipLostRevisions();
     for (const member of this.members) {
       member.engine.start().catch((error: unknown) => {
         if (!member.isDown) this.#ledger.fault(`${this.name} cannot start: ${String(error)}`);
       });
     }
+  }
+
+  /** A recovered cluster has one member, whose commands do not fail. */
+  async #skipLostRevisions(): Promise<void> {
+    const { machine } = this.leader as SimMember;
+    const proposer: KvProposer = {
+      propose: async (command) => {
+        // The simulation must repeat, so it draws the epoch itself.
+        const epoch = `skipped-${this.entries.length}`;
+        return {
+          ...this.append(command.type === 'epoch' ? { ...command, epoch } : command),
+          term: 1,
+        };
+      },
+      read: async (query) => machine.query(query),
+    };
+    // The simulated clock begins before the day from which skipped revisions are counted.
+    const clock = { ...this.clock, wallMs: () => Date.UTC(2027, 0) };
+    await skipLostRevisions(proposer, machine, { clock });
+    for (const member of this.members) member.catchUp();
   }
 
   async crash(): Promise<void> {
@@ -100,12 +127,13 @@ export class SimSite implements SharedLog, JudgedSite {
   }
 
   /** Restores the site's disks to an earlier state. */
-  async restore(count: number, isAnnounced: boolean): Promise<void> {
+  async restore(count: number, how: Plan['restore']): Promise<void> {
+    const isAnnounced = how !== 'unannounced';
     for (const member of this.members) member.crash();
     this.#ledger.restored(this.entries.slice(count).map(({ opened }) => opened));
     this.entries = this.entries.slice(0, count);
     if (isAnnounced) this.cluster = `recovered ${this.cluster}`;
-    await this.start(isAnnounced ? this.#world.below(3) : 0);
+    await this.start(isAnnounced ? this.#world.below(3) : 0, how === 'skipping');
   }
 
   elect(): void {

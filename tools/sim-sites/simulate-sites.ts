@@ -92,7 +92,7 @@ async function act(world: World, sites: readonly SimSite[]): Promise<void> {
     if (count < 2) return;
     world.count('restore');
     world.note(site.name, `is restored from ${site.entries.length} to ${count} entries`);
-    await site.restore(count, plan.restore === 'announced');
+    await site.restore(count, plan.restore);
     // No writes are allowed until the engine has started.
     await world.clock.advance(100);
   }

@@ -32,6 +32,8 @@ const MAX_TTL_MS = 366 * 24 * 3600 * 1000;
 const MAX_LEASES = 1024;
 const MAX_PERMITS = 10_000;
 const MAX_CLAIM_BYTES = 128;
+/** A row holds revisions below 2^48, and writes must be able to follow. */
+const MAX_SKIPPED_TO = 2 ** 48 - 2 ** 46;
 
 const TAKES: readonly unknown[] = ['source', 'target', 'merged'];
 const LIMITS: readonly string[] = ['maxVersions', 'maxAgeMs', 'maxBytes'];
@@ -46,7 +48,7 @@ const NO_TYPE = 'there is no such type of command';
 /** A write with only these fields deletes the key. Any other field shows that content was meant. */
 const NO_CONTENT: readonly string[] = ['namespace', 'key', 'received', 'by', 'reason', 'labels'];
 /** Clients validate by the newest machine version. A machine on an older one refuses the rest. */
-const NEWEST = 8;
+const NEWEST = 9;
 
 /**
  * Throws ERR_INVALID_OPTION for a command that every member would refuse, whatever its state. The
@@ -98,6 +100,9 @@ function faultOfKnown(command: KvCommand, machineVersion: number): string | unde
   if (machineVersion >= 7 && command?.type === 'evict') return faultOfEvict(command);
   if (machineVersion >= 7 && command?.type === 'chunk') return faultOfChunk(command);
   if (machineVersion >= 7 && command?.type === 'restamp') return faultOfRestamp(command);
+  if (machineVersion >= 9 && command?.type === 'skip') {
+    return isCount(command.to, MAX_SKIPPED_TO) ? undefined : `to is 1 to ${MAX_SKIPPED_TO}`;
+  }
   if (machineVersion >= 4 && command?.type === 'renew' && 'leases' in command) {
     const isValid =
       isList(command.leases, 1, MAX_LEASES) && command.leases.every((lease) => isCount(lease));

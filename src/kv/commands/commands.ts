@@ -225,6 +225,12 @@ export type KvCommand =
    */
   | { readonly type: 'restamp'; readonly from: SiteId; readonly epoch: string }
   /**
+   * Continues after the revision `to`, unless that has been reached. Earlier revisions can no
+   * longer be read, but keys keep their histories. Use `skipLostRevisions` from `coxswain/sync`,
+   * which also begins an epoch. From machine version 9 on.
+   */
+  | { readonly type: 'skip'; readonly to: number }
+  /**
    * Purges the tombstones that no other site needs: deletions up to `revision` whose version
    * vectors are covered by `known`. Tombstones are kept once an `epoch` command has named a
    * cluster. One command removes a few thousand, so repeat it until its result says `removed: 0`.

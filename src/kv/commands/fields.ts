@@ -30,6 +30,7 @@ const COMMANDS: {
   compose: { type: true, transaction: true, contents: true },
   chunk: { type: true, id: true, length: true, offset: true, bytes: true },
   restamp: { type: true, from: true, epoch: true },
+  skip: { type: true, to: true },
   grant: { type: true, ttlMs: true },
   renew: { type: true, lease: true },
   revoke: { type: true, lease: true },

@@ -29,7 +29,7 @@ import { growthOf } from '../quota/growth.ts';
 import { maxBytesQuota } from '../quota/max-bytes.ts';
 import { type KvMachineOptions, MemoryQuota } from '../quota/memory-quota.ts';
 import type { Transaction } from '../state/change-log.ts';
-import { nameOf } from '../state/key-name.ts';
+import { nameOf, splitName } from '../state/key-name.ts';
 import { readChanges, writeChanges } from '../state/kv-changes.ts';
 import { readState, writeState } from '../state/kv-snapshot.ts';
 import { KvState } from '../state/kv-state.ts';
@@ -46,6 +46,7 @@ import { prune } from './prune.ts';
 import { answer, answerPage, namesOfLease, type SizedAnswer } from './queries.ts';
 import { findRefusal } from './refusals.ts';
 import { restamp } from './restamp.ts';
+import { skipRevisions } from './skip.ts';
 import { StateLog } from './state-log.ts';
 import { overviewOf, type StateOverview } from './state-overview.ts';
 import { wantedSettings } from './wanted-settings.ts';
@@ -83,7 +84,7 @@ interface EntryTimes {
  * ```
  */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
-  readonly version: number = 8;
+  readonly version: number = 9;
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;
@@ -187,6 +188,9 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
         return this.#done();
       case 'restamp':
         restamp(this.#state, command);
+        return this.#done();
+      case 'skip':
+        skipRevisions(this.#state, this.#watchers, command.to);
         return this.#done();
       case 'forget':
         return { ...this.#done(), removed: this.#state.retention.forget(command) };
@@ -451,9 +455,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   #evict(lock: string, token: number | undefined): KvResult {
     const { leases, locks } = this.#state;
-    const holders = locks
-      .holders(lock)
-      .filter((holder) => (token ?? holder.token) === holder.token);
+    const holders = locks.holders(lock).filter((each) => (token ?? each.token) === each.token);
     for (const holder of holders) {
       const lease = leases.get(holder.lease);
       if (lease !== undefined) leases.put({ ...lease, isEvicted: true });
@@ -487,11 +489,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   #delete(names: readonly string[], origin: WriteOrigin): void {
     if (names.length === 0) return;
-    const writes = names.map((name) => {
-      const at = name.indexOf('/');
-      return { namespace: name.slice(0, at), key: name.slice(at + 1) };
-    });
-    this.#commit(writes, origin, { own: 0, names: [...names], received: [] });
+    this.#commit(names.map(splitName), origin, { own: 0, names: [...names], received: [] });
   }
 
   #done(): KvResult & { readonly ok: true } {

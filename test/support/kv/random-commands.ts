@@ -119,6 +119,9 @@ export class RandomCommands {
     if (this.#site.machineVersion >= 8 && draw.chance(0.1)) {
       return { type: 'configure', settings: { maxBytes: draw.pick([0, 2e4, 4e4, 8e4]) } };
     }
+    if (this.#site.machineVersion >= 9 && draw.chance(0.02)) {
+      return { type: 'skip', to: revision + draw.pick([0, 1, 2 ** 33]) };
+    }
     return draw.pick([
       { type: 'grant', ttlMs: 200 },
       { type: 'grant', ttlMs: 60 },
