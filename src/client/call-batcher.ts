@@ -70,6 +70,14 @@ export class CallBatcher {
     for (const call of calls) call.failWith(error);
   }
 
+  /** Rejects the calls that name a lease. */
+  failLeased(error: CoxswainError): void {
+    const queued = [this.#waiting, this.#repeats].map((queue) => queue.slice(0, queue.length));
+    for (const call of [...queued, ...this.#batches].flat()) {
+      if (call.namesLease) call.failWith(error);
+    }
+  }
+
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;

@@ -41,7 +41,7 @@ export interface LinkExchange {
 export interface LinkListener {
   /** The client has turned to another member. */
   moved(): void;
-  /** The cluster was restored or recreated. Earlier sessions and revisions are no longer valid. */
+  /** The cluster was restored or recreated. Its sessions, leases and revisions are void. */
   reset(): void;
 }
 
@@ -139,13 +139,14 @@ export class ClusterLink {
   }
 
   #take(response: CallsResponse, endpoint: MemberEndpoint, resets: number): readonly Uint8Array[] {
-    const { cluster, index, isLeader, replies, revision, urls } = response;
+    const { ancestors = [], cluster, index, isLeader, replies, revision, urls } = response;
     const isOther = this.#cluster !== '' && cluster !== this.#cluster;
     const outcome = replies === undefined ? 'not-applied' : 'unknown';
-    if (isOther && (this.#former.has(cluster) || !isSameName(cluster, this.#cluster))) {
+    if (isOther && !this.#isSuccessor(cluster, ancestors)) {
       const message = `${endpoint.url.origin} belongs to another cluster than the other members`;
       throw new CoxswainError('ERR_WRONG_CLUSTER', message, { outcome });
     }
+    for (const ancestor of ancestors) this.#former.add(ancestor);
     if (replies === undefined || isOther || resets !== this.#resets) {
       if (resets === this.#resets) this.#reset(response);
       const message = 'the cluster was restored from a backup, or was recreated';
@@ -160,6 +161,16 @@ export class ClusterLink {
     if (isLeader && urls !== undefined) this.#moveTo(endpoint);
     else if (!isLeader && endpoint === this.#current) this.#findLeader();
     return replies;
+  }
+
+  /**
+   * True if that cluster replaces the present one: it was recreated under its name, or restored
+   * from a backup of the present one or of one before it.
+   */
+  #isSuccessor(cluster: string, ancestors: readonly string[]): boolean {
+    if (this.#former.has(cluster)) return false;
+    const isKnown = (id: string) => id === this.#cluster || this.#former.has(id);
+    return isSameName(cluster, this.#cluster) || ancestors.some(isKnown);
   }
 
   #reset({ cluster, index, revision }: CallsResponse): void {

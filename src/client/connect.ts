@@ -44,6 +44,12 @@ export interface ClusterClient<C = KvCommand, R = KvResult, Q = KvQuery, A = KvA
   /** Pass it as `machine` to `KvClient` and `ServiceRegistry`, and as `grants` to `Locks`. */
   readonly feed: RemoteFeed;
   /**
+   * Aborts with ERR_LEASE_LOST when the client turns to a cluster that was restored or recreated,
+   * and is then replaced. That cluster gives out the ids of earlier leases again, so they must not
+   * be renewed, revoked or used. `Locks` and `KeptLease` listen to it.
+   */
+  readonly leasesValid: AbortSignal;
+  /**
    * Gives the holders of locks a second to release them. Then it ends watches, rejects waiting
    * calls with ERR_CLOSED, and closes the session and the connections. It never rejects.
    */
@@ -94,6 +100,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   readonly #reads: CallBatcher;
   readonly #writes: CallBatcher;
   readonly #ended = new AbortController();
+  #leases = new AbortController();
   #isEnded = false;
   #closing: Promise<void> | undefined;
 
@@ -104,6 +111,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
       reset: () => {
         this.#writes.session = undefined;
         this.feed.reset();
+        const leases = this.#leases;
+        this.#leases = new AbortController();
+        this.#writes.failLeased(leasesLost());
+        leases.abort(leasesLost());
       },
     });
     this.feed = new PollingFeed(this.#link);
@@ -113,9 +124,15 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     });
   }
 
+  get leasesValid(): AbortSignal {
+    return this.#leases.signal;
+  }
+
   async propose(command: C, options?: WaitOptions): Promise<Proposed<R>> {
     if (options !== undefined) checkOptions('propose', options, WAIT);
-    const reply = await this.#writes.add(this.#callOf(COMMAND, command, options));
+    const call = this.#callOf(COMMAND, command, options);
+    call.namesLease = namesLease(command as KvCommand);
+    const reply = await this.#writes.add(call);
     const [result, index, term] = reply as readonly [R, number, number];
     return { result, index, term };
   }
@@ -210,4 +227,15 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
 
 function closed(): CoxswainError {
   return new CoxswainError('ERR_CLOSED', 'the client was closed', { outcome: 'not-applied' });
+}
+
+function leasesLost(): CoxswainError {
+  const message = 'the cluster was restored from a backup, or was recreated, so leases have ended';
+  return new CoxswainError('ERR_LEASE_LOST', message);
+}
+
+/** The command has not been validated, and may be one of another machine. */
+function namesLease(command: KvCommand): boolean {
+  if (command?.type !== 'write') return command?.type === 'renew' || command?.type === 'revoke';
+  return Array.isArray(command.writes) && command.writes.some((each) => each?.lease !== undefined);
 }

@@ -16,6 +16,8 @@ export class RemoteCall {
   attempts = 0;
   /** The members that have refused the whole request, for example its token: a count. */
   refusals = 0;
+  /** True if the command has the id of a lease, which means nothing in another cluster. */
+  namesLease = false;
   isSent = false;
   isSettled = false;
   /** True once an attempt has ended without a promise that it was not applied. */

@@ -15,7 +15,7 @@ import {
   setAuthor,
 } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
-import type { ApiHandlerOptions, ServedNode } from './options.ts';
+import type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
 import { badRequest } from './responses.ts';
 
 /** A query that costs nothing, for waiting until the state is current. */
@@ -29,6 +29,7 @@ interface DefinedCall {
 
 export class Gateway {
   readonly node: ServedNode;
+  readonly lineage: Lineage | undefined;
   readonly #keys: KvMachine | undefined;
   /**
    * The commands in the code of each defined machine, which cannot change while it runs, with the
@@ -36,7 +37,8 @@ export class Gateway {
    */
   readonly #commands = new Map<string | undefined, ReadonlyMap<string, number>>();
 
-  constructor({ machine, node }: ApiHandlerOptions) {
+  constructor({ lineage, machine, node }: ApiHandlerOptions) {
+    this.lineage = lineage;
     this.node = node;
     this.#keys = machine instanceof KvMachine ? machine : undefined;
   }

@@ -20,5 +20,5 @@ export { Authenticator } from './access/authenticator.ts';
 export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
 export { UpgradableRequest } from './calls/upgradable-request.ts';
 export { type ApiHandler, createHandler, refuseUnready, refuseUnreadyUpgrade } from './handler.ts';
-export type { ApiHandlerOptions, ServedNode } from './options.ts';
+export type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
 export { versionJson } from './paths/contents.ts';

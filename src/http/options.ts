@@ -28,6 +28,18 @@ export type ServedNode = Pick<
   | 'transferLeadership'
 >;
 
+/**
+ * The origin of a restored cluster.
+ *
+ * @internal
+ */
+export interface Lineage {
+  /** The id that clients see: that of the cluster, and a suffix that differs for each restore. */
+  readonly id: string;
+  /** The ids that clients have seen of the clusters that its data came from. */
+  readonly ancestors: readonly string[];
+}
+
 /** The options of `createHandler`. */
 export interface ApiHandlerOptions {
   /** The node of this member. */
@@ -55,6 +67,8 @@ export interface ApiHandlerOptions {
   readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
   readonly clock?: Clock | undefined;
+  /** @internal */
+  readonly lineage?: Lineage | undefined;
 }
 
 const NODE = withMethods('propose', 'read', 'status', 'members');
@@ -70,6 +84,7 @@ const RULES: Rules = {
   maxWatchers: wholeNumber(2),
   logger: LOGGER,
   clock: CLOCK,
+  lineage: ANYTHING,
 };
 
 /** Throws ERR_INVALID_OPTION. */

@@ -1,6 +1,7 @@
 // Begins a new cluster with the data of one member, after a majority was lost for good. The new
 // cluster has another id, so it ignores old members that come back.
 import type { LogEntry, LogPosition, MemberId } from '../contracts/index.ts';
+import { writeFolderLabel } from '../disk/index.ts';
 import {
   clusterIdOf,
   decodeSnapshotHeader,
@@ -63,6 +64,8 @@ export async function recover(
   const target = await targetOf(to);
   const original = await copyMember(source, target, (found) => begin(found, options));
   const { identity, log } = original;
+  const label = { name: options.cluster, restoredFrom: identity.clusterId };
+  if (typeof to === 'string') await writeFolderLabel(to, label);
   return {
     from: identity.id,
     last: log.last,

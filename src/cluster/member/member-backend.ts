@@ -3,10 +3,11 @@
 import type { Server } from 'node:http';
 import { type BackedUpNode, type BackupSchedule, scheduleBackups } from '../../backups/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
+import { type FolderLabel, readFolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { FileStorage } from '../../file/index.ts';
 import { backgroundClock, HostMistakes } from '../../host/index.ts';
-import { Authenticator, createHandler } from '../../http/index.ts';
+import { Authenticator, createHandler, type Lineage } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { RaftNode } from '../../node/index.ts';
@@ -53,6 +54,8 @@ export class MemberBackend implements Backend {
   #backups: BackupSchedule | undefined;
   #backingUp: Promise<void> | undefined;
   #lastFailure: Error | undefined;
+  #label: FolderLabel | undefined;
+  #lineage: Lineage | undefined;
   #reportFault: (fault: Error) => void = () => undefined;
 
   /** Resolves when the folder and the ports are open. It waits for no other member. */
@@ -138,6 +141,7 @@ export class MemberBackend implements Backend {
     const settings = this.#settings;
     const { clock, folder, self, tcp } = settings;
     if (folder !== undefined) await checkMemberPort(settings);
+    if (folder !== undefined) this.#label = await readFolderLabel(folder);
     this.#server = await listenForHttp(settings, this.endpoints);
     let caughtUp: () => void = () => undefined;
     const writable = new Promise<void>((resolve) => {
@@ -171,7 +175,9 @@ export class MemberBackend implements Backend {
     const nodeLogger = forNode(logger, this.#settings.listed.length);
     const snapshot = { maxParts: this.#settings.snapshotParts };
     const own = { stateMachine, snapshot, clock, logger: nodeLogger };
-    const node = await RaftNode.open({ ...options, ...own });
+    const node = await RaftNode.open({ ...options, ...own }).catch((error: unknown) => {
+      throw withNameAdvice(error, this.#label, options.cluster);
+    });
     this.node = node;
     this.#transport = options.transport;
     node.on('fault', (error) => this.#fail(error));
@@ -181,8 +187,15 @@ export class MemberBackend implements Backend {
     const failed = (error: Error) => {
       this.#lastFailure = error;
     };
-    const parts = { node, keys: this.feed, engine: sites?.engine, clock, logger, signal };
-    void prepare({ ...parts, caughtUp, failed }).then((isDone) => {
+    const from = this.#label?.restoredFrom;
+    const store = options.transport.incarnation ?? '';
+    const restored = from === undefined ? undefined : { from, store };
+    const settled = (lineage: Lineage | undefined) => {
+      this.#lineage = lineage;
+      caughtUp();
+    };
+    const parts = { node, keys: this.feed, engine: sites?.engine, restored, clock, logger, signal };
+    void prepare({ ...parts, caughtUp: settled, failed }).then((isDone) => {
       if (!isDone) return;
       this.#serveClients(node);
       this.#gate.prepared();
@@ -206,7 +219,8 @@ export class MemberBackend implements Backend {
   #serveClients(node: MemberNode): void {
     const { feed: machine, logger } = this;
     try {
-      this.endpoints.serveClients(createHandler({ ...this.#settings.api, node, machine, logger }));
+      const own = { node, machine, logger, lineage: this.#lineage };
+      this.endpoints.serveClients(createHandler({ ...this.#settings.api, ...own }));
     } catch (error) {
       // The file of tokens has become unreadable since the options were checked.
       this.#fail(error as Error);
@@ -256,6 +270,19 @@ function upToDate(node: MemberNode): BackedUpNode {
       return node.backup(to, options);
     },
   };
+}
+
+/** The node knows only a hash of the name, and would advise a second recovery. */
+function withNameAdvice(error: unknown, label: FolderLabel | undefined, name: string): unknown {
+  const isWrongCluster = error instanceof CoxswainError && error.code === 'ERR_WRONG_CLUSTER';
+  if (!isWrongCluster || label?.name === name) return error;
+  const how = 'with the option name, --name or COXSWAIN_NAME';
+  const message =
+    label === undefined
+      ? `${error.message}. If only the name is wrong, give the right one ${how}`
+      : `the folder was restored as the cluster ${JSON.stringify(label.name)}, but was opened as ` +
+        `${JSON.stringify(name)}. Give its name ${how}`;
+  return new CoxswainError('ERR_WRONG_CLUSTER', message, { cause: error });
 }
 
 /** The node advises a call of `changeMembers`, which the leader makes by itself here. */

@@ -1,21 +1,16 @@
 // Prepares a member for its first write: it has caught up with a leader, a new cluster has agreed
-// on the settings of its keys, and the site has its epoch.
-import type { Clock, Logger } from '../../contracts/index.ts';
+// on the settings of its keys, a restored one has skipped its lost revisions, and the site has its
+// epoch.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import type { KvMachine } from '../../kv/index.ts';
+import type { Lineage } from '../../http/index.ts';
 import type { SyncEngine } from '../../sync/index.ts';
-import type { MemberNode } from './member-proposer.ts';
+import { type LineageParts, settleLineage } from './lineage.ts';
 
-export interface PrepareParts {
-  readonly node: MemberNode;
-  readonly keys: KvMachine;
+export interface PrepareParts extends LineageParts {
   readonly engine: SyncEngine | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly signal: AbortSignal;
   /** Is called when only the site is not ready yet, which the repair of members need not await. */
-  readonly caughtUp: () => void;
+  readonly caughtUp: (lineage: Lineage | undefined) => void;
   /** Is called with the error of each attempt that has failed. */
   readonly failed: (error: Error) => void;
 }
@@ -34,7 +29,7 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
     try {
       await node.read({ type: 'machine-versions' }, { signal, timeoutMs: ATTEMPT_MS });
       await awaitSettings(parts);
-      parts.caughtUp();
+      parts.caughtUp(await settleLineage(parts));
       await engine?.start();
       return !isOver();
     } catch (error) {

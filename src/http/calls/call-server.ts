@@ -93,7 +93,8 @@ export class CallServer {
     const request = decodeRequest(body);
     exchange.reservation.add(request.calls.length * CALL_BYTES);
     const wait = { timeoutMs: Math.max(1, Math.min(request.waitMs, MAX_WAIT_MS)) };
-    const { applied, cluster, running } = relay.standing();
+    const { applied, cluster: own, running } = relay.standing();
+    const { ancestors, id: cluster = own } = gateway.lineage ?? {};
     if (!running) throw unavailable('this member has stopped; use another one');
     if (isJoinerClusterId(cluster)) throw unavailable('this member has not joined its cluster yet');
     let isOurs = request.cluster === '' || request.cluster === cluster;
@@ -125,6 +126,7 @@ export class CallServer {
       isLeader: status.role === 'leader',
       urls: request.calls.length === 0 ? urls : undefined,
       replies,
+      ...(ancestors !== undefined && request.cluster !== cluster && { ancestors }),
     };
     return encodeValue(canUpgrade ? { ...response, canUpgrade } : response);
   }

@@ -60,6 +60,8 @@ export interface CallsResponse {
   readonly isLeader: boolean;
   /** The URLs of all members, in response to a request without calls. */
   readonly urls: readonly string[] | undefined;
+  /** The clusters from which this one was restored, if the request has not named this one. */
+  readonly ancestors?: readonly string[];
   /** The client may upgrade a connection to this URL: see `upgrade.ts`. */
   readonly canUpgrade?: true;
   /** Undefined if this cluster lacks the history that the client has seen. No call was made. */
@@ -148,10 +150,12 @@ export function decodeRequest(bytes: Uint8Array): CallsRequest {
 /** Throws ERR_FRAME. `count` is the number of calls in the request. */
 export function decodeResponse(bytes: Uint8Array, count: number): CallsResponse {
   const value = decodeValue(bytes, 'member', true);
-  const { cluster, index, replies, revision, urls = [] } = isPlainObject(value) ? value : NO_FIELDS;
+  const fields = isPlainObject(value) ? value : NO_FIELDS;
+  const { ancestors = [], cluster, index, replies, revision, urls = [] } = fields;
   const hasHead = typeof cluster === 'string' && isCount(index) && isCount(revision);
   const hasReplies = replies === undefined || (Array.isArray(replies) && replies.length === count);
-  if (hasHead && hasReplies && Array.isArray(urls)) return value as CallsResponse;
+  if (hasHead && hasReplies && [ancestors, urls].every(Array.isArray))
+    return value as CallsResponse;
   throw frameError('the body is not a response to these calls');
 }
 

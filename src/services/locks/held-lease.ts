@@ -19,6 +19,8 @@ export class HeldLease {
   readyMs = 0;
   /** Called when the lease is lost, before `signal` aborts. */
   onLost: (() => void) | undefined;
+  /** Aborts when the cluster is replaced. From then on, `id` may be another holder's. */
+  valid: AbortSignal | undefined;
 
   /** `sent` is when the lease was requested. */
   constructor(id: number, ttlMs: number, sent: LeaseInstant, clock: Clock) {

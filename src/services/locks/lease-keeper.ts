@@ -1,7 +1,7 @@
 // Renews all leases of one process with a single timer, and batches renewals that are close in
 // time.
 import type { Cancel, Clock } from '../../contracts/index.ts';
-import { backgroundClock, systemClock } from '../../host/index.ts';
+import { backgroundClock, systemClock, whenAborted } from '../../host/index.ts';
 import { type KvProposer, renewLeases, revokeLease } from '../../kv/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { BackgroundCleanup, spread } from './background-cleanup.ts';
@@ -9,22 +9,28 @@ import { HeldLease } from './held-lease.ts';
 import { type LeaseInstant, readClocks } from './lease-time.ts';
 
 const FIRST_RETRY_MS = 20;
+const REPLACED = 'has ended, because the cluster was restored from a backup, or was recreated';
 const ENDED = 'has ended, or its holder was evicted';
 
+/** A `ClusterClient` tells when the ids of its leases have lost their meaning. */
+type LeaseProposer = KvProposer & { readonly leasesValid?: AbortSignal };
+
 export class LeaseKeeper {
-  readonly #proposer: KvProposer;
+  readonly #proposer: LeaseProposer;
   /** A lease alone does not keep the process alive. */
   readonly #background: Clock;
   readonly #clock: Clock;
   readonly #cleanup: BackgroundCleanup;
   readonly #holdings = new Set<HeldLease>();
   #cancel: Cancel | undefined;
+  /** Stops listening to `leasesValid`, which this keeper does while it has leases. */
+  #leave: Cancel | undefined;
   /** When the timer fires. */
   #wakeMs = Number.POSITIVE_INFINITY;
   /** The number of consecutive failed renewal requests. */
   #failures = 0;
 
-  constructor(proposer: KvProposer, clock: Clock | undefined) {
+  constructor(proposer: LeaseProposer, clock: Clock | undefined) {
     this.#proposer = proposer;
     this.#background = clock ?? backgroundClock;
     this.#clock = clock ?? systemClock;
@@ -38,6 +44,9 @@ export class LeaseKeeper {
   /** Starts renewing the lease. `sent` is when it was requested. */
   keep(id: number, ttlMs: number, sent: LeaseInstant): HeldLease {
     const holding = new HeldLease(id, ttlMs, sent, this.#clock);
+    const { leasesValid } = this.#proposer;
+    holding.valid = leasesValid;
+    if (this.#holdings.size === 0) this.#leave = whenAborted(leasesValid, () => this.#loseAll());
     this.#holdings.add(holding);
     this.#wakeAt(holding.dueMs);
     return holding;
@@ -51,7 +60,9 @@ export class LeaseKeeper {
     const { id, ttlMs } = holding;
     holding.end();
     this.#drop(holding);
-    return this.#cleanup.finish((wait) => revokeLease(this.#proposer, id, wait), ttlMs);
+    return this.#cleanup.finish(async (wait) => {
+      if (holding.valid?.aborted !== true) await revokeLease(this.#proposer, id, wait);
+    }, ttlMs);
   }
 
   /** Stops renewing the lease, and notifies its holder. The lease then expires. */
@@ -62,7 +73,15 @@ export class LeaseKeeper {
 
   #drop(holding: HeldLease): void {
     this.#holdings.delete(holding);
-    if (this.#holdings.size === 0) this.#stopTimer();
+    if (this.#holdings.size > 0) return;
+    this.#stopTimer();
+    this.#leave?.();
+  }
+
+  #loseAll(): void {
+    for (const holding of [...this.#holdings]) {
+      this.abandon(holding, `lease ${holding.id} ${REPLACED}`);
+    }
   }
 
   #stopTimer(): void {

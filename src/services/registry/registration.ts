@@ -73,6 +73,8 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   #doubts = 0;
   readonly #waiting = new Set<PendingUpdate>();
   #node: NodeInfo | undefined;
+  /** The revision of this process's last write; Infinity before the first. */
+  #revision = Number.POSITIVE_INFINITY;
   #lease: KeptLease | undefined;
   #isLost = false;
   #lastError: unknown;
@@ -226,8 +228,10 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     const doubts = this.#doubts;
     const lease = await this.#leased();
     const present = await kv.get(this.#key, { signal });
+    if (this.#lease !== lease) return;
     const isOwn = present?.content?.process === this.#process;
-    if (present !== undefined && !isOwn && this.#node !== undefined) {
+    // After a restore, the key may be from an earlier process.
+    if (present !== undefined && !isOwn && present.revision > this.#revision) {
       return this.#replacedBy(nodeOf(present));
     }
     const change = this.#change;
@@ -241,6 +245,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
     const node = nodeOf({ key: this.#key, revision, content: value });
     if (node === undefined || signal.aborted || this.#lease !== lease) return;
     this.#node = node;
+    this.#revision = revision;
     this.#written = doubts === this.#doubts ? change : 0;
     for (const each of this.#waiting) if (each.change <= change) each.resolve();
     if (!this.#isLost) return;

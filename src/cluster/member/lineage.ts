@@ -1,0 +1,59 @@
+// What a restored cluster does before its first write: it skips the lost revisions, and records
+// from which clusters it descends, so that their workers follow it.
+import type { Clock, Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { Lineage } from '../../http/index.ts';
+import { KvClient, type KvMachine, type KvProposer } from '../../kv/index.ts';
+import { skipLostRevisions } from '../../sync/index.ts';
+import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
+import type { MemberNode } from './member-proposer.ts';
+
+/** A folder that `recover` has made. */
+export interface RestoredFolder {
+  /** The id of the cluster that its data came from. */
+  readonly from: string;
+  /** The incarnation of its store. It tells two restores under one name apart. */
+  readonly store: string;
+}
+
+export interface LineageParts {
+  readonly node: MemberNode;
+  readonly keys: KvMachine;
+  readonly restored: RestoredFolder | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+const KEY = 'lineage';
+const MAX_ANCESTORS = 32;
+
+/** Resolves with undefined for a cluster that was never restored. It can be repeated. */
+export async function settleLineage(parts: LineageParts): Promise<Lineage | undefined> {
+  const { clock, keys, logger, node, restored, signal } = parts;
+  const proposer = node as KvProposer;
+  const records = new KvClient<Lineage>({ proposer, namespace: CLUSTER_NAMESPACE });
+  const stored = (await records.get(KEY, { signal, consistency: 'local' }))?.content;
+  const { cluster, learners, machineVersion, voters } = node.status();
+  const id = `${cluster}.${restored?.store}`;
+  // If the cluster has grown without this record, an earlier release has already written to it.
+  if (restored === undefined || stored?.id === id || voters.length + learners.length > 1) {
+    return stored?.id.startsWith(cluster) === true ? stored : undefined;
+  }
+  // A new name for the site closes its epoch, which must end before the skipped revisions.
+  if (machineVersion < keys.version || keys.ownCommand({ machineVersion, members: 1 })) {
+    const message = 'the restored cluster waits for its version and settings';
+    throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { retryable: true });
+  }
+  const revision = await skipLostRevisions(proposer, keys, { clock, signal });
+  const parent = stored?.id.startsWith(restored.from) === true ? stored.id : restored.from;
+  const lineage = { id, ancestors: [...(stored?.ancestors ?? []), parent].slice(-MAX_ANCESTORS) };
+  // An ancestor may have had this name, and its members are not those of this cluster.
+  const members = `members/${cluster}`;
+  if ((await records.get(members, { signal })) !== undefined) {
+    await records.delete(members, { signal });
+  }
+  await records.set(KEY, lineage, { signal });
+  logger.info({ revision }, 'the restored cluster continues at a revision that was never used');
+  return lineage;
+}
