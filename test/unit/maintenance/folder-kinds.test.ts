@@ -59,9 +59,9 @@ describe.each(kinds)('the tools on a folder of $name', ({ log, storage }) => {
     await backup(member, copy);
     await recover(() => storage.open(copy), made, begin);
     expect(contentOf(member)).toEqual(before);
-    for (const folder of [copy, made]) {
-      expect(readdirSync(folder).sort()).toEqual(['lock', log, 'snapshots', 'vote'].sort());
-    }
+    const parts = ['lock', log, 'snapshots', 'vote'].sort();
+    expect(readdirSync(copy).sort()).toEqual(parts);
+    expect(readdirSync(made).sort()).toEqual(['cluster.json', ...parts]);
     expect((await stat(made)).owner?.id).toBe('d');
     await expect(backup(member, copy)).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
   });
