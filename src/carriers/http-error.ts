@@ -113,18 +113,3 @@ function parse(body: Uint8Array): unknown {
     return undefined;
   }
 }
-
-/**
- * Parses `retry-after`, which holds seconds or a date. A date is compared with `date`, the time on
- * the other side, because that side's clock may be wrong.
- */
-export function readRetryAfter(
-  retryAfter: string | undefined,
-  date: string | undefined,
-): number | undefined {
-  if (retryAfter === undefined) return undefined;
-  if (/^\d{1,9}$/.test(retryAfter)) return Number(retryAfter) * 1000;
-  const now = Date.parse(date ?? '');
-  const ms = Date.parse(retryAfter) - (Number.isNaN(now) ? Date.now() : now);
-  return Number.isNaN(ms) ? undefined : Math.max(0, ms);
-}

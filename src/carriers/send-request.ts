@@ -2,9 +2,9 @@
 // which may come from a proxy or an unrelated server instead.
 
 import { CoxswainError, type ErrorDetails } from '../errors.ts';
-import { tooLarge } from '../host/index.ts';
+import { readRetryAfter, tooLarge } from '../host/index.ts';
 import { compress, decompressResponse, MAX_MESSAGE_BYTES } from './compression.ts';
-import { MAX_ERROR_BYTES, readError, readRetryAfter } from './http-error.ts';
+import { MAX_ERROR_BYTES, readError } from './http-error.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
 

@@ -2,7 +2,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { CoxswainError } from '../errors.ts';
-import { parseHttpUrl, readStream } from '../host/index.ts';
+import { noAnswerFrom, parseHttpUrl, readStream } from '../host/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
 import type { Invocation } from './command.ts';
 import { type CliConnection, connectionOf } from './connection.ts';
@@ -115,7 +115,7 @@ function send(
     });
     outgoing.on('timeout', () => outgoing.destroy(new Error('it timed out')));
     outgoing.on('error', (cause: NodeJS.ErrnoException) => {
-      const message = `no answer from ${url.origin}: ${cause.message || cause.code}`;
+      const message = noAnswerFrom(url, cause, false);
       const outcome = mayHaveEffect ? 'unknown' : 'not-applied';
       reject(new CoxswainError('ERR_TRANSPORT', message, { outcome, cause, retryable: true }));
     });

@@ -58,9 +58,9 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ['convert', 'log convert'],
 ]);
 
-/** Advice for the messages of OpenSSL. */
+/** Advice for failed TLS handshakes. */
 const TLS_HINTS: readonly (readonly [RegExp, string])[] = [
-  [/wrong version number|packet length too long/, 'This port has no TLS: use http: in --url.'],
+  [/does not speak TLS/, 'This port has no TLS: use http: in --url.'],
   [/self.signed|unable to (verify|get)/, 'To trust a private authority, add --ca FILE.'],
 ];
 

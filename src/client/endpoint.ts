@@ -10,7 +10,7 @@ import {
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import { CoxswainError } from '../errors.ts';
-import { readStream } from '../host/index.ts';
+import { noAnswerFrom, readRetryAfter, readStream, systemClock } from '../host/index.ts';
 import { CALLS_TYPE, DIRECT_CONNECTION, decodeError } from '../http/protocol/index.ts';
 import type { ClientSettings } from './options.ts';
 import { MAX_RESPONSE_BYTES, type Posted } from './upgraded-connection.ts';
@@ -21,6 +21,8 @@ const ERROR_LIMITS = { maxBytes: 64 * 1024 };
 /** With a timeout, an agent also drops an idle connection before the server says that it will. */
 const AGENT = { keepAlive: true, timeout: 60_000 };
 const POST_HEADERS = ['connection', DIRECT_CONNECTION, 'content-type', CALLS_TYPE];
+/** A wrong `retry-after` must not cut the client off for hours. */
+const MAX_RETRY_AFTER_MS = 60_000;
 const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
 export class MemberEndpoint {
@@ -30,6 +32,9 @@ export class MemberEndpoint {
   readonly #send: (options: RequestOptions) => ClientRequest;
   readonly #target: RequestOptions;
   readonly #headers: readonly string[];
+  #hasAnswered = false;
+  /** Is set by `retry-after`. Until then, requests fail with this message and are not sent. */
+  #deferral: { readonly untilMs: number; readonly message: string } | undefined;
 
   constructor(url: URL, { ca, token }: Pick<ClientSettings, 'ca' | 'token'>) {
     const isSecure = url.protocol === 'https:';
@@ -51,6 +56,11 @@ export class MemberEndpoint {
    * `not-applied` only if no connection was made, or if the member says so.
    */
   post(bytes: Uint8Array, silentMs: number): Posted {
+    if (this.#deferral !== undefined && systemClock.now() < this.#deferral.untilMs) {
+      const details = { outcome: 'not-applied', retryable: true } as const;
+      const error = new CoxswainError('ERR_TRANSPORT', this.#deferral.message, details);
+      return { body: Promise.reject(error), abort: () => undefined };
+    }
     const connection = this.upgraded.take();
     if (connection !== undefined) return connection.request(bytes, silentMs);
     const headers = [...POST_HEADERS, 'content-length', String(bytes.length)];
@@ -60,6 +70,7 @@ export class MemberEndpoint {
       request.on('error', fail);
       request.on('timeout', () => request.destroy(new Error(`it was silent for ${silentMs} ms`)));
       request.on('response', (response) => {
+        this.#hasAnswered = true;
         const { 'content-length': length, 'content-type': type } = response.headers;
         if (response.statusCode === 200 && type === CALLS_TYPE) {
           readStream(response, RESPONSE_LIMITS, length).then(resolve, fail);
@@ -95,7 +106,7 @@ export class MemberEndpoint {
     const isUnsent = causes.every(
       ({ syscall }) => syscall === 'connect' || syscall === 'getaddrinfo',
     );
-    const message = `no answer from ${this.url.origin}: ${cause.message || cause.code}`;
+    const message = noAnswerFrom(this.url, cause, this.#hasAnswered);
     const outcome = isUnsent ? 'not-applied' : 'unknown';
     const retryable = !UNTRUSTED.test(cause.code ?? '');
     return new CoxswainError('ERR_TRANSPORT', message, { outcome, retryable, cause });
@@ -113,7 +124,13 @@ export class MemberEndpoint {
     const { statusCode: status = 0 } = response;
     const retryable = status >= 500 || status === 408 || status === 429;
     const advice = retryable ? '' : '; check that this is the URL of a member';
-    const message = `${this.url.href} answered with the status ${status}${advice}`;
+    let message = `${this.url.href} answered with the status ${status}${advice}`;
+    const waitMs = readRetryAfter(response.headers['retry-after'], response.headers.date) ?? 0;
+    if (retryable && waitMs > 0) {
+      message += `, and asked for a pause of ${Math.ceil(waitMs / 1000)} s`;
+      const untilMs = systemClock.now() + Math.min(waitMs, MAX_RETRY_AFTER_MS);
+      this.#deferral = { untilMs, message };
+    }
     return new CoxswainError('ERR_TRANSPORT', message, { outcome: 'unknown', retryable });
   }
 }

@@ -9,7 +9,7 @@ import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysOptions } from './cluster.ts';
 import { closingFeed } from './data/closing-feed.ts';
-import { type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
+import { type LiveContext, type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, Jobs } from './jobs/jobs.ts';
 import { OwnProposer } from './machines/own-proposer.ts';
@@ -41,6 +41,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly #extras: MemberExtras;
   readonly #feed: ChangeFeed;
   readonly #jobs: Jobs;
+  readonly #live: LiveContext;
   readonly #closing = new AbortController();
   /** Aborts when the host has drained. */
   readonly #drained = new AbortController();
@@ -61,11 +62,12 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.signal = this.#closing.signal;
     this.#feed = closingFeed(feed, this.signal, () => this.#fault);
     this.#jobs = new Jobs(backend, this.#feed, this.signal);
+    this.#live = { backend, closing: this.signal, ended: this.#drained.signal, failing: new Set() };
     this.proposer = proposer;
     this.handler = extras.handler;
     this.sync = extras.sync;
     this.locks = new Locks({ proposer, grants: feed, clock, logger });
-    this.services = new ServiceRegistry({ proposer, machine: feed, clock });
+    this.services = new ServiceRegistry({ proposer, machine: feed, clock, logger });
     const calls = [...machines].map(([name, machine]) => {
       return [name, machine.on(new OwnProposer(name, proposer, clock))] as const;
     });
@@ -94,8 +96,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     options: LiveOptions<V> = {},
   ): Promise<LiveKeys<V>> => {
     checkArgument('live: namespace', namespace, NAMESPACE);
-    const signals = { closing: this.signal, ended: this.#drained.signal };
-    return LiveMap.open(this.#backend, namespace, options, signals);
+    return LiveMap.open(this.#live, namespace, options);
   };
 
   readonly every = (

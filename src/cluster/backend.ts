@@ -12,8 +12,6 @@ export interface Backend {
   /** Takes the commands of keys, and those of own machines. */
   readonly proposer: KvProposer & ClusterProposer;
   readonly feed: ChangeFeed;
-  /** True if the feed learns of a revision before it has the changes up to it. */
-  readonly hasRemoteFeed?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** True if a read with the consistency `local` shows what an earlier process has stored. */

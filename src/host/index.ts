@@ -17,6 +17,7 @@ export {
 export { type BodyLimits, readStream, readWebStream, tooLarge } from './http-body.ts';
 export { RequestBudget, type Reservation } from './http-budget.ts';
 export { Connections, sendResponse } from './http-connections.ts';
+export { noAnswerFrom, readRetryAfter } from './http-failures.ts';
 export { type FrameworkRequest, type NodeHandler, pathUnder } from './http-mount.ts';
 export {
   type HttpHeaders,

@@ -17,6 +17,10 @@
  */
 
 export { changeSettings } from './client/change-settings.ts';
+/** @internal */
+export { FailureLog, isRefusal } from './client/failure-log.ts';
+/** @internal */
+export { KeyFollower } from './client/key-follower.ts';
 export {
   type GetOptions,
   type HistoryOptions,

@@ -1,11 +1,18 @@
-// The copy of a namespace from which `live` starts while the cluster is down. It is JSON, and is
-// replaced atomically, so a crash leaves the old copy or the new one. Only its owner may read it.
+// The copy of a namespace from which `live` starts while the cluster is down. It is replaced
+// atomically, so a crash leaves the old copy or the new one. Only its owner may read it. Several
+// processes may share it.
 import { randomUUID } from 'node:crypto';
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ValueCodec } from '../../kv/index.ts';
-
-const FORMAT = 1;
+import {
+  cacheText,
+  type EncodedKey,
+  headerText,
+  MAX_HEADER_BYTES,
+  parseEntries,
+  parseHeader,
+} from './cache-format.ts';
 
 export interface CachedKeys<V> {
   readonly revision: number;
@@ -15,54 +22,86 @@ export interface CachedKeys<V> {
 }
 
 export class CacheFile<V> {
-  readonly #path: string;
+  readonly path: string;
   readonly #namespace: string;
   readonly #codec: ValueCodec<V>;
 
   constructor(path: string, namespace: string, codec: ValueCodec<V>) {
-    this.#path = path;
+    this.path = path;
     this.#namespace = namespace;
     this.#codec = codec;
   }
 
-  /** Resolves with undefined if the file does not exist. Rejects if it cannot be used. */
-  async read(): Promise<CachedKeys<V> | undefined> {
-    const text = await readFile(this.#path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error;
+  /**
+   * Reads at most `limit` keys. Resolves with undefined if the file does not exist. Rejects if it
+   * cannot be used.
+   */
+  read(limit: number = Number.POSITIVE_INFINITY): Promise<CachedKeys<V> | undefined> {
+    return this.#opened('r', async (file) => {
+      const { confirmedAt, revision, text } = await this.#headerOf(file);
+      const start = Buffer.byteLength(text);
+      const pieces = file.createReadStream({ start, encoding: 'utf8', autoClose: false });
+      const values = new Map<string, V>();
+      for await (const [key, bytes] of parseEntries(pieces)) {
+        if (values.set(key, this.#codec.decode(bytes)).size >= limit) break;
+      }
+      return { revision, confirmedAt, values };
+    }).catch((cause: Error) => {
+      const what = `${this.path} is not a usable cache of the namespace '${this.#namespace}'`;
+      throw new Error(`${what}: ${cause.message}`, { cause });
     });
-    if (text === undefined) return undefined;
-    const { confirmedAt, format, keys, namespace, revision } = JSON.parse(text);
-    const hasNumbers = Number.isSafeInteger(revision) && Number.isFinite(confirmedAt);
-    if (format !== FORMAT || namespace !== this.#namespace || !hasNumbers) {
-      throw new Error(`${this.#path} is not a cache of the namespace '${this.#namespace}'`);
-    }
-    const values = new Map<string, V>();
-    for (const [key, base64] of keys)
-      values.set(key, this.#codec.decode(Buffer.from(base64, 'base64')));
-    return { revision, confirmedAt, values };
   }
 
-  /** Encodes the values before it returns, so they may change meanwhile. */
-  async write({ confirmedAt, revision, values }: CachedKeys<V>): Promise<void> {
-    const keys = [...values].map(([key, value]) => [
-      key,
-      Buffer.from(this.#codec.encode(value)).toString('base64'),
-    ]);
-    const text = JSON.stringify({
-      format: FORMAT,
-      namespace: this.#namespace,
-      revision,
-      confirmedAt,
-      keys,
-    });
-    // Several processes may share the file.
-    const temporary = `${this.#path}.${randomUUID()}.tmp`;
-    await mkdir(dirname(this.#path), { recursive: true });
+  /** Writes the keys as they are at the call, so the map may change meanwhile. */
+  async write({ values, ...header }: CachedKeys<V>, path: string = this.path): Promise<void> {
+    const entries = this.#encoded([...values.keys()], [...values.values()]);
+    const text = cacheText({ ...header, namespace: this.#namespace }, entries);
+    const temporary = `${path}.${randomUUID()}.tmp`;
+    await mkdir(dirname(path), { recursive: true });
     try {
       await writeFile(temporary, text, { flag: 'wx', mode: 0o600, flush: true });
-      await rename(temporary, this.#path);
+      await rename(temporary, path);
     } finally {
       await rm(temporary, { force: true });
     }
+  }
+
+  /**
+   * Overwrites only the time in the file, which is much cheaper than writing it anew. The keys have
+   * not changed between the revisions `from` and `to`. Resolves with false if the file has to be
+   * written, for example because it is from an earlier revision.
+   */
+  async refresh(from: number, to: number, confirmedAt: number): Promise<boolean> {
+    const isFresh = await this.#opened('r+', async (file) => {
+      const { revision, text } = await this.#headerOf(file);
+      // Another process is ahead, and has written it.
+      if (revision > to) return true;
+      const fresh = headerText({ namespace: this.#namespace, revision, confirmedAt });
+      if (revision < from || fresh.length !== text.length) return false;
+      await file.write(fresh, 0);
+      return true;
+    }).catch(() => false);
+    return isFresh === true;
+  }
+
+  *#encoded(keys: readonly string[], values: readonly V[]): Generator<EncodedKey> {
+    for (const [at, key] of keys.entries()) yield [key, this.#codec.encode(values[at] as V)];
+  }
+
+  async #headerOf(
+    file: FileHandle,
+  ): Promise<Omit<CachedKeys<V>, 'values'> & { readonly text: string }> {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(MAX_HEADER_BYTES), { position: 0 });
+    const start = buffer.toString('utf8', 0, bytesRead);
+    const { confirmedAt, length, namespace, revision } = parseHeader(start);
+    if (namespace !== this.#namespace) throw new Error('it holds another namespace');
+    return { confirmedAt, revision, text: start.slice(0, length) };
+  }
+
+  async #opened<T>(flags: string, use: (file: FileHandle) => Promise<T>): Promise<T | undefined> {
+    const file = await open(this.path, flags).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+    });
+    return file === undefined ? undefined : use(file).finally(() => file.close());
   }
 }

@@ -1,21 +1,24 @@
 // A namespace in memory, which follows every change.
 //
-// It reads all keys at one revision, and watches from there. When the changes after its revision
-// are no longer stored, it reads all keys again into a new map, and swaps the maps only when the
-// new one is complete. So readers never see half a state, or an earlier one of the same history.
-import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
+// A `KeyFollower` lists the keys and delivers their changes. Each list goes into a new map, which
+// is swapped in when it is complete. So readers never see half a state, or an earlier one of the
+// same history. This file decides what the values are while the cluster is down, or has lost them.
+import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, whenAborted, withWaitOptions } from '../../host/index.ts';
+import { pause, withWaitOptions } from '../../host/index.ts';
 import {
+  FailureLog,
+  isRefusal,
   jsonValues,
+  KeyFollower,
   KvClient,
   type KvVersion,
-  revisionQuery,
   type ValueCodec,
 } from '../../kv/index.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
 import type { Backend } from '../backend.ts';
-import { CacheFile } from './cache-file.ts';
+import { type CachedKeys, CacheFile } from './cache-file.ts';
+import { CacheWriter } from './cache-writer.ts';
 
 /** The options of `Cluster.live`. `signal` and `timeoutMs` limit only the wait for the keys. */
 export interface LiveOptions<V> extends WaitOptions {
@@ -29,7 +32,7 @@ export interface LiveOptions<V> extends WaitOptions {
 
 /** Says where the values of a `LiveKeys` are from, and how old they are. */
 export interface LiveState {
-  /** Anything but `cluster` means that the cluster has not answered since the start. */
+  /** Anything but `cluster` means that the cluster has given no values since the start. */
   readonly source: 'cluster' | 'disk' | 'cache' | 'defaults';
   /**
    * The time since the cluster last confirmed that the values were current, in ms. It stays below
@@ -38,6 +41,11 @@ export interface LiveState {
   readonly ageMs: number;
   /** The revision up to which the values include every change. */
   readonly revision: number;
+  /**
+   * Why the values do not follow the cluster: a refused token, an outage of a few seconds or more,
+   * or ERR_WRONG_CLUSTER for a cluster that has lost its keys. It is absent while all is well.
+   */
+  readonly error?: Error;
 }
 
 /**
@@ -55,10 +63,25 @@ export interface LiveKeys<V> extends Iterable<[string, V]> {
   close(): void;
 }
 
-/** A member with stored keys waits this long for a majority before it starts from them. */
-const MAJORITY_WAIT_MS = 3000;
-const CONFIRM_EVERY_MS = 1000;
-const RETRY_MS = 100;
+/** What all `LiveKeys` of one cluster share. */
+export interface LiveContext {
+  readonly backend: Backend;
+  /** Ends the wait for the keys. */
+  readonly closing: AbortSignal;
+  /** Ends the following, after the host has drained. */
+  readonly ended: AbortSignal;
+  /** Those that find the cluster unavailable at present. */
+  readonly failing: Set<Pick<LiveKeys<unknown>, 'state'>>;
+}
+
+const HEARTBEAT_MS = 1000;
+/** The wait for the cluster, if another namespace has already found it unavailable. */
+const KNOWN_OUTAGE_MS = 300;
+const SOURCES = {
+  disk: "the keys on this member's disk",
+  cache: 'its cache file',
+  defaults: 'its defaults',
+};
 const RULES: Rules = {
   ...WAIT,
   codec: withMethods('encode', 'decode'),
@@ -67,37 +90,38 @@ const RULES: Rules = {
 };
 
 export class LiveMap<V> implements LiveKeys<V> {
-  readonly #backend: Backend;
-  readonly #namespace: string;
+  readonly #context: LiveContext;
+  readonly #subject: string;
+  readonly #options: LiveOptions<V>;
   readonly #keys: KvClient<V>;
-  readonly #stopping = new AbortController();
-  readonly #leave: () => void;
+  readonly #cache: CacheFile<V> | undefined;
+  readonly #writer: CacheWriter<V> | undefined;
+  readonly #log: FailureLog;
+  readonly #follower: KeyFollower<V>;
   #values = new Map<string, V>();
   #revision = 0;
-  readonly #cache: CacheFile<V> | undefined;
-  readonly #defaults: LiveOptions<V>['defaults'];
-  #source: LiveState['source'] = 'disk';
-  #cachedRevision = -1;
-  #isCacheFailing = false;
+  /** Undefined until there are values. */
+  #source: LiveState['source'] | undefined;
   #confirmedMs = Number.NEGATIVE_INFINITY;
+  /** Is set while the cluster has lost the keys, and has no new ones. */
+  #loss: CoxswainError | undefined;
+  /** Ends the wait of `#start` for the next attempt. */
+  #attempted: AbortController | undefined;
 
-  /** `closing` ends the wait. `ended` ends the following, after the host has drained. */
   static async open<V>(
-    backend: Backend,
+    context: LiveContext,
     namespace: string,
     options: LiveOptions<V>,
-    { closing, ended }: { readonly closing: AbortSignal; readonly ended: AbortSignal },
   ): Promise<LiveKeys<V>> {
+    const { backend, closing } = context;
     let live: LiveMap<V> | undefined;
-    let failure: unknown;
-    const limits = { clock: backend.clock, closing, rules: RULES, cause: () => failure };
+    const cause = () => (live === undefined ? undefined : live.#follower.failure);
+    const limits = { clock: backend.clock, closing, rules: RULES, cause };
     try {
       return await withWaitOptions('live', options, limits, async () => {
-        const opened = new LiveMap(backend, namespace, options, ended);
+        const opened = new LiveMap(context, namespace, options);
         live = opened;
-        await opened.#start((error) => (failure = error));
-        void opened.#follow();
-        void opened.#confirm();
+        await opened.#start();
         return opened;
       });
     } catch (error) {
@@ -106,20 +130,33 @@ export class LiveMap<V> implements LiveKeys<V> {
     }
   }
 
-  private constructor(
-    backend: Backend,
-    namespace: string,
-    { cache, codec, defaults }: LiveOptions<V>,
-    ended: AbortSignal,
-  ) {
-    const { feed: machine, proposer } = backend;
-    this.#backend = backend;
-    this.#namespace = namespace;
-    this.#cache =
-      cache === undefined ? undefined : new CacheFile(cache, namespace, codec ?? jsonValues());
-    this.#defaults = defaults;
-    this.#keys = new KvClient({ proposer, machine, namespace, ...(codec && { codec }) });
-    this.#leave = whenAborted(ended, () => this.#stopping.abort());
+  private constructor(context: LiveContext, namespace: string, options: LiveOptions<V>) {
+    const { clock, feed: machine, logger, proposer } = context.backend;
+    const { cache, codec = jsonValues<V>() } = options;
+    this.#context = context;
+    this.#subject = `live('${namespace}')`;
+    this.#options = options;
+    this.#keys = new KvClient({ proposer, machine, namespace, codec });
+    this.#cache = cache === undefined ? undefined : new CacheFile(cache, namespace, codec);
+    this.#writer = this.#cache && new CacheWriter(this.#cache, logger);
+    this.#log = new FailureLog(this.#subject, logger, clock);
+    this.#follower = new KeyFollower('live', {
+      client: this.#keys,
+      prefix: '',
+      clock,
+      heartbeatMs: HEARTBEAT_MS,
+      closing: context.ended,
+      copy: {
+        replace: (versions, revision) => this.#replace(versions, revision),
+        apply: (versions, revision) => this.#apply(versions, revision),
+        confirmed: (revision, atMs) => this.#confirmed(revision, atMs),
+        failed: (error, sinceMs) => this.#failed(error, sinceMs),
+      },
+    });
+    this.#follower.ended.addEventListener('abort', () => {
+      context.failing.delete(this);
+      this.#attempted?.abort();
+    });
   }
 
   get(key: string): V | undefined {
@@ -143,145 +180,135 @@ export class LiveMap<V> implements LiveKeys<V> {
   }
 
   get state(): LiveState {
-    const ageMs = this.#backend.clock.now() - this.#confirmedMs;
-    return { source: this.#source, ageMs, revision: this.#revision };
+    const ageMs = this.#context.backend.clock.now() - this.#confirmedMs;
+    const { error } = this.#log;
+    const source = this.#source ?? 'disk';
+    return { source, ageMs, revision: this.#revision, ...(error && { error }) };
   }
 
   close(): void {
-    this.#leave();
-    this.#stopping.abort();
+    this.#follower.end(new CoxswainError('ERR_CLOSED', `${this.#subject} was closed`));
   }
 
-  async #start(failed: (error: unknown) => void): Promise<void> {
-    const { clock, hasStoredState } = this.#backend;
-    const { signal } = this.#stopping;
-    for (; !signal.aborted; await pause(clock, RETRY_MS, signal)) {
-      try {
-        await this.#loadCurrent();
-        return;
-      } catch (error) {
-        if (!mayPass(error)) throw error;
-        failed(error);
-      }
+  /** Resolves when there are values, from the cluster or from a fallback. */
+  async #start(): Promise<void> {
+    const { backend, failing } = this.#context;
+    const follower = this.#follower;
+    let waitMs = failing.size > 0 ? KNOWN_OUTAGE_MS : HEARTBEAT_MS;
+    for (; this.#source === undefined; waitMs = HEARTBEAT_MS) {
+      follower.ended.throwIfAborted();
+      this.#attempted = new AbortController();
+      await pause(backend.clock, waitMs, this.#attempted.signal);
+      if (this.#source !== undefined || follower.ended.aborted) continue;
+      if (isRefusal(follower.failure)) throw follower.failure;
+      const [known] = failing;
+      const failure = follower.failure ?? known?.state.error;
+      if (failure !== undefined) await this.#fallBack(failure);
+    }
+    await this.#writer?.settled();
+  }
+
+  /** Takes the values from the first fallback that has any, unless the cluster answers first. */
+  async #fallBack(failure: unknown): Promise<void> {
+    const { clock, hasStoredState } = this.#context.backend;
+    const { defaults } = this.#options;
+    const stored = hasStoredState && this.#loss === undefined ? await this.#readDisk() : undefined;
+    const cached = stored === undefined ? await this.#readCache() : undefined;
+    const values = (stored ?? cached)?.values ?? (defaults && new Map(Object.entries(defaults)));
+    if (values === undefined || this.#source !== undefined || this.#follower.ended.aborted) return;
+    const source = stored ? 'disk' : cached ? 'cache' : 'defaults';
+    [this.#source, this.#values] = [source, values];
+    this.#revision = (stored ?? cached)?.revision ?? 0;
+    if (cached) this.#confirmedMs = clock.now() - Math.max(0, clock.wallMs() - cached.confirmedAt);
+    this.#log.report('fallback', `starts from ${SOURCES[source]}`, failure);
+  }
+
+  async #readDisk(): Promise<Omit<CachedKeys<V>, 'confirmedAt'> | undefined> {
+    const list = this.#keys.list('', { consistency: 'local', signal: this.#follower.ended });
+    try {
+      const [revision, values] = [await list.revision(), await this.#collect(list)];
       // A new member has applied nothing, which does not mean that the keys do not exist.
-      if (hasStoredState) await this.#load({ consistency: 'local' }).catch(failed);
-      if (this.#revision > 0 || (await this.#fallBack())) return;
-    }
-  }
-
-  /** Returns false if there is neither a cache nor defaults. */
-  async #fallBack(): Promise<boolean> {
-    const { clock, logger } = this.#backend;
-    const cached = await this.#cache?.read().catch((err: unknown) => {
-      logger.warn({ err }, 'live cannot use its cache file');
-    });
-    if (cached !== undefined) {
-      [this.#source, this.#values, this.#revision] = ['cache', cached.values, cached.revision];
-      this.#confirmedMs = clock.now() - Math.max(0, clock.wallMs() - cached.confirmedAt);
-    } else if (this.#defaults !== undefined) {
-      [this.#source, this.#values] = ['defaults', new Map(Object.entries(this.#defaults))];
-    }
-    return this.#isProvisional;
-  }
-
-  /** True while the values are not from this cluster's history, so no change applies to them. */
-  get #isProvisional(): boolean {
-    return this.#source === 'cache' || this.#source === 'defaults';
-  }
-
-  async #loadCurrent(): Promise<void> {
-    const askedMs = this.#backend.clock.now();
-    await this.#load({ timeoutMs: MAJORITY_WAIT_MS });
-    this.#cachedRevision = -1;
-    await this.#confirmed(askedMs);
-  }
-
-  /** Notes that the values were current at that time, and caches them if they have changed. */
-  async #confirmed(atMs: number): Promise<void> {
-    const { clock, logger } = this.#backend;
-    if (this.#stopping.signal.aborted) return;
-    [this.#source, this.#confirmedMs] = ['cluster', atMs];
-    const revision = this.#revision;
-    if (this.#cache === undefined || revision === this.#cachedRevision) return;
-    try {
-      const confirmedAt = Math.floor(clock.wallMs() - (clock.now() - atMs));
-      await this.#cache.write({ revision, confirmedAt, values: this.#values });
-      [this.#cachedRevision, this.#isCacheFailing] = [revision, false];
-    } catch (err) {
-      if (!this.#isCacheFailing) logger.warn({ err }, 'live cannot write its cache file');
-      this.#isCacheFailing = true;
-    }
-  }
-
-  /**
-   * Replaces the values with all keys at one revision, unless the watch has passed it meanwhile. A
-   * revision from before the call means that the cluster was restored from a backup, and counts.
-   */
-  async #load(read: ReadOptions): Promise<void> {
-    const { signal } = this.#stopping;
-    const before = this.#revision;
-    const list = this.#keys.list('', { ...read, signal });
-    const revision = await list.revision();
-    const values = new Map<string, V>();
-    for await (const version of list) this.#take(values, version);
-    if (signal.aborted || (revision >= before && revision < this.#revision)) return;
-    this.#values = values;
-    this.#revision = revision;
-  }
-
-  async #follow(): Promise<void> {
-    const { clock } = this.#backend;
-    const { signal } = this.#stopping;
-    for (; !signal.aborted; await pause(clock, RETRY_MS, signal)) {
-      try {
-        if (this.#isProvisional) await this.#loadCurrent();
-        const changes = this.#keys.watch({ prefix: '' }, { after: this.#revision, signal });
-        for await (const { revision, versions } of changes) {
-          // `#confirm` may have loaded a later state meanwhile.
-          if (revision <= this.#revision) continue;
-          for (const version of versions) this.#take(this.#values, version);
-          this.#revision = revision;
-        }
-      } catch {
-        // The changes are no longer stored, or the member has ended. `ageMs` shows a failure.
-        if (!this.#isProvisional) await this.#load({}).catch(() => undefined);
-      }
-    }
-  }
-
-  /** Asks the cluster for its revision from time to time, and notes when nothing is missing. */
-  async #confirm(): Promise<void> {
-    const { clock, feed, proposer } = this.#backend;
-    const { signal } = this.#stopping;
-    const query = revisionQuery(this.#namespace);
-    for (await pause(clock, CONFIRM_EVERY_MS, signal); !signal.aborted; ) {
-      const askedMs = clock.now();
-      const answer = await proposer.read(query, { signal }).catch(() => undefined);
-      const canConfirm = !signal.aborted && !this.#isProvisional;
-      if (answer !== undefined && canConfirm && feed.revision >= answer.revision) {
-        if (await this.#advanceTo(answer.revision)) await this.#confirmed(askedMs);
-      }
-      await pause(clock, CONFIRM_EVERY_MS, signal);
-    }
-  }
-
-  /**
-   * Resolves with true if the values have every change of this namespace up to that revision. The
-   * watch sleeps while only other namespaces change, so its position may have been compacted.
-   */
-  async #advanceTo(revision: number): Promise<boolean> {
-    try {
-      const watched = { name: `${this.#namespace}/`, isPrefix: true };
-      const next = this.#backend.feed.changeAfter(this.#revision, watched);
-      if (next !== undefined && next.revision <= revision) return false;
-      // A change may still be on its way, and the watch must not skip it.
-      if (this.#backend.hasRemoteFeed === true) return true;
-      this.#revision = Math.max(this.#revision, revision);
+      return revision > 0 ? { revision, values } : undefined;
     } catch (error) {
-      if ((error as CoxswainError).code !== 'ERR_COMPACTED') return false;
-      await this.#load({}).catch(() => undefined);
+      if (isRefusal(error)) throw error;
+      return undefined;
     }
-    return this.#revision >= revision;
+  }
+
+  async #readCache(): Promise<CachedKeys<V> | undefined> {
+    return this.#cache?.read().catch((err: unknown) => {
+      this.#log.note('cache', 'cannot use its cache file', err);
+      return undefined;
+    });
+  }
+
+  async #replace(versions: AsyncIterable<KvVersion<V>>, revision: number): Promise<void> {
+    const values = await this.#collect(versions);
+    const former = await this.#lostKeys(values, revision);
+    this.#follower.ended.throwIfAborted();
+    if (former !== undefined) {
+      const copy = this.#writer?.setAside(former);
+      const message =
+        `${this.#subject} now follows a cluster that was restored or recreated, and has ` +
+        `${values.size} keys in place of ${former.values.size}`;
+      this.#context.backend.logger.warn({ formerKeys: copy }, message);
+    }
+    [this.#values, this.#revision, this.#loss] = [values, revision, undefined];
+    this.#source = 'cluster';
+    this.#writer?.changed(revision);
+  }
+
+  /**
+   * Returns the last keys that this process or its cache has seen, if the cluster no longer has the
+   * history that they are from. Throws ERR_WRONG_CLUSTER while it has no keys to replace them.
+   */
+  async #lostKeys(values: Map<string, V>, revision: number): Promise<CachedKeys<V> | undefined> {
+    const isInMemory = this.#source === 'cluster' || this.#source === 'cache';
+    // A cache that cannot be read is no loss, and is about to be replaced.
+    const last = isInMemory ? this.#current() : await this.#cache?.read(1).catch(() => undefined);
+    const [key] = last?.values.keys() ?? [];
+    if (last === undefined || key === undefined) return undefined;
+    const isLost = this.#loss !== undefined || revision < last.revision;
+    const existed = !isLost && (await this.#existed(key, last.revision));
+    // Without that history, an empty namespace is no proof of a loss, but is worth a copy.
+    if (existed ?? values.size > 0) return undefined;
+    if (values.size > 0 || existed === undefined) return isInMemory ? last : this.#readCache();
+    const message =
+      `the cluster was recreated, or restored from an old backup: it has no keys in this ` +
+      `namespace, which had some at revision ${last.revision}. Restore a backup, or write a key`;
+    this.#loss = new CoxswainError('ERR_WRONG_CLUSTER', message, { retryable: true });
+    throw this.#loss;
+  }
+
+  /** Resolves with undefined if the cluster no longer stores that revision. */
+  async #existed(key: string, revision: number): Promise<boolean | undefined> {
+    try {
+      return (await this.#keys.get(key, { revision, signal: this.#follower.ended })) !== undefined;
+    } catch (error) {
+      const { code } = error as CoxswainError;
+      if (code === 'ERR_COMPACTED') return undefined;
+      if (code === 'ERR_VERSION_RECORD') return true;
+      throw error;
+    }
+  }
+
+  async #collect(versions: AsyncIterable<KvVersion<V>>): Promise<Map<string, V>> {
+    const values = new Map<string, V>();
+    for await (const version of versions) {
+      const { content, key } = version;
+      // Both maps exist for a while, so they share the values that have not changed.
+      const old = this.#options.codec === undefined ? this.#values.get(key) : undefined;
+      const isSame = this.#source !== 'defaults' && old && isSameJson(old, content);
+      if (isSame) values.set(key, old);
+      else this.#take(values, version);
+    }
+    return values;
+  }
+
+  #apply(versions: readonly KvVersion<V>[], revision: number): void {
+    for (const version of versions) this.#take(this.#values, version);
+    this.#revision = revision;
+    this.#writer?.changed(revision);
   }
 
   /** A value that cannot be decoded does not look like a deletion: the key keeps its last value. */
@@ -290,11 +317,39 @@ export class LiveMap<V> implements LiveKeys<V> {
     else if (error === undefined) values.set(key, content as V);
     else {
       if (this.#values.has(key)) values.set(key, this.#values.get(key) as V);
-      this.#backend.logger.warn({ err: error }, 'live ignores a value that it cannot decode');
+      const { logger } = this.#context.backend;
+      logger.warn({ err: error }, 'live ignores a value that it cannot decode');
     }
+  }
+
+  #confirmed(revision: number, atMs: number): void {
+    [this.#revision, this.#confirmedMs] = [Math.max(this.#revision, revision), atMs];
+    this.#context.failing.delete(this);
+    this.#log.recovered();
+    this.#writer?.confirmed(this.#current());
+    this.#attempted?.abort();
+  }
+
+  #failed(error: unknown, sinceMs: number): void {
+    this.#attempted?.abort();
+    if (error === this.#loss) {
+      this.#log.report('loss', 'keeps its last values, because the cluster has lost them', error);
+    } else if (this.#source !== undefined || !isRefusal(error)) {
+      // A refusal at the start rejects the call, and needs no line.
+      this.#log.failed(error, sinceMs);
+    }
+    const isOutage = this.#log.error === error && error !== this.#loss && !isRefusal(error);
+    if (isOutage) this.#context.failing.add(this);
+    else this.#context.failing.delete(this);
+  }
+
+  #current(): CachedKeys<V> {
+    const { clock } = this.#context.backend;
+    const confirmedAt = Math.max(0, Math.floor(clock.wallMs() - (clock.now() - this.#confirmedMs)));
+    return { revision: this.#revision, confirmedAt, values: this.#values };
   }
 }
 
-function mayPass(error: unknown): boolean {
-  return error instanceof CoxswainError && (error.retryable || error.code === 'ERR_COMPACTED');
+function isSameJson(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
 }

@@ -12,7 +12,6 @@ export class WorkerBackend implements Backend {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly hasStoredState = false;
-  readonly hasRemoteFeed = true;
   readonly site: string;
   readonly peers: readonly string[];
   /** A worker has nothing that could stop it. */

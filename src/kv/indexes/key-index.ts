@@ -22,11 +22,12 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { isRefusal } from '../client/failure-log.ts';
+import { KeyFollower } from '../client/key-follower.ts';
 import { KvClient } from '../client/kv-client.ts';
 import { revisionQuery } from '../client/revision-query.ts';
 import type { KvVersion } from '../client/value-codec.ts';
-import type { IndexEntries, IndexEntry } from './index-entries.ts';
-import { IndexFollower } from './index-follower.ts';
+import { IndexEntries, type IndexEntry } from './index-entries.ts';
 
 /** The options of `KeyIndex.open`. `signal` and `timeoutMs` limit only the wait for the keys. */
 export interface KeyIndexOptions<V> extends WaitOptions {
@@ -100,7 +101,8 @@ export class KeyIndex<V> implements Disposable {
   readonly #terms: KeyIndexOptions<V>['terms'];
   readonly #clock: Pick<Clock, 'after'>;
   readonly #mistakes = new HostMistakes(silentLogger);
-  readonly #follower: IndexFollower<V>;
+  readonly #follower: KeyFollower<V>;
+  #entries = new IndexEntries();
 
   /**
    * Indexes the present keys, and follows their changes until it is closed. The client needs its
@@ -122,18 +124,38 @@ export class KeyIndex<V> implements Disposable {
 
   private constructor(client: KvClient<V>, options: KeyIndexOptions<V>) {
     const { clock = systemClock, prefix = '', terms } = options;
-    const { codec, machine, namespace } = KvClient.partsOf(client, 'KeyIndex');
+    const { namespace } = KvClient.partsOf(client, 'KeyIndex');
     this.#client = client;
     this.#namespace = namespace;
     this.#terms = terms;
     this.#clock = clock;
-    const add = (entries: IndexEntries, version: KvVersion<V>) => this.#add(entries, version);
-    this.#follower = new IndexFollower({ add, client, clock, codec, machine, namespace, prefix });
+    this.#follower = new KeyFollower('KeyIndex', {
+      client,
+      prefix,
+      clock: { after: (ms, run) => clock.after(ms, run), now: () => systemClock.now() },
+      copy: {
+        replace: async (versions) => {
+          const entries = new IndexEntries();
+          for await (const version of versions) this.#add(entries, version);
+          this.#entries = entries;
+        },
+        apply: (versions) => {
+          for (const version of versions) this.#add(this.#entries, version);
+        },
+        // Queries report it: they reject with a refusal, and name any other error if they time out.
+        failed: (error) => {
+          if (isRefusal(error) || !(error instanceof CoxswainError)) this.#follower.end(error);
+        },
+      },
+    });
+    this.#follower.ended.addEventListener('abort', () => {
+      this.#entries = new IndexEntries();
+    });
   }
 
   /** The keys that the index lacks, because a value cannot be decoded or `terms` has failed. */
   get skipped(): ReadonlyMap<string, Error> {
-    return new Map(this.#follower.entries.skipped);
+    return new Map(this.#entries.skipped);
   }
 
   /** Returns the keys that have this term, in ascending order. */
@@ -180,7 +202,7 @@ export class KeyIndex<V> implements Disposable {
         await pause(this.#clock, POLL_MS, signal);
         signal.throwIfAborted();
       }
-      return answer(follower.entries);
+      return answer(this.#entries);
     });
   }
 

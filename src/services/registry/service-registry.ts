@@ -1,13 +1,14 @@
 // Service discovery: each instance of a service registers itself, and each client keeps a view of
 // the instances.
-import type { Clock, WaitOptions } from '../../contracts/index.ts';
+import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { backgroundClock, systemClock } from '../../host/index.ts';
+import { backgroundClock, guardLogger, silentLogger, systemClock } from '../../host/index.ts';
 import { KvClient, type KvClientOptions, type KvProposer } from '../../kv/index.ts';
 import {
   CLOCK,
   checkArgument,
   checkOptions,
+  LOGGER,
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
@@ -19,7 +20,7 @@ import {
   type NodeRegistration,
 } from './node-record.ts';
 import { Registration, type RegistrationParts } from './registration.ts';
-import { ServiceView } from './service-view.ts';
+import { ServiceView, type ViewParts } from './service-view.ts';
 
 /** The options of `ServiceRegistry`. */
 export interface ServiceRegistryOptions {
@@ -37,6 +38,8 @@ export interface ServiceRegistryOptions {
   readonly ttlMs?: number | undefined;
   /** Default: the system clock. */
   readonly clock?: Clock | undefined;
+  /** Is told when a view cannot follow the registry, and when it can again. Default: none. */
+  readonly logger?: Logger | undefined;
 }
 
 const PROPOSER = withMethods('propose', 'read');
@@ -45,6 +48,7 @@ const OPTIONS = {
   machine: withMethods('changeAfter', 'onChange'),
   ttlMs: wholeNumber(100, 86_400_000),
   clock: CLOCK,
+  logger: LOGGER,
 };
 
 /**
@@ -58,14 +62,14 @@ const OPTIONS = {
  * ```
  */
 export class ServiceRegistry implements AsyncDisposable {
-  readonly #parts: RegistrationParts;
+  readonly #parts: RegistrationParts & ViewParts;
   readonly #closing = new AbortController();
   readonly #views = new Map<string, ServiceView>();
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(options: ServiceRegistryOptions) {
     checkOptions('ServiceRegistry', options, OPTIONS);
-    const { clock, machine, proposer, ttlMs = 15_000 } = options;
+    const { clock, logger, machine, proposer, ttlMs = 15_000 } = options;
     checkArgument('ServiceRegistry: proposer', proposer, PROPOSER);
     const own = machine === undefined ? {} : { machine };
     this.#parts = {
@@ -77,6 +81,7 @@ export class ServiceRegistry implements AsyncDisposable {
       background: clock ?? backgroundClock,
       clock: clock ?? systemClock,
       closing: this.#closing.signal,
+      logger: logger === undefined ? silentLogger : guardLogger(logger),
       open: new Set(),
     };
   }

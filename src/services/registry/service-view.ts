@@ -1,17 +1,21 @@
 // A local cache of the nodes of one service, kept up to date by list and watch. Reading it costs
 // nothing, and it keeps its nodes while the registry is unavailable.
-import type { Cancel, Clock, WaitOptions } from '../../contracts/index.ts';
+import type { Cancel, Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   HostMistakes,
   Interruptible,
-  pause,
-  silentLogger,
+  Waits,
   whenAborted,
   withWaitOptions,
 } from '../../host/index.ts';
-import type { KvClient, KvVersion } from '../../kv/index.ts';
-import { retryDelayMs } from '../../lib/retry-delay.ts';
+import {
+  FailureLog,
+  isRefusal,
+  KeyFollower,
+  type KvClient,
+  type KvVersion,
+} from '../../kv/index.ts';
 import { checkSignal } from '../resilience/waiting.ts';
 import { isServing, isWell } from './fitness.ts';
 import type { Judge, NodeInfo } from './node-info.ts';
@@ -29,9 +33,10 @@ export interface ViewParts {
   readonly clock: Clock;
   /** Aborts when the registry closes. */
   readonly closing: AbortSignal;
+  readonly logger: Logger;
 }
 
-const RETRIES = { firstMs: 50, maxMs: 2000 };
+const HEARTBEAT_MS = 5000;
 /** The reason that `KvMachine` records when it deletes the keys of an expired lease. */
 const EXPIRED = 'the lease is over';
 
@@ -41,16 +46,16 @@ export class ServiceView {
   readonly #parts: ViewParts;
   readonly #members: ViewNodes;
   readonly #watches = new Map<ViewWatch, () => void>();
-  readonly #mistakes = new HostMistakes(silentLogger);
+  readonly #mistakes: HostMistakes;
+  readonly #log: FailureLog;
+  readonly #follower: KeyFollower<NodeRecord>;
+  /** Is told when the nodes were read, or cannot be. */
+  readonly #waits: Waits;
   #revision = 0;
   /** When the nodes that outlived their leases must be removed, and the timer for that. */
   #dueMs: number | undefined;
   #cancel: Cancel | undefined;
-  #isFollowing = false;
-  #becomeReady: () => void = () => undefined;
-  readonly #ready: Promise<void> = new Promise((resolve) => {
-    this.#becomeReady = resolve;
-  });
+  #isRead = false;
 
   /** Use `ServiceRegistry.view` instead. */
   constructor(service: string, parts: ViewParts) {
@@ -58,15 +63,46 @@ export class ServiceView {
     this.#parts = parts;
     this.#members = new ViewNodes(parts.ttlMs);
     whenAborted(parts.closing, () => this.#end());
-    void this.#follow();
+    this.#mistakes = new HostMistakes(parts.logger);
+    this.#log = new FailureLog(`the view of the service '${service}'`, parts.logger, parts.clock);
+    this.#waits = new Waits(parts.clock);
+    this.#follower = new KeyFollower('view', {
+      client: parts.kv,
+      prefix: `${service}/`,
+      clock: parts.background,
+      heartbeatMs: HEARTBEAT_MS,
+      closing: parts.closing,
+      copy: {
+        replace: (versions, revision) => this.#replace(versions, revision),
+        apply: (versions, revision) => this.#apply(versions, revision),
+        confirmed: () => {
+          this.#log.recovered();
+          this.#waits.look();
+        },
+        failed: (error, sinceMs) => {
+          this.#log.failed(error, sinceMs);
+          this.#waits.look();
+        },
+      },
+    });
   }
 
   /**
    * Resolves when the nodes have been read for the first time. Until then `nodes` is empty. By
-   * default it waits for as long as the cluster is unavailable.
+   * default it waits for as long as the cluster is unavailable. Rejects if the cluster refuses,
+   * for example with ERR_ACCESS_DENIED.
    */
   ready(options: WaitOptions = {}): Promise<void> {
-    return withWaitOptions('ready', options, this.#parts, () => this.#ready);
+    const follower = this.#follower;
+    const closing = this.#isRead ? this.#parts.closing : follower.ended;
+    const limits = { clock: this.#parts.clock, closing, cause: () => follower.failure };
+    const find = () => {
+      if (!this.#isRead && isRefusal(follower.failure)) throw follower.failure;
+      return this.#isRead || undefined;
+    };
+    return withWaitOptions('ready', options, limits, async (signal) => {
+      await this.#waits.until(find, () => 'no nodes were read', { signal, timeoutMs: Infinity });
+    });
   }
 
   /** All nodes, sorted by id. It is a new list whenever a node has changed. */
@@ -79,7 +115,12 @@ export class ServiceView {
    * and while nodes are kept although their leases have ended.
    */
   get isStale(): boolean {
-    return !this.#isFollowing || this.#members.isHolding;
+    return !this.#follower.isFollowing || this.error !== undefined || this.#members.isHolding;
+  }
+
+  /** Why the registry cannot be read: a refusal, or an outage of more than a few seconds. */
+  get error(): Error | undefined {
+    return this.#log.error;
   }
 
   /** The revision of the last change that is in the view. */
@@ -120,50 +161,25 @@ export class ServiceView {
     return new Interruptible(watch.changes(), end);
   }
 
-  async #follow(): Promise<void> {
-    const { background, closing } = this.#parts;
-    for (let failures = 1; !closing.aborted; failures++) {
-      try {
-        await this.#read();
-        failures = 1;
-        await this.#readChanges();
-      } catch {
-        // The registry is unavailable, or the next changes were compacted. The list is read again
-        // and compared with the view. Until then the view is unchanged, and `isStale` is true.
-      }
-      this.#isFollowing = false;
-      await pause(background, retryDelayMs(failures, RETRIES, Math.random()), closing);
-    }
-  }
-
-  async #read(): Promise<void> {
-    const { background, closing, kv } = this.#parts;
-    const list = kv.list(`${this.#service}/`, { signal: closing });
+  async #replace(versions: AsyncIterable<KvVersion<NodeRecord>>, revision: number): Promise<void> {
     const nodes: NodeInfo[] = [];
-    for await (const version of list) {
+    for await (const version of versions) {
       const node = this.#nodeOf(version);
       if (node !== undefined) nodes.push(node);
     }
-    this.#revision = await list.revision();
-    this.#isFollowing = true;
-    this.#notify(this.#members.replace(nodes, background.now()));
-    this.#becomeReady();
+    [this.#revision, this.#isRead] = [revision, true];
+    this.#notify(this.#members.replace(nodes, this.#parts.background.now()));
   }
 
-  /** Resumes at the revision of the list, so that no change is missed. */
-  async #readChanges(): Promise<void> {
-    const { background, closing, kv } = this.#parts;
-    const options = { after: this.#revision, signal: closing };
-    for await (const event of kv.watch({ prefix: `${this.#service}/` }, options)) {
-      for (const version of event.versions) {
-        const node = this.#nodeOf(version);
-        const id = version.key.slice(this.#service.length + 1);
-        const how = version.reason === EXPIRED ? 'lost' : 'left';
-        const now = background.now();
-        this.#notify(node ? this.#members.put(node, now) : this.#members.remove(id, how, now));
-      }
-      this.#revision = event.revision;
+  #apply(versions: readonly KvVersion<NodeRecord>[], revision: number): void {
+    for (const version of versions) {
+      const node = this.#nodeOf(version);
+      const id = version.key.slice(this.#service.length + 1);
+      const how = version.reason === EXPIRED ? 'lost' : 'left';
+      const now = this.#parts.background.now();
+      this.#notify(node ? this.#members.put(node, now) : this.#members.remove(id, how, now));
     }
+    this.#revision = revision;
   }
 
   #nodeOf(version: KvVersion<NodeRecord>): NodeInfo | undefined {
@@ -193,7 +209,6 @@ export class ServiceView {
 
   #end(): void {
     for (const end of this.#watches.values()) end();
-    this.#isFollowing = false;
     this.#cancel?.();
   }
 }

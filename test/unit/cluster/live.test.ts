@@ -1,6 +1,15 @@
-import { byteValues, proposeWrites } from 'coxswain/kv';
+import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CoxswainError } from 'coxswain';
+import { byteValues, jsonValues, KvMachine, proposeWrites } from 'coxswain/kv';
 import { expect, test } from 'vitest';
+import { CacheFile } from '../../../src/cluster/data/cache-file.ts';
+import { pause } from '../../../src/host/index.ts';
 import { backedWorld } from '../../support/front-door/backends.ts';
+import { tempFolder } from '../../support/front-door/members.ts';
+import { until } from '../../support/http/served.ts';
+import { TestMachine } from '../../support/kv/machine.ts';
+import { proposerOf } from '../../support/kv/proposer.ts';
 
 const writesOf = (count: number, value: number) =>
   Array.from({ length: count }, (_, at) => {
@@ -107,11 +116,167 @@ test('live does not skip a change that a remote feed delivers late', async () =>
     onChange: (watched, wake) => machine.onChange(watched, (seen) => wakes.push(() => wake(seen))),
     onGrant: machine.onGrant.bind(machine),
   };
-  const cluster = clusterOn(leader, { feed, hasRemoteFeed: true });
+  const cluster = clusterOn(leader, { feed });
   const live = await settled(cluster.live('flags'));
   await settled(cluster.keys('flags').set('beta', true));
   await clock.advance(3000);
   wakes.pop()();
   await clock.settle();
   expect(live.get('beta')).toBe(true);
+});
+
+test('live and a view log an outage once, have it as their error, and log the return', async () => {
+  const { clock, clusterOn, follower, lines, members, settled } = await backedWorld();
+  const cluster = clusterOn(follower);
+  const [live, view] = [await settled(cluster.live('flags')), cluster.services.view('shop')];
+  await settled(view.ready());
+  members.network.isolate(follower);
+  await clock.advance(30_000);
+  expect([live.state.error?.name, view.error?.name, view.isStale]).toEqual([
+    'CoxswainError',
+    'CoxswainError',
+    true,
+  ]);
+  members.network.heal();
+  await clock.advance(10_000);
+  expect([live.state.error, view.error, view.isStale]).toEqual([undefined, undefined, false]);
+  expect(lines.sort()).toEqual([
+    expect.stringMatching(/^live\('flags'\) cannot follow the cluster/),
+    "live('flags') is current again {}",
+    expect.stringMatching(/^the view of the service 'shop' cannot follow/),
+    "the view of the service 'shop' is current again {}",
+  ]);
+});
+
+/** A process whose cluster can refuse it, lose its keys, and stop delivering changes. */
+async function unreliable() {
+  const world = await backedWorld({ size: 1, epochMs: 1_700_000_000_000 });
+  const door = { kv: new TestMachine(await KvMachine.create()), error: undefined, reads: 0 };
+  const read = async (query, options) => {
+    door.reads++;
+    if (door.error?.retryable) await pause(world.clock, options.timeoutMs, options.signal);
+    if (door.error) throw door.error;
+    return proposerOf(door.kv).read(query, options);
+  };
+  const feed = {
+    get revision() {
+      return door.kv.machine.revision;
+    },
+    changeAfter: (...both) => door.kv.machine.changeAfter(...both),
+    onChange: (...both) => door.kv.machine.onChange(...both),
+    onGrant: () => undefined,
+  };
+  const process = (more = {}) =>
+    world.clusterOn(world.leader, {
+      proposer: { read, propose() {} },
+      feed: Object.assign(feed, more),
+    });
+  const set = (key, value, namespace = 'flags') =>
+    door.kv.apply({ type: 'write', writes: [{ namespace, key, content: Buffer.from(value) }] });
+  /** Files are written in real time, which the manual clock does not wait for. */
+  const eventually = (check) => until(() => world.clock.advance(200).then(check));
+  const opened = async (cluster, ...given) => {
+    let live: unknown;
+    void cluster.live(...given).then((each) => (live = each));
+    await eventually(() => expect(live).toBeDefined());
+    return live;
+  };
+  const wipe = async () => Object.assign(door, { kv: new TestMachine(await KvMachine.create()) });
+  const cache = join(tempFolder(), 'flags.json');
+  return { ...world, cache, door, eventually, opened, process, set, wipe };
+}
+
+const stored = (path) => JSON.parse(readFileSync(path, 'utf8'));
+const OUTAGE = new CoxswainError('ERR_TIMEOUT', 'no answer', { retryable: true });
+
+test('live backs off while its token is refused, and the ready of a view rejects', async () => {
+  const { clock, door, lines, process, settled } = await unreliable();
+  const cluster = process();
+  const live = await settled(cluster.live('flags'));
+  door.error = new CoxswainError('ERR_ACCESS_DENIED', 'unknown token');
+  await clock.advance(60_000);
+  expect(door.reads).toBeLessThan(20);
+  expect([live.state.error, lines]).toEqual([door.error, [expect.stringMatching(/unknown token/)]]);
+  await expect(settled(cluster.services.view('shop').ready())).rejects.toBe(door.error);
+  door.error = undefined;
+  await clock.advance(10_000);
+  expect(live.state.error).toBeUndefined();
+});
+
+test('live reports changes that do not arrive although reads work, and lists again', async () => {
+  const { clock, lines, process, set, settled } = await unreliable();
+  const stuck = { changeAfter: () => undefined, onChange: () => () => 0, confirm: (at) => at };
+  const live = await settled(process(stuck).live('flags'));
+  set('beta', '1');
+  await clock.advance(9000);
+  expect(live.state.ageMs).toBeGreaterThanOrEqual(9000);
+  await clock.advance(4000);
+  expect([live.get('beta'), lines[0]]).toEqual([1, expect.stringContaining('long polls')]);
+});
+
+test('in a known outage, further namespaces take their defaults after a short wait', async () => {
+  const { clock, door, lines, process, settled } = await unreliable();
+  const [cluster, startMs] = [process(), clock.now()];
+  door.error = OUTAGE;
+  for (const name of 'abc') await settled(cluster.live(name, { defaults: { on: true } }));
+  expect(clock.now() - startMs).toBe(3600);
+  expect(lines.filter((line) => line.includes('starts from its defaults'))).toHaveLength(3);
+});
+
+test('the age of a cache counts from the last confirmation, not the last change', async () => {
+  const { cache, clock, door, eventually, opened, process, set } = await unreliable();
+  set('beta', '1');
+  await opened(process(), 'flags', { cache });
+  const [{ ino }, quietUntil] = [statSync(cache), clock.wallMs() + 60_000];
+  await clock.advance(65_000);
+  await eventually(() => expect(stored(cache).confirmedAt).toBeGreaterThan(quietUntil));
+  expect(statSync(cache).ino).toBe(ino);
+  door.error = OUTAGE;
+  const { state } = await opened(process(), 'flags', { cache });
+  expect(state).toMatchObject({ source: 'cache', error: OUTAGE });
+  expect(state.ageMs).toBeLessThan(clock.wallMs() - quietUntil);
+});
+
+test.each([
+  ['while it runs', false, 0],
+  ['before it starts', true, 0],
+  ['and is at a higher revision when it starts', true, 5],
+])('live keeps its keys if the cluster loses its disk %s', async (_, restarts, others) => {
+  const { cache, clock, eventually, lines, opened, process, set, wipe } = await unreliable();
+  for (const key of ['a', 'b']) set(key, '1');
+  let live = await opened(process(), 'flags', { cache });
+  if (restarts) live.close();
+  await wipe();
+  for (let at = 0; at < others; at++) set('k', '1', 'other');
+  if (restarts) live = await opened(process(), 'flags', { cache, defaults: {} });
+  await clock.advance(10_000);
+  expect([live.size, stored(cache).keys.length]).toEqual([2, 2]);
+  expect(live.state.error).toMatchObject({ code: 'ERR_WRONG_CLUSTER' });
+  expect(lines.filter((line) => line.includes('has lost them'))).toHaveLength(1);
+
+  set('c', '2');
+  await eventually(() => expect(stored(cache).keys).toEqual([['c', 'Mg==']]));
+  expect([live.toJSON(), live.state.error]).toEqual([{ c: 2 }, undefined]);
+  expect(stored(`${cache}.revision-2`).keys).toHaveLength(2);
+});
+
+test('live takes keys that were deleted while it was away for deleted', async () => {
+  const { cache, door, lines, opened, process, set } = await unreliable();
+  set('a', '1');
+  (await opened(process(), 'flags', { cache })).close();
+  door.kv.apply({ type: 'write', writes: [{ namespace: 'flags', key: 'a', delete: true }] });
+  const live = await opened(process(), 'flags', { cache });
+  expect([live.size, stored(cache).keys, lines]).toEqual([0, [], []]);
+});
+
+test('a cache file of many pieces and odd keys is read as written, and not if cut', async () => {
+  const file = new CacheFile(join(tempFolder(), 'cache'), ',"keys":[é', jsonValues());
+  const values = new Map(Array.from({ length: 3000 }, (_, at) => [`"],\\😀\n${at}`, [at]]));
+  const keys = { revision: 7, confirmedAt: 9, values: values.set('long', 'x'.repeat(200_000)) };
+  await file.write(keys);
+  expect(await file.read()).toEqual(keys);
+  writeFileSync(file.path, JSON.stringify(stored(file.path)));
+  expect(await file.read()).toEqual(keys);
+  truncateSync(file.path, statSync(file.path).size - 2);
+  await expect(file.read()).rejects.toThrow('cut short');
 });

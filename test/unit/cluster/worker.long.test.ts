@@ -96,9 +96,10 @@ test('a stored cache opens, even one ahead of the cluster; a damaged one is repo
     false,
     'defaults',
   ]);
-  expect(lines).toEqual([expect.stringContaining('cannot use its cache')]);
+  expect(lines.filter((line) => line.includes('cannot use its cache'))).toHaveLength(1);
+  await member.keys('flags').set('gamma', true);
   door.member = member;
-  await until(() => expect([old.size, plain.size]).toEqual([0, 0]));
+  await until(() => expect([...old, ...plain].flat()).toEqual(['gamma', true, 'gamma', true]));
   await cluster.close();
 });
 

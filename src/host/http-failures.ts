@@ -1,0 +1,28 @@
+// Explains why an HTTP request got no answer, and reads when the next one may be sent.
+
+/** Returns the message for a request that has failed. `hasAnswered` is about earlier requests. */
+export function noAnswerFrom(url: URL, cause: NodeJS.ErrnoException, hasAnswered: boolean): string {
+  const { code = '', message } = cause;
+  if (url.protocol === 'https:' && /wrong version number|packet length too long/.test(message)) {
+    return `no answer from ${url.origin}: the port does not speak TLS; it may expect http:`;
+  }
+  // A TLS server closes the connection, or sends an alert, when it gets plain text.
+  const mayBeTls = url.protocol === 'http:' && !hasAnswered && /^(ECONNRESET|HPE_)/.test(code);
+  const advice = mayBeTls ? '; the port may expect https:' : '';
+  return `no answer from ${url.origin}: ${message || code}${advice}`;
+}
+
+/**
+ * Parses `retry-after`, which holds seconds or a date. A date is compared with `date`, the time on
+ * the other side, because that side's clock may be wrong.
+ */
+export function readRetryAfter(
+  retryAfter: string | undefined,
+  date: string | undefined,
+): number | undefined {
+  if (retryAfter === undefined) return undefined;
+  if (/^\d{1,9}$/.test(retryAfter)) return Number(retryAfter) * 1000;
+  const now = Date.parse(date ?? '');
+  const ms = Date.parse(retryAfter) - (Number.isNaN(now) ? Date.now() : now);
+  return Number.isNaN(ms) ? undefined : Math.max(0, ms);
+}
