@@ -9,16 +9,14 @@ const ACCEPTED =
 /** Throws ERR_INVALID_OPTION. `name` is the name of the option in the error. */
 export function parseHttpUrl(name: string, address: string, isInsecureAllowed: boolean): URL {
   const url = URL.canParse(address) ? new URL(address) : undefined;
-  // An address that cannot be parsed may still contain a password.
-  const shown = typeof address === 'string' ? address.replace(/[^/]*@/, '…@') : address;
-  if (url === undefined) throw invalidOption(name, shown, ACCEPTED);
+  if (url === undefined) throw invalidOption(name, address, ACCEPTED);
   if (url.username !== '' || url.password !== '') {
     throw new CoxswainError('ERR_INVALID_OPTION', `${name} has a user; accepted: ${ACCEPTED}`);
   }
   const isSecure = url.protocol === 'https:' || isInsecureAllowed || isLoopback(url.hostname);
   const isHttp = url.protocol === 'https:' || url.protocol === 'http:';
   if (!isHttp || !isSecure || url.search !== '' || url.hash !== '' || url.port === '0') {
-    throw invalidOption(name, shown, ACCEPTED);
+    throw invalidOption(name, address, ACCEPTED);
   }
   return url;
 }

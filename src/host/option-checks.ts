@@ -2,13 +2,16 @@
 import { inspect } from 'node:util';
 import type { Member } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
+import { isPlainObject, withoutCredentials } from '../lib/check-arguments.ts';
 
 /** An error shows at most this many characters of the refused value. */
 const MAX_SHOWN = 200;
 const HALF_PAIR = /\p{Surrogate}/u;
+const SECRET_NAME = /secret|token|password|passphrase/i;
+const HIDDEN = '(not shown)';
 
 export function invalidOption(name: string, value: unknown, accepted: string): CoxswainError {
-  const shown = inspect(value, {
+  const shown = inspect(withoutSecrets(value, 2), {
     depth: 1,
     breakLength: Infinity,
     compact: true,
@@ -19,6 +22,19 @@ export function invalidOption(name: string, value: unknown, accepted: string): C
   return new CoxswainError('ERR_INVALID_OPTION', `${name} is ${clipped}; accepted: ${accepted}`, {
     outcome: 'not-applied',
   });
+}
+
+/** Returns a copy for an error to show, down to `depth` levels of lists and objects. */
+function withoutSecrets(value: unknown, depth: number): unknown {
+  if (typeof value === 'string') return withoutCredentials(value);
+  if (value instanceof URL) return { href: withoutCredentials(value.href) };
+  if (depth === 0) return value;
+  if (Array.isArray(value)) return value.map((item) => withoutSecrets(item, depth - 1));
+  if (!isPlainObject(value)) return value;
+  const fields = Object.entries(value).map(([name, field]) => {
+    return [name, SECRET_NAME.test(name) ? HIDDEN : withoutSecrets(field, depth - 1)];
+  });
+  return Object.fromEntries(fields);
 }
 
 export function checkObject(name: string, value: unknown): void {
@@ -57,7 +73,10 @@ export function checkKnown(prefix: string, value: object, known: readonly string
     if (known.includes(name)) continue;
     const path = prefix.endsWith('.') ? prefix : '';
     const accepted = `the options ${known.map((each) => path + each).join(', ')}`;
-    throw invalidOption(prefix + name, Reflect.get(value, name), accepted);
+    // The option may be a secret with a misspelt name.
+    const given: unknown = Reflect.get(value, name);
+    const isText = [given].flat().some((each) => typeof each === 'string');
+    throw invalidOption(prefix + name, isText ? HIDDEN : given, accepted);
   }
 }
 

@@ -123,9 +123,30 @@ export function isObject(value: unknown): value is object {
 }
 
 function textOf(value: unknown): string {
-  if (typeof value === 'string') return JSON.stringify(value.slice(0, 80));
+  if (typeof value === 'string') return JSON.stringify(withoutCredentials(value).slice(0, 80));
   if (typeof value === 'function') return 'a function';
   if (Array.isArray(value)) return 'a list';
   if (isObject(value) && typeof Reflect.get(value, 'then') === 'function') return 'a promise';
   return isObject(value) ? 'an object' : String(value);
+}
+
+const SCHEME = /^.*?[a-z]:\/\//is;
+/** A password with a comma or a space is cut off from its `@` when a list of URLs is split. */
+const NO_PORT = /^([^:/[]*):(?!\d*(?:[/?,\s]|$)).*/s;
+
+/**
+ * Hides the user, password, query and fragment of a URL, also of a malformed one. Errors end up in
+ * logs, so every error that quotes an argument uses this.
+ */
+export function withoutCredentials(text: string): string {
+  const [scheme = ''] = SCHEME.exec(text) ?? [];
+  const rest = text.slice(scheme.length);
+  const queryAt = rest.search(scheme === '' ? /\?[\w-]{1,64}=/ : /[?#]/);
+  const at = rest.lastIndexOf('@');
+  const hasUser = at >= 0 && (scheme !== '' || rest.lastIndexOf(':', at) >= 0);
+  // Either the password has a `?`, or the query has an `@`.
+  if (hasUser && queryAt >= 0 && queryAt < at) return `${scheme}…`;
+  const shown = rest.slice(hasUser ? at : 0, queryAt < 0 ? undefined : queryAt + 1);
+  const whole = `${hasUser ? '…' : ''}${shown}${queryAt < 0 ? '' : '…'}`;
+  return scheme + (scheme === '' ? whole : whole.replace(NO_PORT, '$1:…'));
 }
