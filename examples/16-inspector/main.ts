@@ -1,4 +1,5 @@
 // A live page over a cluster that you may break: npm run example:16
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createMemoryCluster } from 'coxswain';
@@ -50,7 +51,9 @@ await using alerts = new AlertManager({
 });
 
 const running = (id: string) => cluster.nodes.some((node) => node.id === id);
+const token = randomUUID();
 await using inspector = createInspector({
+  access: { token },
   // Members that are started again are new nodes.
   nodes: () => cluster.nodes,
   sync,
@@ -79,7 +82,7 @@ const address = server.address();
 const port = typeof address === 'object' ? address?.port : undefined;
 
 out.title('The inspector', 'Five members in this process, and clients that write all the time.');
-out.say(`Open http://127.0.0.1:${port}/ in a browser.`);
+out.say(`Open http://127.0.0.1:${port}/ in a browser, and enter the token ${token}`);
 out.say('Stop the leader, then two more members, and read what the page says.');
 out.say('Sites: the line between eu and us breaks after 15 seconds. Watch the lag, the alert,');
 out.say('and the conflict that both have made of one key meanwhile. A task and the');

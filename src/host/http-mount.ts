@@ -22,6 +22,18 @@ export interface MountedPath {
   readonly query: string;
 }
 
+const SCHEME_AND_AUTHORITY = /^https?:\/\/([^/?#]*)\/?/i;
+
+/** The path and query of a request target, which may be a whole URL (RFC 9112, 3.2.2). */
+export function originForm(target: string): string {
+  return target.startsWith('/') ? target : target.replace(SCHEME_AND_AUTHORITY, '/');
+}
+
+/** The host and port in a request target. Undefined if it is only a path. */
+export function authorityOf(target: string): string | undefined {
+  return target.startsWith('/') ? undefined : SCHEME_AND_AUTHORITY.exec(target)?.[1];
+}
+
 /**
  * Frameworks such as Express strip the mount path from `url`, and keep the full URL in `original`.
  * Returns undefined if the URL does not begin with `path`.
@@ -44,7 +56,8 @@ function mountOf(original: string, inside: string): string {
   return inside === '/' ? original : '';
 }
 
-function split(url: string): readonly [path: string, query: string] {
+function split(target: string): readonly [path: string, query: string] {
+  const url = originForm(target);
   const at = url.indexOf('?');
   return at < 0 ? [url, ''] : [url.slice(0, at), url.slice(at + 1)];
 }

@@ -18,7 +18,7 @@ export { type BodyLimits, readStream, readWebStream, tooLarge } from './http-bod
 export { RequestBudget, type Reservation } from './http-budget.ts';
 export { Connections, sendResponse } from './http-connections.ts';
 export { noAnswerFrom, readRetryAfter } from './http-failures.ts';
-export { type FrameworkRequest, type NodeHandler, pathUnder } from './http-mount.ts';
+export { type FrameworkRequest, type NodeHandler, originForm, pathUnder } from './http-mount.ts';
 export {
   type HttpHeaders,
   headersOf,

@@ -26,13 +26,14 @@ export interface Inspector extends AsyncDisposable {
  * Creates the inspector for the members in this process.
  *
  * ```ts
- * createServer(createInspector({ nodes: [node] })).listen(8080, '127.0.0.1');
+ * const inspector = createInspector({ nodes: [node], access: { token } });
+ * createServer(inspector).listen(8080, '127.0.0.1');
  * ```
  *
  * In Express, mount it anywhere:
  *
  * ```ts
- * app.use('/inspector', createInspector({ nodes: [node] }));
+ * app.use('/inspector', inspector);
  * ```
  *
  * In Fastify:

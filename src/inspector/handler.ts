@@ -34,8 +34,8 @@ type Next = (error?: unknown) => void;
 const METHODS: Readonly<Record<InspectorRoute['to'], readonly string[]>> = {
   file: ['GET', 'HEAD'],
   redirect: ['GET', 'HEAD'],
-  events: ['GET', 'OPTIONS'],
-  view: ['GET'],
+  events: ['GET', 'HEAD', 'OPTIONS'],
+  view: ['GET', 'HEAD'],
   act: ['POST'],
   nowhere: [],
 };
@@ -154,7 +154,11 @@ export class Handler {
       // Otherwise nginx would buffer the events.
       'x-accel-buffering': 'no',
     });
-    streams.add(response, hello, isRestricted);
+    if (request.method === 'HEAD') return void response.end();
+    const isStillAllowed = async () =>
+      (await this.#parts.guard(request, 'data')) === undefined &&
+      (isRestricted || namespaces?.(request) === undefined);
+    streams.add(response, hello, { isRestricted, isStillAllowed });
     reporter.send();
   }
 

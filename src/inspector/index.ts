@@ -7,8 +7,9 @@
  * import { createServer } from 'node:http';
  * import { createInspector, type InspectedNode } from 'coxswain/inspector';
  *
- * export function serveInspector(node: InspectedNode): void {
- *   createServer(createInspector({ nodes: [node] })).listen(8080, '127.0.0.1');
+ * export function serveInspector(node: InspectedNode, token: string): void {
+ *   const inspector = createInspector({ nodes: [node], access: { token } });
+ *   createServer(inspector).listen(8080, '127.0.0.1');
  * }
  * ```
  *

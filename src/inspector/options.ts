@@ -61,7 +61,8 @@ export interface InspectorOptions {
   /**
    * Access control for the data:
    *
-   * - `'loopback'`, the default: browsers on this machine, without a proxy in between.
+   * - `'loopback'`, the default: browsers on this machine. A proxy on this machine that adds no
+   *   forwarding header counts as one, so do not use it behind a proxy.
    * - `{ token }`: anyone who enters the token, a random string of at least 16 characters. The page
    *   prompts for it. Use it only behind TLS.
    * - a function: every request for which it returns true. It is also called for the files of the

@@ -1,5 +1,6 @@
 // Routes a request, wherever the inspector is mounted.
 import type { IncomingMessage } from 'node:http';
+import { originForm } from '../host/index.ts';
 
 /** A request with the field that Express adds. */
 interface Mounted extends IncomingMessage {
@@ -22,7 +23,8 @@ const NOWHERE: InspectorRoute = { to: 'nowhere' };
  * The last path segment names the resource. A framework that passes `next` has stripped the mount
  * path, and any other path is left to its other handlers.
  */
-export function findRoute({ originalUrl, url = '/' }: Mounted, hasNext: boolean): InspectorRoute {
+export function findRoute(request: Mounted, hasNext: boolean): InspectorRoute {
+  const url = originForm(request.url ?? '/');
   const path = pathOf(url);
   if (hasNext && path.lastIndexOf('/') > 0) return NOWHERE;
   const name = path.slice(path.lastIndexOf('/') + 1);
@@ -35,7 +37,10 @@ export function findRoute({ originalUrl, url = '/' }: Mounted, hasNext: boolean)
     const query = new URLSearchParams(url.slice(path.length));
     return { to: 'act', action: query.get('action') ?? '', member: query.get('member') ?? '' };
   }
-  if (name === '') return redirectOf(originalUrl ?? path) ?? { to: 'file', name: 'index.html' };
+  if (name === '')
+    return (
+      redirectOf(originForm(request.originalUrl ?? path)) ?? { to: 'file', name: 'index.html' }
+    );
   // Without a trailing slash, the page's relative URLs would resolve outside the mount path.
   return (hasNext ? undefined : redirectOf(path)) ?? NOWHERE;
 }

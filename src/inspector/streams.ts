@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Cancel, Clock } from '../contracts/index.ts';
-import { outputOf } from '../host/index.ts';
+import { outputOf, withDeadline } from '../host/index.ts';
 import type { Messages } from './messages.ts';
 
 const MAX_STREAMS = 16;
@@ -11,13 +11,22 @@ const MAX_UNREAD_BYTES = 256 * 1024;
 const DISCONNECT_BYTES = 1024 * 1024;
 /** Proxies close connections on which nothing is sent for a minute or less. */
 const PING_MS = 15_000;
+/** A visitor's access is checked again after this time, and the check may take as long. */
+const RECHECK_MS = 5000;
+
+/** What the visitor of a page may see. */
+export interface VisitorAccess {
+  /** True if the page may see only some namespaces. It gets no reports. */
+  readonly isRestricted: boolean;
+  /** Resolves with false if the visitor has lost some of the access that the stream began with. */
+  readonly isStillAllowed: () => Promise<boolean>;
+}
 
 export class Streams {
   readonly #clock: Clock;
-  readonly #open = new Set<ServerResponse>();
-  /** The pages that may see only some namespaces. They get no reports. */
-  readonly #restricted = new WeakSet<ServerResponse>();
+  readonly #open = new Map<ServerResponse, VisitorAccess>();
   #cancel: Cancel = () => undefined;
+  #cancelRecheck: Cancel | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -33,9 +42,9 @@ export class Streams {
   }
 
   /** Adds a response whose headers have been written. */
-  add(response: ServerResponse, hello: Messages['hello'], isRestricted = false): void {
-    if (isRestricted) this.#restricted.add(response);
-    this.#open.add(response);
+  add(response: ServerResponse, hello: Messages['hello'], access: VisitorAccess): void {
+    this.#open.set(response, access);
+    this.#cancelRecheck ??= this.#clock.after(RECHECK_MS, () => this.#recheck());
     response.once('close', () => this.#open.delete(response));
     response.write(textOf('hello', hello));
   }
@@ -43,8 +52,8 @@ export class Streams {
   send<E extends keyof Messages>(event: E, message: Messages[E]): void {
     if (this.isEmpty) return;
     const text = textOf(event, message);
-    for (const response of this.#open) {
-      if (event === 'report' && this.#restricted.has(response)) continue;
+    for (const [response, { isRestricted }] of this.#open) {
+      if (event === 'report' && isRestricted) continue;
       const unread = response.writableLength;
       if (unread > DISCONNECT_BYTES) response.destroy();
       else if (unread < MAX_UNREAD_BYTES || event === 'happened') response.write(text);
@@ -53,17 +62,31 @@ export class Streams {
 
   close(): void {
     this.#cancel();
-    for (const response of this.#open) {
-      // `end` would wait for the page to read its backlog, and so would `server.close()`.
-      if (outputOf(response).writableNeedDrain) response.destroy();
-      else response.end();
+    this.#cancelRecheck?.();
+    for (const response of this.#open.keys()) this.#end(response);
+  }
+
+  #end(response: ServerResponse): void {
+    if (!this.#open.delete(response)) return;
+    // `end` would wait for the page to read its backlog, and so would `server.close()`.
+    if (outputOf(response).writableNeedDrain) response.destroy();
+    else response.end();
+  }
+
+  /** A check that fails or hangs ends the stream too. The page then asks again, and learns why. */
+  #recheck(): void {
+    const clock = this.#clock;
+    this.#cancelRecheck = this.isEmpty ? undefined : clock.after(RECHECK_MS, () => this.#recheck());
+    const deadline = { clock, ms: RECHECK_MS, late: () => new Error('the access check hangs') };
+    for (const [response, { isStillAllowed }] of this.#open) {
+      const end = () => this.#end(response);
+      withDeadline(deadline, isStillAllowed).then((isAllowed) => isAllowed || end(), end);
     }
-    this.#open.clear();
   }
 
   #ping(): void {
     this.#cancel = this.#clock.after(PING_MS, () => this.#ping());
-    for (const response of this.#open) response.write(': still here\n\n');
+    for (const response of this.#open.keys()) response.write(': still here\n\n');
   }
 }
 

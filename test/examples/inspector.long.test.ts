@@ -17,10 +17,11 @@ test('the page shows a cluster, a site and alerts, and a member can be stopped t
   });
   const ended = once(child, 'exit');
   try {
-    while (!/http:\S+/.test(output)) await once(child.stdout, 'data');
+    while (!/token\s+\S{36}/.test(output)) await once(child.stdout, 'data');
     const url = /http:\S+/.exec(output)?.[0] ?? '';
     expect(await (await fetch(url)).text()).toContain('<script type="module" src="page.js">');
-    const { body } = await fetch(`${url}events`);
+    const authorization = `Bearer ${/token\s+(\S{36})/.exec(output)?.[1]}`;
+    const { body } = await fetch(`${url}events`, { headers: { authorization } });
     for await (const { data, name } of readEvents(body as ReadableStream<Uint8Array>)) {
       if (name !== 'report') continue;
       const { alerts, cards, sites }: Report = JSON.parse(data);
@@ -32,7 +33,7 @@ test('the page shows a cluster, a site and alerts, and a member can be stopped t
       expect(alerts?.rules.shown.map((rule) => rule.name)).toContain('sync-lag');
       break;
     }
-    const headers = { origin: new URL(url).origin };
+    const headers = { authorization, origin: new URL(url).origin };
     const press = (action: string) => {
       return fetch(`${url}act?action=${action}&member=a`, { method: 'POST', headers });
     };

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createInspector, type InspectorOptions } from 'coxswain/inspector';
+import { KvMachine } from 'coxswain/kv';
 import { SyncMonitor } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import express from 'express';
@@ -127,6 +128,35 @@ describe('the stream of the inspector', () => {
     await inspector.close();
     for await (const _ of readEvents(body as ReadableStream<Uint8Array>));
     expect(await statusOf(`${url}/events`)).toBe(503);
+  });
+
+  test.each(['refuses', 'throws', 'hangs', 'restricts'])(
+    'ends once the access check %s',
+    async (change) => {
+      const clock = new ManualClock();
+      let now = 'allows';
+      const access = async () => {
+        if (now === 'throws') throw new Error('the store of sessions is down');
+        return now === 'hangs' ? new Promise<boolean>(() => undefined) : now !== 'refuses';
+      };
+      const namespaces = () => (now === 'restricts' ? ['shop'] : undefined);
+      const url = await serve(
+        inspect({ access, clock, keys: await KvMachine.create(), namespaces }),
+      );
+      const text = (await fetch(`${url}/events`)).text();
+      await clock.advance(16_000);
+      now = change;
+      await clock.advance(20_000);
+      // It had a ping while it was allowed, and was ended before the next one.
+      expect((await text).match(/: still here/g)).toHaveLength(1);
+    },
+  );
+
+  test('answers HEAD without opening a stream', async () => {
+    const url = await serve(inspect());
+    for (let page = 0; page < 17; page++) {
+      expect((await fetch(`${url}/events`, { method: 'HEAD' })).status).toBe(200);
+    }
   });
 
   test('is cut when the inspector is closed and the page has stopped reading', async () => {
