@@ -1,5 +1,6 @@
 // A configuration centre with history, on three members: npm run example:10
 // To keep it running for curl: npm run example:10 -- --stay
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createMemoryCluster } from 'coxswain';
@@ -64,14 +65,16 @@ out.proved('the first limits are back, and nothing is forgotten');
 
 if (process.argv.includes('--stay')) {
   out.section('Try it', 'Ctrl-C ends it.');
+  const token = randomUUID();
   for (const [at, node] of cluster.nodes.entries()) {
-    const handler = createHandler({ node, machine: machines[at] as KvMachine });
+    const handler = createHandler({ node, machine: machines[at] as KvMachine, token });
     await once(createServer(handler).listen(8101 + at, '127.0.0.1'), 'listening');
   }
-  out.say('curl localhost:8101/v1/keys/payments/limits');
-  out.say('curl -X PUT -d \'{"perMinute":50}\' localhost:8102/v1/keys/payments/limits');
-  out.say('curl localhost:8103/v1/history/payments/limits');
-  out.say('curl -N localhost:8101/v1/watch/payments');
+  out.say(`AUTH='authorization: Bearer ${token}'`);
+  out.say('curl -H "$AUTH" localhost:8101/v1/keys/payments/limits');
+  out.say('curl -H "$AUTH" -X PUT -d \'{"perMinute":50}\' localhost:8102/v1/keys/payments/limits');
+  out.say('curl -H "$AUTH" localhost:8103/v1/history/payments/limits');
+  out.say('curl -H "$AUTH" -N localhost:8101/v1/watch/payments');
   await once(process, 'SIGINT');
   process.exit(0);
 }

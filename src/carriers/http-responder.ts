@@ -96,15 +96,15 @@ export class HttpResponder {
   }
 }
 
-/** Resolves with undefined for `GET`. */
+/** Resolves with undefined for `GET` and `HEAD`. */
 async function bodyOf(
   incoming: IncomingRequest,
   reservation: Reservation,
   signal: AbortSignal,
 ): Promise<EncodedBody | undefined> {
   const { method, route } = incoming;
-  if (method === 'GET') return undefined;
-  if (method !== 'POST') throw wrongMethod(route === '/push' ? 'POST' : 'GET, POST');
+  if (method === 'GET' || method === 'HEAD') return undefined;
+  if (method !== 'POST') throw wrongMethod(route === '/push' ? 'POST' : 'GET, HEAD, POST');
   const reading = new AbortController();
   const watch = () => backgroundClock.after(STALL_MS, () => reading.abort(stalled()));
   let cancel = watch();

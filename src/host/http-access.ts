@@ -2,13 +2,17 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
+import { authorityOf } from './http-mount.ts';
 import { invalidOption } from './option-checks.ts';
 
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
 const BEARER = /^bearer +(?=\S)/i;
 const LOOPBACK_SOCKET = /^(::ffff:)?127\.\d+\.\d+\.\d+$|^::1$/;
 const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i;
-/** Behind a proxy every visitor seems to be on this machine. */
+/**
+ * Behind a proxy every visitor seems to be on this machine. A proxy that sends none of these, such
+ * as nginx with a bare `proxy_pass`, cannot be told from a local program.
+ */
 const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip'];
 
 /** HTTP/2 has `:authority` instead of `host`. HTTP/1 rejects a header of that name. */
@@ -25,6 +29,7 @@ export function isLocalRequest(request: IncomingMessage): boolean {
   return (
     LOOPBACK_SOCKET.test(request.socket.remoteAddress ?? '') &&
     LOOPBACK_HOST.test(hostOf(request) ?? '') &&
+    LOOPBACK_HOST.test(authorityOf(request.url ?? '') ?? 'localhost') &&
     !isForwarded(request)
   );
 }

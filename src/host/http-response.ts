@@ -10,9 +10,10 @@ export interface OutgoingResponse {
 }
 
 /** Returns the response's own headers, plus those that every response has. */
-export function headersOf({ body, headers }: OutgoingResponse): HttpHeaders {
+export function headersOf({ body, headers, status }: OutgoingResponse): HttpHeaders {
   return {
-    'content-length': String(body.length),
+    // A cache would take the length in a 304 for that of the stored body (RFC 9110, 8.6).
+    ...(status !== 304 && { 'content-length': String(body.length) }),
     'cache-control': 'no-store',
     // Otherwise a browser might sniff the type, and render the body as a page.
     'x-content-type-options': 'nosniff',

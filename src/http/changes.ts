@@ -27,10 +27,17 @@ export function readChanges(
       return { revision: Math.max(revision, machine.revision), transactions, bytes };
     transactions.push(next);
     revision = next.revision;
-    for (const { content, key } of next.versions)
-      bytes += VERSION_BYTES + key.length + (content?.length ?? 0);
+    bytes += bytesOf(next);
   }
   return { revision, transactions, bytes };
+}
+
+/** Roughly what a transaction takes in a response. */
+export function bytesOf({ versions }: Transaction): number {
+  let bytes = 0;
+  for (const { content, key } of versions)
+    bytes += VERSION_BYTES + key.length + (content?.length ?? 0);
+  return bytes;
 }
 
 export function aheadError(after: number, revision: number): CoxswainError {

@@ -13,6 +13,7 @@ import type { Authenticator } from './access/authenticator.ts';
 import type { Principal } from './access/tokens.ts';
 import type { Gateway } from './gateway.ts';
 import type { KeyReader } from './key-reader.ts';
+import type { LongEvents } from './long-events.ts';
 import { badRequest, StatusError, unavailable } from './responses.ts';
 import type { WatcherLimit } from './watcher-limit.ts';
 
@@ -20,6 +21,7 @@ export interface ApiParts {
   readonly gateway: Gateway;
   readonly authenticator: Authenticator;
   readonly watchers: WatcherLimit;
+  readonly longEvents: LongEvents;
   readonly connections: Connections;
   readonly urls: readonly string[];
   readonly clock: Clock;
@@ -61,6 +63,12 @@ export async function readBody(
   const { 'content-encoding': encoding = 'identity', 'content-length': length } = request.headers;
   if (encoding !== 'identity') {
     throw new StatusError(415, 'ERR_INVALID_OPTION', 'send the body without content-encoding');
+  }
+  // A part would be taken for the whole (RFC 9110, 14.5).
+  if (request.headers['content-range'] !== undefined) {
+    throw badRequest(
+      'partial uploads are not supported; send the whole body without content-range',
+    );
   }
   if (!request.readableDidRead && !request.readableEnded) {
     return readStream(request, { maxBytes, onChunk: reservation.add }, length);

@@ -9,6 +9,7 @@ import {
   HostMistakes,
   type NodeHandler,
   type OutgoingResponse,
+  originForm,
   pathUnder,
   RequestBudget,
   sendResponse,
@@ -20,6 +21,7 @@ import { ServedConnection, type UpgradeParts } from './calls/served-connection.t
 import { type ApiExchange, type ApiParts, principalOf } from './exchange.ts';
 import { Gateway } from './gateway.ts';
 import { KeyReader } from './key-reader.ts';
+import { LongEvents } from './long-events.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
 import {
@@ -32,7 +34,7 @@ import {
   getStatus,
   transferLeadership,
 } from './paths/operators.ts';
-import { watchKeys } from './paths/watch.ts';
+import { forEventSource, watchKeys } from './paths/watch.ts';
 import { errorResponse, refuseUpgrade, StatusError, unavailable } from './responses.ts';
 import { WatcherLimit } from './watcher-limit.ts';
 
@@ -49,6 +51,12 @@ export interface ApiHandler extends NodeHandler {
    * @internal
    */
   upgrade(request: IncomingMessage, head: Uint8Array): void;
+  /**
+   * See `Authenticator.warnIfUnguarded`. It is for requests that are served beside this handler.
+   *
+   * @internal
+   */
+  warnIfUnguarded(request: IncomingMessage): void;
 }
 
 /** Resolves with undefined if it has written the response itself. */
@@ -71,6 +79,7 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
     gateway: new Gateway(options),
     authenticator: new Authenticator(options, clock, mistakes),
     watchers: new WatcherLimit(maxWatchers),
+    longEvents: new LongEvents(clock),
     connections: new Connections(),
     urls: [...urls],
     clock,
@@ -84,7 +93,9 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
     closing.abort();
   };
   const upgrade: ApiHandler['upgrade'] = (request, head) => router.upgrade(request, head);
-  return Object.assign(handler, { close, upgrade });
+  const warnIfUnguarded = (request: IncomingMessage) =>
+    parts.authenticator.warnIfUnguarded(request);
+  return Object.assign(handler, { close, upgrade, warnIfUnguarded });
 }
 
 /**
@@ -94,8 +105,10 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
  * @internal
  */
 export function refuseUnready(request: FrameworkRequest, response: ServerResponse): boolean {
-  if (!PATHS.test(request.url ?? '')) return false;
-  sendResponse(request, response, errorResponse(unavailable(UNREADY)));
+  const name = PATHS.exec(originForm(request.url ?? ''))?.[1];
+  if (name === undefined) return false;
+  const refusal = errorResponse(unavailable(UNREADY));
+  sendResponse(request, response, name === 'watch' ? forEventSource(request, refusal) : refusal);
   return true;
 }
 
@@ -117,7 +130,7 @@ class ApiRouter {
     this.#parts = { ...parts, calls, budget: new RequestBudget() };
     this.#paths = new Map<string, Readonly<Record<string, PathMethod>>>([
       ['calls', { POST: (exchange) => calls.answer(exchange) }],
-      ['keys', { GET: getKeys, HEAD: getKeys, PUT: putKey, DELETE: deleteKey }],
+      ['keys', { GET: getKeys, PUT: putKey, DELETE: deleteKey }],
       ['history', { GET: getHistory }],
       ['rollback', { POST: rollBack }],
       ['watch', { GET: watchKeys }],
@@ -137,8 +150,12 @@ class ApiRouter {
     const send = (outgoing: OutgoingResponse | undefined) => {
       if (outgoing !== undefined) sendResponse(request, response, outgoing);
     };
+    const refuse = (error: unknown) => {
+      const refusal = this.#failed(error);
+      send(name === 'watch' ? forEventSource(request, refusal) : refusal);
+    };
     this.#answer(methods, { request, response, segments, query: mounted?.query ?? '' })
-      .then(send, (error: unknown) => send(this.#failed(error)))
+      .then(send, refuse)
       // Earlier middleware has changed the response. That must not crash the process.
       .catch(() => void response.destroy());
   }
@@ -167,9 +184,10 @@ class ApiRouter {
       throw new StatusError(404, 'ERR_INVALID_OPTION', `unknown path; accepted: ${accepted}`);
     }
     const principal = principalOf(parts, request);
-    const method = methods[request.method ?? ''];
+    parts.authenticator.warnIfUnguarded(request);
+    const method = methods[request.method === 'HEAD' ? 'GET' : (request.method ?? '')];
     if (method === undefined) {
-      const allow = Object.keys(methods).join(', ');
+      const allow = Object.keys(methods).join(', ').replace('GET', 'GET, HEAD');
       throw new StatusError(405, 'ERR_INVALID_OPTION', `this path accepts ${allow}`, { allow });
     }
     const reservation = parts.budget.open(principal.name ?? 'this machine');

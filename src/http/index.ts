@@ -9,7 +9,8 @@
  * import { KvMachine } from 'coxswain/kv';
  *
  * const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
- * const handler = createHandler({ node: cluster.node('a'), machine: cluster.machine('a') });
+ * const token = process.env['COXSWAIN_TOKEN'];
+ * const handler = createHandler({ node: cluster.node('a'), machine: cluster.machine('a'), token });
  * createServer(handler).listen(7480, '127.0.0.1');
  * ```
  *

@@ -50,8 +50,8 @@ export interface ApiHandlerOptions {
   readonly token?: string | undefined;
   /**
    * Tokens and their rights, or the path of a JSON file with such a list, which is read again every
-   * second. Give every member the same. Without `token` and `tokens`, only programs on this machine
-   * are served, and they have all rights.
+   * second. Give every member the same. Without `token` and `tokens`, every request that seems to
+   * come from this machine has all rights, also one from a proxy that adds no forwarding header.
    */
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The URLs at which clients reach all members. A client that knows one learns the others. */

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { served } from '../support/http/served.ts';
 
-const guide = await readFile(new URL('../../docs/guide/http.md', import.meta.url), 'utf8');
+const read = (name) => readFile(new URL(`../../docs/guide/${name}`, import.meta.url), 'utf8');
+const guide = await read('http.md');
 
 /** The environment has no proxy settings, so requests go straight to the test's server. */
 function run(program, args, url, cwd) {
@@ -33,7 +34,7 @@ test('every curl line in the guide to HTTP prints what its comment says', async 
 
 test('the Python program in the guide to HTTP writes, reads and watches', async ({ skip }) => {
   skip(isMissing('python3'), 'Python is not installed');
-  const [, program] = /```python\n([\s\S]*?)```/.exec(guide);
+  const [, program] = /```python\n([\s\S]*?)```/.exec(await read('http-events.md'));
   const expected = [...program.matchAll(/ {2}# (.*\n)/g)].map(([, line]) => line).join('');
   expect(await run('python3', ['-c', program], (await served()).url)).toBe(expected);
 });

@@ -1,7 +1,7 @@
 // What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../../carriers/index.ts';
-import { isLocalRequest } from '../../host/index.ts';
+import { isLocalRequest, originForm } from '../../host/index.ts';
 import {
   type ApiHandler,
   type Authenticator,
@@ -70,8 +70,9 @@ export class Endpoints {
 
   readonly handler: NodeHandler = (request, response, next) => {
     const { sites } = this.#parts;
-    const [path = ''] = (request.url ?? '').split('?', 1);
+    const [path = ''] = originForm(request.url ?? '').split('?', 1);
     const [, first] = path.split('/', 2);
+    if (path === '/metrics' || first === 'inspector') this.#api?.warnIfUnguarded(request);
     if (path === '/live' || path === '/ready' || path === '/metrics') {
       this.#answer(path, request, response);
     } else if (first === 'inspector') this.#inspector(request, response);

@@ -9,6 +9,12 @@ import type { Endpoints } from './endpoints.ts';
 import { HttpServer } from './http-server.ts';
 import { HttpsServer } from './https-server.ts';
 
+/**
+ * Longer than the 60 s for which many load balancers keep an idle connection. If the server closed
+ * it first, a request that is sent at that moment would fail with 502.
+ */
+const KEEP_ALIVE_MS = 75_000;
+
 /** Rejects with ERR_TRANSPORT. */
 export async function listenForHttp(
   { clock, http, https, logger }: ClusterSettings,
@@ -18,6 +24,7 @@ export async function listenForHttp(
   const server: Server = https
     ? new HttpsServer(https, endpoints.handler, { clock, logger })
     : new HttpServer(endpoints.handler);
+  server.keepAliveTimeout = KEEP_ALIVE_MS;
   server.on('upgrade', (request, _socket, head) => endpoints.upgrade(request, head));
   try {
     await once(server.listen(http), 'listening');

@@ -80,7 +80,8 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly showValues?: boolean | undefined;
   /**
    * A member accepts this bearer token for `/v1/`, `/metrics` and `/inspector`, and a worker sends
-   * it: 16 random characters or more, in ASCII. Default: none, for requests from this machine only.
+   * it: 16 random characters or more, in ASCII. Default: none. Every program on this machine then
+   * has all rights, and so has a proxy there that adds no forwarding header.
    */
   readonly token?: string | undefined;
   /**

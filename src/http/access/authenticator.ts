@@ -9,6 +9,7 @@ import {
   isConfidential,
   isLocalRequest,
 } from '../../host/index.ts';
+import { UpgradableRequest } from '../calls/upgradable-request.ts';
 import type { ApiHandlerOptions } from '../options.ts';
 import { StatusError } from '../responses.ts';
 import {
@@ -22,8 +23,12 @@ import {
 const RELOAD_MS = 1000;
 const LOCAL: Principal = { name: undefined, may: 'admin', namespaces: undefined };
 const ELSEWHERE =
-  'this member has no tokens, so it serves only programs on its own machine, and neither ' +
-  'proxies nor web pages; set its option token or tokens';
+  'this member has no tokens, so it refuses other machines, web pages and requests that a ' +
+  'proxy has marked as forwarded; set its option token or tokens';
+const UNGUARDED =
+  'a mounted handler has served a request without a token. It cannot tell a local program from ' +
+  'a proxy that adds no forwarding header, whose visitors would have all rights; set the option ' +
+  'token or tokens';
 const PLAIN_TEXT =
   'the request came from another machine without TLS; use https:, or set the option insecure on ' +
   'the member if you trust the whole network path';
@@ -33,6 +38,8 @@ export class Authenticator {
   readonly #hasTokens: boolean;
   readonly #isInsecure: boolean;
   readonly #admin: TokenTable;
+  readonly #mistakes: HostMistakes;
+  #hasWarned = false;
   #table: TokenTable;
   #cancel: Cancel | undefined;
 
@@ -46,6 +53,7 @@ export class Authenticator {
     if (token !== undefined) checkToken('createHandler: token', token);
     this.#hasTokens = token !== undefined || tokens !== undefined;
     this.#isInsecure = insecure;
+    this.#mistakes = mistakes;
     this.#admin = tableOf(token === undefined ? [] : [{ name: 'admin', token, may: 'admin' }]);
     if (typeof tokens !== 'string') {
       this.#table = tableOf(tokens === undefined ? [] : tokens);
@@ -73,6 +81,17 @@ export class Authenticator {
       ? 'the token is unknown to this member'
       : `the request has no token; ${advice}`;
     throw new StatusError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
+  }
+
+  /**
+   * Warns once if a request is served without tokens in the host's own server, which is often
+   * behind a proxy. Only the port of `openCluster` has `UpgradableRequest`s.
+   */
+  warnIfUnguarded(request: IncomingMessage): void {
+    if (this.#hasTokens || this.#hasWarned || request instanceof UpgradableRequest) return;
+    if (!isLocalRequest(request)) return;
+    this.#hasWarned = true;
+    this.#mistakes.warn('unguarded', UNGUARDED);
   }
 
   /** The owner of the request's token, by whatever way the request came. */

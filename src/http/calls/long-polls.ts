@@ -1,7 +1,10 @@
 // Long polling for the changes and grants that a client waits for. One poll carries all its watches
 // and claims, and is answered as soon as one of them has news.
+//
+// One long change wakes all polls at once, and each answer is a copy. So the answers that have not
+// been sent yet have a budget. A poll that finds no room is answered without changes, and repeated.
 import type { Cancel } from '../../contracts/index.ts';
-import { whenAborted } from '../../host/index.ts';
+import { pause, RequestBudget, type Reservation, whenAborted } from '../../host/index.ts';
 import { requireLease } from '../access/lease-owners.ts';
 import { requireKey } from '../access/rights.ts';
 import type { Principal } from '../access/tokens.ts';
@@ -23,6 +26,10 @@ const ANSWER_BYTES = 1024 * 1024;
 /** A watcher stands for this much memory, which is more than the longest name takes. */
 const WATCHER_BYTES = 4096;
 const CATCH_UP = { timeoutMs: 900 };
+/** A poll looks for room this often before it is answered without changes. */
+const [ROOM_LOOKS, ROOM_PAUSE_MS] = [10, 25];
+/** What the objects of a version take on the heap, until the answer is encoded. */
+const OBJECT_BYTES = 1024;
 const WAITING: WireReply = [RETURNED, 0];
 
 interface PollState {
@@ -34,6 +41,9 @@ export class LongPolls {
   readonly #parts: ApiParts;
   /** Ends the waiting poll of each client. */
   readonly #waiting = new Map<string, Cancel>();
+  readonly #budget = new RequestBudget();
+  /** The unsent answers for each token. */
+  readonly #unsent = new Map<string | undefined, Reservation>();
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
@@ -52,17 +62,19 @@ export class LongPolls {
     const [id, watches, leases] = question;
     const client = `${principal.name}/${id}`;
     if (watches.some(([, , after]) => after > gateway.revision)) await gateway.catchUp(CATCH_UP);
+    for (let looks = 0; this.#mustPause(principal, looks); looks++) await this.#pause();
     this.#waiting.get(client)?.();
-    const first = this.#look(principal, watches, leases);
+    const first = this.#look(principal, exchange.ended, watches, leases);
     if (first.hasNews) return first.answer;
     const count = Math.max(1, watches.length + leases.length);
     const release = watchers.add(principal, count);
     // From here on the poll counts as watchers, so that it does not keep the token's calls out.
     if (bodyBytes <= count * WATCHER_BYTES) reservation.release();
     const { isQuiet, positions } = await this.#wait(exchange, client, question, waitMs, release);
+    for (let looks = 0; this.#mustPause(principal, looks); looks++) await this.#pause();
     // The token may have lost its rights during the wait.
     const current = principal.name === undefined ? principal : authenticator.principalOf(request);
-    const { answer } = this.#look(current, positions, leases);
+    const { answer } = this.#look(current, exchange.ended, positions, leases);
     // A member that is cut off sees no changes either. It must say so, or its client would stay.
     if (isQuiet) await gateway.catchUp(CATCH_UP);
     return answer;
@@ -110,10 +122,33 @@ export class LongPolls {
     });
   }
 
-  #look(principal: Principal, watches: readonly PollItem[], leases: readonly number[]): PollState {
+  #mustPause(principal: Principal, looks: number): boolean {
+    return looks < ROOM_LOOKS && !this.#unsentOf(principal).hasRoom();
+  }
+
+  #pause(): Promise<void> {
+    return pause(this.#parts.clock, ROOM_PAUSE_MS, this.#parts.closing);
+  }
+
+  #unsentOf({ name }: Principal): Reservation {
+    const unsent = this.#unsent.get(name) ?? this.#budget.open(name ?? 'this machine');
+    this.#unsent.set(name, unsent);
+    return unsent;
+  }
+
+  /** The answer counts against the budget until `ended`. */
+  #look(
+    principal: Principal,
+    ended: Promise<void>,
+    watches: readonly PollItem[],
+    leases: readonly number[],
+  ): PollState {
     const { keys } = this.#parts.gateway;
-    let room = ANSWER_BYTES;
-    let hasNews = false;
+    const unsent = this.#unsentOf(principal);
+    let room = unsent.hasRoom() ? ANSWER_BYTES : 0;
+    let heldBytes = 0;
+    // A poll must not wait for further changes if it could not read those that exist.
+    let hasNews = room === 0;
     const guarded =
       <T>(reply: (item: T) => WireReply) =>
       (item: T): WireReply => {
@@ -130,6 +165,10 @@ export class LongPolls {
       if (after > keys.revision) throw aheadError(after, keys.revision);
       const { bytes, revision, transactions } = readChanges(keys, { name, isPrefix }, after, room);
       room -= bytes;
+      heldBytes += transactions.reduce(
+        (sum, each) => sum + each.versions.length * OBJECT_BYTES,
+        bytes,
+      );
       hasNews ||= transactions.length > 0;
       return [RETURNED, [revision, transactions]];
     };
@@ -141,6 +180,8 @@ export class LongPolls {
       return [RETURNED, token];
     };
     const answer = [watches.map(guarded(changesOf)), leases.map(guarded(grantOf))] as const;
+    unsent.hold(heldBytes);
+    if (heldBytes > 0) void ended.then(() => unsent.hold(-heldBytes));
     return { answer, hasNews };
   }
 }

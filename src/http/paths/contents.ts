@@ -8,11 +8,16 @@ import { badRequest } from '../responses.ts';
 const JSON_TYPE = 'application/json';
 /** Curl and Python's urllib send the type of a form unless they are told another one. */
 const MEANS_JSON: readonly string[] = [JSON_TYPE, '', 'application/x-www-form-urlencoded'];
+/** `fetch` sends a string with exactly this type, whether it is JSON or other text. */
+const MAY_BE_JSON = 'text/plain;charset=UTF-8';
 
 export function contentOf(
   body: Uint8Array,
   type: string | undefined,
 ): { readonly content: Uint8Array; readonly contentType: string } {
+  if (type === MAY_BE_JSON && jsonTextOf(body) !== undefined) {
+    return { content: body, contentType: JSON_TYPE };
+  }
   if (!MEANS_JSON.includes(mediaTypeOf(type))) return { content: body, contentType: type ?? '' };
   const hasByteOrderMark = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
   const content = hasByteOrderMark ? body.subarray(3) : body;

@@ -15,6 +15,7 @@ import { contentOf, versionJson, versionsJson } from './contents.ts';
 import { keyOf, keyOrNamespaceOf, present, QueryParameters } from './request-parts.ts';
 
 const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
+const QUICK_CHECK_BYTES = 64 * 1024;
 const DEFAULT_LIMIT = 100;
 const MAX_VERSIONS = 1000;
 /** A proxy that compresses a response makes its tag weak, and shells remove quotes. */
@@ -49,6 +50,11 @@ export async function getKeys(exchange: ApiExchange): Promise<OutgoingResponse> 
 export async function putKey(exchange: ApiExchange): Promise<OutgoingResponse> {
   const name = writableKeyOf(exchange);
   const body = await readBody(exchange, MAX_CONTENT_BYTES);
+  if (body.length > QUICK_CHECK_BYTES) {
+    // Checking JSON can block for long, so a body that no command can hold is refused first.
+    const command = { type: 'write', writes: [{ ...name, content: body }] };
+    exchange.parts.gateway.node.relay.checkLength(command as never);
+  }
   return write(exchange, { ...name, ...contentOf(body, exchange.request.headers['content-type']) });
 }
 

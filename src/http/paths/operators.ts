@@ -76,11 +76,18 @@ export async function evictHolders(exchange: ApiExchange): Promise<OutgoingRespo
 
 /** The status is sent with the first bytes, so that an earlier failure is an error response. */
 export async function getBackup(exchange: ApiExchange): Promise<undefined> {
-  const { ended, parts, response } = exchange;
+  const { ended, parts, request, response } = exchange;
   const node = nodeFor(exchange);
   await parts.gateway.catchUp({});
+  if (request.method === 'HEAD') return void response.writeHead(200, BACKUP_HEADERS).end();
   const target = new Writable({
     write(chunk: Uint8Array, _encoding, done) {
+      try {
+        // A slow download may outlast its token.
+        requireRight(parts.authenticator.principalOf(request), 'admin');
+      } catch (error) {
+        return done(error as Error);
+      }
       if (!response.headersSent) response.writeHead(200, BACKUP_HEADERS);
       response.write(chunk, done);
     },

@@ -17,6 +17,8 @@ export interface SessionRelay<C, R> {
   /** The outcome of an error is that of this call alone, not of others with the same name. */
   propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
   close(session: number, options: WaitOptions): Promise<void>;
+  /** Throws ERR_COMMAND_TOO_LARGE if `propose` would. */
+  checkLength(command: C): void;
   /** The fields of the status that go into each response. A whole status is too costly for that. */
   standing(): Pick<NodeStatus, 'applied' | 'cluster' | 'role' | 'running'>;
 }
@@ -32,6 +34,7 @@ export function createRelay<C, R>(
   return {
     open,
     standing,
+    checkLength: (command) => void requests.encode(command),
     propose: (name, command, options) => {
       const wait = checkWait('propose', options);
       const body = encodeSessionCommand(name, requests.encode(command).bytes);

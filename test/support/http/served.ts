@@ -60,6 +60,7 @@ export async function served({
       node: cluster.node(id),
       machine: cluster.machine(id),
       urls,
+      logger: { debug() {}, info() {}, warn() {}, error: console.error },
       ...handler,
     });
   };

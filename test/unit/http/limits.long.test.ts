@@ -4,8 +4,15 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { CALLS_TYPE, encodeValue, POLL, QUERY } from '../../../src/http/protocol/index.ts';
-import { ask, sendCalls } from '../../support/http/served.ts';
+import {
+  CALLS_TYPE,
+  COMMAND,
+  encodeValue,
+  OPEN,
+  POLL,
+  QUERY,
+} from '../../../src/http/protocol/index.ts';
+import { ask, encodeCalls, open, sendCalls, stream, until } from '../../support/http/served.ts';
 
 const MIB = 1024 * 1024;
 const headers = { 'content-type': CALLS_TYPE };
@@ -71,4 +78,28 @@ test('requests that ask for 8 GB of history at once get a page or are deferred',
   for (const replies of all) {
     expect(replies.flatMap(([, answer]) => answer?.versions ?? [])).toHaveLength(5);
   }
+});
+
+test('400 streams that are not read leave room for one that is', async () => {
+  const slow = await Promise.all(times(400).map(() => open(url, 'GET /v1/watch/slow/k')));
+  const fast = await stream(url, '/v1/watch/slow/k');
+  const body = JSON.stringify('x'.repeat(900_000));
+  for (const _ of times(6)) await ask(url, 'PUT /v1/keys/slow/k', { body });
+  await until(() => expect(fast.text.length).toBeGreaterThan(6 * body.length));
+  for (const response of [...slow, fast.response]) response.destroy();
+});
+
+test('a transaction of 1,000 keys wakes 600 polls at once', async () => {
+  const { revision } = (await ask(url, 'GET /v1/status')).json();
+  const polls = times(600).map((_, at) => {
+    const body = encodeCalls([[POLL, 0, [`${at}`, [['wide/', true, revision]], []]]]);
+    return open(url, 'POST /v1/calls', { body, headers });
+  });
+  const [[, [session]]] = await sendCalls(url, [[OPEN, 0, null]]);
+  const content = Buffer.from('1');
+  const writes = times(1000).map((_, at) => ({ namespace: 'wide', key: `${at}`, content }));
+  await sendCalls(url, [[COMMAND, 1, { type: 'write', writes }]], { session });
+  const responses = await Promise.all(polls);
+  expect(new Set(responses.map(({ statusCode }) => statusCode))).toEqual(new Set([200]));
+  for (const response of responses) response.destroy();
 });
