@@ -124,7 +124,10 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly peers?: string | readonly SyncPeer[] | undefined;
   /** The secret that this site shares with its peers, in the same forms as `secret`. */
   readonly peerSecret?: string | readonly string[] | undefined;
-  /** The namespaces that are exchanged with `peers`, as a list or separated by commas. */
+  /**
+   * The namespaces that are exchanged with `peers`, as a list or separated by commas. Each is a
+   * name, not a pattern.
+   */
   readonly replicate?: string | readonly string[] | undefined;
   /**
    * How long the store of a member must have been silent before an empty one may take its id, in

@@ -1,5 +1,5 @@
 // Connects a `SyncEngine` with a `SyncMonitor`. It records the inbound direction, whichever site
-// opens the connection; the peer's monitor records the other direction.
+// opens the connection. Of the other direction it records only the backlog.
 import type { Cancel } from '../../contracts/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import type { MonitoredNode } from '../member-labels.ts';
@@ -28,6 +28,8 @@ export interface FollowedEngine {
   peers(): readonly FollowedPeer[];
   /** Returns the number of open conflicts with each site. */
   openConflicts?(): ReadonlyMap<string, number>;
+  /** Returns the number of changes that each site has not confirmed. */
+  unsentChanges?(): ReadonlyMap<string, number>;
   /** Subscribes to changes of a peer's status. */
   on(event: 'peer', listener: () => void): unknown;
   /** Removes a listener. */
@@ -72,7 +74,7 @@ export function followEngine(
     for (const site of present) named.add(site);
     // No later check would replace the result for a peer that was removed.
     for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
-    contacts.record(all, isLeader);
+    contacts.record(all, isLeader, engine.unsentChanges?.());
     const peers = all.filter(({ state }) => {
       return isLeader && state !== 'paused' && state !== 'stopped';
     });
@@ -105,7 +107,11 @@ class ContactReporter {
     this.#monitor = monitor;
   }
 
-  record(peers: readonly FollowedPeer[], isLeader: boolean): void {
+  record(
+    peers: readonly FollowedPeer[],
+    isLeader: boolean,
+    unsent?: ReadonlyMap<string, number>,
+  ): void {
     const running = peers.filter(({ state }) => state !== 'stopped');
     const now = new Map(running.map((peer) => [peer.site, peer]));
     for (const site of this.#before.keys()) if (!now.has(site)) this.#monitor.recordContact(site);
@@ -119,6 +125,7 @@ class ContactReporter {
         heardAt: isMoved ? this.#monitor.wallMs() : heardAt,
         isPaused: isLeader && state === 'paused',
         isFollower: !isLeader,
+        unsent: unsent?.get(site),
       };
       this.#monitor.recordContact(site, isReported ? contact : undefined);
     }

@@ -30,6 +30,12 @@ export const SYNC: readonly MonitorRow[] = [
     divisor: 1000,
   },
   row(
+    'sync_unsent',
+    'sync_unsent_changes',
+    'gauge',
+    'Changes here that the peer has not confirmed',
+  ),
+  row(
     'sync_success_rate',
     'sync_success_ratio',
     'gauge',

@@ -178,14 +178,15 @@ export class SyncMonitor implements MetricSource, Readings {
   }
 
   /**
-   * Feeds `sync_silent_ms` and `sync_paused_ms`. Without `contact`, the peer is no longer followed
-   * here, which ends its alerts. `followEngine` calls this.
+   * Feeds `sync_silent_ms`, `sync_paused_ms` and `sync_unsent`. Without `contact`, the peer is no
+   * longer followed here, which ends its alerts. `followEngine` calls this.
    */
   recordContact(peer: string, contact?: PeerContact): void {
     checkArgument('SyncMonitor.recordContact: peer', peer, TEXT);
     if (contact !== undefined) {
       checkArgument('SyncMonitor.recordContact: isPaused', contact?.isPaused, BOOLEAN);
       checkArgument('SyncMonitor.recordContact: heardAt', contact.heardAt, TIME);
+      checkArgument('SyncMonitor.recordContact: unsent', contact.unsent ?? 0, wholeNumber(0));
     }
     this.#presence.record(peer, contact, momentOf(this.#clock));
   }

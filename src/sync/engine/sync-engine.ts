@@ -46,6 +46,7 @@ import {
 import { LocalSite } from './site/local-site.ts';
 import { SyncMaintenance } from './site/maintenance.ts';
 import { MessageCodec } from './site/message-codec.ts';
+import { warnOfPatterns } from './site/pattern-warning.ts';
 import { expectedNameOf, prepareSite } from './site/prepare-site.ts';
 import { Sketches } from './site/sketches.ts';
 
@@ -163,6 +164,14 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
 
   peers(): readonly SyncPeerStatus[] {
     return [...this.#links.values()].map((link) => link.status());
+  }
+
+  /**
+   * The number of changes at this site that each peer has not confirmed, as far as this member
+   * knows. It may be too high for a long backlog, or before the first contact in this process.
+   */
+  unsentChanges(): ReadonlyMap<string, number> {
+    return new Map([...this.#links].map(([site, link]) => [site, link.unsent.count()]));
   }
 
   /** The number of open conflicts on this member, by the site that wrote the other version. */
@@ -314,6 +323,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     await prepareSite(site, proposer, signal);
     if (this.#closing.signal.aborted) throw closed();
     checkNotPeer(site.name, this.#peers);
+    warnOfPatterns(site.metadata, this.#options.logger);
     const codec = new MessageCodec(checksum);
     const applier = new BatchApplier(site);
     const notifier = new ChangeNotifier(machine, site.metadata.namespaces, this.#clock);
@@ -350,10 +360,8 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     });
     const expected = () => [...this.#links.values()];
     const maintenance = new SyncMaintenance(site, applier, expected, (error) => {
-      logger.warn(
-        { error },
-        'background maintenance of the sync engine failed; it will be retried',
-      );
+      const message = 'background maintenance of the sync engine failed; it will be retried';
+      logger.warn({ error }, message);
     });
     const unsubscribe = this.#listen(notifier, sketches);
     this.#running = { site, applier, parts, maintenance, sketches, unsubscribe };

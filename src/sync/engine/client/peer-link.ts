@@ -24,8 +24,10 @@ import { PeerSession } from '../site/peer-session.ts';
 import { SilenceTimeout } from '../site/silence-timeout.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
 import { DeliveryReceipts } from './delivery-receipts.ts';
+import { heartbeatsFor, onlyPush } from './heartbeat.ts';
 import { StreamDriver } from './stream-driver.ts';
 import { type ExchangeResult, SyncClient, type Traffic } from './sync-client.ts';
+import { UnsentChanges } from './unsent-changes.ts';
 
 /**
  * The state of replication with a peer.
@@ -59,12 +61,15 @@ export interface SyncPeerStatus extends NamespaceGap {
   readonly taken: number;
   /**
    * False during the initial copy. Until it completes, keys are missing and transactions may be
-   * partly visible.
+   * partly visible. A site that only pushes waits for no copy.
    */
   readonly isComplete: boolean;
   /** The number of versions from the peer that could not be applied. */
   readonly deadLetters: number;
-  /** The number of the peer's revisions that this site lacks, as far as this member knows. */
+  /**
+   * The number of the peer's revisions that this site lacks, as far as this member knows. It is 0
+   * at a site that only pushes.
+   */
   readonly lag: { readonly revisions: number };
   /** How far the peer's clock is ahead, in ms. */
   readonly clockOffsetMs: number;
@@ -115,16 +120,19 @@ export class PeerLink {
   /** This site can send requests to the peer. */
   readonly hasAddress: boolean;
   readonly receipts: DeliveryReceipts;
+  readonly unsent: UnsentChanges;
   readonly #site: LocalSite;
   readonly #client: SyncClient;
   readonly #limiter: BandwidthLimiter | undefined;
   readonly #applier: BatchApplier;
   readonly #drivers: readonly StreamDriver[];
-  /** Streams that only poll the peer's revision, for strategies that have a `maxLag`. */
+  /** Streams that only poll the peer's revision: for a `maxLag`, or as a heartbeat. */
   readonly #watchers: readonly StreamDriver[];
   readonly #failureDetector: FailureDetector;
   readonly #silenceTimeout: SilenceTimeout | undefined;
   readonly #onChange: () => void;
+  /** The checkpoint in the peer's log at the start, or after this site's last pull. */
+  #ownTaken: number;
   #wasLost = false;
   #isClosed = false;
   #isPaused = false;
@@ -144,6 +152,8 @@ export class PeerLink {
     const { peer } = this;
     const hasDelivered = (revision: number) => this.hasDelivered('push', revision);
     this.receipts = new DeliveryReceipts({ site: parts.site, peer, members, hasDelivered });
+    this.unsent = new UnsentChanges(parts.site.metadata, peer);
+    this.#ownTaken = this.#applied().revision;
     this.#failureDetector = new FailureDetector(clock, addresses);
     const failureDetector = {
       recordContact: () => this.#failureDetector.recordContact(),
@@ -167,7 +177,7 @@ export class PeerLink {
       onLost: onChange,
     };
     this.#silenceTimeout = this.hasAddress ? undefined : new SilenceTimeout(options, silenceParts);
-    this.#watchers = strategies.flatMap(({ batch, direction, maxLag, maxRetries }) => {
+    const watchers = strategies.flatMap(({ batch, direction, maxLag, maxRetries }) => {
       if (direction !== 'pull' || maxLag === undefined) return [];
       const exchange = async (_maxKeys: number, signal: AbortSignal) => {
         const above = Math.min(Number.MAX_SAFE_INTEGER, this.#applied().revision + maxLag);
@@ -178,6 +188,10 @@ export class PeerLink {
       const strategy = { batch, direction, maxRetries, due: () => WATCH_PAUSE_MS };
       return [new StreamDriver(strategy, work, clock, random)];
     });
+    // The answer may show that the peer lacks changes.
+    const handshake = (signal: AbortSignal) => this.handshake(signal).then(() => this.changed());
+    const heartbeats = heartbeatsFor(strategies, { peer, clock, random, handshake, onChange });
+    this.#watchers = [...watchers, ...heartbeats];
     this.#drivers = strategies.map((strategy) => {
       const { batch, direction, waitMs = 0 } = strategy;
       const work = {
@@ -203,7 +217,11 @@ export class PeerLink {
       this.#limiter === undefined ? maxLimits : await this.#limiter.next(maxLimits, signal);
     if (signal.aborted) return { isMore: true };
     if (direction === 'push') return this.#client.push(limits, signal);
-    return this.#client.pull(limits, waitMs, signal);
+    try {
+      return await this.#client.pull(limits, waitMs, signal);
+    } finally {
+      this.#ownTaken = this.#applied().revision;
+    }
   }
 
   /** Asks the peer how far it is, unless replication with it is paused. */
@@ -381,9 +399,9 @@ export class PeerLink {
       ...namespaceGap(this.#site, this.peer),
       sent: this.peer.acknowledged,
       taken: revision,
-      isComplete: isWhole,
+      isComplete: isWhole || this.#isPushOnly(),
       deadLetters: this.#site.metadata.deadLetters.countFrom(site),
-      lag: { revisions: this.lagOf('pull').revisions },
+      lag: { revisions: this.#awaitsNothing() ? 0 : this.lagOf('pull').revisions },
       clockOffsetMs,
       heardAt: hasContact ? Math.round(clock.wallMs() - (clock.now() - lastContactMs)) : 0,
     };
@@ -402,14 +420,33 @@ export class PeerLink {
     if (whyFull(this.#site, this.peer) !== undefined) return 'full';
     // A lost peer may have written anything in the meantime.
     if (this.#failureDetector.reason !== undefined) return 'syncing';
-    const { hasMore, header } = this.peer;
-    if (header === undefined || !this.#applied().isWhole) return 'syncing';
-    const isCut = (direction: Direction) => isCutOff(this.#site, this.peer, direction);
-    if (isCut('push') || isCut('pull')) return 'syncing';
-    // Another member of this site may have applied the rest.
-    if (hasMore && !this.hasAll('pull', header.revision)) return 'syncing';
+    const { header } = this.peer;
+    if (header === undefined || !(this.#isPushOnly() || this.#hasReceivedAll())) return 'syncing';
+    if (isCutOff(this.#site, this.peer, 'push')) return 'syncing';
     // Revisions cannot be compared directly: the peer got many of these changes elsewhere.
     return hasChanges(this.#site.metadata, header) ? 'syncing' : 'current';
+  }
+
+  #hasReceivedAll(): boolean {
+    const { hasMore, header } = this.peer;
+    if (!this.#applied().isWhole || isCutOff(this.#site, this.peer, 'pull')) return false;
+    // Another member of this site may have applied the rest.
+    return !hasMore || this.hasAll('pull', header?.revision);
+  }
+
+  /** True if this site has no stream that pulls, and the peer has pushed nothing to it. */
+  #isPushOnly(): boolean {
+    const strategies = this.#drivers.map(({ strategy }) => strategy);
+    return onlyPush(strategies) && this.#applied().revision === this.#ownTaken;
+  }
+
+  /**
+   * Over a one-way link, no batch comes that would move the checkpoint past the revisions that hold
+   * nothing for this site. A peer that only pushes has no checkpoint of its own.
+   */
+  #awaitsNothing(): boolean {
+    const isOnlyPushedTo = !this.hasAddress && this.peer.header?.checkpoint === undefined;
+    return this.#isPushOnly() || (isOnlyPushedTo && this.#hasReceivedAll());
   }
 
   #applied(): { readonly revision: number; readonly isWhole: boolean } {
