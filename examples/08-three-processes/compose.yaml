@@ -24,17 +24,18 @@ services:
   a:
     <<: *member
     environment: { <<: *environment, COXSWAIN_ID: a }
-    volumes: ["a:/data"]
+    volumes: ["data-a:/data"]
     ports: ["127.0.0.1:7480:7480"]
   b:
     <<: *member
     environment: { <<: *environment, COXSWAIN_ID: b }
-    volumes: ["b:/data"]
+    volumes: ["data-b:/data"]
     ports: ["127.0.0.1:7481:7480"]
   c:
     <<: *member
     environment: { <<: *environment, COXSWAIN_ID: c }
-    volumes: ["c:/data"]
+    volumes: ["data-c:/data"]
     ports: ["127.0.0.1:7482:7480"]
 
-volumes: { a: {}, b: {}, c: {} }
+# Compose would take a name of one letter for a Windows drive.
+volumes: { data-a: {}, data-b: {}, data-c: {} }

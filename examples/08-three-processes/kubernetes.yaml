@@ -63,6 +63,8 @@ spec:
           imagePullPolicy: IfNotPresent
           ports: [{ name: members, containerPort: 7400 }, { name: http, containerPort: 7480 }]
           env:
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: COXSWAIN_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: COXSWAIN_MEMBERS
@@ -74,9 +76,12 @@ spec:
               valueFrom: { secretKeyRef: { name: configuration, key: token } }
             # Clients send the token over plain HTTP. certificates.yaml changes that to HTTPS.
             - { name: COXSWAIN_INSECURE, value: "true" }
+            # Clients learn these URLs, so they must resolve in other namespaces too.
             - name: COXSWAIN_HTTP_URLS
               value: >-
-                http://configuration-0.configuration-members:7480,http://configuration-1.configuration-members:7480,http://configuration-2.configuration-members:7480
+                http://configuration-0.configuration-members.$(POD_NAMESPACE).svc:7480,http://configuration-1.configuration-members.$(POD_NAMESPACE).svc:7480,http://configuration-2.configuration-members.$(POD_NAMESPACE).svc:7480
+          # The quota for keys is a share of this limit. Without one, it would be a share of the node.
+          resources: { requests: { memory: 1Gi }, limits: { memory: 1Gi } }
           volumeMounts: [{ name: data, mountPath: /data }]
           # Clients are sent elsewhere while it goes; SIGTERM then has the leader hand over.
           lifecycle: { preStop: { exec: { command: [sleep, "3"] } } }

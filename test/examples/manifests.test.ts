@@ -51,7 +51,10 @@ function settingsOf({ env }: Pick<Container, 'env'>): Readonly<Record<string, st
   const ofImage = [...read('Dockerfile').matchAll(/^ENV (.*)$/gm)]
     .flatMap(([, line = '']) => line.split(' '))
     .map((pair) => pair.split('='));
-  return Object.fromEntries([...ofImage, ...env.map(({ name, value }) => [name, value])]);
+  return Object.fromEntries([
+    ...ofImage,
+    ...env.map(({ name, value }) => [name, value?.replaceAll('$(POD_NAMESPACE)', 'shop')]),
+  ]);
 }
 
 const RANDOM = 'a-random-text-from-openssl';
@@ -85,6 +88,10 @@ describe('kubernetes.yaml', () => {
     const { api, http, tcp } = checkClusterOptions({}, env);
     expect([api.insecure, tcp.insecure, api.urls?.length]).toEqual([true, false, 3]);
     expect(member.ports).toContainEqual({ name: 'http', containerPort: http?.port });
+  });
+
+  test('limits the memory, from which the quota for keys follows', () => {
+    expect(member).toHaveProperty('resources.limits.memory', '1Gi');
   });
 
   test('is reached by IPv4 and by IPv6', () => {
@@ -125,13 +132,26 @@ test('certificates.yaml asks for certificates with which a member can call and b
   }
 });
 
+test('certificates.yaml covers the names by which clients in other namespaces call', () => {
+  const { containers, volumes } = parse(read('certificates.yaml')).spec.template.spec;
+  const names = volumes[0].csi.volumeAttributes['csi.cert-manager.io/dns-names']
+    .replace(/\$\{POD_NAME\}/g, 'configuration-0')
+    .replace(/\$\{POD_NAMESPACE\}/g, 'shop');
+  const { hostname } = new URL(settingsOf(containers[0])['COXSWAIN_HTTP_URLS'].split(',')[0]);
+  expect(hostname).toMatch(/\.shop\.svc$/);
+  expect(names.split(',')).toEqual(expect.arrayContaining([hostname, 'configuration.shop.svc']));
+  for (const { env } of [member, containers[0]]) expect(env[0].name).toBe('POD_NAMESPACE');
+});
+
 test('compose.yaml gives every member a volume and a port of its own', () => {
   const { services, volumes } = parse(read('compose.yaml'), { merge: true });
   const members: readonly (readonly [string, { volumes: string[]; ports: string[] }])[] =
     Object.entries(services);
   expect(members.map(([id, each]) => [id, ...each.volumes])).toEqual(
-    Object.keys(volumes).map((id) => [id, `${id}:/data`]),
+    members.map(([id]) => [id, `data-${id}:/data`]),
   );
+  // Compose reads one letter and a colon as a Windows drive, on every system.
+  expect(Object.keys(volumes)).toEqual(members.map(([id]) => `data-${id}`));
   expect(new Set(members.flatMap(([, { ports }]) => ports)).size).toBe(members.length);
 });
 
