@@ -4,7 +4,8 @@
 // - `Locks.once` under the name and the planned time, which records a run together with its writes.
 // - A checkpoint: the planned time of the last run. It begins with the time at which the cluster
 //   first saw the job, so a new job does not catch up on a run from before it existed. It also
-//   outlasts the records of `once`, which expire.
+//   outlasts the records of `once`, which expire. A label has the offset of the time zone, so
+//   that a process with other rules for that zone does not run the same local time again.
 // - The schedule, with the time since which it holds. A nightly job that is moved from 2:00 to 3:00
 //   at noon has not missed a run at 3:00, and must not run a second time that day.
 import { CoxswainError } from '../../errors.ts';
@@ -42,6 +43,9 @@ const MAX_ATTEMPTS = 5;
 const FIRST_RETRY_MS = 1000;
 /** The wall clock may be set, or the machine suspended, so no pause is longer. */
 const LONGEST_PAUSE_MS = 60_000;
+const OUTAGE_MS = 10_000;
+const OUTAGE = 'a job cannot run while the cluster is unavailable; it keeps trying';
+const MAX_LABEL = 100;
 const HOUR_MS = 3_600_000;
 const MAX_KEEP_MS = 366 * 24 * HOUR_MS;
 
@@ -55,6 +59,11 @@ export class Job {
   /** The run whose work this process has started last, and how often. */
   #tried = { dueMs: 0, attempts: 0 };
   #lastWarning = '';
+  /** The `#doneMs` in the future that was last logged. */
+  #loggedAheadMs = 0;
+  /** Since when the cluster has been unavailable. */
+  #blockedMs: number | undefined;
+  #hasLoggedZone = false;
 
   constructor(parts: JobParts) {
     const { backend, name } = parts;
@@ -73,12 +82,13 @@ export class Job {
       let pauseMs: number;
       try {
         if (this.#isDue(schedule.latest(nowMs))) await this.#runLatest();
-        this.#lastWarning = '';
+        [this.#lastWarning, this.#blockedMs] = ['', undefined];
         pauseMs = Number.POSITIVE_INFINITY;
       } catch (error) {
         if (signal.aborted) return;
         pauseMs = this.#tried === before ? this.#notStarted(error) : this.#failed(error);
       }
+      this.#warnIfAhead();
       const untilNextMs = schedule.next(nowMs) - clock.wallMs();
       await pause(clock, Math.max(1, Math.min(pauseMs, untilNextMs, LONGEST_PAUSE_MS)), signal);
     }
@@ -118,12 +128,14 @@ export class Job {
       backend.logger.error({ err, job: name }, message);
     });
     this.#doneMs = dueMs;
-    await this.#checkpoints.set(this.#key, dueMs);
+    const offsetMs = schedule.offsetMs?.(dueMs);
+    const labels = { schedule: schedule.text.slice(0, MAX_LABEL), offsetMs: String(offsetMs) };
+    await this.#checkpoints.set(this.#key, dueMs, offsetMs === undefined ? {} : { labels });
   }
 
   async #readCheckpoint(): Promise<void> {
-    const { backend, catchUp, name, signal } = this.#parts;
-    const stored = (await this.#checkpoints.get(this.#key, { signal }))?.content;
+    const { catchUp, signal } = this.#parts;
+    const { content: stored, labels } = (await this.#checkpoints.get(this.#key, { signal })) ?? {};
     if (stored === undefined) {
       const first = this.#checkpoints.set(this.#key, this.#beganMs, { ifRevision: 0, signal });
       await first.catch((error: CoxswainError) => {
@@ -131,19 +143,37 @@ export class Job {
       });
       return this.#readCheckpoint();
     }
-    if (stored > backend.clock.wallMs() + HOUR_MS) {
-      const when = new Date(stored).toISOString();
-      const advice = `Check the clocks, delete ${CLUSTER_NAMESPACE}/${this.#key}, and restart`;
-      backend.logger.warn(
-        { job: name },
-        `the last run of a job was planned for ${when}. ${advice}`,
-      );
-    }
     if (this.#doneMs === undefined) {
       const sinceMs = await this.#recordSchedule();
       this.#doneMs = catchUp ? sinceMs : this.#beganMs;
     }
-    this.#doneMs = Math.max(stored, this.#doneMs);
+    this.#doneMs = Math.max(stored, stored + this.#zoneShiftMs(stored, labels), this.#doneMs);
+  }
+
+  /** By how much later this process would have planned the run that another one has recorded. */
+  #zoneShiftMs(dueMs: number, labels: Readonly<Record<string, string>> | undefined): number {
+    const { backend, name, schedule } = this.#parts;
+    const isSame = labels?.['schedule'] === schedule.text.slice(0, MAX_LABEL);
+    if (!isSame || schedule.offsetMs === undefined) return 0;
+    const shiftMs = Number(labels?.['offsetMs']) - schedule.offsetMs(dueMs) || 0;
+    if (shiftMs !== 0 && !this.#hasLoggedZone) {
+      const message = 'processes disagree about the time zone of a job; give all the same Node.js';
+      backend.logger.warn({ job: name, tz: process.versions['tz'], shiftMs }, message);
+      this.#hasLoggedZone = true;
+    }
+    return shiftMs;
+  }
+
+  /** A clock that was ahead, here or in another process, stops the job until that time. */
+  #warnIfAhead(): void {
+    const { backend, name } = this.#parts;
+    const doneMs = this.#doneMs ?? 0;
+    if (doneMs <= backend.clock.wallMs() + HOUR_MS || doneMs === this.#loggedAheadMs) return;
+    this.#loggedAheadMs = doneMs;
+    const when = new Date(doneMs).toISOString();
+    const advice = `Check the clocks, delete ${CLUSTER_NAMESPACE}/${this.#key}, and restart`;
+    const message = `the last run of a job was planned for ${when}, so none is due until then`;
+    backend.logger.warn({ job: name }, `${message}. ${advice}`);
   }
 
   /** Resolves with the time since which the job has this schedule, or 0 if it is its first. */
@@ -175,10 +205,17 @@ export class Job {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** The member itself reports a cluster without a leader, so only other causes are logged. */
+  /** An error that may pass is logged only if it lasts, since each election causes one. */
   #notStarted(err: unknown): number {
-    if (err instanceof CoxswainError && err.retryable) return FIRST_RETRY_MS;
     const { backend, name } = this.#parts;
+    if (err instanceof CoxswainError && err.retryable) {
+      this.#blockedMs ??= backend.clock.now();
+      if (backend.clock.now() - this.#blockedMs >= OUTAGE_MS && this.#lastWarning !== OUTAGE) {
+        backend.logger.warn({ err, job: name }, OUTAGE);
+        this.#lastWarning = OUTAGE;
+      }
+      return FIRST_RETRY_MS;
+    }
     if (String(err) !== this.#lastWarning) {
       backend.logger.warn({ err, job: name }, 'a job could not be started');
     }

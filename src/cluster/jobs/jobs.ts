@@ -68,6 +68,7 @@ export class Jobs {
     const runsHere = this.#runsHere(name, options);
     if (this.#loops.has(name)) throw invalidOption('every: name', name, 'a name that no job has');
     if (signal.aborted) throw new CoxswainError('ERR_CLOSED', 'every: the cluster was closed');
+    if (schedule.warning !== undefined) backend.logger.warn({ job: name }, schedule.warning);
     const parts = { name, schedule, work, catchUp, maxHoldMs, locks, backend, signal };
     this.#loops.set(name, runsHere ? new Job(parts).run() : undefined);
   }

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { expect, test } from 'vitest';
+import { CoxswainError } from 'coxswain';
+import { expect, onTestFinished, test } from 'vitest';
 import { parseSchedule } from '../../../src/cluster/jobs/schedule.ts';
 import { backedWorld } from '../../support/front-door/backends.ts';
 
@@ -148,4 +149,77 @@ test('a run whose writes are refused is logged as final, and is not repeated', a
   await clock.advance(30_000);
   expect(runs).toBe(1);
   expect(lines).toEqual([expect.stringMatching(/^the writes of a job were refused.*a\/b/)]);
+});
+
+test.each([
+  ['30 2,14 * * *', '2031-03-30', ['01:00', '12:30']],
+  ['30 2,14 * * *', '2031-10-26', ['00:30', '13:30']],
+  ['0 15 2-3 * * *', '2031-10-26', ['00:15', '02:15']],
+])('%s in Berlin runs each time once on %s, when the clocks change', (pattern, day, times) => {
+  const startMs = Date.parse(`${day}T00:00Z`);
+  const { latest, next } = parseSchedule(pattern, 'Europe/Berlin', startMs);
+  const planned = times.map((time) => Date.parse(`${day}T${time}Z`));
+  expect([next(startMs), next(next(startMs))]).toEqual(planned);
+  const seen = Array.from({ length: 60 }, (_, at) => latest(startMs + at * 900_000));
+  expect([...new Set(seen.filter((ms) => ms >= startMs))]).toEqual(planned);
+});
+
+test('a schedule from AWS is refused, and ? outside the day fields gets a warning', () => {
+  for (const pattern of ['0 2 * * ? *', '0 2 ? * 2 *', '0 2 ? * * 2031']) {
+    expect(() => parseSchedule(pattern, undefined, 0)).toThrow(/accepted: a cron expression/);
+  }
+  for (const pattern of ['0 2 ? * MON', '0 0 2 * * ?', '0 0 2 ? * MON *', '@daily']) {
+    expect(parseSchedule(pattern, undefined, 0).warning).toBeUndefined();
+  }
+  expect(parseSchedule('? 2 * * *', undefined, 0).warning).toContain('means *');
+});
+
+test('a process with other rules for the time zone does not repeat a run', async () => {
+  const { clock, clusterOn, leader, lines, settled } = await backedWorld({ size: 1 });
+  const Format = Intl.DateTimeFormat;
+  onTestFinished(() => void Object.assign(Intl, { DateTimeFormat: Format }));
+  const runs: number[] = [];
+  for (const [timeZone, hours] of [
+    ['Etc/GMT+3', [4, 5.1]],
+    ['Etc/GMT+4', [5.2, 6.1, 30.1]],
+  ]) {
+    Intl.DateTimeFormat = new Proxy(Format, {
+      construct: (_, [locale, options]) => new Format(locale, { ...options, timeZone }),
+    });
+    const skew = { ms: hours[0] * 3_600_000 };
+    const cluster = clusterOn(leader, {}, skew);
+    const work = (dueAt: Date) => void runs.push(dueAt.getTime() / 3_600_000);
+    cluster.every('invoices', NIGHTLY, work, { timeZone: 'America/Asuncion' });
+    for (const hour of hours) {
+      skew.ms = Math.round(hour * 3_600_000);
+      await clock.advance(61_000);
+    }
+    await settled(cluster.close());
+  }
+  expect([runs, lines]).toEqual([
+    [5, 30],
+    [expect.stringContaining('disagree about the time zone')],
+  ]);
+});
+
+test('a process whose clock was ahead says once that its job pauses', async () => {
+  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
+  const skew = { ms: 0 };
+  clusterOn(leader, {}, skew).every('invoices', NIGHTLY, () => undefined);
+  for (const days of [0, 9, 0, 0]) {
+    skew.ms = days * DAY_MS;
+    await clock.advance(61_000);
+  }
+  expect(lines).toEqual([expect.stringContaining('planned for 1970-01-09T02:00:00.000Z')]);
+});
+
+test('a job says once that it cannot reach the cluster', async () => {
+  const { clock, clusterOn, leader, lines } = await backedWorld({ size: 1 });
+  const fail = () =>
+    Promise.reject(new CoxswainError('ERR_TIMEOUT', 'no answer', { retryable: true }));
+  clusterOn(leader, { proposer: { propose: fail, read: fail } }).every('a', NIGHTLY, () => 0);
+  await clock.advance(9000);
+  expect(lines).toEqual([]);
+  await clock.advance(30_000);
+  expect(lines).toEqual([expect.stringMatching(/cluster is unavailable.*no answer/)]);
 });
