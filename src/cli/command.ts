@@ -1,5 +1,6 @@
 // What a command of `npx coxswain` declares, and what it is given.
 import { readFileSync } from 'node:fs';
+import { jsonLine } from './output.ts';
 
 /** 0: done. 1: the key does not exist, or a condition is not met. 2: failed. 3: unknown outcome. */
 export type CommandExit = 0 | 1 | 2 | 3;
@@ -96,7 +97,7 @@ export class Invocation {
 
   /** Prints the value with `--json`, and otherwise the text. */
   async report(value: unknown, text: string): Promise<undefined> {
-    await this.terminal.print(`${this.has('json') ? JSON.stringify(value) : text}\n`);
+    await this.terminal.print(this.has('json') ? jsonLine(JSON.stringify(value)) : `${text}\n`);
   }
 }
 

@@ -7,15 +7,30 @@ import type { Version } from '../versions/index.ts';
 
 export const JSON_TYPE = 'application/json';
 const MAX_SHOWN = 100;
+const BLOCK_ROWS = 1000;
 
-export function table(rows: readonly (readonly (string | number)[])[]): string {
+type TableCells = readonly (string | number)[];
+
+/** `widths` has the least width of each column, and is updated. */
+export function table(rows: readonly TableCells[], widths: number[] = []): string {
   const cells = rows.map((row) => row.map((cell) => printable(String(cell))));
-  const widths: number[] = [];
   for (const row of cells) {
     for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
   }
   const lineOf = (row: readonly string[]) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0));
   return cells.map((row) => lineOf(row).join('  ').trimEnd()).join('\n');
+}
+
+/** Prints a table of any length in blocks. A column widens when a later block needs that. */
+export async function printTable(
+  print: (text: string) => Promise<void>,
+  rows: Iterable<TableCells> | AsyncIterable<TableCells>,
+): Promise<void> {
+  const [block, widths]: [TableCells[], number[]] = [[], []];
+  for await (const row of rows) {
+    if (block.push(row) === BLOCK_ROWS) await print(`${table(block.splice(0), widths)}\n`);
+  }
+  if (block.length > 0) await print(`${table(block, widths)}\n`);
 }
 
 export function textOf({ content }: Version): string | undefined {
@@ -41,12 +56,18 @@ export function isJson(text: string): boolean {
 export function preview(version: Version): string {
   if (version.content === undefined) return '(deleted)';
   const text = jsonOf(version) ?? textOf(version) ?? `(${version.content.length} bytes)`;
-  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text;
+  // A slice of a string would keep all of it in memory.
+  return text.length > MAX_SHOWN ? `${Buffer.from(text.slice(0, MAX_SHOWN))}…` : text;
 }
 
 /** One line of JSON, as the paths under /v1 have it. */
 export function versionLine(version: Version): string {
-  return `${versionJson(version)}\n`;
+  return jsonLine(versionJson(version));
+}
+
+/** JSON allows some control characters in strings. Tabs and line ends can only be outside them. */
+export function jsonLine(json: string): string {
+  return `${printable(json.replace(/[\t\r\n]/g, ' '))}\n`;
 }
 
 /** Escapes control characters, but keeps the lines. */

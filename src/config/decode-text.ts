@@ -1,11 +1,17 @@
 // Turns a file into text with LF line ends, however an editor or a shell has saved it.
-import { isUtf8 } from 'node:buffer';
+import { isAscii, isUtf8 } from 'node:buffer';
+import { countOf, type HeapGuard } from './heap-guard.ts';
 import { LineError } from './tree.ts';
 
+/** What `replace` takes for each match while it works. */
+const REPLACED_BYTES = 32;
 const ADVICE = 'save the file as UTF-8';
 
-export function decodeText(content: string | Uint8Array): string {
+export function decodeText(content: string | Uint8Array, heap: HeapGuard): string {
+  if (typeof content !== 'string') heap.reserve(content.length * (isAscii(content) ? 1 : 2));
   const decoded = typeof content === 'string' ? content : decodeBytes(Buffer.from(content));
+  const returns = countOf('\r', decoded);
+  if (returns > 0) heap.reserve(2 * decoded.length + returns * REPLACED_BYTES);
   const text = decoded.replace(/^\ufeff+/, '').replace(/\r\n?/g, '\n');
   if (text.startsWith('```')) throw new LineError(1, 'remove the Markdown fence around the text');
   const at = text.search(/\0|\p{Surrogate}/u);
@@ -30,5 +36,5 @@ function decodeBytes(bytes: Buffer): string {
 }
 
 function lastLine(text: string): number {
-  return text.split(/\r\n?|\n/).length;
+  return 1 + (countOf('\n', text) || countOf('\r', text));
 }

@@ -4,12 +4,13 @@
 // express what that rule cannot: `{ $value }` is one JSON value, and `{ $text, $type }` and
 // `{ $base64, $type }` are contents of any type, byte for byte.
 import { isUtf8 } from 'node:buffer';
-import { canonicalBytes, type JsonValue } from '../versions/index.ts';
+import { encodeUtf8 } from '../lib/encodings.ts';
+import type { JsonValue } from '../versions/index.ts';
+import type { HeapGuard } from './heap-guard.ts';
 import {
   LineError,
   MAX_DEPTH,
   MAX_FILE_BYTES,
-  plainValue,
   quoted,
   type Tree,
   type TreeField,
@@ -24,12 +25,18 @@ export interface StoredContent {
 export interface FileEntry {
   readonly line: number;
   readonly stored: StoredContent;
+  /** True if the file gives the bytes, not a value. */
+  readonly isVerbatim: boolean;
 }
 
-const JSON_TYPE = 'application/json';
+export const JSON_TYPE = 'application/json';
 const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
 
-export function entriesOf(root: Tree, prefix: string): ReadonlyMap<string, FileEntry> {
+export function entriesOf(
+  root: Tree,
+  prefix: string,
+  heap: HeapGuard,
+): ReadonlyMap<string, FileEntry> {
   if (root.kind !== 'map') {
     const found = root.kind === 'list' ? 'a list' : 'a single value';
     throw new LineError(1, `the file must have names with values, but it has ${found}`);
@@ -50,7 +57,8 @@ export function entriesOf(root: Tree, prefix: string): ReadonlyMap<string, FileE
       const message = `line ${first.line} also results in the key ${quoted(key)}`;
       throw new LineError(line, `${message}; remove one of the two`);
     }
-    entries.set(key, { line, stored: contentOf(field) });
+    heap.step();
+    entries.set(key, entryOf(field, heap));
   };
   for (const [name, field] of root.fields) add(prefix + name, field);
   return entries;
@@ -60,21 +68,45 @@ function markerOf({ fields }: TreeMap): string | undefined {
   return MARKERS.find((name) => fields.has(name));
 }
 
-function contentOf({ line, tree }: TreeField): StoredContent {
+function entryOf({ line, tree }: TreeField, heap: HeapGuard): FileEntry {
+  const json = (value: Tree): FileEntry => {
+    const content = encodeUtf8(jsonText(value, heap));
+    return { line, stored: { content, contentType: JSON_TYPE }, isVerbatim: false };
+  };
   const marker = tree.kind === 'map' ? markerOf(tree) : undefined;
-  if (marker === undefined) return jsonContent(plainValue(tree));
-  const { [marker]: value = null, ...others } = plainValue(tree) as Record<string, JsonValue>;
-  const extra = Object.keys(others).find((name) => marker === '$value' || name !== '$type');
+  if (tree.kind !== 'map' || marker === undefined) return json(tree);
+  const isExtra = (name: string) => name !== marker && (marker === '$value' || name !== '$type');
+  const extra = [...tree.fields.keys()].find(isExtra);
   if (extra !== undefined) {
     throw new LineError(line, `${marker} stands for a whole value, so remove ${quoted(extra)}`);
   }
-  if (marker === '$value') return jsonContent(value);
-  const { $type: contentType } = others;
-  if (typeof value !== 'string' || (contentType !== undefined && typeof contentType !== 'string')) {
+  const [value, type] = [tree.fields.get(marker)?.tree as Tree, tree.fields.get('$type')?.tree];
+  if (marker === '$value') return json(value);
+  const textOf = (part: Tree): string => {
+    if (part.kind === 'leaf' && typeof part.value === 'string') return part.value;
     throw new LineError(line, `${marker} and $type must be strings`);
-  }
-  const content = bytesOf(value, marker === '$text' ? 'utf8' : 'base64', line);
-  return contentType === undefined ? { content } : { content, contentType };
+  };
+  const typed = type === undefined ? {} : { contentType: textOf(type) };
+  const content = bytesOf(textOf(value), marker === '$text' ? 'utf8' : 'base64', line);
+  return { line, stored: { content, ...typed }, isVerbatim: true };
+}
+
+/** Fields keep the order of the file, which an object would not do for names such as `404`. */
+function jsonText(tree: Tree, heap: HeapGuard): string {
+  heap.step();
+  if (tree.kind === 'leaf') return JSON.stringify(tree.value);
+  const parts: string[] = [];
+  let length = 0;
+  const add = (part: string): void => {
+    parts.push(part);
+    length += part.length;
+  };
+  if (tree.kind === 'list') for (const item of tree.items) add(jsonText(item, heap));
+  else
+    for (const [name, field] of tree.fields)
+      add(`${JSON.stringify(name)}:${jsonText(field.tree, heap)}`);
+  heap.reserve(2 * length);
+  return tree.kind === 'list' ? `[${parts.join()}]` : `{${parts.join()}}`;
 }
 
 /** `Buffer.from` skips or replaces what it cannot convert. */
@@ -85,14 +117,10 @@ function bytesOf(text: string, encoding: 'utf8' | 'base64', line: number): Uint8
   throw new LineError(line, `the value is not valid ${encoding === 'utf8' ? 'Unicode' : encoding}`);
 }
 
-function jsonContent(value: JsonValue): StoredContent {
-  return { content: canonicalBytes(value), contentType: JSON_TYPE };
-}
-
 /** Returns the value that `entriesOf` turns into the same bytes and the same type. */
 export function fileValueOf({ content, contentType }: StoredContent): JsonValue {
   const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength);
-  const value = contentType === JSON_TYPE ? canonicalValue(bytes) : undefined;
+  const value = contentType === JSON_TYPE ? exactValue(bytes) : undefined;
   if (value !== undefined) {
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
     return isObject ? { $value: value } : value;
@@ -102,16 +130,25 @@ export function fileValueOf({ content, contentType }: StoredContent): JsonValue 
 }
 
 /** Undefined if parsing would change the bytes, as it does to a long number or to white space. */
-function canonicalValue(bytes: Buffer): JsonValue | undefined {
+function exactValue(bytes: Buffer): JsonValue | undefined {
+  const text = bytes.toString();
+  const isExact = (value: unknown) => bytes.equals(Buffer.from(JSON.stringify(value)));
   try {
-    const value = JSON.parse(bytes.toString()) as JsonValue;
+    const value = JSON.parse(text) as JsonValue;
     // The file and the marker add two levels.
-    return fitsDepth(value, MAX_DEPTH - 2) && bytes.equals(canonicalBytes(value))
-      ? value
-      : undefined;
+    if (!fitsDepth(value, MAX_DEPTH - 2)) return undefined;
+    if (isExact(value)) return value;
+    const sorted = JSON.parse(text, withSortedFields) as JsonValue;
+    return isExact(sorted) ? sorted : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** `jsonValues` puts `10` before `9`. Only a proxy lists such names in that order. */
+function withSortedFields(_name: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return new Proxy(value, { ownKeys: (target) => Object.keys(target).sort() });
 }
 
 function fitsDepth(value: unknown, depth: number): boolean {

@@ -1,10 +1,14 @@
 // Writes the keys of a namespace as the text of a configuration file.
+import { isAscii } from 'node:buffer';
+import { printable } from '../errors.ts';
+import { FUNCTION } from '../lib/check-arguments.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat } from './formats/format.ts';
+import { HeapGuard } from './heap-guard.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
-import { invalid, MAX_FILE_BYTES } from './tree.ts';
+import { invalid, MAX_FILE_BYTES, quoted } from './tree.ts';
 
 /** The options of `exportKeys`. */
 export interface ExportOptions extends ConfigKeys {
@@ -12,7 +16,12 @@ export interface ExportOptions extends ConfigKeys {
   readonly file?: string | undefined;
   /** Default: by the extension of `file`, or `json` without one. */
   readonly format?: ConfigFormat | undefined;
+  /** Is told of keys that a shell cannot read from a `.env` file. Default: a process warning. */
+  readonly onWarning?: ((message: string) => void) | undefined;
 }
+
+/** Keys are printed in groups of about this size, because a parsed value takes far more. */
+const GROUP_BYTES = 32 * 1024;
 
 /**
  * Returns the current keys, all at one revision, as text from which `importKeys` writes the same
@@ -21,23 +30,59 @@ export interface ExportOptions extends ConfigKeys {
  * Rejects with ERR_INVALID_OPTION if the format cannot hold a key, or the text exceeds 64 MiB.
  */
 export async function exportKeys(options: ExportOptions): Promise<string> {
-  checkConfigOptions('exportKeys', options, {});
-  const { file, namespace, prefix = '' } = options;
+  const bytes = Buffer.concat(await exportPieces(options));
+  const heap = new HeapGuard(`the export of ${options.namespace}`, 'export one prefix at a time');
+  heap.reserve(bytes.length * (isAscii(bytes) ? 1 : 2));
+  return bytes.toString();
+}
+
+/**
+ * Like `exportKeys`, but returns pieces of whole characters, which are outside the heap.
+ *
+ * @internal
+ */
+export async function exportPieces(options: ExportOptions): Promise<readonly Buffer[]> {
+  checkConfigOptions('exportKeys', options, { onWarning: FUNCTION });
+  const { file, namespace, onWarning = warnProcess } = options;
   const syntax = await loadSyntax(options.format ?? (file === undefined ? 'json' : formatOf(file)));
-  const checkSize = (bytes: number): void => {
-    if (bytes <= MAX_FILE_BYTES) return;
-    throw invalid(`the keys of ${namespace} take over 64 MiB: export one prefix at a time`);
+  const { between, empty, end, start } = syntax.FRAME;
+  const troubles = new Map<string, { readonly first: string; readonly count: number }>();
+  const warn = (trouble: string, key: string): void => {
+    const { count = 0, first = key } = troubles.get(trouble) ?? {};
+    troubles.set(trouble, { first, count: count + 1 });
   };
-  const values = new Map<string, JsonValue>();
-  let bytes = 0;
+  const pieces: Buffer[] = [];
+  let bytes = end.length;
+  for await (const values of groupsOf(options)) {
+    const piece = Buffer.from((pieces.length === 0 ? start : between) + syntax.print(values, warn));
+    bytes += piece.length;
+    if (bytes > MAX_FILE_BYTES) {
+      throw invalid(`the keys of ${namespace} take over 64 MiB: export one prefix at a time`);
+    }
+    pieces.push(piece);
+  }
+  for (const [trouble, { count, first }] of troubles) {
+    onWarning(
+      printable(`${trouble}: ${quoted(first)}${count > 1 ? ` and ${count - 1} more` : ''}`),
+    );
+  }
+  return [...pieces, Buffer.from(pieces.length === 0 ? empty : end)];
+}
+
+async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<string, JsonValue>> {
+  let [values, bytes] = [new Map<string, JsonValue>(), 0];
   for await (const { content, contentType, key } of listStored(options)) {
     if (content === undefined) continue;
-    bytes += content.length;
-    checkSize(bytes);
     const stored = contentType === undefined ? { content } : { content, contentType };
-    values.set(key.slice(prefix.length), fileValueOf(stored));
+    values.set(key.slice(options.prefix?.length), fileValueOf(stored));
+    bytes += key.length + content.length;
+    if (bytes < GROUP_BYTES) continue;
+    yield values;
+    [values, bytes] = [new Map(), 0];
   }
-  const text = syntax.print(values);
-  checkSize(Buffer.byteLength(text));
-  return text;
+  if (values.size > 0) yield values;
+}
+
+function warnProcess(message: string): void {
+  process.emitWarning(message, { type: 'CoxswainWarning' });
 }

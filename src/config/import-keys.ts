@@ -3,8 +3,16 @@
 import { CoxswainError } from '../errors.ts';
 import { type KeyCondition, proposeWrites } from '../kv/index.ts';
 import { BOOLEAN, FUNCTION, type Rules, TEXT } from '../lib/check-arguments.ts';
+import { JSON_TYPE } from './entries.ts';
+import { HeapGuard } from './heap-guard.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
-import { type ConfigSource, type ContentWrite, readWrites } from './read-writes.ts';
+import {
+  type ConfigSource,
+  type ContentWrite,
+  type FileWrites,
+  readWrites,
+} from './read-writes.ts';
+import { isSameJson } from './same-json.ts';
 
 /** The options of `importKeys`. */
 export interface ImportOptions extends ConfigKeys, ConfigSource {
@@ -28,7 +36,7 @@ export interface ImportResult {
   readonly changed: readonly string[];
   /** Keys that keep a value other than the file's, without `overwrite`. */
   readonly kept: readonly string[];
-  /** Keys that already had the file's value. They get no new version. */
+  /** Keys that already had the file's value, in any order of fields. They get no new version. */
   readonly unchanged: readonly string[];
 }
 
@@ -75,8 +83,8 @@ const RULES: Rules = {
  * Writes the values of a JSON, YAML or `.env` file as keys. Nested names are joined with dots. It
  * never deletes a key. Up to 1,024 writes and about 1 MB are one transaction.
  *
- * - ERR_INVALID_OPTION: the file is unreadable, invalid or ambiguous. The message names the line,
- *   and nothing is written.
+ * - ERR_INVALID_OPTION: the file is unreadable, invalid, ambiguous, or too large for the heap.
+ *   The message names the line or the cause, and nothing is written.
  * - ERR_QUOTA_EXCEEDED: the keys would not fit. This is checked before the first write.
  * - ERR_CONDITION: somebody wrote one of the keys during the import. That write is kept.
  * - Any error of `proposeWrites`. If earlier transactions were applied, the outcome is `unknown`,
@@ -84,8 +92,9 @@ const RULES: Rules = {
  */
 export async function importKeys(options: ImportOptions): Promise<ImportResult> {
   checkConfigOptions('importKeys', options, RULES);
-  const { planned, result } = await plan(await readWrites(options), options);
-  const batches = batchesOf(planned);
+  const heap = new HeapGuard(options.file ?? 'the content', 'split it');
+  const { planned, result } = await plan(await readWrites(options, heap), options, heap);
+  const batches = batchesOf(planned, heap);
   // A single transaction is refused as a whole.
   if (batches.length > 1) await checkRoom(batches, options);
   if (options.dryRun !== true) await writeAll(batches, planned.length, options);
@@ -121,17 +130,26 @@ async function checkRoom(batches: readonly ImportBatch[], options: ImportOptions
 }
 
 async function plan(
-  writes: readonly ContentWrite[],
+  { verbatim, writes }: FileWrites,
   options: ImportOptions,
+  heap: HeapGuard,
 ): Promise<{ planned: readonly ImportWrite[]; result: ImportResult }> {
-  const absent = new Map(writes.map((write) => [write.key, write]));
+  const absent = new Map<string, ContentWrite>();
+  for (const write of writes) {
+    heap.step();
+    absent.set(write.key, write);
+  }
   const planned: ImportWrite[] = [];
   const [changed, kept, unchanged]: [string[], string[], string[]] = [[], [], []];
   for await (const { content, contentType, key, revision } of listStored(options)) {
     const write = absent.get(key);
     if (write === undefined || content === undefined) continue;
     absent.delete(key);
-    const isSame = contentType === write.contentType && !Buffer.compare(content, write.content);
+    heap.step();
+    const isValue = contentType === JSON_TYPE && !verbatim.has(key);
+    const isSame =
+      contentType === write.contentType &&
+      (!Buffer.compare(content, write.content) || (isValue && isSameJson(content, write.content)));
     if (isSame) unchanged.push(key);
     else if (options.overwrite !== true) kept.push(key);
     else {
@@ -139,14 +157,18 @@ async function plan(
       planned.push({ write, revision, replacedBytes: content.length });
     }
   }
-  for (const write of absent.values()) planned.push({ write, revision: 0, replacedBytes: 0 });
+  for (const write of absent.values()) {
+    heap.step();
+    planned.push({ write, revision: 0, replacedBytes: 0 });
+  }
   return { planned, result: { added: [...absent.keys()], changed, kept, unchanged } };
 }
 
 /** The largest comes first: if the members accept no command of its size, nothing is written. */
-function batchesOf(planned: readonly ImportWrite[]): readonly ImportBatch[] {
+function batchesOf(planned: readonly ImportWrite[], heap: HeapGuard): readonly ImportBatch[] {
   const batches: ImportBatch[] = [];
   for (const { replacedBytes, revision, write } of planned) {
+    heap.step();
     const { content, contentType = '', key, namespace } = write;
     const names = 2 * Buffer.byteLength(namespace + key) + Buffer.byteLength(contentType);
     const bytes = content.length + names + WRITE_OVERHEAD_BYTES;

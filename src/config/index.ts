@@ -17,7 +17,8 @@
  * @module coxswain/config
  */
 
-export { type ExportOptions, exportKeys } from './export-keys.ts';
+/** @internal */
+export { type ExportOptions, exportKeys, exportPieces } from './export-keys.ts';
 export type { ConfigFormat } from './formats/format.ts';
 export { type ImportOptions, type ImportResult, importKeys } from './import-keys.ts';
 export type { ConfigKeys } from './options.ts';

@@ -5,6 +5,7 @@ import { decodeText } from './decode-text.ts';
 import { entriesOf } from './entries.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat } from './formats/format.ts';
+import type { HeapGuard } from './heap-guard.ts';
 import type { ConfigKeys } from './options.ts';
 import { invalid, LineError, MAX_FILE_BYTES, quoted } from './tree.ts';
 
@@ -20,8 +21,17 @@ export interface ConfigSource {
 
 export type ContentWrite = Write & { readonly content: Uint8Array };
 
+export interface FileWrites {
+  readonly writes: readonly ContentWrite[];
+  /** The keys for which the file gives bytes, not a value. */
+  readonly verbatim: ReadonlySet<string>;
+}
+
 /** Rejects with ERR_INVALID_OPTION. */
-export async function readWrites(options: ConfigSource & ConfigKeys): Promise<ContentWrite[]> {
+export async function readWrites(
+  options: ConfigSource & ConfigKeys,
+  heap: HeapGuard,
+): Promise<FileWrites> {
   const { content, file, format, namespace, prefix = '' } = options;
   if (file === undefined && (content === undefined || format === undefined)) {
     throw invalid("importKeys needs the option 'file', or both 'content' and 'format'");
@@ -30,10 +40,14 @@ export async function readWrites(options: ConfigSource & ConfigKeys): Promise<Co
   const syntax = await loadSyntax(format ?? formatOf(name));
   const whole = await readWhole(content ?? createReadStream(name), name);
   try {
-    const entries = entriesOf(syntax.parse(decodeText(whole)), prefix);
-    return [...entries].map(([key, { line, stored }]) => {
-      return checked({ namespace, key, ...stored }, line);
-    });
+    const entries = entriesOf(syntax.parse(decodeText(whole, heap), heap), prefix, heap);
+    const [writes, verbatim] = [[] as ContentWrite[], new Set<string>()];
+    for (const [key, { isVerbatim, line, stored }] of entries) {
+      heap.step();
+      writes.push(checked({ namespace, key, ...stored }, line));
+      if (isVerbatim) verbatim.add(key);
+    }
+    return { writes, verbatim };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     throw invalid(`${name}, line ${error.line}: ${error.message}`);

@@ -1,7 +1,6 @@
 // The contents of a file in any format, with the line of each name, and the rules that all formats
 // share.
 import { CoxswainError } from '../errors.ts';
-import type { JsonValue } from '../versions/index.ts';
 
 export type Tree = TreeLeaf | TreeList | TreeMap;
 
@@ -64,19 +63,16 @@ export function checkDepth(depth: number, line: number): void {
   if (depth > MAX_DEPTH) throw new LineError(line, `values are nested over ${MAX_DEPTH} deep`);
 }
 
-export function plainValue(tree: Tree): JsonValue {
-  if (tree.kind === 'leaf') return tree.value;
-  if (tree.kind === 'list') return tree.items.map(plainValue);
-  // An assignment would lose a field named `__proto__`.
-  return Object.fromEntries([...tree.fields].map(([name, one]) => [name, plainValue(one.tree)]));
-}
-
 /** Converts a decimal number. Throws if a reader in JavaScript would get other digits. */
 export function exactNumber(text: string, line: number): number {
-  const value = Number(text);
-  if (Number.isFinite(value) && digitsOf(String(value)) === digitsOf(text)) return value;
+  if (isExactNumber(text)) return Number(text);
   const advice = 'put it in quotes to store it as text';
   throw new LineError(line, `the number ${quoted(text)} cannot be stored exactly; ${advice}`);
+}
+
+export function isExactNumber(text: string): boolean {
+  const value = Number(text);
+  return Number.isFinite(value) && digitsOf(String(value)) === digitsOf(text);
 }
 
 /** The significant digits. Rounding cannot change the exponent without changing these too. */

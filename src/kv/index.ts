@@ -48,6 +48,7 @@ export {
   decodeVersion,
   jsonValues,
   type KvVersion,
+  orderedJsonValues,
   type ValueCodec,
 } from './client/value-codec.ts';
 export type { KvEvent, WatchedMachine } from './client/watch.ts';
@@ -88,6 +89,6 @@ export { GrantWaiters, type GrantWake } from './machine/grant-waiters.ts';
 export { KvMachine } from './machine/kv-machine.ts';
 export type { Ended, Wake, WatchedNames } from './machine/watchers.ts';
 /** @internal */
-export { MEMORY_BYTES } from './quota/memory-limits.ts';
+export { MEMORY_BYTES, readMemoryLimits } from './quota/memory-limits.ts';
 export type { KvMachineOptions } from './quota/memory-quota.ts';
 export type { Transaction } from './state/change-log.ts';

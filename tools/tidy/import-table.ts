@@ -213,7 +213,7 @@ export const IMPORT_TABLE: ImportTable = {
   config: {
     imports: ['kv', 'versions', ...LEAVES],
     types: ['contracts'],
-    packages: ['node:buffer', 'node:fs', 'node:path'],
+    packages: ['node:buffer', 'node:fs', 'node:path', 'node:v8', 'node:vm'],
     filePackages: {
       'formats/env.ts': ['dotenv'],
       'formats/json.ts': ['jsonc-parser'],

@@ -1,8 +1,9 @@
 // The commands `import` and `export`.
-import { type ConfigFormat, exportKeys, importKeys } from '../../config/index.ts';
+import { writeFile } from 'node:fs/promises';
+import { type ConfigFormat, exportPieces, importKeys } from '../../config/index.ts';
 import { type CliCommand, CommandUsageError, type Flags } from '../command.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
-import { printableLines, table } from '../output.ts';
+import { printableLines, printTable, table } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 const FILE_FLAGS: Flags = {
@@ -50,14 +51,16 @@ export const importFile: CliCommand = {
       }),
     );
     const { added, changed, kept, unchanged } = result;
-    const rows = Object.entries({ add: added, change: changed, keep: kept }).flatMap(
-      ([action, keys]) => keys.map((key) => [action, key]),
-    );
+    function* rows(): Generator<string[]> {
+      for (const [action, keys] of Object.entries({ add: added, change: changed, keep: kept })) {
+        for (const key of keys) yield [action, key];
+      }
+    }
+    if (!call.has('json')) await printTable(terminal.print, rows());
     const counts = Object.entries({ added, changed, unchanged })
       .map(([what, keys]) => `${keys.length} ${what}`)
       .join(', ');
     const lines = [
-      table(rows),
       dryRun ? `Dry run, nothing was written: ${counts}` : counts,
       kept.length > 0 && `${kept.length} kept with another value; --overwrite replaces them`,
     ];
@@ -75,12 +78,17 @@ export const exportFile: CliCommand = {
     if (call.has('json') && file === undefined && (format ?? 'json') !== 'json') {
       throw new CommandUsageError(`use either --json or --format ${format}, not both`);
     }
-    const text = await withClient(call, (proposer) => {
-      return exportKeys({ proposer, namespace, prefix, file, format });
+    const { catchSignals, complain, isInteractive, print } = call.terminal;
+    const onWarning = (message: string) => void complain(`warning: ${message}\n`);
+    // Nothing is printed before the last key is accepted, so a refusal leaves no partial file.
+    const pieces = await withClient(call, (proposer) => {
+      return exportPieces({ proposer, namespace, prefix, file, format, onWarning });
     });
-    const { catchSignals, isInteractive, print } = call.terminal;
-    if (file === undefined) return void (await print(isInteractive ? printableLines(text) : text));
-    await writeNewFile(file, catchSignals(), async (handle) => handle.writeFile(text));
+    if (file === undefined) {
+      for (const piece of pieces) await print(isInteractive ? printableLines(`${piece}`) : piece);
+      return;
+    }
+    await writeNewFile(file, catchSignals(), (handle) => writeFile(handle, pieces));
     return call.report({ to: file }, table([[`${file} was written`]]));
   },
 };

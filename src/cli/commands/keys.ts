@@ -18,6 +18,7 @@ import {
   jsonOf,
   preview,
   printableLines,
+  printTable,
   table,
   textOf,
   versionLine,
@@ -28,6 +29,10 @@ const WRITE_FLAGS: Flags = {
   reason: { value: 'TEXT', help: 'the reason, for the history' },
   ...CONNECTION_FLAGS,
 };
+
+const NUMBER_WARNING =
+  'warning: VALUE is taken for a number, which a program reads with other digits. If it is a ' +
+  'hash, an id or a version, add --string\n';
 
 function withKeys<T>(
   call: Invocation,
@@ -69,7 +74,9 @@ export const get: CliCommand = {
     }
     const { isInteractive, print } = call.terminal;
     const json = jsonOf(found);
-    const text = json?.startsWith('"') ? (JSON.parse(json) as string) : json;
+    const text = json?.startsWith('"')
+      ? (JSON.parse(json) as string)
+      : json && textOf(found)?.trim();
     if (call.has('json')) await print(versionLine(found));
     else if (!isInteractive) await print(text === undefined ? found.content : `${text}\n`);
     else await print(`${printableLines(text ?? textOf(found) ?? preview(found))}\n`);
@@ -91,7 +98,7 @@ export const set: CliCommand = {
     }
     const [, value = ''] = call.args;
     const bytes = value === '-' ? await readStdin(call) : Buffer.from(value);
-    const content = contentType === undefined ? jsonFrom(bytes, call) : bytes;
+    const content = contentType === undefined ? await jsonFrom(bytes, call) : bytes;
     const codec = { ...byteValues(), contentType: contentType ?? JSON_TYPE };
     return reportWrite(
       call,
@@ -112,7 +119,7 @@ async function readStdin({ terminal }: Invocation): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-function jsonFrom(bytes: Buffer, call: Invocation): Uint8Array {
+async function jsonFrom(bytes: Buffer, call: Invocation): Promise<Uint8Array> {
   let text: string;
   try {
     text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
@@ -123,9 +130,11 @@ function jsonFrom(bytes: Buffer, call: Invocation): Uint8Array {
   if (call.args[1] === '-') text = text.replace(/\r?\n$/, '');
   if (call.has('string')) return jsonValues().encode(text);
   if (isJson(text)) {
-    // Parsing could round a number with many digits or a large exponent.
-    const mayRound = /[\d.]{16}|\de[-+]?\d{3}/i.test(text);
-    return mayRound ? Buffer.from(text.trim()) : jsonValues().encode(JSON.parse(text));
+    const json = text.trim();
+    if (/^-?\d/.test(json) && String(Number(json)) !== json) {
+      await call.terminal.complain(NUMBER_WARNING);
+    }
+    return Buffer.from(json);
   }
   if (!/^\s*[[{"]/.test(text)) return jsonValues().encode(text);
   throw new CommandUsageError(
@@ -160,12 +169,13 @@ export const list: CliCommand = {
   flags: CONNECTION_FLAGS,
   run: (call) =>
     withKeys(call, async (keys): Promise<undefined> => {
-      const rows: (string | number)[][] = [['KEY', 'VERSION', 'REVISION', 'VALUE']];
-      for await (const one of keys.list(call.prefix().key)) {
-        if (call.has('json')) await call.terminal.print(versionLine(one));
-        else rows.push([one.key, one.version, one.revision, preview(one)]);
+      const [versions, { print }] = [keys.list(call.prefix().key), call.terminal];
+      async function* rows(): AsyncGenerator<(string | number)[]> {
+        yield ['KEY', 'VERSION', 'REVISION', 'VALUE'];
+        for await (const one of versions) yield [one.key, one.version, one.revision, preview(one)];
       }
-      if (!call.has('json')) await call.terminal.print(`${table(rows)}\n`);
+      if (call.has('json')) for await (const one of versions) await print(versionLine(one));
+      else await printTable(print, rows());
     }),
 };
 
@@ -186,9 +196,13 @@ export const history: CliCommand = {
       const time = new Date(one.createdAt).toISOString();
       return [one.version, time, one.createdBy, one.reason ?? '', preview(one)];
     };
-    const rows = [['VERSION', 'TIME', 'BY', 'REASON', 'VALUE'], ...versions.map(rowOf)];
-    const text = call.has('json') ? versions.map(versionLine).join('') : `${table(rows)}\n`;
-    await call.terminal.print(text);
+    const { print } = call.terminal;
+    if (call.has('json')) for (const one of versions) await print(versionLine(one));
+    else
+      await printTable(print, [
+        ['VERSION', 'TIME', 'BY', 'REASON', 'VALUE'],
+        ...versions.map(rowOf),
+      ]);
   },
 };
 

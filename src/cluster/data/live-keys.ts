@@ -9,10 +9,10 @@ import { pause, withWaitOptions } from '../../host/index.ts';
 import {
   FailureLog,
   isRefusal,
-  jsonValues,
   KeyFollower,
   KvClient,
   type KvVersion,
+  orderedJsonValues,
   type ValueCodec,
 } from '../../kv/index.ts';
 import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/check-arguments.ts';
@@ -132,7 +132,8 @@ export class LiveMap<V> implements LiveKeys<V> {
 
   private constructor(context: LiveContext, namespace: string, options: LiveOptions<V>) {
     const { clock, feed: machine, logger, proposer } = context.backend;
-    const { cache, codec = jsonValues<V>() } = options;
+    // The cache must not sort the fields of a value.
+    const { cache, codec = orderedJsonValues<V>() } = options;
     this.#context = context;
     this.#subject = `live('${namespace}')`;
     this.#options = options;

@@ -3,15 +3,22 @@
 // file finds each assignment, refuses the disputed ones, and has dotenv read the others.
 import { parse as parseAssignment } from 'dotenv';
 import type { JsonValue } from '../../versions/index.ts';
+import { JSON_TYPE } from '../entries.ts';
+import { countOf, type HeapGuard } from '../heap-guard.ts';
 import { addField, emptyMap, invalid, LineError, quoted, type TreeMap } from '../tree.ts';
+import { quoteValue, shellTrouble } from './env-quoting.ts';
+import type { FileFrame } from './format.ts';
 
+export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '' };
+const LINE_BYTES = 40;
 const NAME = /^[\w.-]+$/;
 const ASSIGNMENT = /^\s*(?:export\s+)?([\w.-]+)\s*=(.*)$/s;
 const BLANK_OR_COMMENT = /^\s*(#|$)/;
 const QUOTES: readonly string[] = ["'", '"', '`'];
 const USE_SINGLE_QUOTES = 'put the value in single quotes to keep it as it is';
 
-export function parse(text: string): TreeMap {
+export function parse(text: string, heap: HeapGuard): TreeMap {
+  heap.reserve(countOf('\n', text) * LINE_BYTES);
   const map = emptyMap();
   const lines = text.split('\n');
   for (let at = 0; at < lines.length; at++) {
@@ -29,6 +36,7 @@ export function parse(text: string): TreeMap {
     checkUndisputed(source, line);
     // A fixed name, because dotenv would lose `__proto__`.
     const { value = '' } = parseAssignment(`value=${source}`);
+    heap.step();
     addField(map, name, { line, tree: { kind: 'leaf', value } });
   }
   return map;
@@ -70,28 +78,33 @@ function checkUndisputed(source: string, line: number): void {
   }
 }
 
-export function print(values: ReadonlyMap<string, JsonValue>): string {
-  return [...values].map(([name, value]) => assignmentOf(name, value)).join('');
+export function print(
+  values: ReadonlyMap<string, JsonValue>,
+  warn: (trouble: string, key: string) => void,
+): string {
+  const lines = [...values].map(([name, given]) => {
+    const refuse = (why: string) =>
+      invalid(`a .env file cannot hold the key ${quoted(name)}: ${why}. Export JSON or YAML`);
+    if (!NAME.test(name)) throw refuse('its name has other characters than A-Z, a-z, 0-9, _ . -');
+    const value = stringIn(given);
+    if (value === undefined) throw refuse('its value is not a JSON string');
+    const quoting = quoteValue(name, value);
+    if ('why' in quoting) throw refuse(quoting.why);
+    const trouble = shellTrouble(name, value);
+    if (trouble !== undefined) warn(`a shell cannot read ${trouble}`, name);
+    return `${name}=${quoting.source}`;
+  });
+  return lines.join('\n');
 }
 
-function assignmentOf(name: string, value: JsonValue): string {
-  const refuse = (why: string) =>
-    invalid(`a .env file cannot hold the key ${quoted(name)}: ${why}. Export JSON or YAML`);
-  if (!NAME.test(name)) throw refuse('its name has other characters than A-Z, a-z, 0-9, _ . -');
-  if (typeof value !== 'string') throw refuse('its value is not a JSON string');
-  const escaped = value.replaceAll('\n', '\\n').replaceAll('\r', '\\r');
-  const source = [`'${value}'`, `"${escaped}"`, `\`${value}\``].find((one) => readsAs(one, value));
-  if (source === undefined) throw refuse('no kind of quotes preserves its value');
-  return `${name}=${source}\n`;
-}
-
-function readsAs(source: string, value: string): boolean {
-  if (/[\0\r]|\p{Surrogate}/u.test(source)) return false;
+/** A JSON string with unusual escapes comes as its text. */
+function stringIn(value: JsonValue): string | undefined {
+  if (typeof value === 'string') return value;
+  const { $text, $type } = Object(value) as { $text?: string; $type?: string };
+  if ($type !== JSON_TYPE || $text?.trimStart().startsWith('"') !== true) return undefined;
   try {
-    const tree = parse(`value=${source}`).fields.get('value')?.tree;
-    return tree?.kind === 'leaf' && tree.value === value;
-  } catch (error) {
-    if (error instanceof LineError) return false;
-    throw error;
+    return JSON.parse($text) as string;
+  } catch {
+    return undefined;
   }
 }

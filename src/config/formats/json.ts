@@ -1,6 +1,7 @@
 // JSON with comments. `JSON.parse` would round long numbers and keep the last of two equal names.
 import { printParseErrorCode, visit } from 'jsonc-parser';
 import type { JsonValue } from '../../versions/index.ts';
+import { countOf, type HeapGuard } from '../heap-guard.ts';
 import {
   addField,
   checkDepth,
@@ -12,12 +13,19 @@ import {
   type TreeList,
   type TreeMap,
 } from '../tree.ts';
+import type { FileFrame } from './format.ts';
 
-export function parse(text: string): Tree {
+export const FRAME: FileFrame = { start: '{\n', between: ',\n', end: '\n}\n', empty: '{}\n' };
+/** The parser builds a string from one piece for each escape. */
+const ESCAPE_BYTES = 64;
+
+export function parse(text: string, heap: HeapGuard): Tree {
+  heap.reserve(countOf('\\', text) * ESCAPE_BYTES);
   let root: Tree = emptyMap();
   let field = { name: '', line: 0 };
   const open: (TreeList | TreeMap)[] = [];
   const add = (tree: Tree): void => {
+    heap.step();
     const parent = open.at(-1);
     if (parent === undefined) root = tree;
     else if (parent.kind === 'list') parent.items.push(tree);
@@ -56,5 +64,5 @@ export function parse(text: string): Tree {
 }
 
 export function print(values: ReadonlyMap<string, JsonValue>): string {
-  return `${JSON.stringify(Object.fromEntries(values), undefined, 2)}\n`;
+  return JSON.stringify(Object.fromEntries(values), undefined, 2).slice(2, -2);
 }

@@ -1,19 +1,23 @@
 // YAML 1.2, with anchors and merge keys. A value that YAML 1.1 reads as another number or as a
 // boolean is refused, unless a `%YAML` directive names the version.
 import {
+  Composer,
+  type CST,
   type Document,
   isAlias,
   isMap,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
   type ParsedNode,
-  parseAllDocuments,
+  Parser,
   type Scalar,
   stringify,
   type YAMLMap,
 } from 'yaml';
 import type { JsonValue } from '../../versions/index.ts';
+import { countOf, type HeapGuard } from '../heap-guard.ts';
 import {
   addField,
   checkDepth,
@@ -26,24 +30,32 @@ import {
   type TreeLeaf,
   type TreeMap,
 } from '../tree.ts';
+import type { FileFrame } from './format.ts';
 
+export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '{}\n' };
 const KNOWN_TAG = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq))$/;
 const NO_BREAK_SPACE = 'the line has a no-break space; replace it with a space';
 const OLD_BOOLEAN = /^(yes|no|on|off)$/i;
+/** Numbers from yaml.org/type/int and float, without base 60: `22:22` is a pair of ports. */
+const OLD_NUMBER =
+  /^[-+]?(0b[01_]+|0x[\da-fA-F_]+|0[0-7_]+|[1-9][\d_]*|(\d[\d_]*\.|\.\d)[\d_]*([eE][-+]\d+)?)$/;
+/** An abbreviated commit hash that YAML 1.2 reads as a number, and YAML 1.1 as text. */
+const HASH = /^(?=.{7})\d+e\d+$/;
 const DECIMAL = /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i;
 /** What a value counts towards the size of the file, besides its text. */
 const NODE_BYTES = 16;
+/** What the composer takes for a token, and for a character in double quotes or a line of text. */
+const TOKEN_BYTES = 60;
+const PIECE_BYTES = 32;
 
-export function parse(text: string): Tree {
+export function parse(text: string, heap: HeapGuard): Tree {
   const lineCounter = new LineCounter();
-  // The parser's own check for duplicates takes quadratic time, and its pretty errors show values.
-  const options = { lineCounter, uniqueKeys: false, prettyErrors: false, intAsBigInt: true };
-  const documents = parseAllDocuments(text, options);
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
-  const [error] = 'empty' in documents ? documents.errors : documents.flatMap((one) => one.errors);
+  const { documents, error } = compose(tokensOf(text, lineCounter, heap));
   if (error !== undefined) {
-    const line = lineAt(error.pos[0]);
-    const hint = text.split('\n')[line - 1]?.includes('\u00a0') ? `; ${NO_BREAK_SPACE}` : '';
+    const line = lineAt(error.offset);
+    const [start, end] = lineCounter.lineStarts.slice(line - 1, line + 1);
+    const hint = text.slice(start, end).includes('\u00a0') ? `; ${NO_BREAK_SPACE}` : '';
     throw new LineError(line, `invalid YAML: ${error.message}${hint}`);
   }
   const [document, second] = documents.filter((one) => !isEmpty(one));
@@ -52,8 +64,47 @@ export function parse(text: string): Tree {
     throw new LineError(lineAt(second.range[0]), message);
   }
   if (document === undefined) return emptyMap();
-  const reader = new YamlReader(lineAt, document.directives.yaml.explicit === true);
+  const reader = new YamlReader(lineAt, document.directives.yaml.explicit === true, heap);
   return reader.read(document.contents, 1);
+}
+
+/** Runs the parser one token at a time, and makes sure that there is room for the composer. */
+function tokensOf(text: string, lineCounter: LineCounter, heap: HeapGuard): readonly CST.Token[] {
+  const parser = new Parser(lineCounter.addNewLine);
+  const tokens: CST.Token[] = [];
+  let bytes = 0;
+  lineCounter.addNewLine(0);
+  for (const source of new Lexer().lex(text)) {
+    heap.step();
+    const pieces = source.startsWith('"') ? source.length : 3 * countOf('\n', source.slice(1));
+    bytes += TOKEN_BYTES + pieces * PIECE_BYTES;
+    heap.reserve(pieces * PIECE_BYTES);
+    for (const token of parser.next(source)) tokens.push(token);
+    // Nothing after the first error is needed.
+    if (tokens.at(-1)?.type === 'error') break;
+  }
+  for (const token of parser.end()) tokens.push(token);
+  heap.reserve(bytes);
+  return tokens;
+}
+
+function compose(tokens: readonly CST.Token[]): {
+  readonly documents: readonly Document.Parsed[];
+  readonly error: { readonly offset: number; readonly message: string } | undefined;
+} {
+  // The composer's own check for duplicates takes quadratic time.
+  const composer = new Composer({ uniqueKeys: false, intAsBigInt: true });
+  // It would keep an error with a stack for each line of a file that is not YAML.
+  const report: (...all: unknown[]) => void = Reflect.get(composer, 'onError');
+  let hasError = false;
+  Reflect.set(composer, 'onError', (at: unknown, code: unknown, why: unknown, isWarning?: true) => {
+    if (hasError || isWarning) return;
+    hasError = true;
+    report(at, code, why);
+  });
+  const documents = [...composer.compose(tokens)];
+  const [first] = [...documents.flatMap((one) => one.errors), ...composer.streamInfo().errors];
+  return { documents, error: first && { offset: first.pos[0], message: first.message } };
 }
 
 function isEmpty({ contents }: Document.Parsed): boolean {
@@ -66,7 +117,7 @@ export function print(values: ReadonlyMap<string, JsonValue>): string {
     defaultStringType: 'QUOTE_DOUBLE',
     doubleQuotedAsJSON: true,
     lineWidth: 0,
-  });
+  }).slice(0, -1);
 }
 
 interface Anchored {
@@ -78,18 +129,21 @@ interface Anchored {
 class YamlReader {
   readonly #lineAt: (offset: number) => number;
   readonly #hasVersion: boolean;
+  readonly #heap: HeapGuard;
   readonly #anchors = new Map<string, Anchored>();
   /** The size so far with all aliases expanded. A few lines of them can stand for gigabytes. */
   #bytes = 0;
   #aliasBytes = 0;
   #deepest = 0;
 
-  constructor(lineAt: (offset: number) => number, hasVersion: boolean) {
+  constructor(lineAt: (offset: number) => number, hasVersion: boolean, heap: HeapGuard) {
+    this.#heap = heap;
     this.#lineAt = lineAt;
     this.#hasVersion = hasVersion;
   }
 
   read(node: ParsedNode | null, depth: number): Tree {
+    this.#heap.step();
     if (node === null) return { kind: 'leaf', value: null };
     const line = this.#lineAt(node.range[0]);
     if (isAlias(node)) return this.#resolve(node.source, depth, line);
@@ -145,7 +199,7 @@ class YamlReader {
       const isMerge = name === '<<' && key.type === 'PLAIN';
       addField(isMerge ? merges : map, name, { line, tree: this.read(value, depth + 1) });
     }
-    for (const { line, tree } of merges.fields.values()) merge(map, tree, line);
+    for (const { line, tree } of merges.fields.values()) merge(map, tree, line, this.#heap);
     return map;
   }
 
@@ -154,9 +208,18 @@ class YamlReader {
     const isNumber = typeof value === 'number' || typeof value === 'bigint';
     if (isNumber) return this.#number(source, value, line);
     if (value === null || typeof value === 'boolean') return value;
-    if (type === 'PLAIN' && tag === undefined && !this.#hasVersion && OLD_BOOLEAN.test(source)) {
+    if (tag !== undefined && !/^!$|:str$/.test(tag)) {
+      const message = `the value does not have the form of its tag ${quoted(tag)}`;
+      throw new LineError(line, `${message}; write it as in JSON, without the tag`);
+    }
+    const isDisputed = type === 'PLAIN' && tag === undefined && !this.#hasVersion;
+    if (isDisputed && OLD_BOOLEAN.test(source)) {
       const message = `${source} is a boolean in YAML 1.1, and text in YAML 1.2`;
       throw new LineError(line, `${message}; write true or false, or put it in quotes`);
+    }
+    if (isDisputed && OLD_NUMBER.test(source)) {
+      const message = 'the value is a number in YAML 1.1, and text in YAML 1.2';
+      throw new LineError(line, `${message}; write it in plain digits, or put it in quotes`);
     }
     // Dates stay text.
     return source;
@@ -167,6 +230,10 @@ class YamlReader {
       const message = `${quoted(source)} may be octal, decimal or text`;
       throw new LineError(line, `${message}; remove the leading zero, or put it in quotes`);
     }
+    if (!this.#hasVersion && HASH.test(source)) {
+      const message = 'the value may be a hash, or a number with an exponent';
+      throw new LineError(line, `${message}; put it in quotes, or write e+ for a number`);
+    }
     const digits = source.replaceAll('_', '');
     const isDecimal = typeof value === 'number' && DECIMAL.test(digits);
     return exactNumber(isDecimal ? digits : String(value), line);
@@ -174,9 +241,12 @@ class YamlReader {
 }
 
 /** A map's own names win over merged ones, and earlier merged maps over later ones. */
-function merge({ fields }: TreeMap, merged: Tree, line: number): void {
+function merge({ fields }: TreeMap, merged: Tree, line: number, heap: HeapGuard): void {
   for (const source of merged.kind === 'list' ? merged.items : [merged]) {
     if (source.kind !== 'map') throw new LineError(line, '<< takes a map, or a list of maps');
-    for (const [name, field] of source.fields) if (!fields.has(name)) fields.set(name, field);
+    for (const [name, field] of source.fields) {
+      heap.step();
+      if (!fields.has(name)) fields.set(name, field);
+    }
   }
 }

@@ -1,5 +1,6 @@
 // Converts values to bytes and back.
 import { CoxswainError } from '../../errors.ts';
+import { encodeUtf8 } from '../../lib/encodings.ts';
 import type { JsonValue, Version } from '../../versions/index.ts';
 import { refused } from '../commands/check-options.ts';
 import { JsonWriter } from './json-writer.ts';
@@ -37,6 +38,22 @@ export function jsonValues<V>(): ValueCodec<V> {
     },
     decode: ({ buffer, byteLength, byteOffset }) => {
       return JSON.parse(Buffer.from(buffer, byteOffset, byteLength).toString()) as V;
+    },
+  };
+}
+
+/**
+ * Like `jsonValues`, but keeps the order of an object's fields. Values that differ only in that
+ * order get different bytes and checksums, so two sites that write them have a conflict.
+ */
+export function orderedJsonValues<V>(): ValueCodec<V> {
+  const sorted = jsonValues<V>();
+  return {
+    ...sorted,
+    encode: (value) => {
+      // It refuses what `JSON.stringify` would change or drop.
+      const bytes = sorted.encode(value);
+      return typeof value === 'object' ? encodeUtf8(JSON.stringify(value)) : bytes;
     },
   };
 }

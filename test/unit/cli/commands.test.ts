@@ -47,7 +47,14 @@ describe('the commands for keys', () => {
 
   it('keep long numbers, bytes and strings that look like numbers', async () => {
     const { out, run } = await centre();
-    await out('set a/id 1795292668348461057');
+    for (const typed of ['1234e56', '1.10', '1795292668348461057']) {
+      const warned = { code: 0, complaint: expect.stringContaining('add --string') };
+      expect(await run(`set a/id ${typed}`)).toMatchObject(warned);
+      expect(await out('get a/id')).toBe(`${typed}\n`);
+    }
+    await out(['set', 'a/o', '{"z": 1.0,\n\t"a": 2}']);
+    expect(await out('get a/o')).toBe('{"z": 1.0,\n\t"a": 2}\n');
+    expect(JSON.parse(await out('get a/o --json')).value).toEqual({ z: 1, a: 2 });
     expect(await out('get a/id --json')).toContain('"value":1795292668348461057}');
     await out('set a/v 1.10 --string');
     expect(JSON.parse(await out('get a/v --json')).value).toBe('1.10');
@@ -89,6 +96,28 @@ describe('the commands for keys', () => {
     await out(['set', 'a/\x1b[2J', 'x\x1b[2J']);
     expect(await out('list a')).not.toContain('\x1b');
     expect(await out('get a/\x1b[2J', { isInteractive: true })).not.toContain('\x1b');
+  });
+
+  it('escape control characters in JSON, which keeps its meaning', async () => {
+    const { out } = await centre();
+    const odd = 'x\u009b\u202e\u007f';
+    const stdin = Buffer.from(JSON.stringify({ [odd]: odd }));
+    const lines = [`set a/${odd} ${odd}`, `get a/${odd}`, `history a/${odd}`, 'list a'];
+    for (const line of [...lines, 'import - --format json --into b']) {
+      const printed = await out(`${line} --json`, { stdin });
+      expect(printed).toMatch(/^[ -~]+\n$/);
+      expect(JSON.stringify(JSON.parse(printed))).toContain(odd);
+    }
+  });
+
+  it('list many keys in blocks, with one heading', async () => {
+    const { out } = await centre();
+    const stdin = Buffer.from(Array.from({ length: 1100 }, (_, at) => `K${at}=1`).join('\n'));
+    await out('import - --format env --into a', { stdin });
+    const lines = (await out('list a')).trimEnd().split('\n');
+    expect([lines.length, new Set(lines.map((line) => line.search(/"|VALUE/))).size]).toEqual([
+      1101, 1,
+    ]);
   });
 
   it('watch the current keys and later changes, and end at an interrupt', async () => {

@@ -1,8 +1,15 @@
+import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';
-import { byteValues, jsonValues, type KvProposer, proposeWrites } from '../../../src/kv/index.ts';
+import {
+  byteValues,
+  jsonValues,
+  type KvProposer,
+  orderedJsonValues,
+  proposeWrites,
+} from '../../../src/kv/index.ts';
 import { open } from '../../support/front-door/members.ts';
 
 const cluster = await openCluster({ data: ':memory:' });
@@ -64,6 +71,48 @@ describe('importKeys', () => {
     expect(await keys.get('own')).toMatchObject({ content: 1 });
   });
 
+  it.each(['json', 'yaml'] as const)(
+    'keeps the order of fields in %s, also in an export',
+    async (format) => {
+      const [namespace, value] = [`order-${format}`, '[{"z":1,"404":2,"200":3}]'];
+      await importKeys({
+        proposer,
+        namespace,
+        format,
+        content: `{"a":${value},"b":[{"z":1,"y":2}]}`,
+      });
+      expect(Buffer.from((await stored(namespace))[0][2], 'hex').toString()).toBe(value);
+      await cluster.keys(namespace).set('c', { 9: 1, 10: 2 });
+      const content = await exportKeys({ proposer, namespace, format });
+      expect(content.match(/\$\w+/g)).toEqual(['$type', '$text', '$value']);
+      await importKeys({ proposer, namespace: `to-${namespace}`, format, content });
+      expect(await stored(`to-${namespace}`)).toEqual(await stored(namespace));
+    },
+  );
+
+  it('compares JSON by value, but not rounded numbers or given bytes', async () => {
+    const keys = cluster.keys('equal', {
+      codec: { ...byteValues(), contentType: 'application/json' },
+    });
+    const texts = { a: '[{"y": 1.0, "x": "\\"1"}]', b: '9007199254740993', c: '[1]', d: '{' };
+    for (const [key, text] of Object.entries(texts)) await keys.set(key, Buffer.from(text));
+    const c = { $type: 'application/json', $text: '[ 1 ]' };
+    const result = await load('equal', { a: [{ x: '"1', y: 1 }], b: 2 ** 53, c, d: 1 });
+    expect([result.unchanged, result.kept]).toEqual([['a'], ['b', 'c', 'd']]);
+  });
+
+  it.each([
+    ['json', `{"a":[${'1,'.repeat(5000)}]}`],
+    ['yaml', `a: "${'x'.repeat(40_000)}"`],
+    ['env', '\n'.repeat(30_000)],
+  ] as const)('refuses a %s file for which the heap has no room', async (format, content) => {
+    vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=1');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(importKeys({ proposer, namespace: 'heap', format, content })).rejects.toThrow(
+      /does not fit into this process's heap of 1 MiB: split it/,
+    );
+  });
+
   it('splits by the number of keys and by their size, and reports progress', async () => {
     const steps: number[] = [];
     await load('many', many(1030), { onProgress: (written) => steps.push(written) });
@@ -123,6 +172,14 @@ describe('importKeys', () => {
   );
 });
 
+it('orderedJsonValues keeps the order of fields, and refuses what JSON cannot hold', async () => {
+  const keys = cluster.keys('ordered', { codec: orderedJsonValues() });
+  await keys.set('a', { z: 1, a: [{ y: 1, b: 2 }] });
+  const { content } = await cluster.keys('ordered').get('a');
+  expect(JSON.stringify(content)).toBe('{"z":1,"a":[{"y":1,"b":2}]}');
+  await expect(keys.set('a', { at: new Date() })).rejects.toThrow(/Date/);
+});
+
 describe('exportKeys', () => {
   const odd = ['$value', '$text', '$type', '<<', '__proto__', 'no', '007', '.', '/', '#', '$', ' '];
   const marks = ['\n', '\r', '\\', '"', "'", '`', 'n', '\ufeff', '\u2028', '\u0085', '\0', '\t'];
@@ -179,10 +236,12 @@ describe('exportKeys', () => {
     const property = fc.asyncProperty(text, async (one) => {
       const namespace = `from${count++}`;
       await load(namespace, { A: one, ['__proto__']: 'last' });
-      const file = await exportKeys({ proposer, namespace, file: '.env' }).catch((error) => error);
+      const file = await exportKeys({ proposer, namespace, file: '.env', onWarning() {} }).catch(
+        (error) => error,
+      );
       if (file instanceof Error) {
         expect([one, file.message]).toEqual([
-          expect.stringMatching(/['\0\r]/),
+          expect.stringMatching(/['\0\r]|\\$/),
           expect.stringContaining("cannot hold the key 'A'"),
         ]);
         return;
@@ -192,6 +251,50 @@ describe('exportKeys', () => {
     });
     await fc.assert(property, runs);
   });
+
+  it('writes a .env file from which a shell reads the same values', async () => {
+    const values = ['$(echo x) `echo y` "$A" \\n', "it's 5$\nor $ 6!", 'a\n\\b', ''];
+    await load('shell', Object.fromEntries(values.map((one, at) => [`V${at}`, one])));
+    const file = await exportKeys({ proposer, namespace: 'shell', format: 'env' });
+    const read = execFileSync('sh', ['-c', `${file}printf '%s|' "$V0" "$V1" "$V2" "$V3"`]);
+    expect(read.toString()).toBe(`${values.join('|')}|`);
+  });
+
+  it.each([
+    ...["it's `id`", `'a' "b"`, "it's $(id)", "it's $[1]", "it's $1", '\r`id`', 'C:\\logs\\'].map(
+      (one) => ['A', one],
+    ),
+    ['RANDOM', 'a[$(id)]'],
+    ['PS4', '$(id)'],
+  ])(
+    'refuses %s=%j in a .env file, which a shell would run or a reader change',
+    async (key, one) => {
+      const namespace = `from${count++}`;
+      await load(namespace, { [key]: one });
+      await expect(exportKeys({ proposer, namespace, format: 'env' })).rejects.toThrow(`'${key}'`);
+    },
+  );
+
+  it('warns once about the names in a .env file that a shell cannot read', async () => {
+    await load('names', { db: { host: 'a' }, '1st': 'b', ENV: 'production' });
+    const warnings: string[] = [];
+    const onWarning = (message) => warnings.push(message);
+    const file = await exportKeys({ proposer, namespace: 'names', format: 'env', onWarning });
+    expect(file).toBe("1st='b'\nENV='production'\ndb.host='a'\n");
+    expect(warnings).toEqual([expect.stringMatching(/shell cannot read names.*'1st' and 1 more/)]);
+  });
+
+  it.each(['json', 'yaml', 'env'] as const)(
+    'joins the pieces of a long %s file',
+    async (format) => {
+      const namespace = `long-${format}`;
+      await load(namespace, many(5, 'é'.repeat(10_000)));
+      const content = await exportKeys({ proposer, namespace, format });
+      expect((await importKeys({ proposer, namespace, format, content })).unchanged).toHaveLength(
+        5,
+      );
+    },
+  );
 
   it('refuses to turn a number into the string of a .env file', async () => {
     await load('number', { PORT: 80 });

@@ -1,0 +1,24 @@
+// Compares stored JSON with a file's by value, so that the order of fields, white space and the
+// spelling of numbers are no difference.
+import { isUtf8 } from 'node:buffer';
+import { canonicalJson } from '../versions/index.ts';
+import { isExactNumber } from './tree.ts';
+
+/** Escapes are removed first, so that a long string needs no backtracking. */
+const STRING_OR_NUMBER = /"[^"]*"|(-?\d[\d.eE+-]*)/g;
+
+/** `wanted` must be JSON whose numbers are exact. */
+export function isSameJson(stored: Uint8Array, wanted: Uint8Array): boolean {
+  if (!isUtf8(stored)) return false;
+  const [text, other] = [Buffer.from(stored).toString(), Buffer.from(wanted).toString()];
+  try {
+    if (canonicalJson(JSON.parse(text)) !== canonicalJson(JSON.parse(other))) return false;
+  } catch {
+    return false;
+  }
+  // Parsing has rounded a long number, so it only looks equal.
+  for (const [, number] of text.replace(/\\./g, '').matchAll(STRING_OR_NUMBER)) {
+    if (number !== undefined && !isExactNumber(number)) return false;
+  }
+  return true;
+}
