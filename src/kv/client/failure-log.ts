@@ -6,11 +6,16 @@ import { CoxswainError } from '../../errors.ts';
 /** A shorter outage is an election, and not worth a line. */
 const OUTAGE_MS = 2500;
 
-/** True for an error that waiting is unlikely to end, such as a refused token. */
+/**
+ * True for an error that waiting is unlikely to end, such as a refused token.
+ *
+ * @internal
+ */
 export function isRefusal(error: unknown): boolean {
   return error instanceof CoxswainError && !error.retryable && error.code !== 'ERR_COMPACTED';
 }
 
+/** @internal */
 export class FailureLog {
   /** The latest error of a failure that has been logged, and is not over. */
   error: Error | undefined;

@@ -50,6 +50,7 @@ const AFTER_OUTAGE = { firstMs: 50, maxMs: 2000 };
 const AFTER_REFUSAL = { firstMs: 500, maxMs: 10_000 };
 const CATCHING_UP = { firstMs: 10, maxMs: 500 };
 
+/** @internal */
 export class KeyFollower<V> {
   /** The last error, until the copy is known to be current again. */
   failure: unknown;

@@ -178,14 +178,20 @@ test('a process with other rules for the time zone does not repeat a run', async
   const { clock, clusterOn, leader, lines, settled } = await backedWorld({ size: 1 });
   const Format = Intl.DateTimeFormat;
   onTestFinished(() => void Object.assign(Intl, { DateTimeFormat: Format }));
+  const rules = { timeZone: '' };
+  // croner keeps its formatters, so they look up the rules at each call.
+  Intl.DateTimeFormat = new Proxy(Format, {
+    construct: (_, [locale, options]) => ({
+      format: (at) => new Format(locale, { ...options, ...rules }).format(at),
+      formatToParts: (at) => new Format(locale, { ...options, ...rules }).formatToParts(at),
+    }),
+  });
   const runs: number[] = [];
   for (const [timeZone, hours] of [
     ['Etc/GMT+3', [4, 5.1]],
     ['Etc/GMT+4', [5.2, 6.1, 30.1]],
   ]) {
-    Intl.DateTimeFormat = new Proxy(Format, {
-      construct: (_, [locale, options]) => new Format(locale, { ...options, timeZone }),
-    });
+    rules.timeZone = timeZone;
     const skew = { ms: hours[0] * 3_600_000 };
     const cluster = clusterOn(leader, {}, skew);
     const work = (dueAt: Date) => void runs.push(dueAt.getTime() / 3_600_000);
