@@ -96,6 +96,9 @@ export interface ChangeSink {
   /** A page of the keys that the sink has, in any fixed order. An empty page is the end. */
   readKeys(query: PageQuery, signal: AbortSignal): Promise<readonly Row[]>;
 
+  /** The key that `readKeys` would return last. See `ChangeSource.readLastKey`. */
+  readLastKey?(table: string, signal: AbortSignal): Promise<Row | undefined>;
+
   /**
    * The keys of the changes that `apply` would still have to make: rows that the sink lacks or
    * holds with other values, and deleted rows that it still has. It must write nothing.

@@ -99,6 +99,8 @@ export interface PageQuery {
   readonly table: string;
   /** The page starts after this key. */
   readonly after: Row | undefined;
+  /** The page has no key after this one, which `readLastKey` has returned. */
+  readonly until?: Row | undefined;
   readonly limit: number;
 }
 
@@ -171,6 +173,13 @@ export interface ChangeSource {
 
   /** A page of present rows, in the order of their keys. An empty page is the end of the table. */
   readPage(query: PageQuery, signal: AbortSignal): Promise<readonly Change[]>;
+
+  /**
+   * The key that `readPage` would return last, or a later one; undefined if the table is empty. A
+   * scan ends there, so that it does not chase new rows. Without this method, a scan continues
+   * until it has overtaken the writers.
+   */
+  readLastKey?(table: string, signal: AbortSignal): Promise<Row | undefined>;
 
   /** The present rows with these keys. A row that does not exist becomes a `delete`. */
   readRows(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]>;

@@ -98,7 +98,10 @@ export interface SyncTablesOptions {
   readonly takeOver?: boolean | undefined;
   /** The polling interval while the source is idle, in ms. Default 100, with timestamps 1000. */
   readonly pollMs?: number | undefined;
-  /** How many rows a copy may read in a second. Changes are not limited. Default: no limit. */
+  /**
+   * How many rows a copy may read in a second. Changes are not limited, and a copy reads further
+   * rows to keep ahead of them if they exceed half of this rate. Default: no limit.
+   */
   readonly maxRowsPerSecond?: number | undefined;
   /**
    * When tables may be copied, such as `['01:00', '05:00']`, in the time zone of this process. The

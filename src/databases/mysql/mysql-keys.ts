@@ -11,27 +11,38 @@ import {
   sizesOf,
 } from './mysql-catalog.ts';
 
-export interface PageClauses {
-  /** `where … order by …`, for the table `t`. */
+/** A condition for the table `t`, and its parameters. */
+export interface KeyComparison {
   readonly text: string;
   readonly values: readonly ColumnValue[];
 }
 
-interface KeyComparison {
-  readonly text: string;
-  readonly values: readonly ColumnValue[];
+/** The order of the rows `t` that agrees with `keyRange`. */
+export function keyOrder(key: readonly MysqlColumn[], direction: 'asc' | 'desc' = 'asc'): string {
+  return `order by ${list(key, (column) => `${sortedBy(column)} ${direction}`)}`;
 }
 
-/** Selects the rows after a key, in an order that agrees with that comparison. */
-export function pageClauses(key: readonly MysqlColumn[], after?: KeyTuple): PageClauses {
-  const order = `order by ${list(key, sortedBy)}`;
-  if (after === undefined) return { text: order, values: [] };
-  // With `(a, b) > (?, ?)`, the server would not use the index.
+/** The keys after `after`, up to and including `until`. An undefined end is open. */
+export function keyRange(
+  key: readonly MysqlColumn[],
+  after: KeyTuple | undefined,
+  until: KeyTuple | undefined,
+): KeyComparison {
+  const [start, end] = [after && isAfter(key, after), until && isAfter(key, until)];
+  // If the server takes the bound for null, as it may an invalid date, no row is left out.
+  return {
+    text: `(${start?.text ?? 'true'}) and (${end?.text ?? 'false'}) is not true`,
+    values: [...(start?.values ?? []), ...(end?.values ?? [])],
+  };
+}
+
+/** With `(a, b) > (?, ?)`, the server would not use the index. */
+function isAfter(key: readonly MysqlColumn[], bound: KeyTuple): KeyComparison {
   const ranges = key.map((_, last) =>
-    key.slice(0, last + 1).map((each, at) => compare(each, at === last ? '>' : '=', after[at])),
+    key.slice(0, last + 1).map((each, at) => compare(each, at === last ? '>' : '=', bound[at])),
   );
   const text = list(ranges, (range) => `(${list(range, (each) => each.text, ' and ')})`, ' or ');
-  return { text: `where ${text} ${order}`, values: ranges.flat().flatMap(({ values }) => values) };
+  return { text, values: ranges.flat().flatMap(({ values }) => values) };
 }
 
 /** The server sorts an enum or a set by its number, but compares it with a string by its name. */

@@ -124,9 +124,9 @@ function queriesOf(
     return withConnection(database, signal, async (each) => (await each.query(text, values)).rows);
   };
   return {
-    findEnd: async (after, count, signal) => {
+    findEnd: async (range, count, signal) => {
       const rest = `order by ${names} limit 1 offset ${count - 1}`;
-      return (await select({ after, last: undefined }, signal, texts, rest))[0];
+      return (await select(range, signal, texts, rest))[0];
     },
     checksum: async (range, signal) => {
       const what = `concat(count(*)), concat(sum(cast(${hash} as unsigned)))`;

@@ -16,7 +16,7 @@ import {
   quoteMysqlName,
   selectValue,
 } from './mysql-catalog.ts';
-import { pageClauses, spellMysqlKey } from './mysql-keys.ts';
+import { keyOrder, keyRange, spellMysqlKey } from './mysql-keys.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 
 export interface MysqlReading {
@@ -62,15 +62,18 @@ async function select(
 /** It leaves out the rows that cannot be read, and lists them. */
 export async function readMysqlPage(
   reading: MysqlReading,
-  { after, limit }: PageQuery,
+  { after, limit, until }: PageQuery,
 ): Promise<readonly Change[]> {
   const { connection, table } = reading;
   const { columns, key, shape } = table;
+  const valuesOf = (row?: Row): KeyTuple | undefined =>
+    row && key.map(({ name }) => row[name] ?? null);
   const selectPage = (read: readonly MysqlColumn[], from: string, start?: KeyTuple) => {
-    const { text, values } = pageClauses(key, start);
-    return select(connection, read, 'null', `${from} t ${text} limit ${limit}`, values);
+    const { text, values } = keyRange(key, start, valuesOf(until));
+    const rest = `where ${text} ${keyOrder(key)} limit ${limit}`;
+    return select(connection, read, 'null', `${from} t ${rest}`, values);
   };
-  let start: KeyTuple | undefined = after && key.map(({ name }) => after[name] ?? null);
+  let start = valuesOf(after);
   try {
     return (await selectPage(columns, table.rows, start)).map((row) => putOf(shape, row));
   } catch (error) {
@@ -82,6 +85,16 @@ export async function readMysqlPage(
     if (keys.length === 0 || puts.length > 0) return puts;
     start = keys.at(-1);
   }
+}
+
+/** It ignores the option `where`, which could make it read the whole table. */
+export async function readLastMysqlKey(
+  connection: SqlConnection,
+  { key, shape, sql }: MysqlTable,
+): Promise<Row | undefined> {
+  const from = `${sql} t ${keyOrder(key, 'desc')} limit 1`;
+  const [last] = await select(connection, key, 'null', from, []);
+  return last && deleteOf(shape, last.slice(0, key.length)).key;
 }
 
 /** `records` are lists of values, as JSON. */

@@ -7,13 +7,20 @@ import type { ColumnValue, Row } from '../../contracts/index.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
 import { splitBySize } from '../shared/steps.ts';
-import type { RefusedRow, RowWriter, TableLink, TableStep, WriteFault } from '../sink/dialect.ts';
+import type {
+  KeyPage,
+  RefusedRow,
+  RowWriter,
+  TableLink,
+  TableStep,
+  WriteFault,
+} from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
 import type { TargetTable } from '../sink/schema.ts';
 import type { SinkWork } from '../sink/work.ts';
 import { asText, fromText, isBinary, quoteMysqlName } from './mysql-catalog.ts';
 import { fitterFor, type MysqlTargetColumn, spellForSource } from './mysql-fit.ts';
-import { pageClauses } from './mysql-keys.ts';
+import { type KeyComparison, keyOrder, keyRange } from './mysql-keys.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 
 export type MysqlTargetTable = TargetTable<MysqlStoredColumn>;
@@ -164,27 +171,33 @@ export class MysqlRows implements RowWriter<MysqlStoredColumn> {
     return different;
   }
 
-  async readKeys(
+  readKeys(table: MysqlTargetTable, { after, limit, until }: KeyPage): Promise<readonly Row[]> {
+    const { key } = table;
+    const tupleOf = (row?: Row) =>
+      row &&
+      key.map((column) => {
+        const value = row[column.source] ?? null;
+        const fitted = fitterFor(column)(value);
+        return typeof fitted === 'string' ? fitted : value;
+      });
+    const range = keyRange(key, tupleOf(after), tupleOf(until));
+    return this.#selectKeys(table, range, `${keyOrder(key)} limit ${limit}`);
+  }
+
+  async readLastKey(table: MysqlTargetTable): Promise<Row | undefined> {
+    const all = keyRange(table.key, undefined, undefined);
+    return (await this.#selectKeys(table, all, `${keyOrder(table.key, 'desc')} limit 1`))[0];
+  }
+
+  async #selectKeys(
     table: MysqlTargetTable,
-    after: Row | undefined,
-    limit: number,
+    range: KeyComparison,
+    rest: string,
   ): Promise<readonly Row[]> {
-    const { key, sql } = table;
-    const start = after && key.map((column) => fitterFor(column)(after[column.source] ?? null));
-    const page = pageClauses(
-      key,
-      start?.map((value, at) =>
-        typeof value === 'string' ? value : (after?.[key[at]?.source ?? ''] ?? null),
-      ),
-    );
-    const isKeyed = list(key, (column) => `${nameOf(column)} is not null`, ' and ');
-    const clauses = page.text.replace(
-      /^(?:where (.*) )?order by/s,
-      (_, range = 'true') => `where ${isKeyed} and (${range}) order by`,
-    );
-    const text = `select ${selectKey(table, 't')} from ${sql} t ${clauses} limit ${limit}`;
-    const { rows } = await this.#connection.query(text, page.values);
-    return rows.map((row) => keyOf(table, row));
+    const isKeyed = list(table.key, (column) => `${nameOf(column)} is not null`, ' and ');
+    const text = `select ${selectKey(table, 't')} from ${table.sql} t
+      where ${isKeyed} and ${range.text} ${rest}`;
+    return (await this.#connection.query(text, range.values)).rows.map((row) => keyOf(table, row));
   }
 
   async readChildren(

@@ -15,6 +15,7 @@ import type {
   OpenedSource,
   PageQuery,
   RejectedRow,
+  Row,
   RowKey,
   SourceDescription,
   SuspendedTable,
@@ -38,7 +39,7 @@ import {
   readDefinitions,
   readState,
 } from './mysql-layouts.ts';
-import { lookUpMysql, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
+import { lookUpMysql, readLastMysqlKey, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
 import { isReplica, readServer } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT } from './mysql-table-lock.ts';
@@ -320,6 +321,12 @@ export class MysqlSource implements ChangeSource {
     return withConnection(database, signal, (connection) =>
       unreadable.readPage(() => readMysqlPage({ connection, table, unreadable }, query)),
     );
+  }
+
+  async readLastKey(name: string, signal: AbortSignal): Promise<Row | undefined> {
+    const table = this.#tables.find(({ shape }) => shape.name === name);
+    if (table === undefined) return undefined;
+    return withConnection(this.#options.database, signal, (each) => readLastMysqlKey(each, table));
   }
 
   readRows(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {

@@ -4,12 +4,8 @@ import type {
   Batch,
   Change,
   ChangedRows,
-  ChangeSink,
-  ChangeSource,
   Clock,
   Logger,
-  PageQuery,
-  Row,
   RowKey,
   SourceDescription,
   SuspendedTable,
@@ -26,23 +22,15 @@ import {
   nextStep,
   writeProgress,
 } from '../shared/copy-progress.ts';
-import {
-  type CopiedPage,
-  countPacked,
-  type PackedBatch,
-  unpackChanges,
-} from '../shared/packed-rows.ts';
-import { PageSize } from '../shared/page-size.ts';
+import { countPacked, type PackedBatch, unpackChanges } from '../shared/packed-rows.ts';
 import { findVictims } from './cascade-victims.ts';
-import type { CopyPace } from './copy-pace.ts';
+import { CopyPages, type CopyPagesParts, type RowsToWrite } from './copy-pages.ts';
 import { LockedTables } from './locked-tables.ts';
 import { readRowBatches } from './read-rows.ts';
 import { RetrySchedule } from './retry-schedule.ts';
 import type { StatusKeeper } from './sync-status.ts';
 
-export interface SessionParts {
-  readonly source: ChangeSource;
-  readonly sink: ChangeSink;
+export interface SessionParts extends CopyPagesParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly status: StatusKeeper;
@@ -51,15 +39,7 @@ export interface SessionParts {
   readonly firstPhase: CopyPhase;
   /** How often to look for deleted rows, in ms, if the source does not report them. */
   readonly sweepMs: number | undefined;
-  readonly pace: CopyPace;
-  /** Reads pages in the form that the sink takes fastest; undefined if there is no such form. */
-  readonly copies: CopyReader | undefined;
   readonly observers: ReadonlySet<ChangeObserver>;
-}
-
-export interface CopyReader {
-  /** Resolves with undefined if pages have to be read from the source as usual. */
-  readCopied(query: PageQuery, signal: AbortSignal): Promise<CopiedPage | undefined>;
 }
 
 export interface SessionStart {
@@ -91,16 +71,6 @@ const MAX_BATCHES = 32;
 /** For how long changes may wait for a copy. */
 const COPY_MS = 500;
 
-type RowsToWrite = Pick<Batch, 'changes'> & PackedBatch;
-
-interface CopyPage {
-  readonly rows: RowsToWrite;
-  /** How many rows were looked at. */
-  readonly count: number;
-  /** The last key; undefined after the last page. */
-  readonly last: Row | undefined;
-}
-
 const NOTHING: RowsToWrite = { changes: [] };
 
 export class StreamSession {
@@ -119,20 +89,14 @@ export class StreamSession {
   #cursor: string;
   #progress: CopyProgress;
   #rejected: number;
-  readonly #size = new PageSize();
-  /** Such rows are not parsed, and the reader drops those that exceed its limit in bytes. */
-  readonly #copiedSize = new PageSize({
-    maxRows: 50_000,
-    maxBytes: 4 * 1024 * 1024,
-    firstGrowth: 25,
-  });
-  /** The table whose rows both page sizes were learned from. */
-  #copied = '';
+  readonly #pages: CopyPages;
   #releaseAt: number;
   readonly #retries = new RetrySchedule();
   readonly #locked: LockedTables;
   #sweepAt: number;
   #isWaiting = false;
+  /** Whether a regular sweep has begun since the target was last up to date. */
+  #hasSwept = false;
 
   constructor(parts: SessionParts, start: SessionStart) {
     this.#parts = parts;
@@ -145,6 +109,7 @@ export class StreamSession {
     const rank = ({ name }: TableShape) => start.order.indexOf(name);
     this.shapes = [...start.description.tables].sort((one, other) => rank(one) - rank(other));
     this.converter = start.converter;
+    this.#pages = new CopyPages(parts, start.converter, this.shapes);
     this.suspended = [...start.suspended, ...start.deferred];
     this.#rejected = start.rejected;
     this.#releaseAt = parts.clock.now() + RELEASE_MS;
@@ -174,9 +139,11 @@ export class StreamSession {
       if (released !== undefined) await this.#apply(NOTHING, released, this.#progress, signal);
       this.#releaseAt = clock.now() + RELEASE_MS;
     }
-    if (clock.now() >= this.#sweepAt && !this.#isCopying()) {
+    // Sweeps that take longer than `sweepMs` would follow each other, and `caughtUp` never resolve.
+    if (clock.now() >= this.#sweepAt && !this.#isCopying() && !(isAwaited && this.#hasSwept)) {
       await this.#begin(this.#order, 'deletes', signal);
       this.#sweepAt = clock.now() + (sweepMs ?? 0);
+      this.#hasSwept = true;
     }
     if (pace.isCopyDue()) {
       if (!this.#isCopying()) await this.beginCopies(undefined, signal);
@@ -195,6 +162,7 @@ export class StreamSession {
     if (isComplete && isAwaited && (await this.#meetsLock(source.checkLayout?.(signal))))
       return false;
     if (isComplete) status.catchUp();
+    if (isIdle) this.#hasSwept = false;
     return isComplete;
   }
 
@@ -219,6 +187,7 @@ export class StreamSession {
       const isReleaseDue = clock.now() >= this.#releaseAt;
       status.refuse(source.refused?.length ?? 0);
       if (count > 0) status.receive(read.ageMs);
+      this.#pages.observe(read);
       // A row may be refused only because its parent, or its children, are in a later batch.
       if (!read.isComplete) this.#retries.hasten();
       // The cursor of a source without changes moves as well, but is not worth a write each time.
@@ -313,10 +282,10 @@ export class StreamSession {
     const { clock, pace, source, status } = this.#parts;
     const until = clock.now() + (source.readsAhead === true ? COPY_MS : 0);
     let step: CopyStep = first;
-    const read = () => this.#blame(step, this.#locked.attempt(this.#readPage(step, signal)));
+    const read = () => this.#blame(step, this.#locked.attempt(this.#pages.read(step, signal)));
     let page = await read();
     while (page !== undefined) {
-      const progress = advance(this.#progress, step, page.last);
+      const progress = advance(this.#progress, step, page.next);
       const writing = this.#blame(step, this.#apply(page.rows, this.#cursor, progress, signal));
       pace.count(page.count);
       const next = nextStep(progress, order);
@@ -350,32 +319,6 @@ export class StreamSession {
     }
   }
 
-  async #readPage({ after, phase, table }: CopyStep, signal: AbortSignal): Promise<CopyPage> {
-    const { copies, pace, sink, source } = this.#parts;
-    if (phase !== 'rows') {
-      const limit = Math.min(SWEPT_AT_ONCE, pace.maxRows);
-      const keys = await sink.readKeys({ table, after, limit }, signal);
-      const rows = keys.map((key): RowKey => ({ table, key }));
-      const changes = rows.length === 0 ? [] : await source.findMissing(rows, signal);
-      return { rows: { changes }, count: keys.length, last: keys.at(-1) };
-    }
-    if (table !== this.#copied) for (const size of [this.#size, this.#copiedSize]) size.reset();
-    this.#copied = table;
-    const limit = Math.min(this.#copiedSize.rows, pace.maxRows);
-    const reader = this.converter.has(table) ? undefined : copies;
-    const page = await reader?.readCopied({ table, after, limit }, signal);
-    if (page !== undefined) {
-      const { last, rows } = page;
-      this.#copiedSize.learnBytes(rows.count, rows.lines.length);
-      const copied = rows.count === 0 ? undefined : rows;
-      return { rows: { changes: [], copied }, count: rows.count, last };
-    }
-    const query = { table, after, limit: Math.min(this.#size.rows, pace.maxRows) };
-    const changes = await source.readPage(query, signal);
-    this.#size.learn(changes);
-    return { rows: { changes }, count: changes.length, last: keyOf(changes.at(-1)) };
-  }
-
   /** Writes the rejected rows again. One that succeeds may be what another one waits for. */
   async retry(signal: AbortSignal): Promise<void> {
     const { clock, sink, stream } = this.#parts;
@@ -399,8 +342,6 @@ export class StreamSession {
   }
 }
 
-const SWEPT_AT_ONCE = 1000;
-
 /** Waits for both, even if one fails. */
 async function both<One, Other>(
   one: Promise<One>,
@@ -408,8 +349,4 @@ async function both<One, Other>(
 ): Promise<readonly [One, Other]> {
   await Promise.allSettled([one, other]);
   return [await one, await other];
-}
-
-function keyOf(change: Change | undefined): Row | undefined {
-  return change === undefined || change.type === 'truncate' ? undefined : change.key;
 }

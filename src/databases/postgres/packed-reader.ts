@@ -1,10 +1,11 @@
 // Reads rows of PostgreSQL in forms that another PostgreSQL server takes as they are.
-import type { Change, PageQuery } from '../../contracts/index.ts';
+import type { Change, PageQuery, Row } from '../../contracts/index.ts';
 import { type CopiedPage, joinTexts, type PackedRows } from '../shared/packed-rows.ts';
 import { bytesOf } from '../shared/page-size.ts';
 import type { SqlConnection, SqlCopy, SqlParameter } from '../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { parseLine } from './copied-rows.ts';
+import { keyOrder, keyRange } from './key-range.ts';
 import { columnValue } from './row-reader.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 
@@ -111,23 +112,22 @@ export async function readCopiedPage(
   connection: SqlConnection,
   copy: SqlCopy,
   { columns, key, rows, shape }: PostgresSourceTable,
-  { after, limit }: PageQuery,
+  { after, limit, until }: PageQuery,
 ): Promise<CopiedPage> {
-  const names = list(key, ({ name }) => `t.${quoteName(name)}`);
-  const setting = (at: number) => `'${SCHEMA}.after_${at}'`;
-  if (after !== undefined) {
-    // The statement `copy` takes no parameters.
-    const values = key.map(({ name }) => after[name] ?? null);
-    const set = list(key, (_, at) => `set_config(${setting(at)}, $${at + 1}, true)`);
-    await connection.query(`select ${set}`, values);
+  // The statement `copy` takes no parameters.
+  const setting = (at: number) => `'${SCHEMA}.bound_${at}'`;
+  const valuesOf = (row?: Row) => row && key.map(({ name }) => row[name] ?? null);
+  const parameter = (at: number) => `current_setting(${setting(at)})`;
+  const range = keyRange(key, valuesOf(after), valuesOf(until), parameter);
+  if (range.values.length > 0) {
+    const set = list(range.values, (_, at) => `set_config(${setting(at)}, $${at + 1}, true)`);
+    await connection.query(`select ${set}`, range.values);
   }
-  const bounds = list(key, ({ type }, at) => `current_setting(${setting(at)})::${type}`);
-  const start = after === undefined ? 'true' : `(${names}) > (${bounds})`;
   const values = list(columns, (column) => {
     return `${columnValue(column)}${SAME_AS_TEXT.test(column.type) ? '' : '::text'}`;
   });
-  const text = `copy (select ${values} from ${rows} t where ${start}
-    order by ${names} limit ${limit}) to stdout`;
+  const text = `copy (select ${values} from ${rows} t where ${range.text}
+    ${keyOrder(key)} limit ${limit}) to stdout`;
   const { count, last, lines } = await copy.read(text, MAX_BYTES);
   const sources = columns.map(({ name }) => name);
   const end = last === undefined ? undefined : parseLine(Buffer.from(last).toString());

@@ -111,11 +111,11 @@ function queriesOf(
     });
   };
   return {
-    findEnd: async (after, count, signal) => {
+    findEnd: async (range, count, signal) => {
       // The subquery keeps the server from writing the keys that it skips as text.
       const text = (from: string) => `select ${texts}
         from (select ${names} from ${from} order by ${names} offset ${count - 1} limit 1) t`;
-      return (await select({ after, last: undefined }, signal, text))[0];
+      return (await select(range, signal, text))[0];
     },
     checksum: async (range, signal) => {
       const text = (from: string) =>

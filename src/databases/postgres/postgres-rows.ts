@@ -7,10 +7,11 @@ import type { SqlConnection, SqlParameter } from '../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../shared/sql-text.ts';
 import { splitBySize } from '../shared/steps.ts';
 import { divide } from '../sink/attempts.ts';
-import type { RefusedRow, RowWriter, TableLink, TableStep } from '../sink/dialect.ts';
+import type { KeyPage, RefusedRow, RowWriter, TableLink, TableStep } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
 import type { TargetTable } from '../sink/schema.ts';
 import type { SinkWork } from '../sink/work.ts';
+import { keyOrder, keyRange, type RangeCondition } from './key-range.ts';
 import { tryQuery } from './postgres-attempt.ts';
 import { blamePostgres, faultOf } from './postgres-faults.ts';
 import {
@@ -211,21 +212,27 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
     return type === 'delete' ? different : different.concat(failed.map(({ row }) => row));
   }
 
-  async readKeys(
+  readKeys(table: PostgresTargetTable, { after, limit, until }: KeyPage): Promise<readonly Row[]> {
+    const { key } = table;
+    const tupleOf = (row?: Row) => row && valuesOf(key, [row]).flat();
+    const range = keyRange(key, tupleOf(after), tupleOf(until));
+    return this.#selectKeys(table, range, `${keyOrder(key)} limit ${limit}`);
+  }
+
+  async readLastKey(table: PostgresTargetTable): Promise<Row | undefined> {
+    const all = keyRange(table.key, undefined, undefined);
+    return (await this.#selectKeys(table, all, `${keyOrder(table.key, 'desc')} limit 1`))[0];
+  }
+
+  async #selectKeys(
     table: PostgresTargetTable,
-    after: Row | undefined,
-    limit: number,
+    range: RangeCondition,
+    rest: string,
   ): Promise<readonly Row[]> {
-    const { key, sql } = table;
-    // Without the t, `order by` would mean the column of the result, and sort numbers as texts.
-    const names = list(key, ({ name }) => `t.${quoteName(name)}`);
-    const bounds = list(key, ({ type }, at) => `$${at + 1}::text::${type}`);
-    const isKeyed = list(key, ({ name }) => `t.${quoteName(name)} is not null`, ' and ');
-    const start = after === undefined ? '' : `and (${names}) > (${bounds})`;
-    const text = `select ${selectKey(table, 't')} from ${sql} t where ${isKeyed} ${start}
-      order by ${names} limit ${limit}`;
-    const values = after === undefined ? [] : valuesOf(key, [after]).flat();
-    return (await this.#connection.query(text, values)).rows.map((row) => keyOf(table, row));
+    const isKeyed = list(table.key, ({ name }) => `t.${quoteName(name)} is not null`, ' and ');
+    const text = `select ${selectKey(table, 't')} from ${table.sql} t
+      where ${isKeyed} and ${range.text} ${rest}`;
+    return (await this.#connection.query(text, range.values)).rows.map((row) => keyOf(table, row));
   }
 
   async readChildren(

@@ -1,5 +1,5 @@
 // Reads the present rows of a PostgreSQL table, by key or page by page.
-import type { Change, PageQuery } from '../../contracts/index.ts';
+import type { Change, PageQuery, Row } from '../../contracts/index.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
 import {
   deleteOf,
@@ -16,6 +16,7 @@ import {
   type UnreadableRows,
 } from '../shared/unreadable-rows.ts';
 import type { CatalogColumn } from './catalog.ts';
+import { keyOrder, keyRange } from './key-range.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 
 const TOO_LONG = /"(a value of \d+ bytes is too long for a string)"/;
@@ -52,15 +53,23 @@ async function selectPage(
   { key }: PostgresSourceTable,
   columns: readonly CatalogColumn[],
   from: string,
-  { after, limit }: PageQuery,
+  { after, limit, until }: PageQuery,
 ): Promise<readonly KeyTuple[]> {
-  const names = list(key, ({ name }) => `t.${quoteName(name)}`);
-  const values = key.map(({ name }) => after?.[name] ?? null);
-  const bounds = list(key, ({ type }, at) => `$${at + 1}::text::${type}`);
-  const start = after === undefined ? 'true' : `(${names}) > (${bounds})`;
-  const text = `select ${select(columns)} from ${from} t where ${start}
-    order by ${names} limit ${limit}`;
-  return (await connection.query(text, after === undefined ? [] : values)).rows;
+  const valuesOf = (row?: Row) => row && key.map(({ name }) => row[name] ?? null);
+  const range = keyRange(key, valuesOf(after), valuesOf(until));
+  const text = `select ${select(columns)} from ${from} t where ${range.text}
+    ${keyOrder(key)} limit ${limit}`;
+  return (await connection.query(text, range.values)).rows;
+}
+
+/** It ignores the option `where`, which could make it read the whole table. */
+export async function readLastKey(
+  connection: SqlConnection,
+  { catalog, key, shape }: PostgresSourceTable,
+): Promise<Row | undefined> {
+  const text = `select ${select(key)} from ${catalog.sql} t ${keyOrder(key, 'desc')} limit 1`;
+  const [last] = (await connection.query(text)).rows;
+  return last && deleteOf(shape, last).key;
 }
 
 /** As `readPage`, but it leaves out the rows that cannot be read, and lists them. */

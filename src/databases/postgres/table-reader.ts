@@ -6,6 +6,7 @@ import type {
   DescribeOptions,
   PageQuery,
   RejectedRow,
+  Row,
   RowKey,
   SourceDescription,
 } from '../../contracts/index.ts';
@@ -22,7 +23,13 @@ import { isAboutValues, UnreadableRows } from '../shared/unreadable-rows.ts';
 import { isLockTimeout } from './capture-installer.ts';
 import { findTable } from './catalog.ts';
 import { readCopiedPage } from './packed-reader.ts';
-import { readAround, readPage, readPageAround, spellPostgresKey } from './row-reader.ts';
+import {
+  readAround,
+  readLastKey,
+  readPage,
+  readPageAround,
+  spellPostgresKey,
+} from './row-reader.ts';
 import { type PostgresSourceTable, readSourceTable } from './source-table.ts';
 import { readTableName } from './table-name.ts';
 import { IS_REWRITTEN, newPartitions, readStates } from './table-state.ts';
@@ -243,6 +250,15 @@ export abstract class TableReader {
         inSnapshot((connection) => readPageAround({ connection, table, unreadable }, query)),
       );
     }
+  }
+
+  async readLastKey(name: string, signal: AbortSignal): Promise<Row | undefined> {
+    const table = this.tables.find(({ shape }) => shape.name === name);
+    if (table === undefined) return undefined;
+    return this.inSnapshot(signal, (connection, read) => {
+      read.add(table);
+      return readLastKey(connection, table);
+    });
   }
 
   /** Resolves with undefined if the driver has no `copy`, or a row may be unreadable. */

@@ -1,16 +1,14 @@
 // How far the copies of whole tables have come. First, rows that the source no longer has are
 // deleted from the target, because they may hold unique values that other rows need. Then all rows
 // are copied. Changes are applied all the while, so a copy is never out of date.
-import type { Row } from '../../contracts/index.ts';
+import type { ScanPosition } from './bounded-scan.ts';
 
 /** `deletes` is a `sweep` without a copy after it. */
 export type CopyPhase = 'sweep' | 'rows' | 'deletes';
 
-export interface CopyStep {
+export interface CopyStep extends ScanPosition {
   readonly table: string;
   readonly phase: CopyPhase;
-  /** The last key that is done. */
-  readonly after?: Row | undefined;
   /** The table's changes are being skipped. Its copy begins when that has ended. */
   readonly isSuspended?: true;
 }
@@ -57,14 +55,14 @@ export function nextStep(progress: CopyProgress, order: readonly string[]): Copy
     .sort((one, other) => rank(one) - rank(other))[0];
 }
 
-/** `last` is the last key of the page that was applied; undefined after the last page. */
+/** `next` is the position after the page that was applied; undefined after the last page. */
 export function advance(
   progress: CopyProgress,
   step: CopyStep,
-  last: Row | undefined,
+  next: ScanPosition | undefined,
 ): CopyProgress {
   const { phase, table } = step;
   const others = progress.filter((each) => each.table !== table);
-  if (last !== undefined) return [...others, { table, phase, after: last }];
+  if (next !== undefined) return [...others, { table, phase, ...next }];
   return phase === 'sweep' ? [...others, { table, phase: 'rows' }] : others;
 }

@@ -26,12 +26,8 @@ export interface RangeChecksum {
 export interface KeyRanges {
   /** If two tables have the same signature, their ranges and checksums can be compared. */
   readonly signature: string;
-  /** The key that is `rows` rows after `after`; undefined if there are fewer. */
-  findEnd(
-    after: KeyTuple | undefined,
-    rows: number,
-    signal: AbortSignal,
-  ): Promise<KeyTuple | undefined>;
+  /** The key of the last of the first `rows` rows in the range; undefined if it has fewer. */
+  findEnd(range: KeyRange, rows: number, signal: AbortSignal): Promise<KeyTuple | undefined>;
   checksum(range: KeyRange, signal: AbortSignal): Promise<RangeChecksum>;
   readKeys(range: KeyRange, limit: number, signal: AbortSignal): Promise<readonly KeyTuple[]>;
 }

@@ -1,7 +1,7 @@
 // The interface that a database implements to be the target of `SqlSink`: its catalog, its
 // statements, and the meaning of its errors. The rules of replication are not here; they are the
 // same for all.
-import type { Batch, Change, ColumnValue, Row } from '../../contracts/index.ts';
+import type { Batch, Change, ColumnValue, PageQuery, Row } from '../../contracts/index.ts';
 import type { CopiedRows, PackedRows } from '../shared/packed-rows.ts';
 import type { WriteStep } from '../shared/steps.ts';
 import type {
@@ -34,6 +34,8 @@ export interface RefusedRow {
 }
 
 export type TableStep<Column extends StoredColumn> = WriteStep<TargetTable<Column>>;
+
+export type KeyPage = Omit<PageQuery, 'table'>;
 
 export interface StoredCursor {
   readonly fence: number;
@@ -114,11 +116,9 @@ export interface RowWriter<Column extends StoredColumn> {
   findUnfit(step: TableStep<Column>): DialectResult<readonly RefusedRow[]>;
   /** Returns the rows of a `put` or a `delete` that are not as the step would leave them. */
   findDifferent(step: TableStep<Column>): DialectResult<readonly Row[]>;
-  readKeys(
-    table: TargetTable<Column>,
-    after: Row | undefined,
-    limit: number,
-  ): DialectResult<readonly Row[]>;
+  readKeys(table: TargetTable<Column>, page: KeyPage): DialectResult<readonly Row[]>;
+  /** See `ChangeSink.readLastKey`. */
+  readLastKey(table: TargetTable<Column>): DialectResult<Row | undefined>;
   /** Returns the keys of rows that refer to these parents. Needed where foreign keys cascade. */
   readChildren?(
     link: TableLink<Column>,

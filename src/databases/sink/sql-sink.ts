@@ -340,13 +340,19 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const stream = this.#stream?.name;
     // In this order, the register has every stream whose rows were read.
     const [keys, register] = await this.#dialect.transact('read', signal, function* (session) {
-      const page = yield* wait(session.rows.readKeys(table, query.after, query.limit));
+      const page = yield* wait(session.rows.readKeys(table, query));
       return [page, yield* loadRegister(session.streams)] as const;
     });
     const rivals = findRivals(register, stream, feed);
     if (rivals.length === 0) return keys;
     this.#writer?.warnOfRivals(table, rivals);
     return [];
+  }
+
+  async readLastKey(name: string, signal: AbortSignal): Promise<Row | undefined> {
+    const table = this.#survey?.byName.get(name);
+    if (table === undefined) return undefined;
+    return this.#dialect.transact('read', signal, ({ rows }) => wait(rows.readLastKey(table)));
   }
 
   findDifferent(changes: readonly Change[], signal: AbortSignal): Promise<readonly RowKey[]> {
@@ -398,7 +404,7 @@ function* copyEmptyTables<Column extends StoredColumn>(
 ): SinkWork<string | undefined> {
   const empty: string[] = [];
   for (const table of tables) {
-    if ((yield* wait(rows.readKeys(table, undefined, 1))).length === 0) empty.push(table.name);
+    if ((yield* wait(rows.readLastKey(table))) === undefined) empty.push(table.name);
   }
   if (empty.length === 0) return progress;
   return writeProgress(beginCopies(readProgress(progress), empty, 'rows'));

@@ -85,7 +85,7 @@ function* truncate<Column extends StoredColumn>(
   const kept = new Set(puts.map((row) => keyText(table, row)));
   const rows: Row[] = [];
   for (let after: Row | undefined, isFirst = true; isFirst || after; isFirst = false) {
-    const keys = yield* wait(attempts.writer.readKeys(table, after, KEYS_AT_ONCE));
+    const keys = yield* wait(attempts.writer.readKeys(table, { after, limit: KEYS_AT_ONCE }));
     rows.push(...keys.filter((key) => !kept.has(keyText(table, key))));
     after = keys.at(-1);
   }

@@ -1,5 +1,5 @@
 // Finds rows of SQLite by their keys, for both the source and the sink.
-import type { ColumnValue } from '../../contracts/index.ts';
+import type { ColumnValue, Row } from '../../contracts/index.ts';
 import { list } from '../shared/sql-text.ts';
 import type { SqliteConnection, SqliteValue } from './from-sqlite.ts';
 import {
@@ -80,9 +80,38 @@ export function hasKey(
   return { text: list(wanted, compare, ' and '), values: wanted.flat().map(boundValue) };
 }
 
+/**
+ * The last key of the table. Its values have their exact form, because the row may be gone when a
+ * scan compares with it, and only the row could say whether 5 is a number or a text.
+ */
+export function readLastKey(connection: SqliteConnection, table: KeyedRows): Row | undefined {
+  const { key, sql } = table;
+  const text = `select ${selectFields(table, key)} from ${sql} t
+    order by ${list(key, (field) => `t.${field.sql} desc`)} limit 1`;
+  const values = connection.select(text)[0]?.map(readExact);
+  const entryOf = ({ affinity, source }: SqliteField, at: number) =>
+    [source, exactText(affinity, values?.[at] ?? null)] as const;
+  return values && Object.fromEntries(key.map(entryOf));
+}
+
+/** The condition for the rows t after `after`, up to a result of `readLastKey`. */
+export function isInRange(
+  connection: SqliteConnection,
+  table: KeyedRows,
+  after: Texts | undefined,
+  until: Row | undefined,
+): SqlFragment {
+  const start = after && isAfter(table, findStart(connection, table, after));
+  const last = table.key.map((each) => exactValue(each.affinity, until?.[each.source] ?? null));
+  const end = until && isAfter(table, last);
+  return {
+    text: `${start?.text ?? '1'} and not coalesce(${end?.text ?? '0'}, 0)`,
+    values: [...(start?.values ?? []), ...(end?.values ?? [])],
+  };
+}
+
 /** The condition for the rows t after this key, in the order of the key. */
-export function isAfter(connection: SqliteConnection, table: KeyedRows, texts: Texts): SqlFragment {
-  const start = findStart(connection, table, texts);
+function isAfter(table: KeyedRows, start: readonly ExactValue[]): SqlFragment {
   const names = table.key.map(({ sql }) => `t.${sql}`);
   if (!start.includes(null)) {
     const text = `(${names.join()}) > (${list(start, parameterFor)})`;

@@ -19,7 +19,7 @@ import {
 import { sqliteCodeOf } from './sqlite-error.ts';
 import {
   hasKey,
-  isAfter,
+  isInRange,
   type KeyedRows,
   readKey,
   type SqliteField,
@@ -208,15 +208,15 @@ function codeOfUnreadable(error: unknown): string | undefined {
 export function readSqlitePage(
   connection: SqliteConnection,
   table: SqliteSourceTable,
-  { after, limit }: PageQuery,
+  { after, limit, until }: PageQuery,
   unreadable: UnreadableRows,
 ): readonly Change[] {
   const { fields, key } = table;
   const select = (read: readonly SqliteField[], from: string, texts?: readonly ColumnValue[]) => {
-    const start = texts && isAfter(connection, table, texts);
+    const range = isInRange(connection, table, texts, until);
     const text = `select ${selectFields(table, read)} from ${from} t
-      where ${start?.text ?? 'true'} order by ${list(key, (each) => `t.${each.sql}`)} limit ?`;
-    return connection.select(text, [...(start?.values ?? []), BigInt(limit)]);
+      where ${range.text} order by ${list(key, (each) => `t.${each.sql}`)} limit ?`;
+    return connection.select(text, [...range.values, BigInt(limit)]);
   };
   let start = after && key.map(({ source }) => after[source] ?? null);
   try {

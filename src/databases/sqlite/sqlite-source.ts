@@ -14,6 +14,7 @@ import type {
   OpenedSource,
   PageQuery,
   RejectedRow,
+  Row,
   RowKey,
   SourceDescription,
   SuspendedTable,
@@ -29,6 +30,7 @@ import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../share
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite } from './sqlite-error.ts';
+import { readLastKey } from './sqlite-keys.ts';
 import {
   readByKey,
   readRecorded,
@@ -373,6 +375,11 @@ export class SqliteSource implements ChangeSource {
         return readSqlitePage(connection, table, query, this.#unreadable);
       }),
     );
+  }
+
+  async readLastKey(name: string, signal: AbortSignal): Promise<Row | undefined> {
+    const table = this.#tables.find(({ shape }) => shape.name === name);
+    return table && this.#run('read', signal, (connection) => readLastKey(connection, table));
   }
 
   readRows(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {

@@ -4,7 +4,7 @@ import type { Row } from '../../contracts/index.ts';
 import { messageOf } from '../shared/database-error.ts';
 import { list } from '../shared/sql-text.ts';
 import { keyText } from '../shared/steps.ts';
-import type { RefusedRow, RowWriter, TableStep, WriteFault } from '../sink/dialect.ts';
+import type { KeyPage, RefusedRow, RowWriter, TableStep, WriteFault } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
 import type { SinkWork } from '../sink/work.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
@@ -12,9 +12,10 @@ import { sqliteCodeOf } from './sqlite-error.ts';
 import { fieldOf, fitValue, type TargetField } from './sqlite-fit.ts';
 import {
   boundValue,
-  isAfter,
+  isInRange,
   type KeyedRows,
   parameterFor,
+  readLastKey,
   selectFields,
   textOf,
 } from './sqlite-keys.ts';
@@ -106,15 +107,19 @@ export class SqliteWriter implements RowWriter<SqliteStoredColumn> {
     return type === 'delete' ? different : different.concat(unfit.map(({ row }) => row));
   }
 
-  readKeys(table: SqliteTargetTable, after: Row | undefined, limit: number): readonly Row[] {
+  readLastKey(table: SqliteTargetTable): Row | undefined {
+    return readLastKey(this.#connection, keyedRows(table));
+  }
+
+  readKeys(table: SqliteTargetTable, { after, limit, until }: KeyPage): readonly Row[] {
     const keyed = keyedRows(table);
     const { key, sql } = keyed;
     const texts = after && key.map(({ source }) => after[source] ?? null);
-    const start = texts && isAfter(this.#connection, keyed, texts);
-    const text = `select ${selectFields(keyed, key)} from ${sql} t where ${start?.text ?? 'true'}
+    const range = isInRange(this.#connection, keyed, texts, until);
+    const text = `select ${selectFields(keyed, key)} from ${sql} t where ${range.text}
       order by ${list(key, (field) => `t.${field.sql}`)} limit ${limit}`;
     return this.#connection
-      .select(text, start?.values)
+      .select(text, range.values)
       .map((row) =>
         Object.fromEntries(
           key.map((field, at) => [field.source, textOf(field, readExact(row[at]))]),

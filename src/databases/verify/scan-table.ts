@@ -3,10 +3,12 @@
 // Otherwise the source's rows are compared by the target, and the target's keys are looked up in
 // the source.
 //
-// Writes continue meanwhile, so a row that is found here may only be on its way.
-import type { Row, RowKey, TableShape } from '../../contracts/index.ts';
+// Writes continue meanwhile, so a row that is found here may only be on its way. Each scan ends
+// at a high-water mark; see `bounded-scan.ts`.
+import type { PageQuery, Row, RowKey, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { StreamSession } from '../pipeline/stream-session.ts';
+import { lastKeyOf, nextPosition, type ScanPosition } from '../shared/bounded-scan.ts';
 import { sqlStateOf } from '../shared/database-error.ts';
 import type { KeyRange, KeyRanges } from '../shared/database-probe.ts';
 import type { KeyTuple } from '../shared/key-spellings.ts';
@@ -20,8 +22,8 @@ export interface ScannedRows {
 }
 
 interface ScannedPage extends ScannedRows {
-  /** The last key; undefined at the end of the table. */
-  readonly last: Row | undefined;
+  /** Undefined at the end of the table. */
+  readonly next: ScanPosition | undefined;
 }
 
 interface RangePair {
@@ -49,20 +51,24 @@ export class TableScan {
   async *scan(): AsyncGenerator<ScannedRows, void, undefined> {
     const ranges = await this.#access.run((session, signal) => this.#openRanges(session, signal));
     if (ranges !== undefined) return yield* this.#scanRanges(ranges);
-    yield* this.#pages((after) => this.#compareRows(after));
-    if (!this.#access.keepsExtraRows) yield* this.#pages((after) => this.#findExtraRows(after));
+    yield* this.#scanRows({});
+  }
+
+  async *#scanRows(first: ScanPosition): AsyncGenerator<ScannedRows, void, undefined> {
+    yield* this.#pages((position) => this.#compareRows(position), first);
+    if (this.#access.keepsExtraRows) return;
+    yield* this.#pages((position) => this.#findExtraRows(position), {});
   }
 
   async *#pages(
-    read: (after: Row | undefined) => Promise<ScannedPage>,
-    first?: Row,
+    read: (position: ScanPosition) => Promise<ScannedPage>,
+    first: ScanPosition,
   ): AsyncGenerator<ScannedRows, void, undefined> {
-    let after = first;
-    do {
-      const page = await read(after);
+    for (let position: ScanPosition | undefined = first; position !== undefined; ) {
+      const page = await read(position);
       yield page;
-      after = page.last;
-    } while (after !== undefined);
+      position = page.next;
+    }
   }
 
   async #openRanges(session: StreamSession, signal: AbortSignal): Promise<RangePair | undefined> {
@@ -75,46 +81,46 @@ export class TableScan {
   }
 
   async *#scanRanges(ranges: RangePair): AsyncGenerator<ScannedRows, void, undefined> {
-    const { clock, keepsExtraRows } = this.#access;
-    let after: Row | undefined;
+    const { clock, keepsExtraRows, run, source } = this.#access;
+    const until = await run(async (_, signal) => source.readLastKey?.(this.#shape.name, signal));
+    let position: ScanPosition = { until };
     for (let size = MIN_RANGE_ROWS; ; ) {
       const startedMs = clock.now();
-      let page = await this.#compareChecksums(ranges, after, size);
+      let page = await this.#compareChecksums(ranges, position, size);
       if (page === 'unequal' && size > MIN_RANGE_ROWS) {
         size /= RANGE_FACTOR;
         continue;
       }
-      if (page === 'unusable') {
-        yield* this.#pages((each) => this.#compareRows(each), after);
-        if (!keepsExtraRows) yield* this.#pages((each) => this.#findExtraRows(each));
-        return;
-      }
+      if (page === 'unusable') return yield* this.#scanRows(position);
       if (page === 'unequal') {
-        page = await this.#compareRows(after);
-        if (!keepsExtraRows) yield* this.#findExtraRowsIn(ranges.target, after, page.last);
+        page = await this.#compareRows(position);
+        const range = { after: position.after, until: page.next?.after };
+        if (!keepsExtraRows) yield* this.#findExtraRowsIn(ranges.target, range);
       } else if ((clock.now() - startedMs) * RANGE_FACTOR < MAX_RANGE_MS) {
         size = Math.min(MAX_RANGE_ROWS, size * RANGE_FACTOR);
       }
       yield page;
-      if (page.last === undefined) return;
-      after = page.last;
+      if (page.next === undefined) return;
+      position = page.next;
     }
   }
 
   #compareChecksums(
     { source, target }: RangePair,
-    afterRow: Row | undefined,
+    position: ScanPosition,
     size: number,
   ): Promise<ScannedPage | 'unequal' | 'unusable'> {
-    const after = afterRow && this.#valuesOf(afterRow);
+    const rest = this.#rangeOf(position);
     return this.#access.run(async (_, signal) => {
       try {
-        const range = { after, last: await source.findEnd(after, size, signal) };
+        // The last range is open, because the target may have rows after those of the source.
+        const range = { ...rest, last: await source.findEnd(rest, size, signal) };
         const sums = [source.checksum(range, signal), target.checksum(range, signal)] as const;
         await Promise.allSettled(sums);
         const [ours, theirs] = await Promise.all(sums);
         if (ours.rows !== theirs.rows || ours.sum !== theirs.sum) return 'unequal';
-        return { rows: ours.rows, suspects: [], last: range.last && this.#rowOf(range.last) };
+        const next = range.last && { ...position, after: this.#rowOf(range.last) };
+        return { rows: ours.rows, suspects: [], next };
       } catch (error) {
         // A server may lack the hash function, or the target's type may refuse a key.
         if (isRefusedQuery(error)) return 'unusable';
@@ -123,52 +129,61 @@ export class TableScan {
     });
   }
 
-  #compareRows(after: Row | undefined): Promise<ScannedPage> {
+  #compareRows({ after, until }: ScanPosition): Promise<ScannedPage> {
     const { findDifferent, run, source } = this.#access;
     return run(async (session, signal) => {
-      const query = { table: this.#shape.name, after, limit: this.#size.rows };
-      const page = await source.readPage(query, signal);
+      const query = { table: this.#shape.name, after, until, limit: this.#size.rows };
+      const read = (each: PageQuery) => source.readPage(each, signal);
+      const page = await read(query);
+      const [count, last] = [page.length, lastKeyOf(page)];
+      const next = await nextPosition({ side: source, query, count, last, read }, signal);
       this.#size.learn(page);
       const { changes, refused } = session.converter.convert(page);
       const different = changes.length === 0 ? [] : await findDifferent(changes, signal);
-      const last = page.at(-1);
-      const suspects = [...different, ...refused];
-      return { rows: page.length, suspects, last: last && 'key' in last ? last.key : undefined };
+      return { rows: count, suspects: [...different, ...refused], next };
     });
   }
 
-  #findExtraRows(after: Row | undefined): Promise<ScannedPage> {
-    const query = { table: this.#shape.name, after, limit: KEYS_PER_PAGE };
-    return this.#lookUp((signal) => this.#access.sink.readKeys(query, signal));
-  }
-
-  #findExtraRowsIn(
-    target: KeyRanges,
-    first: Row | undefined,
-    last: Row | undefined,
-  ): AsyncGenerator<ScannedRows, void, undefined> {
-    const read = async (after: Row | undefined, signal: AbortSignal) => {
-      const range: KeyRange = {
-        after: after && this.#valuesOf(after),
-        last: last && this.#valuesOf(last),
-      };
-      return (await target.readKeys(range, KEYS_PER_PAGE, signal)).map((key) => this.#rowOf(key));
-    };
-    return this.#pages((after) => this.#lookUp((signal) => read(after, signal)), first);
-  }
-
-  #lookUp(readKeys: (signal: AbortSignal) => Promise<readonly Row[]>): Promise<ScannedPage> {
-    const { run, source } = this.#access;
+  #findExtraRows({ after, until }: ScanPosition): Promise<ScannedPage> {
+    const { run, sink } = this.#access;
+    const query = { table: this.#shape.name, after, until, limit: KEYS_PER_PAGE };
     return run(async (_, signal) => {
-      const keys = (await readKeys(signal)).map((key) => ({ table: this.#shape.name, key }));
-      const absent = keys.length === 0 ? [] : await source.findMissing(keys, signal);
-      const suspects = absent.flatMap((change) => ('key' in change ? [change] : []));
-      return { rows: 0, suspects, last: keys.at(-1)?.key };
+      const read = (each: PageQuery) => sink.readKeys(each, signal);
+      const keys = await read(query);
+      const [count, last] = [keys.length, keys.at(-1)];
+      const next = await nextPosition({ side: sink, query, count, last, read }, signal);
+      return { rows: 0, suspects: await this.#findAbsent(keys, signal), next };
     });
   }
 
-  #valuesOf(key: Row): KeyTuple {
-    return this.#shape.key.map((name) => key[name] ?? null);
+  /** An open range ends at the last key that the target has now. */
+  async *#findExtraRowsIn(
+    target: KeyRanges,
+    range: ScanPosition,
+  ): AsyncGenerator<ScannedRows, void, undefined> {
+    const { run, sink } = this.#access;
+    const { name } = this.#shape;
+    const until = range.until ?? (await run(async (_, signal) => sink.readLastKey?.(name, signal)));
+    if (until === undefined) return;
+    const read = (position: ScanPosition) =>
+      run(async (_, signal): Promise<ScannedPage> => {
+        const found = await target.readKeys(this.#rangeOf(position), KEYS_PER_PAGE, signal);
+        const keys = found.map((key) => this.#rowOf(key));
+        const next = keys.length < KEYS_PER_PAGE ? undefined : { after: keys.at(-1), until };
+        return { rows: 0, suspects: await this.#findAbsent(keys, signal), next };
+      });
+    yield* this.#pages(read, { ...range, until });
+  }
+
+  async #findAbsent(keys: readonly Row[], signal: AbortSignal): Promise<readonly RowKey[]> {
+    const rows = keys.map((key) => ({ table: this.#shape.name, key }));
+    const absent = rows.length === 0 ? [] : await this.#access.source.findMissing(rows, signal);
+    return absent.flatMap((change) => ('key' in change ? [change] : []));
+  }
+
+  #rangeOf({ after, until }: ScanPosition): KeyRange {
+    const valuesOf = (key: Row): KeyTuple => this.#shape.key.map((name) => key[name] ?? null);
+    return { after: after && valuesOf(after), last: until && valuesOf(until) };
   }
 
   #rowOf(values: KeyTuple): Row {
