@@ -129,7 +129,7 @@ function databaseOr(...methods: readonly string[]): Rule {
   };
 }
 
-export const SYNC_TABLES_RULES: Rules = {
+export const REQUIRED_RULES: Rules = {
   from: databaseOr(
     'describe',
     'open',
@@ -142,6 +142,10 @@ export const SYNC_TABLES_RULES: Rules = {
   ),
   to: databaseOr('prepare', 'open', 'apply', 'readKeys', 'readRejected', 'forget'),
   tables: { accepted: 'a list of tables', accepts: Array.isArray },
+};
+
+export const SYNC_TABLES_RULES: Rules = {
+  ...REQUIRED_RULES,
   name: TEXT,
   install: BOOLEAN,
   createTables: BOOLEAN,

@@ -1,17 +1,24 @@
 // The entry to this folder: builds a source, a sink and the pipeline between them.
 import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { guardLogger, silentLogger, systemClock } from '../host/index.ts';
-import { checkOptions } from '../lib/check-arguments.ts';
+import { checkArgument, checkOptions } from '../lib/check-arguments.ts';
 import { createProbe } from './create-probe.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
+import { MysqlSource } from './mysql/mysql-source.ts';
 import { type CheckedSetup, checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
 import { TableSync } from './pipeline/table-sync.ts';
 import { TableReader } from './postgres/table-reader.ts';
+import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import { readTableOptions, type TableMapping } from './shared/table-options.ts';
-import { SYNC_TABLES_RULES, type SyncTablesOptions } from './sync-tables-options.ts';
+import { SqlSink } from './sink/sql-sink.ts';
+import {
+  REQUIRED_RULES,
+  SYNC_TABLES_RULES,
+  type SyncTablesOptions,
+} from './sync-tables-options.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -25,10 +32,18 @@ const HOUR_MS = 3_600_000;
  * await sync.caughtUp();
  * ```
  */
-export async function syncTables(options: SyncTablesOptions): Promise<TableSync> {
-  checkOptions('syncTables', options, SYNC_TABLES_RULES);
-  const { clock = systemClock, install = true } = options;
-  const logger = guardLogger(options.logger ?? silentLogger);
+export async function syncTables(given: SyncTablesOptions): Promise<TableSync> {
+  checkOptions('syncTables', given, SYNC_TABLES_RULES);
+  for (const [name, rule] of Object.entries(REQUIRED_RULES)) {
+    checkArgument(`syncTables: ${name}`, Reflect.get(given, name), rule);
+  }
+  const { clock = systemClock, from, install = true, to } = given;
+  const logger = guardLogger(given.logger ?? silentLogger);
+  const options = {
+    ...given,
+    from: 'connect' in from ? detectSilence(from, { clock, logger }) : from,
+    to: 'connect' in to ? detectSilence(to, { clock, logger }) : to,
+  };
   const tables = readTableOptions(options.tables);
   const source = createSource(options, tables, { clock, install, logger });
   const sink = createSink(options, tables, { clock, install, logger });
@@ -63,6 +78,7 @@ export async function assembleStream(
   const setup = { source, sink, tables, name: options.name, converters, isSwept, logger };
   const checked = await checkSetup(setup, signal);
   const { objections, stream } = checked;
+  const isResynced = options.onLost !== 'stop';
   const isTimed = options.capture === 'timestamps';
   const { sweepMs = HOUR_MS, pollMs = isTimed ? 1000 : 100 } = options;
   const sync = new TableSync({
@@ -78,7 +94,12 @@ export async function assembleStream(
     pollMs,
     pace: new CopyPace(clock, options),
     firstPhase: isSwept ? 'sweep' : 'rows',
-    isResynced: options.onLost !== 'stop',
+    isResynced,
+    // A replaced stream that comes back needs a copy with a sweep.
+    replaceStreams:
+      isSwept && isResynced && source instanceof MysqlSource && sink instanceof SqlSink
+        ? async (each) => source.replace(await sink.readReplacedCursors(each), each)
+        : undefined,
     sweepMs: isSwept && (isTimed || isMysql) ? sweepMs : undefined,
     copies: takesCopiedRows(sink) && source instanceof TableReader ? source : undefined,
     ddl: async (each) => ({

@@ -2,14 +2,8 @@
 import { fromPg, type SqlDatabase, type TableSync } from 'coxswain/databases';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/index.ts';
+import { hasty } from '../support/databases/hasty-clock.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
-
-/** Attempts follow each other at once. */
-const hasty = {
-  ...systemClock,
-  after: (delayMs: number, callback: () => void) =>
-    systemClock.after(delayMs > 60_000 ? delayMs : Math.min(delayMs, 1), callback),
-};
 
 /** `before` is called with each statement. */
 function observed(database: SqlDatabase, before: (text: string) => Promise<void>): SqlDatabase {

@@ -2,17 +2,10 @@
 import { fromPg } from 'coxswain/databases';
 import type pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { systemClock } from '../../src/host/index.ts';
 import { type Faults, withFaults } from '../support/databases/faulty.ts';
+import { hasty } from '../support/databases/hasty-clock.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import { howMany } from '../support/how-many.ts';
-
-/** Attempts follow each other at once. Longer delays are limits, not pauses. */
-const hasty = {
-  ...systemClock,
-  after: (delayMs: number, callback: () => void) =>
-    systemClock.after(delayMs > 60_000 ? delayMs : Math.min(delayMs, 1), callback),
-};
 
 const ROWS = howMany(1000, 10_000);
 const TRANSACTIONS = howMany(30, 1000);

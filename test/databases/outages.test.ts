@@ -96,7 +96,7 @@ describe.skipIf(server === undefined)('the replication', () => {
     };
     const sync = await pair.sync(['silent'], { to: fromPg(pool), clock });
     await sync.caughtUp();
-    line.freeze();
+    void line.freeze();
     await pair.from.query('insert into silent values (1)');
     const done = sync.caughtUp();
     while (sync.status().lagMs === 0) await pair.from.query('select');

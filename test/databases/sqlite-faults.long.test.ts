@@ -2,18 +2,11 @@
 // committed, or after it, as if the process had crashed there.
 import { fromSqlite, type SqliteDatabase, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
-import { systemClock } from '../../src/host/index.ts';
+import { hasty } from '../support/databases/hasty-clock.ts';
 import { createFolder, hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const ROWS = 2000;
 const any = () => Math.floor(Math.random() * ROWS);
-/** Attempts follow each other at once. */
-const hasty = {
-  ...systemClock,
-  after: (delayMs: number, callback: () => void) =>
-    systemClock.after(delayMs > 60_000 ? delayMs : Math.min(delayMs, 1), callback),
-};
-
 describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ open }) => {
   test('both files are equal in the end, although one transaction in seven fails', async () => {
     const folder = createFolder();

@@ -1,5 +1,6 @@
 // Adapts a pool of the package `mysql2`, for MariaDB and MySQL.
 import type { ColumnValue } from '../../contracts/index.ts';
+import { systemClock } from '../../host/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
 import { messageOf } from '../shared/database-error.ts';
 import type {
@@ -61,6 +62,8 @@ const SETTINGS = Object.entries({
   sql_select_limit: '18446744073709551615',
   // Long keys are sorted by all their characters.
   max_sort_length: '8192',
+  // The transaction of a connection that has gone silent must not keep its locks for hours.
+  wait_timeout: '120',
 });
 const PREPARE = `set ${list(SETTINGS, ([name]) => `@coxswain_${name} = @@session.${name}`)},
   ${list(SETTINGS, ([name, value]) => `session ${name} = ${value}`)}`;
@@ -89,6 +92,8 @@ const PLAIN_ROWS = {
 
 /** The server has one limit on prepared statements for all its clients. */
 const MAX_PREPARED = 32;
+/** A connection that goes silent while its settings are restored must leave the pool. */
+const RESTORE_MS = 15_000;
 
 /** The server's number for an error, which does not depend on the language of its messages. */
 export function errorNumberOf(error: unknown): number | undefined {
@@ -114,11 +119,7 @@ export function fromMysql2(pool: Mysql2Pool): SqlDatabase {
   return {
     dialect: 'mysql',
     label: `${database ?? 'the default database'} at ${host ?? 'localhost'}:${port ?? 3306}`,
-    connect: async () => {
-      const connection = new MysqlConnection(await pool.getConnection());
-      await connection.prepare();
-      return connection;
-    },
+    connect: async () => new MysqlConnection(await pool.getConnection()),
   };
 }
 
@@ -129,25 +130,20 @@ class MysqlConnection implements SqlConnection {
   /** Rejects the queries under way. The driver never settles them once it has been destroyed. */
   readonly #running = new Set<(error: Error) => void>();
   #destroyedBy: Error | undefined;
+  /** The first query waits for this, so that its caller can close a connection that is silent. */
+  #settings: Promise<SqlResult> | undefined;
 
   constructor(connection: Mysql2Connection) {
     this.#connection = connection;
-  }
-
-  async prepare(): Promise<void> {
-    try {
-      await this.query(PREPARE);
-    } catch (error) {
-      this.#connection.destroy();
-      throw error;
-    }
   }
 
   query(sql: string, parameters?: readonly SqlParameter[]): Promise<SqlResult> {
     return new Promise((resolve, reject) => {
       if (this.#destroyedBy !== undefined) throw this.#destroyedBy;
       this.#running.add(reject);
-      void this.#query(sql, parameters)
+      this.#settings ??= this.#query(PREPARE);
+      void this.#settings
+        .then(() => this.#query(sql, parameters))
         .then(resolve, reject)
         .then(() => this.#running.delete(reject));
     });
@@ -182,17 +178,24 @@ class MysqlConnection implements SqlConnection {
   release(error?: Error): void {
     if (this.#isReleased) return;
     this.#isReleased = true;
-    const connection = this.#connection;
-    if (error !== undefined) {
-      this.#destroyedBy = error;
-      connection.destroy();
-      for (const reject of this.#running) reject(error);
-      return;
+    if (error !== undefined) this.#destroy(error);
+    else if (this.#settings === undefined) this.#connection.release();
+    else {
+      const cancel = systemClock.after(RESTORE_MS, () => this.#destroy(new Error('no answer')));
+      this.#restore()
+        .finally(cancel)
+        .then(
+          () => this.#connection.release(),
+          (failure: Error) => this.#destroy(failure),
+        );
     }
-    this.#restore().then(
-      () => connection.release(),
-      () => connection.destroy(),
-    );
+  }
+
+  #destroy(error: Error): void {
+    if (this.#destroyedBy !== undefined) return;
+    this.#destroyedBy = error;
+    this.#connection.destroy();
+    for (const reject of this.#running) reject(error);
   }
 
   async #restore(): Promise<void> {

@@ -83,11 +83,17 @@ export async function removeReader(
   for (const trigger of await selectTriggers(connection, WRITES_HERE, [triggerPrefix(reader)])) {
     await dropTrigger(connection, trigger, mayQueue);
   }
+  await discardRecords(connection, reader);
+  await connection.query('delete from coxswain_reader where id = ?', [reader]);
+}
+
+/** Flags the reader first, so that it copies its tables again if it comes back. */
+export async function discardRecords(connection: SqlConnection, reader: string): Promise<void> {
+  await connection.query('update coxswain_reader set done = -2 where id = ?', [reader]);
   // Otherwise gap locks would block the application's triggers from adding records.
   await connection.query('set transaction isolation level read committed');
   const records = 'delete c from coxswain_change c force index (reader) where reader = ?';
   await connection.query(records, [reader]);
-  await connection.query('delete from coxswain_reader where id = ?', [reader]);
 }
 
 async function dropTrigger(

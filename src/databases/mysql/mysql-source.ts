@@ -22,7 +22,6 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
-import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import type { SqlConnection, SqlDatabase, SqlResult } from '../shared/sql-database.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
@@ -44,6 +43,7 @@ import { isReplica, readServer } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT } from './mysql-table-lock.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
+import { OtherReaders } from './other-readers.ts';
 
 interface MysqlCursor extends MysqlLayouts {
   readonly mysqlReader: string;
@@ -64,16 +64,10 @@ export interface MysqlSourceOptions {
   readonly logger: Logger;
 }
 
-/** A reader that is silent for so long must copy again, and no longer collects change records. */
-const MAX_IDLE_MS = 7 * 86_400_000;
-const OTHER_READERS = `
-  select id, stream, cast(timestampdiff(second, seen_at, now()) * 1000 as char)
-  from coxswain_reader where id <> ?`;
-
 export class MysqlSource implements ChangeSource {
   readonly #options: MysqlSourceOptions;
   readonly #installer: MysqlInstaller;
-  readonly #idleReaders: IdleReaders;
+  readonly #others: OtherReaders;
   readonly #unreadable: UnreadableRows;
   readonly #backlog = new Backlog();
   readonly #size = new PageSize();
@@ -91,7 +85,7 @@ export class MysqlSource implements ChangeSource {
   constructor(options: MysqlSourceOptions) {
     this.#options = options;
     this.#installer = new MysqlInstaller(options);
-    this.#idleReaders = new IdleReaders(options.database.label, options.clock, options.logger);
+    this.#others = new OtherReaders(options);
     this.#unreadable = new UnreadableRows(options.database.label, options.clock);
   }
 
@@ -306,7 +300,7 @@ export class MysqlSource implements ChangeSource {
         straight_join coxswain_change c force index (primary) on c.id = x.id`);
     // A leader that was replaced may come late.
     await connection.query(`update coxswain_reader set done = greatest(done, ${done}),
-      seen_at = now() where id = '${cursor.mysqlReader}'`);
+      seen_at = now() where id = '${cursor.mysqlReader}' and done >= 0`);
     await connection.query('commit');
     this.#delivered = undefined;
     this.#cursor = { ...cursor, done };
@@ -381,7 +375,7 @@ export class MysqlSource implements ChangeSource {
   async release(cursor: string, signal: AbortSignal): Promise<string> {
     const { database } = this.#options;
     const { mysqlReader } = this.#opened();
-    const others = await withConnection(database, signal, async (connection) => {
+    await withConnection(database, signal, async (connection) => {
       await this.#deleteDelivered(connection);
       await this.#checkLayout(connection);
       const [objection] = await this.#checkServer(connection);
@@ -389,16 +383,15 @@ export class MysqlSource implements ChangeSource {
       this.#isReplica = objection !== undefined;
       const text = 'update coxswain_reader set seen_at = now() where id = ?';
       await connection.query(text, [mysqlReader]);
-      return (await connection.query(OTHER_READERS, [mysqlReader])).rows;
     });
-    this.#idleReaders.report(others);
-    for (const [id] of others.filter(([, , idleMs]) => Number(idleMs) > MAX_IDLE_MS)) {
-      // If a table is in use, the next call tries again.
-      await withConnection(database, signal, (each) => removeReader(each, String(id))).catch(
-        () => undefined,
-      );
-    }
+    await this.#others.tidy(mysqlReader, signal);
     return this.#write(readCursor(cursor) ?? this.#opened());
+  }
+
+  /** Notes that this stream has taken the place of the streams that have stored these cursors. */
+  replace(cursors: readonly string[], signal: AbortSignal): Promise<void> {
+    const readers = cursors.flatMap((cursor) => readCursor(cursor)?.mysqlReader ?? []);
+    return this.#others.replace(this.#opened().mysqlReader, readers, signal);
   }
 
   /** Returns an error that makes the stream reopen. `open` then decides what has to be copied. */
@@ -444,7 +437,7 @@ function readCursor(text: string): MysqlCursor | undefined {
 async function resume(connection: SqlConnection, known: MysqlCursor): Promise<number | string> {
   const done = await readDone(connection, known.mysqlReader);
   if (done === undefined) return 'this reader was removed, or this is another database';
-  if (done < 0) return 'the table of change records was dropped';
+  if (done < 0) return 'the table of change records was dropped, or its records were discarded';
   if (done > known.done) return 'the target was restored to an older state';
   // The sink may have stored a batch whose records are still here. They are read again.
   if (done < known.done - 1) return 'the database was restored to an older state';

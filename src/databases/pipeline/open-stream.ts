@@ -18,6 +18,8 @@ export interface OpenParts extends SessionParts {
   readonly isResynced: boolean;
   readonly converters: ConversionRules;
   readonly objections: Objections;
+  /** Tells the open source which other streams this one has replaced, where that matters. */
+  readonly replaceStreams: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
 
 export interface OpenRequest {
@@ -55,6 +57,7 @@ export async function openStream(
   if (cursor !== position.cursor || incomplete.length > 0 || text !== writeProgress(stored)) {
     await sink.apply({ from: position.cursor, to: cursor, progress: text, changes: [] }, signal);
   }
+  await parts.replaceStreams?.(signal);
   const waiting = deferred.filter(({ table }) => !skipped.includes(table));
   return new StreamSession(parts, {
     fencingToken: position.fencingToken,

@@ -1,5 +1,5 @@
-// Aborts a step when a database does not respond. A connection can be dead without any error, as
-// when a machine or a firewall between the two disappears.
+// Aborts a step that does not end: a statement that waits for a lock for ever, or a custom source
+// or sink that does not respond. Silent connections are found sooner; see `detect-silence.ts`.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';

@@ -7,7 +7,8 @@ export interface SqlDatabase {
   readonly dialect?: 'mysql' | undefined;
   /** How messages name the database. */
   readonly label: string;
-  connect(): Promise<SqlConnection>;
+  /** `signal` is aborted if the caller stops waiting. It may be ignored. */
+  connect(signal?: AbortSignal): Promise<SqlConnection>;
 }
 
 /** A parameter of a statement. A list is sent as an array of strings. */

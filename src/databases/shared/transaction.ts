@@ -33,7 +33,7 @@ export async function withConnection<T>(
 function connect(database: SqlDatabase, signal: AbortSignal): Promise<SqlConnection> {
   return new Promise((resolve, reject) => {
     const leave = whenAborted(signal, () => reject(signal.reason));
-    database.connect().then(
+    database.connect(signal).then(
       (connection) => {
         leave();
         if (signal.aborted) connection.release();

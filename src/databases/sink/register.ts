@@ -101,6 +101,23 @@ export function findRivals(
 }
 
 /**
+ * The other streams that write some of the same rows into the same table, and have a default name
+ * for the source `database`. Such a name is made from a list of tables, so they are former lists.
+ */
+export function findFormerLists(
+  { entries }: Register,
+  stream: string | undefined,
+  database: string,
+  feeds: readonly Feed[],
+): readonly string[] {
+  const isShared = ({ filter, source, table }: Feed) =>
+    feeds.some((own) => own.table === table && own.source === source && own.filter === filter);
+  return entries
+    .filter((entry) => entry.stream.startsWith(`${database}: `) && entry.feeds.some(isShared))
+    .flatMap((entry) => (entry.stream === stream ? [] : [entry.stream]));
+}
+
+/**
  * The unregistered streams that may write `table` from another database than `database`. Only their
  * names are known, which list the source and the tables unless the host has chosen the name.
  */

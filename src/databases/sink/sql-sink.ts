@@ -32,6 +32,7 @@ import {
 import {
   entryName,
   type Feed,
+  findFormerLists,
   findRivals,
   NO_STREAMS,
   type Register,
@@ -322,6 +323,24 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       await this.forget(stream, signal);
       throw error;
     }
+  }
+
+  /** Returns the cursors of the streams whose place this one has taken. Call it after `open`. */
+  async readReplacedCursors(signal: AbortSignal): Promise<readonly string[]> {
+    if (this.#survey === undefined) throw misuse('readReplacedCursors', 'prepare');
+    const { feeds, source } = this.#survey;
+    const { database } = source.description;
+    const former = findFormerLists(this.#register, this.#stream?.name, database, [
+      ...feeds.values(),
+    ]);
+    const cursors: string[] = [];
+    for (const name of former) {
+      const stored = await this.#dialect.transact('read', signal, ({ streams }) =>
+        wait(streams.readCursor(name, false)),
+      );
+      if (stored?.cursor !== undefined) cursors.push(stored.cursor);
+    }
+    return cursors;
   }
 
   async apply(batch: Batch & PackedBatch, signal: AbortSignal): Promise<number> {

@@ -1,4 +1,4 @@
-// A line to the PostgreSQL server that a test can cut, so that the database seems to be down.
+// A line to a database server that a test can cut, so that the database seems to be down.
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { server } from './pair.ts';
@@ -8,20 +8,28 @@ export interface Line {
   /** Ends all connections, and every new one at once. */
   cut(): void;
   mend(): void;
-  /** From now on, nothing arrives on the present connections, and nobody is told. */
-  freeze(): void;
+  /**
+   * From now on, nothing arrives on the present connections, and nobody is told. Resolves
+   * when the first bytes have been lost.
+   */
+  freeze(): Promise<void>;
   close(): void;
 }
 
-export async function openLine(): Promise<Line> {
+/** Default: to the PostgreSQL server. */
+export async function openLine(
+  address:
+    | { readonly host?: string | undefined; readonly port?: number | undefined }
+    | undefined = server,
+): Promise<Line> {
   const sockets = new Set<Socket>();
   let isCut = false;
   const listener = createServer((socket) => {
-    if (isCut || server === undefined) {
+    if (isCut || address?.port === undefined) {
       socket.destroy();
       return;
     }
-    const onward = connect(server.port, server.host);
+    const onward = connect(address.port, address.host);
     for (const [one, other] of [
       [socket, onward],
       [onward, socket],
@@ -36,20 +44,25 @@ export async function openLine(): Promise<Line> {
     }
   }).listen(0, '127.0.0.1');
   await once(listener, 'listening');
-  const address = listener.address();
+  const own = listener.address();
   const cut = () => {
     isCut = true;
     for (const socket of sockets) socket.destroy();
   };
   return {
-    port: typeof address === 'object' ? (address?.port ?? 0) : 0,
+    port: typeof own === 'object' ? (own?.port ?? 0) : 0,
     cut,
     mend: () => {
       isCut = false;
     },
-    freeze: () => {
-      for (const socket of sockets) socket.unpipe().resume();
-    },
+    freeze: () =>
+      new Promise((resolve) => {
+        for (const socket of sockets)
+          socket
+            .unpipe()
+            .on('data', () => resolve())
+            .resume();
+      }),
     close: () => {
       cut();
       listener.close();
