@@ -108,6 +108,25 @@ describe.skipIf(!workshop.canRun(PLAN))('the judge of tables', () => {
     expect(await judge(blind, plan)).toBe('wrong verdict');
   });
 
+  it('notices a copy that chases new rows', async () => {
+    const chase: Change = (sync, { from }) => {
+      const count = () =>
+        (from as databases.SqliteDatabase).transact('read', (file) =>
+          file.select('select count(*) from items'),
+        )[0]?.[0];
+      const scan = async () => {
+        for (let seen = count(); count() !== seen; seen = count()) await new Promise(setImmediate);
+        return { equal: true };
+      };
+      Object.assign(sync, { copy: scan, verify: scan, cutOver: scan });
+    };
+    const plan = { ...PLAN, steps: [step('write steadily')] };
+    expect([await judge(() => undefined, plan), await judge(chase, plan)]).toEqual([
+      undefined,
+      'scan never ends',
+    ]);
+  });
+
   it('shrinks a failing plan to the steps that it needs', async () => {
     const small = await shrink(PLAN, async (plan) => (await judge(idle, plan)) === 'rows differ');
     expect(small.steps.map(({ action }) => action)).toEqual(['insert', 'check']);

@@ -4,7 +4,9 @@ import { drawTables } from './draw-tables.ts';
 import { drawTwoWayPlan } from './draw-two-way.ts';
 import { dialectOf, KINDS, type Plan, type Setting, type Step, type Table } from './plan.ts';
 
-const WEIGHTS: Readonly<Record<Step['action'], number>> = {
+const HARDSHIPS = ['silence source', 'silence target', 'write steadily'] as const;
+
+const WEIGHTS: Readonly<Record<Exclude<Step['action'], (typeof HARDSHIPS)[number]>, number>> = {
   insert: 20,
   update: 16,
   'change key': 10,
@@ -37,7 +39,7 @@ const WEIGHTS: Readonly<Record<Step['action'], number>> = {
   uninstall: 1,
 };
 
-export const ACTIONS: readonly string[] = Object.keys(WEIGHTS);
+export const ACTIONS: readonly string[] = [...Object.keys(WEIGHTS), ...HARDSHIPS];
 
 /** Any 16 seeds in a row have all pairs of databases. One of 32 has two-way tables. */
 export function drawPlan(seed: number): Plan {
@@ -58,7 +60,27 @@ export function drawPlan(seed: number): Plan {
   if (from === 'postgres' && capture !== 'triggers') settings.push(capture);
   const outline = { from, to, target, settings };
   const tables = drawTables(dice, outline);
-  return { ...outline, pollMs: dice.pick([10, 100, 1000]), tables, steps: drawSteps(dice, tables) };
+  const pollMs = dice.pick([10, 100, 1000]);
+  return addHardships(dice, { ...outline, pollMs, tables, steps: drawSteps(dice, tables) });
+}
+
+/** Adds silent connections, and a table for a writer that never stops. */
+function addHardships(dice: Dice, plan: Plan): Plan {
+  const id = 1 + Math.max(...plan.tables.map((table) => table.id));
+  const column = { id: 0, name: 'id', type: 'int', isNullable: false, isUnique: false };
+  const time = { ...column, id: 1, name: 'updated_at', type: 'write time', isNullable: true };
+  const columns = plan.settings.includes('timestamps') ? [column, time] : [column];
+  const journal = { id, name: 'journal', columns, key: [0], references: [], traits: [] };
+  const actions = HARDSHIPS.filter(() => dice.chance(0.3));
+  const steps = [...plan.steps];
+  for (const action of actions) {
+    const first = steps.findIndex((step) => step.action === 'start' || step.action === 'check') + 1;
+    const last = steps.findLastIndex((step) => step.action === 'check');
+    const step = { action, table: id, count: dice.below(60), salt: dice.below(2 ** 30) };
+    steps.splice(first + dice.below(last - first + 1), 0, step);
+  }
+  const tables = actions.includes('write steadily') ? [...plan.tables, journal] : plan.tables;
+  return { ...plan, tables, steps };
 }
 
 function drawSteps(dice: Dice, tables: readonly Table[]): readonly Step[] {

@@ -87,6 +87,9 @@ export type StreamAction =
   | 'pass an hour'
   | 'cut source'
   | 'cut target'
+  | 'silence source'
+  | 'silence target'
+  | 'write steadily'
   | 'roll back'
   | 'commit late'
   | 'change list'
@@ -96,7 +99,7 @@ export type StreamAction =
 export interface Step {
   readonly action: WriteAction | MigrationAction | StreamAction;
   readonly table: number;
-  /** How many rows it concerns; for a cut, how many answers arrive before it. */
+  /** How many rows it concerns; for a cut or a silence, how many answers arrive before it. */
   readonly count: number;
   /** The seed of its own choices. */
   readonly salt: number;

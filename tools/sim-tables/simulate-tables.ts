@@ -1,9 +1,11 @@
-// Carries out a plan between two real databases, and checks three rules:
+// Carries out a plan between two real databases, and checks four rules:
 //
 // 1. After `caughtUp`, each row is equal in the target or listed as rejected. What cannot work is
 //    refused at the start, with a remedy that works (`judge.ts`, `refusals.ts`).
 // 2. The application's own writes never fail because of the library (`application.ts`).
 // 3. One row, or one table, never holds up the others (`#expectOthers`).
+// 4. Every scan ends while a writer never stops (`steady-writer.ts`), and a silent connection is
+//    given up (`jumping-clock.ts`).
 //
 // A seed fixes every statement, but not when the servers run them. A race may need several replays.
 import { Application } from './application.ts';
@@ -16,6 +18,7 @@ import { Migrations } from './migrations.ts';
 import { type Plan, relatedTables, type Step, type Table } from './plan.ts';
 import { TwoWayRun } from './simulate-two-way.ts';
 import { quote } from './sql.ts';
+import { SteadyWriter } from './steady-writer.ts';
 import { Stream } from './stream.ts';
 import { Broken, type Fault, World } from './world.ts';
 
@@ -71,6 +74,7 @@ class Run {
   readonly #judge: Judge;
   readonly #application: Application;
   readonly #migrations: Migrations;
+  readonly #writer: SteadyWriter;
   /** Without a name, another list of tables is another stream, and the earlier one stays. */
   #hasOrphan = false;
 
@@ -78,6 +82,7 @@ class Run {
     this.#world = world;
     this.#stream = stream;
     this.#judge = new Judge(world);
+    this.#writer = new SteadyWriter(world, stream);
     this.#application = new Application(world, world.source.application[0]);
     this.#migrations = new Migrations(world, async () => void (await this.#check()));
   }
@@ -119,6 +124,15 @@ class Run {
       case 'cut target':
         world.trace(`${action} after ${step.count} answers`);
         return world[action === 'cut source' ? 'source' : 'target'].line.cutAfter(step.count);
+      case 'silence source':
+      case 'silence target':
+        world.trace(`${action} after ${step.count} answers`);
+        world.count('silences');
+        return world[action === 'silence source' ? 'source' : 'target'].line.silenceAfter(
+          step.count,
+        );
+      case 'write steadily':
+        return this.#writeSteadily(step);
       case 'roll back':
         return this.#application.write('delete', step, 'rollback');
       case 'commit late':
@@ -197,6 +211,11 @@ class Run {
     const inspection = new Inspection(world, this.#stream, this.#judge);
     await (step.action === 'verify' ? inspection.verify(step) : inspection.cutOver());
     await this.#check();
+  }
+
+  async #writeSteadily(step: Step): Promise<void> {
+    const journal = this.#world.listed.find(({ id }) => id === step.table);
+    if (journal !== undefined && (await this.#check())) await this.#writer.run(journal, step);
   }
 
   #isSwept(): boolean {

@@ -1,8 +1,8 @@
 // The replication under test, used through its public API alone.
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock } from 'coxswain';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { RejectedRow, SyncTablesOptions, TableOptions, TableSync } from 'coxswain/databases';
-import { fieldOf, type Library, messageOf } from './database.ts';
+import { type Database, fieldOf, type Library, messageOf } from './database.ts';
+import { JumpingClock } from './jumping-clock.ts';
 import { filterOf, type Kind, type Table } from './plan.ts';
 import { findCause, hasRemedy, runRemedy } from './refusals.ts';
 import { quote } from './sql.ts';
@@ -19,26 +19,22 @@ const TICK_MS = 10;
 /** Longer than any interval at which the library tries something again. */
 const RETRY_MS = 61_000;
 
-/** The time of the system, with jumps: nobody waits for an hourly sweep. */
-class JumpingClock implements Clock {
-  aheadMs = 0;
+type Source = ReturnType<Database['forLibrary']>;
 
-  now(): number {
-    return performance.now() + this.aheadMs;
+/** Lets the application write before each call. SQLite does both at once. */
+function withWriter(world: World, source: Source): Source {
+  if ('transact' in source) {
+    const transact: typeof source.transact = (mode, work) => {
+      void world.beforeSourceCall?.();
+      return source.transact(mode, work);
+    };
+    return { ...source, transact };
   }
-
-  wallMs(): number {
-    return Date.now();
-  }
-
-  after(delayMs: number, callback: () => void): () => void {
-    const timer = setTimeout(callback, delayMs);
-    return () => clearTimeout(timer);
-  }
-
-  soon(callback: () => void): void {
-    setImmediate(callback);
-  }
+  const connect = async () => {
+    await world.beforeSourceCall?.();
+    return source.connect();
+  };
+  return { ...source, connect };
 }
 
 function optionsOf(kind: Kind, table: Table): string | TableOptions {
@@ -66,6 +62,7 @@ export class Stream {
   constructor(world: World, library: Library) {
     this.#world = world;
     this.#library = library;
+    for (const { line } of [world.source, world.target]) line.onSilence = () => this.#clock.hurry();
   }
 
   get isRunning(): boolean {
@@ -105,7 +102,7 @@ export class Stream {
     const { pollMs } = world.plan;
     return {
       ...chosen,
-      from: open('source'),
+      from: withWriter(world, open('source')),
       to: open('target'),
       pollMs,
       logger,
@@ -119,6 +116,8 @@ export class Stream {
 
   /** A call that has lost its connection is made again. */
   async #survive<T>(call: () => Promise<T>): Promise<T> {
+    // A pool needs a moment to drop the connections that have just been reset.
+    await nextTurn();
     for (;;) {
       const cuts = this.#cuts();
       try {

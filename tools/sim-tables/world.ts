@@ -12,6 +12,7 @@ export type Fault =
   | 'application fails'
   | 'table held up'
   | 'never catches up'
+  | 'scan never ends'
   | 'wrong verdict'
   | 'objects left'
   | 'call hangs'
@@ -39,6 +40,8 @@ export class World {
   hasTarget: boolean;
   /** Rows were deleted in a way that only the hourly comparison of keys finds, as documented. */
   needsSweep = false;
+  /** Runs whenever the library turns to the source, and delays that call. */
+  beforeSourceCall: (() => Promise<unknown>) | undefined;
 
   constructor(plan: Plan, source: Database, target: Database, trace: (line: string) => void) {
     this.plan = plan;
