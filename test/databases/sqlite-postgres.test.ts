@@ -87,6 +87,32 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     ]);
   });
 
+  test('creates columns that keep the values of types which SQLite does not know', async () => {
+    const columns = [
+      ['uuid', "'0b0e7f3c-5c1d-4d0a-9a57-2f1f6f0e8a11'", 'text'],
+      ['json', `'{"a":  1}'`, 'text'],
+      ['string', "'tea'", 'text'],
+      ['point', "'1,2'", 'text'],
+      ['interval', "'1 day'", 'text'],
+      ['varchar binary', "'tea'", 'text'],
+      ['long varbinary', "x'00ff'", 'bytea'],
+      ['floating point', '0.5', 'double precision'],
+      ['unsigned big int', '7', 'bigint'],
+      ['decimal (10, 5)', '1.5', 'numeric'],
+      ['money', '2', 'numeric'],
+    ];
+    const definitions = columns.map(([type], at) => `c${at} ${type}`);
+    file.exec(`create table names (id integer primary key, ${definitions});
+      insert into names values (1, ${columns.map(([, value]) => value)})`);
+    const sync = await pair.sync(['names'], { from: fromSqlite(file), createTables: true });
+    await sync.caughtUp();
+    await sync.close();
+    const text = `select ${columns.map((_, at) => `pg_typeof(c${at}) || ' ' || c${at}::text`)}`;
+    const { rows } = await pair.to.query({ text: `${text} from names`, rowMode: 'array' });
+    const shown = (value = '') => value.replace(/^x'/, '\\x').replaceAll("'", '');
+    expect(rows).toEqual([columns.map(([, value, type]) => `${type} ${shown(value)}`)]);
+  });
+
   test('copies PostgreSQL to SQLite, and refuses numbers that would lose digits', async () => {
     await pair.from.query(`create table pg_kinds (id int8 primary key, n numeric, f float8, b bytea,
         at timestamptz, o boolean, j jsonb, t text, l text[]);

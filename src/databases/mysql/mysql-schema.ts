@@ -107,6 +107,7 @@ export async function readMysqlTables(
       sql: quoteMysqlName(name),
       columns: (await read(COLUMNS)).map((row) => columnOf(row, limits)),
       keys: indexes.filter(isWhole).map(namesOf),
+      primaryKey: namesOf(indexes.flat().filter(([index]) => index === 'PRIMARY')),
       uniques: indexes.map(namesOf),
       triggers: (await read(TRIGGERS)).map(triggerOf),
       foreignKeys: foreignKeys.filter(({ child, parent }) => child === id || parent === id),

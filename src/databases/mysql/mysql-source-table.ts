@@ -19,6 +19,7 @@ import {
   readMysqlColumn,
 } from './mysql-catalog.ts';
 import { type CascadingKey, type MysqlTableName, readCascadesInto } from './mysql-foreign-keys.ts';
+import { adviseMysqlKey } from './mysql-key-advice.ts';
 import { spellMysqlKey } from './mysql-keys.ts';
 import { readAccount } from './mysql-server.ts';
 
@@ -73,8 +74,8 @@ export async function readMysqlTable(
   const index = chooseIndex((await connection.query(UNIQUES, [name])).rows, rows);
   const key = index.flatMap(([, each]) => all.filter((column) => column.name === each));
   if (key.length === 0) {
-    const statement = `alter table ${sql} add column row_id bigint auto_increment primary key`;
-    throw refuse(`has no primary key, and no unique index on not-null columns: ${statement}`);
+    const advice = await adviseMysqlKey(connection, name, all);
+    throw refuse(`has no primary key, and no unique index on not-null columns${advice}`);
   }
   const present = new Set(all.map((column) => column.name));
   const missing = [...(chosen?.keys() ?? [])].find((each) => !present.has(each));

@@ -6,6 +6,7 @@ import type { TargetCatalog } from '../sink/dialect.ts';
 import type { SourceColumn, SourceTable, StoredTable } from '../sink/schema.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName, quoteMysqlText, sizesOf } from './mysql-catalog.ts';
+import { readMysqlPartitionColumns } from './mysql-key-advice.ts';
 import { defineColumn, exactText, type ProposalTarget, proposeTable } from './mysql-proposals.ts';
 import type { MysqlTargetTable } from './mysql-rows.ts';
 import {
@@ -95,6 +96,13 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
       isMariadb,
       collations: new Set((await this.#connection.query(text)).rows.map(String)),
     };
+  }
+
+  async readPartitionColumns({
+    columns,
+    id,
+  }: StoredTable<MysqlStoredColumn>): Promise<readonly string[]> {
+    return (await readMysqlPartitionColumns(this.#connection, id, columns)).map(({ name }) => name);
   }
 
   async proposeTables(tables: readonly SourceTable[]): Promise<readonly string[]> {

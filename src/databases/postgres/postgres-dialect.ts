@@ -27,6 +27,7 @@ const BEGIN: Readonly<Record<Access, string>> = {
   replica: `${BEGIN_WRITING}; ${AS_REPLICA}`,
 };
 
+/** `createArbiter` is given for two-way tables. */
 export function postgresDialect(
   database: SqlDatabase,
   createArbiter?: (
@@ -46,7 +47,7 @@ export function postgresDialect(
         return runAsync(
           work({
             streams: new PostgresStreams(connection),
-            catalog: new PostgresTarget(connection, label),
+            catalog: new PostgresTarget(connection, label, createArbiter !== undefined),
             rows,
             arbiter: createArbiter?.(connection, rows),
           }),

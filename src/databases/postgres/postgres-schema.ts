@@ -138,6 +138,7 @@ export async function readPostgresTables(
         catalog,
         path: pathOf(sql),
         columns: columnsWithTypes(catalog, columns(oid)),
+        primaryKey: catalog.key,
         keys: indexes(oid).flatMap(([own, isUsable]) => (isUsable === 't' ? [parse(own)] : [])),
         uniques: indexes(oid).map(([own, , used]) => [...parse(own), ...parse(used)]),
         triggers: triggers(oid).map(triggerOf),

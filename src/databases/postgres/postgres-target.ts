@@ -10,6 +10,7 @@ import type {
   TypeDefinition,
 } from '../sink/schema.ts';
 import { withoutSearchPath } from './catalog.ts';
+import { findRoot, readPartitionColumns } from './key-advice.ts';
 import { tryQuery } from './postgres-attempt.ts';
 import { defineColumn, definitionsFor, proposeTable, truncateName } from './postgres-proposals.ts';
 import {
@@ -39,6 +40,15 @@ const RIGHTS = `
       where ev_class = c.oid and ev_type in ('2', '3') and ev_enabled in ('O', 'A') limit 1)
   from pg_class c where c.oid = $1::oid`;
 
+/** The statement that makes each deferrable unique or exclusion constraint immediate. */
+const DEFERRABLE = `
+  select format('alter table %s.%I drop constraint %3$I, add constraint %3$I %s',
+    c.relnamespace::regnamespace, c.relname, k.conname,
+    regexp_replace(pg_get_constraintdef(k.oid), ' DEFERRABLE( INITIALLY DEFERRED)?$', ''))
+  from pg_constraint k join pg_class c on c.oid = k.conrelid
+  where k.condeferrable and k.contype in ('p', 'u', 'x') and k.conparentid = 0
+    and (c.oid = $1::oid or c.oid in (select relid from pg_partition_tree($1::oid))) order by 1`;
+
 const EXISTING = `
   select 'schema ' || nspname from pg_namespace union all
   select 'extension ' || extname from pg_extension union all
@@ -47,10 +57,12 @@ const EXISTING = `
 export class PostgresTarget implements TargetCatalog<PostgresColumn> {
   readonly #connection: SqlConnection;
   readonly #label: string;
+  readonly #isTwoWay: boolean;
   /** The number of each table that `readTables` has found. */
   readonly #oids = new Map<string, string>();
 
-  constructor(connection: SqlConnection, label: string) {
+  constructor(connection: SqlConnection, label: string, isTwoWay: boolean) {
+    this.#isTwoWay = isTwoWay;
     this.#connection = connection;
     this.#label = label;
   }
@@ -86,13 +98,25 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
       const remedy = `alter role ${role} bypassrls`;
       return `has row-level security, which could hide rows from this role: ${remedy}`;
     }
-    if (typeof rule !== 'string') return undefined;
+    if (typeof rule !== 'string') return this.#isTwoWay ? this.#findDeferrable(sql) : undefined;
     return `has a rule, which prevents upserts: alter table ${sql} disable rule ${rule}`;
+  }
+
+  /** Such constraints are checked by triggers, and a replica runs none. */
+  async #findDeferrable(sql: string): Promise<string | undefined> {
+    const { rows } = await this.#connection.query(DEFERRABLE, [this.#oids.get(sql) ?? null]);
+    if (rows.length === 0) return undefined;
+    const problem = 'has a deferrable constraint, which would not be checked for replicated rows';
+    return `cannot be a two-way table: it ${problem}: ${rows.join('; ')}`;
   }
 
   async checkReplica(): Promise<string | undefined> {
     const right = await findReplicaRight(this.#connection);
     return right && `use writeAs: 'replica' with ${right}`;
+  }
+
+  readPartitionColumns({ sql }: StoredTable<PostgresColumn>): Promise<readonly (string | null)[]> {
+    return readPartitionColumns(this.#connection, this.#oids.get(sql) ?? '0');
   }
 
   async proposeTables(tables: readonly SourceTable[]): Promise<readonly string[]> {
@@ -109,9 +133,10 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
     columns: readonly SourceColumn[],
   ): Promise<readonly string[]> {
     const additions = list(columns, (column) => `add column ${defineColumn(column)}`);
+    const root = await findRoot(this.#connection, this.#oids.get(sql) ?? '0');
     return [
       ...(await this.#proposeTypes(definitionsFor(columns))),
-      `alter table ${sql} ${additions}`,
+      `alter table ${root ?? sql} ${additions}`,
     ];
   }
 

@@ -39,6 +39,14 @@ export function quoteText(text: string): string {
   return text.includes('\\') ? ` E${quoted.replaceAll('\\', '\\\\')}` : quoted;
 }
 
+/** Returns `wanted`, with a number behind it if a column has that name in any case. */
+export function unusedName(wanted: string, columns: readonly { readonly name: string }[]): string {
+  const used = new Set(columns.map(({ name }) => name.toLowerCase()));
+  let name = wanted;
+  for (let number = 2; used.has(name); number++) name = `${wanted}_${number}`;
+  return name;
+}
+
 /** Joins the text that `write` returns for each item and its position. */
 export function list<T>(
   items: readonly T[],

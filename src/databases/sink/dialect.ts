@@ -94,6 +94,8 @@ export interface TargetCatalog<Column extends StoredColumn> {
   findObstacle(table: TargetTable<Column>): DialectResult<string | undefined>;
   /** Returns undefined if the role may write as a replica, and otherwise the remedy. */
   checkReplica(): DialectResult<string | undefined>;
+  /** The columns that each unique index of a partitioned table needs; null for an expression. */
+  readPartitionColumns?(table: StoredTable<Column>): DialectResult<readonly (string | null)[]>;
   proposeTables(tables: readonly SourceTable[]): DialectResult<readonly string[]>;
   proposeColumns(
     table: StoredTable<Column>,

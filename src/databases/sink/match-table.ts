@@ -92,27 +92,58 @@ export function pairColumns<Column extends StoredColumn>(
   return { paired, missing };
 }
 
-/** `paired` has a column for each column of the source. */
+/** The columns of the target that get the key of the source, in its order. */
+export function pairKey<Column extends StoredColumn>(
+  from: SourceTable,
+  paired: readonly TargetColumn<Column>[],
+): readonly TargetColumn<Column>[] {
+  return from.key.flatMap((column) => paired.filter(({ source }) => source === column.name));
+}
+
+export function hasIndexOn(
+  { keys }: StoredTable<StoredColumn>,
+  key: readonly StoredColumn[],
+): boolean {
+  return keys.some(
+    (all) => all.length === key.length && key.every(({ name }) => all.includes(name)),
+  );
+}
+
+/** Says why a table has no unique index on the key. `parts` are its partition columns. */
+export function explainMissingKey<Column extends StoredColumn>(
+  dialect: Pick<SinkDialect<Column>, 'proposeKey'>,
+  stored: StoredTable<Column>,
+  key: readonly Column[],
+  parts: readonly (string | null)[],
+): string {
+  const names = key.map(({ name }) => name);
+  const other = parts.find((part) => part === null || !names.includes(part));
+  if (other === undefined) return `needs the key of the source: ${dialect.proposeKey(stored, key)}`;
+  const problem = `cannot have a unique index on the key of the source (${names.join(', ')})`;
+  const way = other === null ? '' : `, or add ${other} to the key of the source`;
+  const remedy = `partition it by columns of that key${way}`;
+  return `is partitioned by ${other ?? 'an expression'}, so it ${problem}; ${remedy}`;
+}
+
+/** `paired` has a column for each column of the source, and `stored` an index on its key. */
 export function matchTable<Column extends StoredColumn>(
-  dialect: Pick<SinkDialect<Column>, 'label' | 'proposeKey' | 'proposeOptional'>,
+  dialect: Pick<SinkDialect<Column>, 'label' | 'proposeOptional'>,
   from: SourceTable,
   stored: StoredTable<Column>,
   paired: readonly TargetColumn<Column>[],
 ): TargetTable<Column> {
   const refuse = (problem: string) => schemaError(dialect.label, from, problem);
   const filled = new Set(paired.map(({ name }) => name));
-  const key = from.key.flatMap((column) => paired.filter(({ source }) => source === column.name));
-  const isKey = (names: readonly string[]) =>
-    names.length === key.length && key.every(({ name }) => names.includes(name));
-  if (!stored.keys.some(isKey)) {
-    throw refuse(`needs the key of the source: ${dialect.proposeKey(stored, key)}`);
-  }
+  const key = pairKey(from, paired);
   const unfilled = stored.columns.find(
     ({ hasDefault, isGenerated, isNullable, name }) =>
       !(hasDefault || isGenerated || isNullable || filled.has(name)),
   );
   if (unfilled !== undefined) {
     const problem = `needs a value for ${unfilled.name}, which the source does not have`;
+    if (stored.primaryKey?.includes(unfilled.name)) {
+      throw refuse(`${problem}; the column is in the primary key, so give it a default`);
+    }
     throw refuse(`${problem}: ${dialect.proposeOptional(stored, unfilled, from)}`);
   }
   const rest = paired.filter((column) => !column.from.isKey && !column.isGenerated);

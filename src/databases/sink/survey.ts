@@ -6,9 +6,12 @@ import { orderTables } from '../shared/order-tables.ts';
 import { hashText } from '../shared/sql-text.ts';
 import type { SinkDialect, SinkSession, StreamStore, TableLink } from './dialect.ts';
 import {
+  explainMissingKey,
+  hasIndexOn,
   matchTable,
   missingTables,
   pairColumns,
+  pairKey,
   refuseOverlap,
   schemaError,
 } from './match-table.ts';
@@ -106,6 +109,11 @@ function* match<Column extends StoredColumn>(
     const statements = yield* wait(catalog.proposeColumns(stored, missing));
     const problem = missing.length === 1 ? 'lacks a column' : 'lacks columns';
     throw schemaError(dialect.label, from, `${problem}: ${statements.join('; ')}`);
+  }
+  const key = pairKey(from, paired);
+  if (!hasIndexOn(stored, key)) {
+    const parts = (yield* wait(catalog.readPartitionColumns?.(stored))) ?? [];
+    throw schemaError(dialect.label, from, explainMissingKey(dialect, stored, key, parts));
   }
   const table = matchTable(dialect, from, stored, paired);
   const obstacle = yield* wait(catalog.findObstacle(table));

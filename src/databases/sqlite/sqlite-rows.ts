@@ -9,6 +9,7 @@ import type { TableMapping } from '../shared/table-options.ts';
 import { conditionSuffix } from '../shared/table-traits.ts';
 import type { UnreadableRows } from '../shared/unreadable-rows.ts';
 import type { SqliteConnection, SqliteValue } from './from-sqlite.ts';
+import { postgresType } from './postgres-type.ts';
 import {
   collationOf,
   readSqliteTable,
@@ -145,16 +146,6 @@ function constant(value: string | number | bigint | boolean): string {
 function exactType(table: SqliteTable, column: SqliteColumn): string {
   const collation = table.key.includes(column) ? collationOf(table, column) : 'BINARY';
   return collation === 'BINARY' ? column.type : `${column.type} collate ${collation}`;
-}
-
-/** The type with which PostgreSQL keeps every value that such a column usually has. */
-function postgresType({ affinity, type }: SqliteColumn): string {
-  if (/blob/i.test(type)) return 'bytea';
-  if (/bool/i.test(type)) return 'boolean';
-  if (/int/i.test(type)) return 'bigint';
-  if (affinity === 'real') return 'double precision';
-  // Dates may have any form.
-  return affinity === 'number' && !/date|time/i.test(type) ? 'numeric' : 'text';
 }
 
 /** The present rows whose keys were recorded after `from`, up to `until`. */
