@@ -10,6 +10,7 @@ import {
   withMethods,
 } from '../lib/check-arguments.ts';
 import { postgresInspector } from './postgres/postgres-inspector.ts';
+import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase, type SqlDatabase } from './shared/sql-database.ts';
 import { readTableOptions } from './shared/table-options.ts';
 import { TWO_WAY_PREFIX } from './sink/register.ts';
@@ -87,8 +88,10 @@ export async function syncTwoWay(options: SyncTwoWayOptions): Promise<TwoWaySync
   const { signal } = new AbortController();
   const fromPrimary = await assembleDirection(options, true, signal);
   const fromSecondary = await assembleDirection(options, false, signal);
-  await checkPair(fromPrimary, fromSecondary, signal);
   const directions = [fromPrimary, fromSecondary];
+  const isNew = !directions.some(({ checked }) => checked.hasCursor);
+  const warnings = isNew ? undefined : guardLogger(options.logger ?? silentLogger);
+  await checkPair(fromPrimary, fromSecondary, warnings, signal);
   for (const { source } of directions) await source.install(signal);
   const sync = new TwoWaySync(fromPrimary.sync, fromSecondary.sync, options.clock ?? systemClock);
   if (options.start === false) return sync;
@@ -111,9 +114,10 @@ async function assembleDirection(
   signal: AbortSignal,
 ): Promise<TwoWayDirection> {
   const { clock = systemClock, notify = false, takeOver = false } = shared;
-  const [from, to] = isPrimary ? [primary, secondary] : [secondary, primary];
-  const [identity] = await Promise.all([checkDatabase(from, signal), checkDatabase(to, signal)]);
   const logger = guardLogger(shared.logger ?? silentLogger);
+  const from = detectSilence(isPrimary ? primary : secondary, { clock, logger });
+  const to = detectSilence(isPrimary ? secondary : primary, { clock, logger });
+  const [identity] = await Promise.all([checkDatabase(from, signal), checkDatabase(to, signal)]);
   const tables = readTableOptions(shared.tables);
   const common = { tables, install: true, logger };
   const source = new VersionedSource(

@@ -280,6 +280,74 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     },
   );
 
+  const separate = async (error: Error) => {
+    const [first, second] = error.message.match(/alter sequence [^;]+/g) ?? [];
+    await Promise.all([primary.query(first), secondary.query(second)]);
+  };
+
+  test.each([
+    ['start at the same value', 'increment 2 restart 1', 'increment 2 restart 2'],
+    ['start in the same range', 'maxvalue 99', 'restart 100'],
+    ['cycle to the same value', 'increment 2 cycle', 'increment 2 start 2 restart cycle'],
+    ['descend', 'increment -1 minvalue -9 maxvalue 1', 'increment -1 minvalue -9 maxvalue 1'],
+  ])('refuse sequences that %s, and lose no row after the remedy', async (_, first, second) => {
+    await create('id serial primary key, v text');
+    await run(primary, `alter sequence @_id_seq ${first}`);
+    await run(secondary, `alter sequence @_id_seq ${second}`);
+    await separate(await start().catch((error) => error));
+    const sync = await start();
+    await run(secondary, 'truncate @ restart identity');
+    const insert = (v: string) => `insert into @ (v) values ('${v}')`;
+    await apart(sync, [primary, insert('p')], [secondary, insert('s')]);
+    expect(await pair.same(`select v from ${table} order by v`)).toEqual(['(p)', '(s)']);
+  });
+
+  test('only warn of a sequence that could restart, if they have run before', async () => {
+    await create('id serial primary key');
+    await separate(await start().catch((error) => error));
+    await (await start()).close();
+    await run(secondary, 'alter sequence @_id_seq start with 2');
+    const warnings: string[] = [];
+    const warn = (_: object, message: string) => warnings.push(message);
+    await start({ logger: { debug() {}, info() {}, warn, error: warn } });
+    expect(warnings).toEqual([expect.stringContaining('restart identity')]);
+  });
+
+  test.each([
+    ["nextval('@_ids'::text)", 'the same key'],
+    ["nextval('@_ids')::int", 'the same key'],
+    ["nextval('@_gone'::text)", 'cannot be found'],
+    ["nextval(lower('@_ids'))", 'cannot be found'],
+  ])('refuse a key with the default %s', async (expression, reason) => {
+    await create('id int primary key');
+    const text = `create sequence @_ids; alter table @ alter id set default ${expression}`;
+    await pair.both(text.replaceAll('@', table));
+    await expect(start()).rejects.toThrow(reason);
+  });
+
+  test.each(['unique (v) deferrable initially deferred', 'exclude (v with =) deferrable'])(
+    'refuse the constraint %s, with a statement that makes it immediate',
+    async (constraint) => {
+      await create();
+      await run(secondary, `alter table @ add ${constraint}`);
+      const { message } = await start().catch((error) => error);
+      await secondary.query(/alter table .*/.exec(message)?.[0] ?? '');
+      const sync = await start();
+      const insert = (id: number) => `insert into @ values (${id}, 'same')`;
+      await apart(sync, [primary, insert(1)], [secondary, insert(2)]);
+      expect(await sync.rejected()).toMatchObject([{ rejectedBy: 'secondary', key: { id: '1' } }]);
+    },
+  );
+
+  test.each(['repeatable read', 'serializable'])('refuse a truncate under %s', async (level) => {
+    await create();
+    await run(primary, "insert into @ values (1, 'kept')");
+    await start();
+    const text = `set transaction isolation level ${level}; truncate @`;
+    await expect(run(primary, text)).rejects.toThrow('can only be truncated in read committed');
+    expect(await rows()).toBe('(1,kept)');
+  });
+
   test('refuse other databases, unfit keys, and a one-way stream beside them', async () => {
     await create('id numeric primary key');
     const mysql = fromMysql2({ getConnection: () => Promise.reject(new Error('unused')) });

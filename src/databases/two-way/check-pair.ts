@@ -1,12 +1,18 @@
 // Refuses two databases whose tables would lose rows if both were written.
+import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { tryQuery } from '../postgres/postgres-attempt.ts';
 import { READ_IDENTITY } from '../postgres/postgres-schema.ts';
 import { findReplicaRight } from '../postgres/postgres-target.ts';
 import type { PostgresSourceTable } from '../postgres/source-table.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
-import { BEGIN_READING, list, quoteName } from '../shared/sql-text.ts';
+import { BEGIN_READING, list } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
+import {
+  type KeySequence,
+  mayCollideLater,
+  mayCollideNow,
+  readKeySequence,
+} from './key-sequence.ts';
 
 export interface PairSide {
   readonly database: SqlDatabase;
@@ -26,94 +32,65 @@ export function checkDatabase(database: SqlDatabase, signal: AbortSignal): Promi
   });
 }
 
+/**
+ * Sequences that only collide after a restart have lost no row so far. So a stream that has run
+ * before gets a warning in `warnings`, while a new one is refused.
+ */
 export async function checkPair(
   primary: PairSide,
   secondary: PairSide,
+  warnings: Logger | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   for (const one of primary.tables) {
     const other = secondary.tables.find(({ shape }) => shape.name === one.shape.name);
     if (other === undefined) continue;
-    const refuse = (problem: string) =>
+    const refusal = (problem: string) =>
       new CoxswainError('ERR_SCHEMA', `syncTwoWay: table ${one.shape.name} ${problem}`);
     if (describeKey(one) !== describeKey(other)) {
       const keys = `(${describeKey(one)}) in the primary, and (${describeKey(other)})`;
-      throw refuse(`has the key ${keys} in the secondary; give it the same key in both`);
+      throw refusal(`has the key ${keys} in the secondary; give it the same key in both`);
     }
-    const first = await readSequence(primary.database, one, signal);
-    const second = first && (await readSequence(secondary.database, other, signal));
-    if (first === undefined || second === undefined || !mayCollide(first, second)) continue;
-    const { highest } = first.highest > second.highest ? first : second;
-    const alter = ({ name }: KeySequence, at: bigint) =>
-      `alter sequence ${name} increment by 2 start with ${at} restart`;
-    const problem = 'could give two different rows the same key, and one of them would be lost';
-    const remedy = `run in the primary: ${alter(first, highest + 1n)}; and in the secondary:`;
-    throw refuse(`${problem}; ${remedy} ${alter(second, highest + 2n)}`);
+    const first = await readKeySequence(primary.database, one, signal);
+    const second = first && (await readKeySequence(secondary.database, other, signal));
+    if (first === undefined || second === undefined) continue;
+    const isKnown = first !== 'unknown' && second !== 'unknown';
+    if (isKnown && mayCollideNow(first, second)) {
+      throw refusal(`${COLLISION}; ${interleave(first, second)}`);
+    }
+    if (isKnown && !mayCollideLater(first, second)) continue;
+    const error = refusal(isKnown ? explainRestart(first, second) : UNKNOWN_SEQUENCE);
+    if (warnings === undefined) throw error;
+    warnings.warn({ table: one.shape.name }, error.message);
   }
+}
+
+const COLLISION = 'could give two different rows the same key, and one of them would be lost';
+const UNKNOWN_SEQUENCE =
+  'takes its key from a sequence that cannot be found, and so cannot be checked for collisions; ' +
+  "give the column the default nextval('schema.name') in both databases";
+
+function inBoth(first: string, second: string): string {
+  return `run in the primary: ${first}; and in the secondary: ${second}`;
+}
+
+function interleave(first: KeySequence, second: KeySequence): string {
+  const highest = [first.highest, second.highest].reduce((a, b) => (a > b ? a : b), 0n);
+  const alter = ({ increment, isCyclic, max, min, name }: KeySequence, at: bigint) => {
+    const isBounded = increment < 0n || min > at || max < 2n * at;
+    const limits = `${isBounded ? ' no minvalue no maxvalue' : ''}${isCyclic ? ' no cycle' : ''}`;
+    return `alter sequence ${name} increment by 2${limits} start with ${at} restart`;
+  };
+  return inBoth(alter(first, highest + 1n), alter(second, highest + 2n));
+}
+
+function explainRestart(first: KeySequence, second: KeySequence): string {
+  const alter = ({ isCyclic, last, name }: KeySequence) =>
+    `alter sequence ${name} start with ${last}${isCyclic ? ' no cycle' : ''}`;
+  const cause = 'once a sequence cycles, or after truncate … restart identity';
+  return `${COLLISION}, ${cause}; ${inBoth(alter(first), alter(second))}`;
 }
 
 function describeKey({ key }: PostgresSourceTable): string {
   return list(key, ({ fullType, name }) => `${name} ${fullType}`);
-}
-
-interface KeySequence {
-  readonly name: string;
-  readonly last: bigint;
-  readonly increment: bigint;
-  /** The last value that it can reach. */
-  readonly end: bigint;
-  /** The largest value of the sequence or of the key. */
-  readonly highest: bigint;
-}
-
-/** A sequence that the column does not own counts if the default is its next value, unchanged. */
-const SEQUENCE = `
-  select name, seqstart, seqincrement, case when seqincrement > 0 then seqmax else seqmin end
-  from coalesce((
-    select format('%s.%I', s.relnamespace::regnamespace, s.relname)
-    from pg_attribute a join pg_attrdef d on (d.adrelid, d.adnum) = (a.attrelid, a.attnum)
-      join pg_depend p on (p.classid, p.objid) = ('pg_attrdef'::regclass, d.oid)
-      join pg_class s on s.oid = p.refobjid and s.relkind = 'S'
-    where a.attrelid = $1::text::regclass and a.attname = $2::text
-      and pg_get_expr(d.adbin, d.adrelid) = format('nextval(%L::regclass)', s.oid::regclass)
-  ), pg_get_serial_sequence($1, $2)) name join pg_sequence on seqrelid = name::regclass`;
-
-/** A key of several columns may have one that tells the databases apart, so it is not checked. */
-async function readSequence(
-  database: SqlDatabase,
-  { catalog, key }: PostgresSourceTable,
-  signal: AbortSignal,
-): Promise<KeySequence | undefined> {
-  const [column] = key;
-  if (column === undefined || key.length > 1 || !/int|numeric/.test(column.type)) return undefined;
-  return inTransaction(database, BEGIN_READING, signal, async (connection) => {
-    const [found] = (await connection.query(SEQUENCE, [catalog.sql, column.name])).rows;
-    if (found === undefined) return undefined;
-    const [name = '', start = '1', increment = '1', end = '0'] = found.map(String);
-    // A role that may not read the sequence has to rely on its definition.
-    const position = await tryQuery(connection, `select last_value from ${name}`);
-    const last = ('rows' in position ? position.rows[0]?.[0] : undefined) ?? start;
-    const largest = `trunc(max(${quoteName(column.name)})::numeric)`;
-    const text = `select greatest(${largest}, ${last}) from ${catalog.sql}`;
-    const highest = (await connection.query(text)).rows[0]?.[0] ?? last;
-    return {
-      name,
-      last: BigInt(last),
-      increment: BigInt(increment),
-      end: BigInt(end),
-      highest: BigInt(highest),
-    };
-  });
-}
-
-/** Sequences stay apart if they have ranges of their own, or if their values interleave. */
-function mayCollide(one: KeySequence, other: KeySequence): boolean {
-  const isBelow = (low: KeySequence, high: KeySequence) =>
-    [low.last, low.end].every((value) => value < high.last && value < high.end);
-  if (isBelow(one, other) || isBelow(other, one)) return false;
-  return (one.last - other.last) % commonDivisor(one.increment, other.increment) === 0n;
-}
-
-function commonDivisor(one: bigint, other: bigint): bigint {
-  return other === 0n ? one : commonDivisor(other, one % other);
 }

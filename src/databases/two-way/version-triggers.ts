@@ -2,7 +2,8 @@
 //
 // The first one is on the table of change records, not on the application's table. So it sees
 // exactly the changes that are captured, and survives the same migrations. The second one turns a
-// `truncate` into a change record for each row, because each deleted row needs a tombstone.
+// `truncate` into a change record for each row, because each deleted row needs a tombstone. A
+// `truncate` also removes rows that an older snapshot does not show, so it needs `read committed`.
 import type { CatalogTable } from '../postgres/catalog.ts';
 import { quoteBody } from '../postgres/trigger-ddl.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
@@ -32,6 +33,7 @@ function functionBody({ key, name, schema, sql }: CatalogTable, role: TwoWayRole
   const keys = `insert into ${SCHEMA}.change (tab, key)
       select ${quoteText(sql)}, array[${list(key, (each) => `t.${quoteName(each)}::text`)}]
       from ${sql} t`;
+  const refusal = `the two-way table ${sql} can only be truncated in read committed`;
   return `
 begin
   if tg_op = 'INSERT' then
@@ -41,6 +43,10 @@ begin
       on conflict (tab, key_hash) do update set (major, minor) = (${next.join(', ')});
     end if;
   elsif tg_table_schema = ${quoteText(schema)} and tg_table_name = ${quoteText(name)} then
+    if current_setting('transaction_isolation') in ('repeatable read', 'serializable') then
+      raise feature_not_supported using message = ${quoteText(refusal)},
+        hint = 'Use delete, or a transaction in read committed.';
+    end if;
     begin
       execute ${quoteText(keys)};
     exception when syntax_error_or_access_rule_violation then
