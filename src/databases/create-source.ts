@@ -14,10 +14,18 @@ import type { SyncTablesOptions } from './sync-tables-options.ts';
 const NOT_ROW_ALONE =
   /\b(select|current_(date|time|timestamp)|localtime\w*|(now|curdate|rand(om)?)\s*\()|'now'/i;
 
+export interface SourceParts {
+  readonly clock: Clock;
+  readonly install: boolean;
+  readonly logger: Logger;
+  /** Whether `describe` accepts a table on which the role may not create triggers. */
+  readonly ignoresTriggers?: boolean;
+}
+
 export function createSource(
   options: SyncTablesOptions,
   tables: readonly TableMapping[],
-  { clock, install, logger }: { clock: Clock; install: boolean; logger: Logger },
+  { clock, ignoresTriggers, install, logger }: SourceParts,
 ): ChangeSource {
   const { capture, from, notify = false, overlapMs = 60_000, to } = options;
   refuseOptions(options, tables, install);
@@ -33,7 +41,8 @@ export function createSource(
     return new PostgresTimestampSource({ database, tables, overlapMs, clock, logger });
   }
   const isPacked = 'connect' in to && !isMysqlDatabase(to);
-  return new PostgresTriggerSource({ database, tables, install, isPacked, notify, clock, logger });
+  const capturing = { install, ignoresTriggers, isPacked, notify };
+  return new PostgresTriggerSource({ database, tables, clock, logger, ...capturing });
 }
 
 function dialectOf({ from }: SyncTablesOptions): 'postgres' | 'mysql' | 'sqlite' | undefined {
@@ -75,7 +84,8 @@ function warningsFor(options: SyncTablesOptions): readonly string[] {
   const dialect = dialectOf(options);
   const isTimed = capture === 'timestamps' && dialect === 'postgres';
   const isSwept = capture === 'timestamps' || dialect === 'mysql';
-  const own = tables.flatMap((table) => (typeof table === 'string' ? [] : [table]));
+  const listed = tables === 'all' ? [] : tables;
+  const own = listed.flatMap((table) => (typeof table === 'string' ? [] : [table]));
   const hasUpdated = own.some(({ updatedColumn }) => updatedColumn !== undefined);
   const isInstalled = [from, to].some((each) => 'connect' in each || 'transact' in each);
   const timedOnly = "it only applies with capture: 'timestamps'";

@@ -29,8 +29,14 @@ export interface SyncTablesOptions {
    * own, such as one for a search index.
    */
   readonly to: SqlDatabase | SqliteDatabase | ChangeSink;
-  /** The names of the tables, or an object for each that has another name or fewer columns. */
-  readonly tables: readonly (string | TableOptions)[];
+  /**
+   * The names of the tables, or an object for each that has another name or fewer columns. `'all'`
+   * takes every table that the source has at the start; `status().skipped` names those that it
+   * cannot take.
+   */
+  readonly tables: readonly (string | TableOptions)[] | 'all';
+  /** With `tables: 'all'`, the names of the tables to leave out. Default: none. */
+  readonly except?: readonly string[] | undefined;
   /**
    * The name under which the target stores the stream's cursor. Default: derived from the source
    * and the tables, so another list of tables is another stream. With a name, only added tables are
@@ -141,11 +147,18 @@ export const REQUIRED_RULES: Rules = {
     'forget',
   ),
   to: databaseOr('prepare', 'open', 'apply', 'readKeys', 'readRejected', 'forget'),
-  tables: { accepted: 'a list of tables', accepts: Array.isArray },
+  tables: {
+    accepted: "a list of tables, or 'all'",
+    accepts: (value) => value === 'all' || Array.isArray(value),
+  },
 };
 
 export const SYNC_TABLES_RULES: Rules = {
   ...REQUIRED_RULES,
+  except: {
+    accepted: 'a list of table names',
+    accepts: (value) => Array.isArray(value) && value.every(TEXT.accepts),
+  },
   name: TEXT,
   install: BOOLEAN,
   createTables: BOOLEAN,

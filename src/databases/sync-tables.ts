@@ -10,9 +10,9 @@ import { type CheckedSetup, checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
 import { TableSync } from './pipeline/table-sync.ts';
 import { TableReader } from './postgres/table-reader.ts';
+import { selectTables, type TableSelection } from './select-tables.ts';
 import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
-import { readTableOptions, type TableMapping } from './shared/table-options.ts';
 import { SqlSink } from './sink/sql-sink.ts';
 import {
   REQUIRED_RULES,
@@ -44,18 +44,18 @@ export async function syncTables(given: SyncTablesOptions): Promise<TableSync> {
     from: 'connect' in from ? detectSilence(from, { clock, logger }) : from,
     to: 'connect' in to ? detectSilence(to, { clock, logger }) : to,
   };
-  const tables = readTableOptions(options.tables);
+  const { all, tables } = await selectTables(options, { clock, logger });
   const source = createSource(options, tables, { clock, install, logger });
   const sink = createSink(options, tables, { clock, install, logger });
-  const { checked, sync } = await assembleStream(options, { source, sink, tables, clock, logger });
+  const ends = { source, sink, tables, all, clock, logger };
+  const { checked, sync } = await assembleStream(options, ends);
   if (options.start !== false) await sync.start(checked);
   return sync;
 }
 
-interface StreamEnds {
+interface StreamEnds extends TableSelection {
   readonly source: ChangeSource;
   readonly sink: ChangeSink;
-  readonly tables: readonly TableMapping[];
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -68,14 +68,15 @@ export interface AssembledStream {
 /** Checks both ends, and builds the pipeline between them without starting it. */
 export async function assembleStream(
   options: SyncTablesOptions,
-  { clock, logger, sink, source, tables }: StreamEnds,
+  { all, clock, logger, sink, source, tables }: StreamEnds,
 ): Promise<AssembledStream> {
   const isMysql = isMysqlDatabase(options.from);
   const { signal } = new AbortController();
   const hasZeroDates = isMysql && 'connect' in options.to && !isMysqlDatabase(options.to);
   const converters = { convert: options.convert, tables, hasZeroDates };
   const isSwept = options.deletes !== 'keep';
-  const setup = { source, sink, tables, name: options.name, converters, isSwept, logger };
+  const naming = { name: options.name, isAll: all !== undefined };
+  const setup = { source, sink, tables, ...naming, converters, isSwept, logger };
   const checked = await checkSetup(setup, signal);
   const { objections, stream } = checked;
   const isResynced = options.onLost !== 'stop';
@@ -86,6 +87,7 @@ export async function assembleStream(
     sink,
     stream,
     tables,
+    all,
     clock,
     logger,
     objections,

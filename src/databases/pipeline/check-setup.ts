@@ -13,6 +13,8 @@ export interface Setup {
   readonly tables: readonly TableMapping[];
   /** The option `name`. */
   readonly name: string | undefined;
+  /** Whether the option `tables` is `'all'`. The default name then does not list them. */
+  readonly isAll: boolean;
   readonly converters: ConversionRules;
   /** Whether copies delete rows. If not, nothing makes up for the deletes of a suspended table. */
   readonly isSwept: boolean;
@@ -41,11 +43,11 @@ export async function checkSetup(setup: Setup, signal: AbortSignal): Promise<Che
 type PreparedStream = Pick<CheckedSetup, 'stream' | 'prepared'>;
 
 async function prepareAll(setup: Setup, signal: AbortSignal): Promise<PreparedStream> {
-  const { converters, name, sink, source, tables } = setup;
+  const { converters, name, sink, source } = setup;
   const description = await source.describe(signal);
   checkConverters(converters, description.tables);
   const order = await sink.prepare(description, signal);
-  const stream = name ?? defaultName(description.database, description.tables, tables);
+  const stream = name ?? defaultName(description.database, description.tables, setup);
   return { stream, prepared: { description, order, suspended: [] } };
 }
 
@@ -68,10 +70,8 @@ async function prepareExisting(
 }
 
 /** Returns undefined if the source cannot name a table that it has suspended. */
-async function guessName(
-  { source, tables }: Setup,
-  signal: AbortSignal,
-): Promise<string | undefined> {
+async function guessName(setup: Setup, signal: AbortSignal): Promise<string | undefined> {
+  const { source } = setup;
   const description = await source.describe(signal, { isPartial: true });
   const named: NamedTable[] = [...description.tables];
   for (const { table } of description.suspended ?? []) {
@@ -79,7 +79,7 @@ async function guessName(
     if (fullName === undefined) return undefined;
     named.push({ name: table, fullName });
   }
-  return defaultName(description.database, named, tables);
+  return defaultName(description.database, named, setup);
 }
 
 type NamedTable = Pick<TableShape, 'name' | 'fullName'>;
@@ -88,8 +88,9 @@ type NamedTable = Pick<TableShape, 'name' | 'fullName'>;
 function defaultName(
   database: string,
   tables: readonly NamedTable[],
-  mappings: readonly TableMapping[],
+  { isAll, tables: mappings }: Setup,
 ): string {
+  if (isAll) return `${database}: all tables`;
   const names = tables.map(({ fullName, name }) => {
     const target = mappings.find((mapping) => mapping.name === name)?.target ?? name;
     return target === name ? fullName : `${fullName} to ${target}`;

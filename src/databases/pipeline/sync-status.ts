@@ -34,6 +34,8 @@ export interface TableSyncStatus {
   readonly reason: string | undefined;
   /** Tables that wait until they are corrected, while the others are replicated. */
   readonly suspended: readonly SuspendedTable[];
+  /** With `tables: 'all'`, the tables that could not be taken at the start. */
+  readonly skipped: readonly SuspendedTable[];
   /** When this process was last caught up. */
   readonly lastSyncTime: Date | undefined;
   /** How many rows this process has written or deleted. */
@@ -69,6 +71,7 @@ const ACTIVE: readonly TableSyncState[] = ['starting', 'copying', 'running'];
 
 export class StatusKeeper {
   readonly #clock: Clock;
+  readonly #skipped: readonly SuspendedTable[];
   #state: TableSyncState = 'idle';
   #reason: string | undefined;
   #lastSyncTime: Date | undefined;
@@ -83,7 +86,8 @@ export class StatusKeeper {
   #suspended: readonly SuspendedTable[] = [];
   #suspendedSince: number | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, skipped: readonly SuspendedTable[]) {
+    this.#skipped = skipped;
     this.#clock = clock;
   }
 
@@ -154,6 +158,7 @@ export class StatusKeeper {
       state: isSuspended ? 'retrying' : this.#state,
       reason: isSuspended ? suspended.map(({ reason }) => reason).join('; ') : this.#reason,
       suspended,
+      skipped: this.#skipped,
       lastSyncTime: this.#lastSyncTime,
       recordsSynced: this.#recordsSynced,
       errorCount: this.#errorCount,

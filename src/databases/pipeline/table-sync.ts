@@ -6,7 +6,7 @@ import { invalidOption, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf } from '../shared/database-error.ts';
 import { WakeableSleep } from '../shared/pause.ts';
-import type { TableMapping } from '../shared/table-options.ts';
+import type { AllTables, TableMapping } from '../shared/table-options.ts';
 import {
   CUT_OVER_RULES,
   type CutOverOptions,
@@ -42,6 +42,7 @@ export interface SyncStatements {
 
 export interface TableSyncParts extends Omit<OpenParts, 'observers' | 'status'> {
   readonly tables: readonly TableMapping[];
+  readonly all: AllTables | undefined;
   readonly probes: Probes;
   readonly pollMs: number;
   ddl(signal: AbortSignal): Promise<SyncStatements>;
@@ -87,7 +88,7 @@ export class TableSync implements AsyncDisposable {
   /** @internal */
   constructor(parts: TableSyncParts) {
     this.#parts = parts;
-    this.#status = new StatusKeeper(parts.clock);
+    this.#status = new StatusKeeper(parts.clock, parts.all?.skipped ?? []);
     this.#pause = new WakeableSleep(parts.clock);
     this.#resumed = new WakeableSleep(parts.clock);
     this.#requests = new SyncRequests(
@@ -354,6 +355,7 @@ export class TableSync implements AsyncDisposable {
       findDifferent: sink.findDifferent.bind(sink),
       probes,
       mappings: tables,
+      all: this.#parts.all,
       keepsExtraRows: firstPhase !== 'sweep',
       clock,
       signal,

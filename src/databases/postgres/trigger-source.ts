@@ -51,6 +51,8 @@ export interface TriggerSourceOptions extends CaptureInstallerOptions {
   readonly tables: readonly TableMapping[];
   /** Whether the rows go to PostgreSQL, and need not be unpacked. */
   readonly isPacked: boolean;
+  /** See `SourceParts`. */
+  readonly ignoresTriggers?: boolean | undefined;
 }
 
 const TIMELINE = 'left(pg_walfile_name(pg_current_wal_lsn()), 8)';
@@ -146,7 +148,8 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     table: PostgresSourceTable,
     { isPartial = false }: DescribeOptions,
   ): Promise<void> {
-    const refusal = isPartial ? this.#installer.refusalFor(table) : undefined;
+    if (!isPartial || this.#options.ignoresTriggers) return;
+    const refusal = this.#installer.refusalFor(table);
     if (refusal === undefined) return;
     if ((await readCaptures(connection, [table]))[0]?.id === undefined) throw refusal;
   }

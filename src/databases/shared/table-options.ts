@@ -1,4 +1,5 @@
 // The option `tables`, checked.
+import type { SuspendedTable } from '../../contracts/index.ts';
 import { invalidOption } from '../../host/index.ts';
 import {
   checkOptions,
@@ -58,6 +59,14 @@ export interface TableMapping {
   readonly convert?: Converters | undefined;
   readonly deletedColumn: string | undefined;
   readonly updatedColumn: string;
+}
+
+/** What a stream with `tables: 'all'` has left out. */
+export interface AllTables {
+  /** The tables that could not be taken at the start. */
+  readonly skipped: readonly SuspendedTable[];
+  /** Returns the tables that the source has now, and that are neither replicated nor excepted. */
+  findOmitted(signal: AbortSignal): Promise<readonly string[]>;
 }
 
 const COLUMNS: Rule = {

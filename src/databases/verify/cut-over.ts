@@ -45,6 +45,7 @@ export async function cutOver(
   { onProgress, quietMs = 2000 }: CutOverOptions,
 ): Promise<CutOverReport> {
   const { clock, signal } = access;
+  await refuseOmitted(access);
   await access.caughtUp();
   const shapes = await access.run(async (session, each) => {
     await session.retry(each);
@@ -99,6 +100,16 @@ function refusal(message: string, isRetryable: boolean, cause?: unknown): Coxswa
 
 function stillWritten(sign: string): CoxswainError {
   return refusal(`the source is still being written: ${sign}. Stop its writers first`, true);
+}
+
+/** An application that moves with `tables: 'all'` expects to find every table in the target. */
+async function refuseOmitted({ all, run }: StreamAccess): Promise<void> {
+  const omitted = all === undefined ? [] : await run((_, signal) => all.findOmitted(signal));
+  if (omitted.length === 0) return;
+  const fact = `the source has tables that are not replicated: ${omitted.join(', ')}`;
+  const cause = 'They are new, or status().skipped has the reason';
+  const remedy = 'start the stream again once they can be taken, or name them in the option except';
+  throw refusal(`${fact}. ${cause}; ${remedy}`, false);
 }
 
 async function refuseRejected(access: StreamAccess): Promise<void> {

@@ -8,7 +8,7 @@ import type {
 } from '../../contracts/index.ts';
 import type { ChangeObserver, StreamSession } from '../pipeline/stream-session.ts';
 import type { DatabaseProbe, ProbedTable } from '../shared/database-probe.ts';
-import type { TableMapping } from '../shared/table-options.ts';
+import type { AllTables, TableMapping } from '../shared/table-options.ts';
 
 export type FindDifferent = NonNullable<ChangeSink['findDifferent']>;
 
@@ -19,6 +19,8 @@ export interface StreamAccess {
   readonly findDifferent: FindDifferent;
   readonly probes: Probes;
   readonly mappings: readonly TableMapping[];
+  /** Undefined unless the option `tables` is `'all'`. */
+  readonly all: AllTables | undefined;
   /** Whether rows that only the target has are left there. */
   readonly keepsExtraRows: boolean;
   readonly clock: Clock;
