@@ -109,3 +109,9 @@ test.skipIf(!has('postgres', 'sqlite'))(
     expect(await skippedWith(false)).toEqual(['closed']);
   },
 );
+
+test.skipIf(!has('postgres', 'sqlite'))('createTables names two tables that clash', async () => {
+  const { from, to } = await open('postgres', 'sqlite', keyed('"Item"') + keyed('item'));
+  const starting = streams.start(from, to, 'all', CREATING);
+  await expect(starting).rejects.toThrow('Item and item would have the same name');
+});

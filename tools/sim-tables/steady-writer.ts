@@ -9,7 +9,7 @@ import type { Step, Table } from './plan.ts';
 import type { Stream } from './stream.ts';
 import { Broken, type World } from './world.ts';
 
-/** The scans of the largest plans need about a fifth of this. */
+/** Far more than the scans of any plan need. */
 const MAX_WRITES = 1500;
 /** Other steps write smaller ids, and a few that are far larger. */
 const FIRST_ID = 1_000_000;

@@ -75,6 +75,23 @@ export function refuseSameNames(
   }
 }
 
+/** Returns the remedy if the target may take two of these tables for one. */
+export function explainSameTables(
+  { foldName }: Pick<SinkDialect<StoredColumn>, 'foldName'>,
+  tables: readonly SourceTable[],
+): string | undefined {
+  const sources = new Map<string, string>();
+  for (const { mapping } of tables) {
+    const other = sources.get(foldName(mapping.target));
+    if (other !== undefined) {
+      const fact = `${other} and ${mapping.name} would have the same name there`;
+      return `${fact}; rename one of them with { from, to } in a list of tables, or leave it out`;
+    }
+    sources.set(foldName(mapping.target), mapping.name);
+  }
+  return undefined;
+}
+
 /** Finds the column of the target for each column of the source. */
 export function pairColumns<Column extends StoredColumn>(
   dialect: Pick<SinkDialect<Column>, 'foldName'>,

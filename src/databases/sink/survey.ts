@@ -7,6 +7,7 @@ import { hashText } from '../shared/sql-text.ts';
 import type { SinkDialect, SinkSession, StreamStore, TableLink } from './dialect.ts';
 import {
   explainMissingKey,
+  explainSameTables,
   hasIndexOn,
   matchTable,
   missingTables,
@@ -138,7 +139,9 @@ export function* createTables<Column extends StoredColumn>(
       const fault = dialect.blame(error);
       if (fault === undefined) throw error;
       const problem = `${dialect.label}: createTables has failed (${fault.message})`;
-      const remedy = `create the tables yourself: ${statements.join('; ')}`;
+      const remedy =
+        explainSameTables(dialect, missing) ??
+        `create the tables yourself: ${statements.join('; ')}`;
       throw new CoxswainError('ERR_SCHEMA', `${problem}; ${remedy}`, { cause: error });
     }
   }
