@@ -67,7 +67,7 @@ export function checkDepth(depth: number, line: number): void {
 export function exactNumber(text: string, line: number): number {
   if (isExactNumber(text)) return Number(text);
   const advice = 'put it in quotes to store it as text';
-  throw new LineError(line, `the number ${quoted(text)} cannot be stored exactly; ${advice}`);
+  throw new LineError(line, `the number cannot be stored exactly; ${advice}`);
 }
 
 export function isExactNumber(text: string): boolean {

@@ -14,6 +14,7 @@ import {
   Parser,
   type Scalar,
   stringify,
+  type YAMLError,
   type YAMLMap,
 } from 'yaml';
 import type { JsonValue } from '../../versions/index.ts';
@@ -104,7 +105,15 @@ function compose(tokens: readonly CST.Token[]): {
   });
   const documents = [...composer.compose(tokens)];
   const [first] = [...documents.flatMap((one) => one.errors), ...composer.streamInfo().errors];
-  return { documents, error: first && { offset: first.pos[0], message: first.message } };
+  return { documents, error: first && { offset: first.pos[0], message: withoutSource(first) } };
+}
+
+/** Some messages of the parser quote the file, which may be a password without quotes. */
+function withoutSource({ code, message }: YAMLError): string {
+  if (code === 'TAG_RESOLVE_FAILED')
+    return 'a tag is invalid; put text that begins with ! in quotes';
+  if (code === 'BAD_DQ_ESCAPE') return 'an escape sequence is invalid; use single quotes';
+  return message.replace(/(?<=\w): .*/s, '');
 }
 
 function isEmpty({ contents }: Document.Parsed): boolean {
@@ -148,7 +157,8 @@ class YamlReader {
     const line = this.#lineAt(node.range[0]);
     if (isAlias(node)) return this.#resolve(node.source, depth, line);
     if (node.tag !== undefined && !KNOWN_TAG.test(node.tag)) {
-      throw new LineError(line, `the tag ${quoted(node.tag)} is not supported; write the value`);
+      const advice = 'write the value, in quotes if it begins with !';
+      throw new LineError(line, `the tag is not supported; ${advice}`);
     }
     const [bytes, deepest] = [this.#bytes, this.#deepest];
     this.#bytes += NODE_BYTES;
@@ -171,7 +181,7 @@ class YamlReader {
   #resolve(name: string, depth: number, line: number): Tree {
     const anchored = this.#anchors.get(name);
     if (anchored === undefined) {
-      const message = `no value with the anchor ${quoted(name)} ends before this alias`;
+      const message = 'no value with this anchor ends before the alias';
       throw new LineError(line, `${message}; put text that begins with * in quotes`);
     }
     this.#bytes += anchored.bytes;
@@ -227,7 +237,7 @@ class YamlReader {
 
   #number(source: string, value: number | bigint, line: number): number {
     if (!this.#hasVersion && /^[-+]?0\d+$/.test(source)) {
-      const message = `${quoted(source)} may be octal, decimal or text`;
+      const message = 'the value may be octal, decimal or text';
       throw new LineError(line, `${message}; remove the leading zero, or put it in quotes`);
     }
     if (!this.#hasVersion && HASH.test(source)) {

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { createMemoryCluster } from 'coxswain';
 import { connect } from 'coxswain/client';
 import { openCluster } from 'coxswain/cluster';
+import { importKeys } from 'coxswain/config';
 import { expect, test } from 'vitest';
 import { withoutCredentials } from '../../../src/lib/check-arguments.ts';
 
@@ -37,4 +38,19 @@ test.each([
   const error = await call().catch((thrown) => thrown);
   expect(error.code).toBe('ERR_INVALID_OPTION');
   expect(inspect(error)).not.toContain(SECRET);
+});
+
+test('an error of an import does not quote a password that lacks its quotes', async () => {
+  await using cluster = await member({});
+  const digits = '97531975319753197531';
+  const starts = ['*', '!', '!!', '!a!', '!<', '|', '>', '@', '`', '%', ']', '}', ',', '"\\U'];
+  const values = [...starts.map((start) => start + digits), `"a" ${digits}`, `0${digits}`, digits];
+  const files = values.map((value) => ['yaml', `password: ${value}\n`]);
+  files.push(['yaml', `]${digits}`], ['json', `{"password":${digits}}`], ['env', `A="${digits}`]);
+  for (const [format, content] of files) {
+    const options = { proposer: cluster.proposer, namespace: 'shop', format, content };
+    const error = await importKeys(options).catch((thrown) => thrown);
+    expect([content, error.code]).toEqual([content, 'ERR_INVALID_OPTION']);
+    expect(error.message).not.toContain('97531');
+  }
 });
