@@ -76,6 +76,22 @@ export type PartProposer<N, K> =
     : never;
 
 /**
+ * A session for one part: commands as the part itself takes them.
+ *
+ * @category Combined machines
+ */
+export type PartSession<S, K> =
+  S extends Pick<Proposer<infer C, infer R>, 'propose'>
+    ? Pick<
+        Proposer<
+          Extract<C, { readonly part: K }> extends { readonly command: infer Own } ? Own : never,
+          Extract<R, { readonly part: K }> extends { readonly result: infer Own } ? Own : never
+        >,
+        'propose'
+      >
+    : never;
+
+/**
  * A part of a combined machine, as a proposer of its own. `partOf(node, 'kv')` is what `KvClient`,
  * `Locks` and `SyncEngine` take.
  *
@@ -87,11 +103,17 @@ export type PartProposer<N, K> =
 export function partOf<N extends Proposer<never, unknown, never, unknown>, K extends PartNames<N>>(
   node: N,
   part: K,
-): PartProposer<N, K> {
-  checkArgument('partOf: node', node, withMethods('propose', 'read'));
+): PartProposer<N, K>;
+/** The same for a session, which applies each command exactly once, and answers no queries. */
+export function partOf<S extends Pick<Proposer<never, unknown>, 'propose'>, K extends PartNames<S>>(
+  session: S,
+  part: K,
+): PartSession<S, K>;
+export function partOf(node: object, part: string): object {
+  checkArgument('partOf: node', node, withMethods('propose'));
   checkArgument('partOf: part', part, TEXT);
   const proposer = node as unknown as Proposer<unknown, unknown, unknown, unknown>;
-  const own: Proposer<unknown, unknown, unknown, unknown> = {
+  const own: Partial<typeof proposer> = {
     propose: async (command, options) => {
       const { index, result: outcome, term } = await proposer.propose({ part, command }, options);
       const { isMissing, result } = outcome as { result: unknown; isMissing?: boolean };
@@ -102,14 +124,16 @@ export function partOf<N extends Proposer<never, unknown, never, unknown>, K ext
       const details = { outcome: 'not-applied', retryable: true, index } as const;
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
     },
-    read: async (query, options) => {
-      return ((await proposer.read({ part, query }, options)) as { answer: unknown }).answer;
-    },
   };
+  if (typeof proposer.read === 'function') {
+    own.read = async (query, options) => {
+      return ((await proposer.read({ part, query }, options)) as { answer: unknown }).answer;
+    };
+  }
   // A `SyncEngine` uses these as well.
   for (const name of ['status', 'whileLeader'] as const) {
     const method: unknown = Reflect.get(node, name);
     if (typeof method === 'function') Reflect.set(own, name, method.bind(node));
   }
-  return own as unknown as PartProposer<N, K>;
+  return own;
 }

@@ -1,4 +1,10 @@
-export { combineMachines, type PartNames, type PartProposer, partOf } from './combine-machines.ts';
+export {
+  combineMachines,
+  type PartNames,
+  type PartProposer,
+  type PartSession,
+  partOf,
+} from './combine-machines.ts';
 export { CombinedMachine, contextOf } from './combined-machine.ts';
 export { PartsReader, packParts } from './combined-snapshot.ts';
 export type {

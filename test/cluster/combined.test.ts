@@ -2,6 +2,7 @@
 import {
   combineMachines,
   createMemoryCluster,
+  defineMachine,
   MemoryStorage,
   type Proposer,
   partOf,
@@ -107,4 +108,16 @@ test('a snapshot that ends too soon, or has a part that is unknown here, is refu
   await expect(restore(two, bytes.slice(0, -1))).rejects.toMatchObject({ code: 'ERR_FRAME' });
   const unknown = { code: 'ERR_VERSION_UNSUPPORTED', message: expect.stringContaining("'other'") };
   await expect(restore({ counter: new Counter() }, bytes)).rejects.toMatchObject(unknown);
+});
+
+test('a session calls a defined machine that is a part of a combined one', async () => {
+  const Till = defineMachine({
+    state: () => ({ sum: 0 }),
+    commands: { pay: (till, n) => (till.sum += n) },
+  });
+  const stateMachine = () => combineMachines({ till: Till.create() }, [{ till: 1 }]);
+  await using cluster = await createMemoryCluster({ size: 1, stateMachine });
+  const node = await cluster.leader();
+  expect(await Till.on(partOf(await node.openSession(), 'till')).pay(5)).toBe(5);
+  expect(node.status().sessions).toBe(1);
 });
