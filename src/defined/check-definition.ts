@@ -2,6 +2,7 @@
 import { isAsyncFunction, isGeneratorFunction } from 'node:util/types';
 import { checkText, invalidOption } from '../host/index.ts';
 import {
+  BOOLEAN,
   checkArgument,
   checkOptions,
   FUNCTION,
@@ -13,6 +14,7 @@ import {
 
 export interface NamedFunction {
   readonly since: number;
+  readonly whenFull?: boolean | undefined;
   readonly run: (state: unknown, input: unknown, context: unknown) => unknown;
 }
 
@@ -32,6 +34,9 @@ const SYNCHRONOUS: Rule = {
   accepts: (value) =>
     FUNCTION.accepts(value) && !isAsyncFunction(value) && !isGeneratorFunction(value),
 };
+
+const QUERY = { since: wholeNumber(1), run: SYNCHRONOUS };
+const COMMAND = { ...QUERY, whenFull: BOOLEAN };
 
 /** Throws ERR_INVALID_OPTION. */
 export function checkDefinition(definition: unknown): CheckedDefinition {
@@ -72,8 +77,10 @@ function checkHandlers(kind: string, given: object, version: number): Map<string
     }
     const path = `defineMachine: ${kind}.${name}`;
     const isVersioned = isObject(value);
-    const { run, since } = isVersioned ? (value as NamedFunction) : { run: value, since: 1 };
-    if (isVersioned) checkOptions(path, value, { since: wholeNumber(1), run: SYNCHRONOUS });
+    const long: NamedFunction = isVersioned ? (value as NamedFunction) : { run: value, since: 1 };
+    if (isVersioned) checkOptions(path, value, kind === 'commands' ? COMMAND : QUERY);
+    const { run, whenFull } = long;
+    const since = long.since ?? (whenFull === undefined ? undefined : 1);
     checkArgument(isVersioned ? `${path}.run` : path, run, SYNCHRONOUS);
     if (!(since <= version)) {
       throw invalidOption(
@@ -82,7 +89,7 @@ function checkHandlers(kind: string, given: object, version: number): Map<string
         `a whole number up to version, which is ${version}`,
       );
     }
-    handlers.set(name, { run, since });
+    handlers.set(name, { run, since, whenFull });
   }
   return handlers;
 }

@@ -1,6 +1,6 @@
 // Creates a state machine and its typed calls from plain functions.
 
-import { invalidOption } from '../host/index.ts';
+import { HostMistakes, invalidOption, silentLogger } from '../host/index.ts';
 import { createBinder } from './calls.ts';
 import { checkDefinition } from './check-definition.ts';
 import type {
@@ -11,6 +11,7 @@ import type {
 } from './definition.ts';
 import { callOf, QUERY } from './envelopes.ts';
 import { FunctionMachine } from './function-machine.ts';
+import { findUnrepeatable } from './machine-code.ts';
 
 /**
  * Defines a state machine by a state and plain functions. Snapshots, digests and the types of the
@@ -55,6 +56,8 @@ export function defineMachine<
 ): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S> {
   const checked = checkDefinition(definition);
   const { commands, queries, version } = checked;
+  const warning = findUnrepeatable(checked);
+  if (warning !== undefined) new HostMistakes(silentLogger).warn('unrepeatable', warning);
   const call = (name: string, input?: unknown) => {
     const since = queries.has(name) ? QUERY : commands.get(name)?.since;
     if (since !== undefined) return callOf(name, since, input);

@@ -22,8 +22,18 @@ export type Versioned<F> = F | { readonly since: number; readonly run: F };
  * @category Defined machines
  */
 export type CommandHandlers<S> = Readonly<
-  Record<string, Versioned<(state: S, input: never, context: ApplyContext) => unknown>>
+  Record<string, CommandHandler<(state: S, input: never, context: ApplyContext) => unknown>>
 >;
+
+/**
+ * A command. With `whenFull`, it is accepted even when the state has reached its quota, so mark
+ * those that make room.
+ *
+ * @category Defined machines
+ */
+export type CommandHandler<F> =
+  | Versioned<F>
+  | { readonly since?: number; readonly whenFull: boolean; readonly run: F };
 
 /**
  * The queries of a defined machine, by name. They must not change the state `S`.
@@ -63,7 +73,8 @@ export interface MachineDefinition<S, C, Q> {
   readonly version?: number | undefined;
   /**
    * Brings the state from version `from` to the next one, at the same entry on all members. It
-   * changes the state in place or returns a new one. If it throws, the member stops.
+   * changes the state in place or returns a new one. If it throws, the machine is suspended; on a
+   * `RaftNode`, the member stops.
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
   readonly migrate?: ((state: NoInfer<S>, from: number) => NoInfer<S> | void) | undefined;

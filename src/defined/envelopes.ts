@@ -25,6 +25,7 @@ export type MachineReply =
   | readonly [kind: 0, value: unknown]
   | readonly [kind: 1, name: string, message: string, code: string | number | undefined]
   | readonly [kind: 2, reason: 'version' | 'unknown' | 'malformed' | 'result', message: string]
+  | readonly [kind: 2, reason: 'result', message: string, isWithheld: true]
   | readonly [kind: 3, digits: string];
 
 /** The function returned a value. */
@@ -69,6 +70,18 @@ export function callOf(name: string, since: number, input: unknown): MachineCall
 export function replyOf(result: unknown): MachineReply {
   const isSmall = typeof result === 'bigint' && result < SMALL_BIGINT && result > -SMALL_BIGINT;
   return isSmall ? [RETURNED_BIGINT, String(result)] : [RETURNED, wrap(result, 'result')];
+}
+
+/**
+ * The reply of a member that does not trust its own state. Other members have the result, which a
+ * session gets by sending the command again. Earlier releases report an unknown outcome.
+ */
+export function withheld(message: string): MachineReply {
+  return [REFUSED, 'result', message, true];
+}
+
+export function isWithheld(reply: unknown): reply is Extract<MachineReply, { 3: true }> {
+  return Array.isArray(reply) && reply[0] === REFUSED && reply[3] === true;
 }
 
 export function isCall(value: unknown): value is MachineCall {

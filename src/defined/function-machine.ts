@@ -1,6 +1,7 @@
 // The state machine behind `defineMachine`: it runs the host's functions on one state.
 //
-// Snapshot: format u8 · the version of the state u32 · the state, as `msgpackr()` encodes it.
+// Snapshot: format u8 · the version of the state u32 · the state. Format 1 has it as `msgpackr()`
+// encodes it. Format 2 has it in slices, and is written by `openCluster` once all members read it.
 import { createHash } from 'node:crypto';
 import type { ApplyContext, OwnCommandContext, StateMachine } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
@@ -21,9 +22,12 @@ import {
   replyOf,
   unwrap,
 } from './envelopes.ts';
+import { codeOf, type MachineCode } from './machine-code.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
+import { encodeSlices } from './slices/encode-slices.ts';
+import { SliceReader } from './slices/slice-reader.ts';
 
-const FORMAT = 1;
+const [WHOLE_FORMAT, SLICED_FORMAT] = [1, 2];
 const HEADER_BYTES = 5;
 const MALFORMED: MachineReply = [
   REFUSED,
@@ -38,6 +42,7 @@ export class FunctionMachine
   readonly returnsCopies = true;
   readonly ownCommand?: (context: OwnCommandContext) => MachineCall | undefined;
   readonly #definition: CheckedDefinition;
+  readonly #first: Uint8Array;
   #state: unknown;
   /** The version to which the state has been migrated. */
   #stateVersion = 1;
@@ -46,7 +51,9 @@ export class FunctionMachine
   constructor(definition: CheckedDefinition) {
     this.#definition = definition;
     this.version = definition.version;
-    this.#state = firstState(definition);
+    this.#first = encodeFirstState(definition);
+    // A copy, so members in one process share nothing even if `state` returns a constant.
+    this.#state = decodeValue(this.#first);
     // Queries would otherwise see the old state until somebody happens to send a command.
     if (this.version > 1) {
       this.ownCommand = ({ machineVersion }) =>
@@ -58,7 +65,17 @@ export class FunctionMachine
     return this.#state;
   }
 
-  apply(call: MachineCall, context: ApplyContext): MachineReply {
+  get code(): MachineCode {
+    return codeOf(this.#definition, this.#first);
+  }
+
+  /** The names of the commands that may be logged when the state has reached its quota. */
+  get whenFull(): readonly string[] {
+    return [...this.#definition.commands].flatMap(([name, each]) => (each.whenFull ? [name] : []));
+  }
+
+  /** With `keepsMessages`, a session also stores the message of a built-in error. */
+  apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
     if (context.machineVersion > this.#stateVersion) this.#migrate(context.machineVersion);
     if (!isCall(call)) return MALFORMED;
     const [name, since, input] = call;
@@ -75,7 +92,7 @@ export class FunctionMachine
         'and since, and an old one must not be removed';
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
     }
-    return this.#run(handler, input, context, context.session !== undefined);
+    return this.#run(handler, input, context, context.session !== undefined && !keepsMessages);
   }
 
   query(call: MachineCall): MachineReply {
@@ -100,24 +117,33 @@ export class FunctionMachine
   }
 
   snapshot(): readonly Uint8Array[] {
-    const header = Buffer.of(FORMAT, 0, 0, 0, 0);
-    header.writeUInt32BE(this.#stateVersion, 1);
-    return [header, encodeValue(this.#state, 'state')];
+    return [this.#header(WHOLE_FORMAT), encodeValue(this.#state, 'state')];
+  }
+
+  /** A snapshot of format 2: the header, and the slices that follow it. */
+  slices(): readonly [header: Uint8Array, slices: ReturnType<typeof encodeSlices>] {
+    return [this.#header(SLICED_FORMAT), encodeSlices(this.#state)];
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const all: Uint8Array[] = [];
-    for await (const chunk of chunks) all.push(chunk);
-    const bytes = Buffer.concat(all);
-    if (bytes.length <= HEADER_BYTES || bytes[0] !== FORMAT) {
+    const [all, slices] = [[] as Uint8Array[], new SliceReader()];
+    let header = Buffer.alloc(0);
+    for await (const chunk of chunks) {
+      const missing = HEADER_BYTES - header.length;
+      if (missing > 0) header = Buffer.concat([header, chunk.subarray(0, missing)]);
+      if (header[0] === SLICED_FORMAT) slices.add(chunk.subarray(missing));
+      else all.push(chunk.subarray(missing));
+    }
+    const [format] = header;
+    if (header.length < HEADER_BYTES || (format !== WHOLE_FORMAT && format !== SLICED_FORMAT)) {
       throw frameError('the snapshot is not from a defined machine, or is from a newer release');
     }
-    const version = bytes.readUInt32BE(1);
+    const version = header.readUInt32BE(1);
     if (version > this.version) {
       const message = `the snapshot has version ${version}, but this code supports ${this.version}`;
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
     }
-    this.#state = decodeValue(bytes.subarray(HEADER_BYTES));
+    this.#state = format === SLICED_FORMAT ? slices.state : decodeValue(Buffer.concat(all));
     this.#stateVersion = version;
   }
 
@@ -125,6 +151,12 @@ export class FunctionMachine
     const hash = createHash('sha256');
     for (const chunk of this.snapshot()) hash.update(chunk);
     return hash.digest('hex');
+  }
+
+  #header(format: number): Uint8Array {
+    const header = Buffer.of(format, 0, 0, 0, 0);
+    header.writeUInt32BE(this.#stateVersion, 1);
+    return header;
   }
 
   #run(
@@ -169,11 +201,11 @@ export class FunctionMachine
   }
 }
 
-/** Returns a copy, so members in one process share nothing even if `state` returns a constant. */
-function firstState({ state }: CheckedDefinition): unknown {
+function encodeFirstState({ state }: CheckedDefinition): Uint8Array {
   const first = checkState('the result of state', state());
   try {
-    return decodeValue(encodeValue(first, 'state'));
+    // The bytes may be a view of a buffer that is much longer.
+    return new Uint8Array(encodeValue(first, 'state'));
   } catch (error) {
     if (!(error instanceof UnsupportedValue)) throw error;
     const details = { outcome: 'not-applied', cause: error } as const;

@@ -3,6 +3,7 @@ export type {
   AnyDefinedMachine,
   CallsOf,
   CommandCalls,
+  CommandHandler,
   CommandHandlers,
   DefinedMachine,
   MachineDefinition,
@@ -15,10 +16,18 @@ export type {
 export {
   DESCRIBE,
   isCall,
+  isWithheld,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
   MIGRATE,
+  QUERY,
+  REFUSED,
+  RETURNED,
+  THREW,
+  withheld,
 } from './envelopes.ts';
 export { FunctionMachine } from './function-machine.ts';
+export type { MachineCode } from './machine-code.ts';
 export { MachineError } from './machine-error.ts';
+export type { StateSummary } from './slices/encode-slices.ts';

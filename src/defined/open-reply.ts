@@ -1,7 +1,14 @@
 // Turns the reply of a defined machine into what its caller gets: a value or an error.
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { decodeValue } from '../msgpackr/index.ts';
-import { type MachineReply, REFUSED, RETURNED, RETURNED_BIGINT, THREW } from './envelopes.ts';
+import {
+  isWithheld,
+  type MachineReply,
+  REFUSED,
+  RETURNED,
+  RETURNED_BIGINT,
+  THREW,
+} from './envelopes.ts';
 import { MachineError } from './machine-error.ts';
 
 type RefusalReason = Extract<MachineReply, { 0: typeof REFUSED }>[1];
@@ -21,6 +28,10 @@ export function openReply(name: string, reply: MachineReply, index?: number): un
   }
   if (isReply && reply[0] === RETURNED_BIGINT) return BigInt(reply[1]);
   if (isReply && reply[0] === THREW) throw new MachineError(reply[1], reply[2], reply[3]);
+  if (isWithheld(reply)) {
+    const details = { outcome: 'unknown', ...(index === undefined ? {} : { index }) } as const;
+    throw new CoxswainError('ERR_DIVERGED', `${name}: ${reply[2]}`, details);
+  }
   const [reason, what] =
     isReply && reply[0] === REFUSED && Object.hasOwn(CODES, reply[1])
       ? [reply[1], reply[2]]

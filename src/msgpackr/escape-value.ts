@@ -4,13 +4,11 @@ import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { ExtensibleClass } from './check-extensions.ts';
 import { type Escape, MARK } from './escapes.ts';
+import { propertyStep, refusalText, shownKey } from './value-paths.ts';
 
 /** Far below the depth at which the stack overflows, which differs between members. */
 const MAX_DEPTH = 500;
-/** An error shows at most this many steps from each end of a path. */
-const SHOWN_STEPS = 8;
 const ODD_TEXT = /^\uFEFF|\p{Surrogate}/u;
-const IDENTIFIER = /^[A-Za-z_$][\w$]*$/;
 /** msgpackr renames the first key, and confuses the second with a field of its own. */
 const ODD_KEYS: ReadonlySet<string> = new Set(['__proto__', '__keys__', MARK]);
 const VIEWS: ReadonlySet<string> = new Set(
@@ -50,10 +48,7 @@ export function escapeValue(value: unknown, root: string): Escaped {
     return escaper;
   } catch (error) {
     if (!(error instanceof RefusedPart)) throw error;
-    const steps = error.steps.reverse();
-    if (steps.length > 2 * SHOWN_STEPS)
-      steps.splice(SHOWN_STEPS, steps.length - 2 * SHOWN_STEPS, '…');
-    throw new UnsupportedValue(`${root}${steps.join('')} ${error.what}, which cannot be encoded`);
+    throw new UnsupportedValue(refusalText(root, error.steps.reverse(), error.what));
   }
 }
 
@@ -151,7 +146,7 @@ class Escaper implements Escaped {
         isKey = false;
         copy.set(copiedKey, this.copy(item, depth));
       } catch (error) {
-        throw within(error, isKey ? `.keys()[${copy.size}]` : `.get(${shown(key)})`);
+        throw within(error, isKey ? `.keys()[${copy.size}]` : `.get(${shownKey(key)})`);
       }
     }
     return copy;
@@ -191,8 +186,7 @@ class Escaper implements Escaped {
         throw new RefusedPart('is a property that is not enumerable');
       return this.copy(property.value, depth);
     } catch (error) {
-      const isShort = typeof key === 'string' && key.length <= 40 && IDENTIFIER.test(key);
-      throw within(error, isShort ? `.${key}` : `[${shown(key)}]`);
+      throw within(error, propertyStep(key));
     }
   }
 
@@ -227,7 +221,7 @@ export function isDense(array: readonly unknown[]): boolean {
 function bare<T extends object>(value: T): T {
   const [key] = Reflect.ownKeys(value);
   if (key !== undefined)
-    throw new RefusedPart(`has the property ${shown(key)} besides its contents`);
+    throw new RefusedPart(`has the property ${shownKey(key)} besides its contents`);
   return value;
 }
 
@@ -241,10 +235,4 @@ function ownView({ buffer, byteLength, byteOffset }: ArrayBufferView, name: stri
 function within(error: unknown, step: string): unknown {
   if (error instanceof RefusedPart) error.steps.push(step);
   return error;
-}
-
-/** The text is the same in every version of Node.js, since a session may store it. */
-function shown(key: unknown): string {
-  if (typeof key === 'string') return JSON.stringify(key.slice(0, 40));
-  return typeof key === 'object' && key !== null ? '…' : String(key).slice(0, 40);
 }

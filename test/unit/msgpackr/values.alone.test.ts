@@ -7,6 +7,8 @@ import fc from 'fast-check';
 import * as packing from 'msgpackr/pack';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { unwrap, wrap } from '../../../src/defined/envelopes.ts';
+import { encodeSlices } from '../../../src/defined/slices/encode-slices.ts';
+import { SliceReader } from '../../../src/defined/slices/slice-reader.ts';
 import { msgpack } from '../../../src/formats/index.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
 import { howMany } from '../../support/how-many.ts';
@@ -232,5 +234,69 @@ describe('msgpackr()', () => {
     }
     expect(() => codec.decode(Buffer.concat([bytes, Buffer.of(0)]))).toThrow();
     expect(() => codec.decode(envelopes.encode({ a: 1 }))).toThrow('this release reads 1 and 2');
+  });
+});
+
+describe('the encoding of a state in slices', () => {
+  function sliced(state) {
+    const [slices, walk] = [[], encodeSlices(state)];
+    for (let next = walk.next(); ; next = walk.next()) {
+      slices.push(next.done ? next.value[0] : next.value);
+      if (next.done) return { ...next.value[1], slices, bytes: Buffer.concat(slices) };
+    }
+  }
+
+  function read(bytes, chunkBytes = 7) {
+    const reader = new SliceReader();
+    for (let at = 0; at < bytes.length; at += chunkBytes) {
+      reader.add(bytes.subarray(at, at + chunkBytes));
+    }
+    return reader.state;
+  }
+
+  test('brings back every supported value exactly, and encodes it to the same bytes again', () => {
+    const property = fc.property(fc.array(fc.oneof(leaf, graphs, graphs)), (state) => {
+      const { bytes, fault } = sliced(state);
+      expect(fault).toBeUndefined();
+      expectExact(read(bytes), state);
+      expect(sliced(read(bytes)).bytes.equals(bytes)).toBe(true);
+    });
+    fc.assert(property, { ...RUNS, numRuns: RUNS.numRuns / 4 });
+  });
+
+  test('names every other value as msgpackr does', () => {
+    const wrappers = fc.array(fc.constantFrom(...WRAPPERS), { minLength: 1, maxLength: 6 });
+    const odd = [
+      [Object.defineProperty({}, 'id', { value: 1 })],
+      [Object.defineProperty({}, 'id', { get: () => 1, enumerable: true })],
+      [{ [Symbol('id')]: 1 }],
+    ];
+    const property = fc.property(
+      fc.constantFrom(...UNSUPPORTED, ...odd),
+      wrappers,
+      ([part], all) => {
+        const state = all.reduceRight((inner, [around]) => around(inner), part as unknown);
+        const { fault = 'none' } = sliced(state);
+        expect(() => codec.encode(state)).toThrow(fault.replace(/^state/, 'value'));
+      },
+    );
+    fc.assert(property, RUNS);
+  });
+
+  test('keeps references, holes and names across many slices', () => {
+    const shared = { name: 'shared' };
+    const rows = Array.from({ length: 20_000 }, (_, n) => ({ [`k${n % 5000}`]: shared }));
+    const state = { holes: Object.assign(new Array(4e9), { 7: rows[0] }), rows, shared };
+    const { bytes, slices } = sliced(state);
+    expect(slices.length).toBeGreaterThan(3);
+    expectExact(read(bytes, 1000), state);
+    expect(() => read(Buffer.concat(slices.slice(0, -1)), 1000)).toThrow('ends too soon');
+  });
+
+  test('goes on after a value that it refuses, and counts each use of a text', () => {
+    const text = 'x'.repeat(10_000);
+    const { fault, heapBytes } = sliced([new Account(), ...new Array(100).fill(text)]);
+    expect(fault).toContain('state[0] is an instance of Account');
+    expect(heapBytes).toBeGreaterThan(100 * text.length);
   });
 });

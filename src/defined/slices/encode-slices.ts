@@ -1,0 +1,249 @@
+// Encodes a state in slices, and estimates the memory that it takes once it is decoded.
+//
+// A part that cannot be encoded does not end the walk. Such a state must still be compared with
+// those of other members, and held within its quota.
+import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
+import { isPlainObject } from '../../lib/check-arguments.ts';
+import { isDense, propertyStep, refusalText, shownKey } from '../../msgpackr/index.ts';
+import { isWellFormed, SliceWriter } from './slice-writer.ts';
+import * as TAG from './tags.ts';
+
+/** What a walk over a state has found. */
+export interface StateSummary {
+  /** The number of values and keys. */
+  readonly items: number;
+  readonly heapBytes: number;
+  /** The contents of buffers and typed arrays. */
+  readonly externalBytes: number;
+  /** Names the first part that cannot be encoded. With it, the slices must not be stored. */
+  readonly fault: string | undefined;
+}
+
+/** A slice ends after this many items or bytes, which take a few ms. */
+const SLICE_ITEMS = 16_384;
+const SLICE_BYTES = 1024 * 1024;
+const MAX_NAMES = 4096;
+/** A larger map blocks the event loop for too long when it grows. */
+const NUMBERS_PER_MAP = 2 ** 20;
+
+/** What V8 needs on 64-bit machines, with the spare room of its hash tables. */
+const HEAP = { object: 56, table: 200, field: 8, entry: 48, slowField: 64, boxed: 16, view: 200 };
+/** An object with more properties than this is a hash table. */
+const FAST_FIELDS = 16;
+
+/** An object whose contents are being written. */
+interface OpenObject {
+  readonly tag: number;
+  readonly owner: object;
+  readonly count: number;
+  readonly keys: readonly string[] | undefined;
+  readonly entries: Iterator<unknown> | undefined;
+  /** The number of items or pairs that were begun. */
+  at: number;
+  /** In a map: the present pair, and whether its value is still to be written. */
+  pair: readonly [unknown, unknown] | undefined;
+  isAtKey: boolean;
+}
+
+/**
+ * Yields all slices but the last, which it returns. So a small state is done after one call of
+ * `next`. The state must not change until then.
+ */
+export function* encodeSlices(
+  state: unknown,
+): Generator<Uint8Array, readonly [last: Uint8Array, summary: StateSummary], undefined> {
+  const walk = new StateWalk();
+  walk.add(state);
+  while (!walk.advance()) yield walk.writer.take();
+  const { externalBytes, fault, heapBytes, items } = walk;
+  return [walk.writer.take(), { items, heapBytes, externalBytes, fault }];
+}
+
+class StateWalk {
+  readonly writer = new SliceWriter();
+  items = 0;
+  heapBytes = 0;
+  externalBytes = 0;
+  fault: string | undefined;
+  readonly #stack: OpenObject[] = [];
+  readonly #names = new Map<string, number>();
+  readonly #fullNumbers: Map<object, number>[] = [];
+  #numbers = new Map<object, number>();
+  #objects = 0;
+
+  /** Writes one slice. Returns true if it is the last. */
+  advance(): boolean {
+    const stack = this.#stack;
+    const until = this.items + SLICE_ITEMS;
+    while (stack.length > 0) {
+      const frame = stack[stack.length - 1] as OpenObject;
+      if (frame.at === frame.count && !frame.isAtKey) stack.pop();
+      else if (this.items >= until || this.writer.length >= SLICE_BYTES) return false;
+      else this.#step(frame);
+    }
+    return true;
+  }
+
+  add(value: unknown): void {
+    const { writer } = this;
+    this.items++;
+    switch (typeof value) {
+      case 'string':
+        this.heapBytes += textBytes(value, writer.text(value));
+        return;
+      case 'number':
+        if ((value | 0) !== value) this.heapBytes += HEAP.boxed;
+        return writer.number(value);
+      case 'bigint':
+        this.heapBytes += 2 * HEAP.boxed + writer.text(value.toString(16), TAG.BIGINT) / 2;
+        return;
+      case 'boolean':
+        return writer.tag(value ? TAG.TRUE : TAG.FALSE);
+      case 'object':
+        return value === null ? writer.tag(TAG.NULL) : this.#object(value);
+      default:
+        if (value !== undefined) this.#refuse(`is a ${typeof value}`);
+        writer.tag(TAG.UNDEFINED);
+    }
+  }
+
+  #step(frame: OpenObject): void {
+    const { entries, keys, owner, tag } = frame;
+    if (frame.isAtKey) {
+      frame.isAtKey = false;
+      return this.add(frame.pair?.[1]);
+    }
+    const at = frame.at++;
+    if (keys !== undefined) return this.#property(owner, keys[at] as string);
+    if (tag === TAG.ARRAY) return this.add((owner as readonly unknown[])[at]);
+    const item: unknown = entries?.next().value;
+    if (tag === TAG.SET) return this.add(item);
+    frame.pair = item as readonly [unknown, unknown];
+    frame.isAtKey = true;
+    this.add(frame.pair[0]);
+  }
+
+  #property(owner: object, key: string): void {
+    this.#name(key);
+    const property = Object.getOwnPropertyDescriptor(owner, key) as PropertyDescriptor;
+    if (property.writable === undefined) this.#refuse('is a getter or a setter');
+    else if (property.enumerable !== true) this.#refuse('is a property that is not enumerable');
+    this.add(property.value);
+  }
+
+  #name(key: string): void {
+    this.items++;
+    const known = this.#names.get(key);
+    if (known !== undefined) return this.writer.counted(TAG.NAME, known);
+    const isKept = this.#names.size < MAX_NAMES && isWellFormed(key);
+    if (isKept) this.#names.set(key, this.#names.size);
+    this.heapBytes += textBytes(key, this.writer.text(key, isKept ? TAG.NEW_NAME : TAG.TEXT));
+  }
+
+  #object(value: object): void {
+    const known = this.#numberOf(value);
+    if (known !== undefined) return this.writer.counted(TAG.KNOWN, known);
+    if (isPlainObject(value) && !Array.isArray(value)) {
+      return this.#record(value, Object.getPrototypeOf(value) ? TAG.RECORD : TAG.DICTIONARY);
+    }
+    // Names are compared, since each realm has classes of its own. A test runner is such a realm.
+    const name: unknown = Object.getPrototypeOf(value)?.constructor?.name;
+    const expect = (wanted: string | undefined) => {
+      if (name === wanted && wanted !== undefined) return;
+      this.#refuse(`is an instance of ${typeof name === 'string' && name ? name : 'a class'}`);
+    };
+    if (Array.isArray(value)) {
+      expect('Array');
+      if (!isDense(value)) return this.#record(value, TAG.SPARSE);
+      this.heapBytes += HEAP.object + HEAP.field * value.length;
+      this.#open(TAG.ARRAY, value, value.length);
+    } else if (isMap(value) || isSet(value)) {
+      expect(isMap(value) ? 'Map' : 'Set');
+      this.#checkBare(value);
+      this.heapBytes += HEAP.table + HEAP.entry * value.size;
+      const entries = value[Symbol.iterator]();
+      this.#open(isMap(value) ? TAG.MAP : TAG.SET, value, value.size, undefined, entries);
+    } else if (isDate(value)) {
+      expect('Date');
+      this.#checkBare(value);
+      this.heapBytes += 2 * HEAP.object;
+      this.writer.double(TAG.DATE, value.getTime());
+    } else if (isArrayBuffer(value) || ArrayBuffer.isView(value)) {
+      expect(TAG.BINARIES.find((each) => each === name));
+      this.#binary(value, Math.max(0, TAG.BINARIES.indexOf(name as string)));
+    } else {
+      expect(undefined);
+      this.#record(value, TAG.RECORD);
+    }
+  }
+
+  #record(value: object, tag: number): void {
+    const [symbol] = Object.getOwnPropertySymbols(value);
+    if (symbol !== undefined) this.#refuse('has a symbol as its key', propertyStep(symbol));
+    const names = Object.getOwnPropertyNames(value);
+    const keys = tag === TAG.SPARSE ? names.filter((key) => key !== 'length') : names;
+    const isFast = tag === TAG.RECORD && keys.length <= FAST_FIELDS;
+    this.heapBytes += HEAP.object + keys.length * (isFast ? HEAP.field : HEAP.slowField);
+    this.#open(tag, value, keys.length, keys);
+  }
+
+  #open(
+    tag: number,
+    owner: object,
+    count: number,
+    keys?: readonly string[],
+    entries?: Iterator<unknown>,
+  ): void {
+    this.writer.tag(tag);
+    if (tag === TAG.SPARSE) this.writer.count((owner as readonly unknown[]).length);
+    this.writer.count(count);
+    if (count === 0) return;
+    this.#stack.push({ tag, owner, count, keys, entries, at: 0, pair: undefined, isAtKey: false });
+  }
+
+  #binary(value: ArrayBuffer | ArrayBufferView, kind: number): void {
+    const bytes = ArrayBuffer.isView(value)
+      ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+      : new Uint8Array(value);
+    this.heapBytes += HEAP.view;
+    this.externalBytes += bytes.length;
+    this.writer.counted(TAG.BINARY, kind);
+    this.writer.bytes(bytes);
+  }
+
+  /** Returns the number of an object that was met before. A new one gets its number. */
+  #numberOf(value: object): number | undefined {
+    let known = this.#numbers.get(value);
+    for (let at = 0; known === undefined && at < this.#fullNumbers.length; at++) {
+      known = this.#fullNumbers[at]?.get(value);
+    }
+    if (known !== undefined) return known;
+    if (this.#numbers.size === NUMBERS_PER_MAP) {
+      this.#fullNumbers.push(this.#numbers);
+      this.#numbers = new Map();
+    }
+    this.#numbers.set(value, this.#objects++);
+    return undefined;
+  }
+
+  #checkBare(value: object): void {
+    const [key] = Reflect.ownKeys(value);
+    if (key !== undefined) this.#refuse(`has the property ${shownKey(key)} besides its contents`);
+  }
+
+  #refuse(what: string, ...more: readonly string[]): void {
+    this.fault ??= refusalText('state', [...this.#stack.map(stepOf), ...more], what);
+  }
+}
+
+function stepOf({ at, isAtKey, keys, pair, tag }: OpenObject): string {
+  if (keys !== undefined) return propertyStep(keys[at - 1] as string);
+  if (tag === TAG.ARRAY) return `[${at - 1}]`;
+  if (tag === TAG.SET) return `.values()[${at - 1}]`;
+  return isAtKey ? `.keys()[${at - 1}]` : `.get(${shownKey(pair?.[0])})`;
+}
+
+/** Each use of a text counts, because decoding makes a copy for each. */
+function textBytes({ length }: string, encodedBytes: number): number {
+  return 24 + (encodedBytes === length ? length : 2 * length);
+}
