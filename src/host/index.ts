@@ -30,6 +30,13 @@ export { checkAuthorities, parseHttpUrl } from './http-url.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export { isTimeout } from './is-timeout.ts';
 export {
+  type GuardReason,
+  guardOf,
+  type MachineGuard,
+  offerGuard,
+  SnapshotDeferred,
+} from './machine-guard.ts';
+export {
   checkBoolean,
   checkFunctions,
   checkInteger,

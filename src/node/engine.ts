@@ -184,14 +184,19 @@ export class Engine<C, R, Q, A> {
    * Resolves with the index of a snapshot that holds everything that is applied here now. With
    * `isWhole`, an incremental one does not count.
    */
-  takeSnapshot(wait: Wait, isWhole: boolean): Promise<number> {
+  async takeSnapshot(wait: Wait, isWhole: boolean): Promise<number> {
     const { snapshots } = this.#state;
+    const { guard } = this.#basics.options.stateMachine;
     const wanted = Math.max(1, this.#machine.applier.applied);
     this.#basics.queue.push({ type: 'take-snapshot', index: wanted, isWhole });
-    return this.requests.waitFor(() => {
+    const end = await this.requests.waitFor(() => {
       const index = (isWhole ? baseOf(snapshots.latest) : snapshots.latest)?.index ?? 0;
-      return index >= wanted ? index : undefined;
+      if (index >= wanted) return index;
+      const obstacle = guard?.snapshotObstacle();
+      return obstacle?.retryable === false ? obstacle : undefined;
     }, wait);
+    if (typeof end === 'number') return end;
+    throw end;
   }
 
   /** Copies the latest whole snapshot, which `takeSnapshot` has made, to a folder or a stream. */
@@ -231,7 +236,8 @@ export class Engine<C, R, Q, A> {
   metrics(): MetricsSnapshot {
     const standing = this.#standing();
     const quota = standing.running ? this.#admission.fullest() : undefined;
-    const inputs = { ...standing, quota, fault: this.#fault };
+    const guarded = this.#basics.options.stateMachine.guard?.reasons();
+    const inputs = { ...standing, quota, guarded, fault: this.#fault };
     return snapshotOf(this.#state, this.#basics.meter, inputs);
   }
 

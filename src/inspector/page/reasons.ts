@@ -10,6 +10,8 @@ export const REASONS = {
   'quota-reached': 'has reached its quota, and refuses writes while it leads',
   'machine-slow': 'is busy: its state machine takes longer than an election timeout for one batch',
   'machine-behind': 'falls behind: its state machine applies entries more slowly than they arrive',
+  'machine-suspended': 'has suspended a state machine, and its log says why',
+  'machine-unsaved': 'has a state machine whose state cannot be saved, so its log grows',
   'machine-differs': 'has diverged from the other members, and is being repaired',
   closed: 'was closed',
 } as const;

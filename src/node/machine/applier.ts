@@ -26,7 +26,7 @@
 //   have each had a turn.
 import type { Clock, LogEntry, LogStore, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
-import { isOfStore, storeCall } from '../../host/index.ts';
+import { isOfStore, type MachineGuard, storeCall } from '../../host/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
@@ -42,7 +42,10 @@ import type { MachineCalls } from './machine-calls.ts';
 import { WorkWatch } from './work-watch.ts';
 
 export interface ApplierParts<C, R, Q, A> extends EntryFeedParts<C, R> {
-  readonly machine: StateMachine<C, R, Q, A> & { readonly calls?: Pick<MachineCalls, 'within'> };
+  readonly machine: StateMachine<C, R, Q, A> & {
+    readonly calls?: Pick<MachineCalls, 'within'>;
+    readonly guard?: Pick<MachineGuard, 'progressMs'> | undefined;
+  };
   readonly store: LogStore;
   readonly clock: Clock;
   readonly limits: Pick<Limits, 'maxAppendBytes' | 'maxApplyBatch' | 'maxQueuedReads'>;
@@ -115,12 +118,13 @@ export class Applier<C, R, Q, A> {
    * Infinity while it has none.
    */
   get busySinceMs(): number {
-    return this.#work.sinceMs;
+    const { sinceMs } = this.#work;
+    return Math.max(sinceMs, this.#parts.machine.guard?.progressMs ?? sinceMs);
   }
 
   /** The same, but Infinity while no entry waits. */
   get lateSinceMs(): number {
-    return this.backlog > 0 ? this.#work.sinceMs : Number.POSITIVE_INFINITY;
+    return this.backlog > 0 ? this.busySinceMs : Number.POSITIVE_INFINITY;
   }
 
   /** Entries up to `upTo` are committed and durable. */

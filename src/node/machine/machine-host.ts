@@ -67,6 +67,7 @@ export class MachineHost<C, R, Q, A> {
       clock,
       logger: options.logger,
       machine: new MachineState({ machine, applier: this.applier, sessions }),
+      guard: machine.guard,
       origin: originOf(startup.identity),
       latest: startup.snapshot,
       queue: parts.queue,

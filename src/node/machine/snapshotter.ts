@@ -15,7 +15,7 @@ import {
   readPart,
   withPrevious,
 } from '../../formats/index.ts';
-import { storeError } from '../../host/index.ts';
+import { type MachineGuard, pause, SnapshotDeferred, storeError } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
 import type { SnapshotHead, SnapshotTaken } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
@@ -32,6 +32,7 @@ export interface SnapshotterParts {
   readonly store: SnapshotStore;
   readonly clock: Pick<Clock, 'after' | 'soon'>;
   readonly machine: Pick<MachineState, 'applied' | 'capture' | 'restore'>;
+  readonly guard?: Pick<MachineGuard, 'snapshotObstacle'> | undefined;
   /** Part of the ids of this run's snapshots, so that no two snapshots have the same id. */
   readonly origin: string;
   readonly latest: StoredSnapshot | undefined;
@@ -55,6 +56,10 @@ interface OwnSnapshot {
 
 /** Each attempt fills the disk anew: the pause doubles from the shortest to the longest. */
 const [SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS] = [1000, 3_600_000];
+
+/** How often a machine that has deferred a snapshot is asked again. */
+const OBSTACLE_POLL_MS = 200;
+const NOT_TAKEN: SnapshotOutcome = { head: undefined, machineDurable: Number.POSITIVE_INFINITY };
 
 /** The reason for aborting a snapshot that is no longer needed. */
 const GIVEN_UP = Symbol('given up');
@@ -196,7 +201,9 @@ export class Snapshotter {
   async #take(taking: AbortController, previous: OwnSnapshot | undefined): Promise<void> {
     const { signal } = taking;
     const taken = await this.#attempt(signal, previous).catch((cause) =>
-      this.#waitForRoom(cause, signal),
+      cause?.cause instanceof SnapshotDeferred
+        ? this.#waitForMachine(signal)
+        : this.#waitForRoom(cause, signal),
     );
     if (this.#taking === taking) this.#taking = undefined;
     if (!this.#stopped) this.#parts.queue.push({ type: 'snapshot-taken', ...taken });
@@ -213,6 +220,14 @@ export class Snapshotter {
     return { head, machineDurable, ...(captured.isDeclined && { isDeclined: true }) };
   }
 
+  /** The machine has logged why it gives no snapshot. The log becomes longer meanwhile. */
+  async #waitForMachine(signal: AbortSignal): Promise<SnapshotOutcome> {
+    const { clock, guard } = this.#parts;
+    do await pause(clock, OBSTACLE_POLL_MS, signal);
+    while (!signal.aborted && guard?.snapshotObstacle() !== undefined);
+    return NOT_TAKEN;
+  }
+
   /**
    * A full disk is no reason to stop: the log has all that the snapshot would have had. Rejects
    * with any other cause.
@@ -225,15 +240,9 @@ export class Snapshotter {
     if (!signal.aborted) {
       const text = 'the disk has no room for a snapshot, so the log becomes longer';
       logger.warn({ err: cause, delayMs }, text);
-      await new Promise<void>((resolve) => {
-        const cancel = clock.after(delayMs, resolve);
-        signal.addEventListener('abort', () => {
-          cancel();
-          resolve();
-        });
-      });
+      await pause(clock, delayMs, signal);
     }
-    return { head: undefined, machineDurable: Number.POSITIVE_INFINITY };
+    return NOT_TAKEN;
   }
 
   /** Undefined when the snapshot was aborted. */

@@ -1,6 +1,7 @@
 // The health of a node, and of its cluster as far as the node can tell.
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
+import type { GuardReason } from '../../host/index.ts';
 import {
   bytesOf,
   isEstablished,
@@ -31,6 +32,8 @@ export type NodeHealth = 'ok' | 'degraded' | 'stopped';
  * - `machine-behind`: committed entries that are not applied yet take over half of
  *   `limits.maxApplyLagBytes`.
  * - `machine-differs`: the state machine differs from the others and is not repaired yet.
+ * - `machine-suspended`: a machine of `openCluster` applies no commands on this member.
+ * - `machine-unsaved`: the state of such a machine holds a value that cannot be saved.
  * - `closed`: the node was closed. If an error has stopped the node, the reason is its code.
  *
  * @category Status and events
@@ -46,6 +49,8 @@ export type HealthReason =
   | 'machine-slow'
   | 'machine-behind'
   | 'machine-differs'
+  | 'machine-suspended'
+  | 'machine-unsaved'
   | 'closed'
   | CoxswainError['code'];
 
@@ -95,6 +100,7 @@ export interface HealthInputs {
   readonly disk: Pick<Disk, 'isLow'>;
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
+  readonly guarded?: readonly GuardReason[] | undefined;
   readonly running: boolean;
   readonly fault: CoxswainError | undefined;
 }
@@ -112,7 +118,7 @@ export function healthOf(state: RaftState, inputs: HealthInputs): Health {
 
 function reasonsOf(
   state: RaftState,
-  { applied, applyingMs, disk, quota, writingMs }: HealthInputs,
+  { applied, applyingMs, disk, guarded = [], quota, writingMs }: HealthInputs,
   { canCommit, hasLeader }: ClusterHealth,
 ): HealthReason[] {
   const { commit, leader, log, options, recognition, role, snapshots } = state;
@@ -128,7 +134,7 @@ function reasonsOf(
   if (applyingMs > options.electionMinMs) reasons.push('machine-slow');
   if (lagBytes > options.maxApplyLagBytes / 2) reasons.push('machine-behind');
   if (snapshots.repairFrom > 0) reasons.push('machine-differs');
-  return reasons;
+  return [...new Set([...reasons, ...guarded])];
 }
 
 function clusterHealth(state: RaftState, nowMs: number): ClusterHealth {

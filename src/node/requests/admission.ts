@@ -11,9 +11,11 @@
 // - The less room is left, the fewer bytes may be in the log and not yet applied. Further proposals
 //   wait in their queue.
 // - Only while a quota is reached are commands decoded, and refused unless the machine allows them.
+// - A machine with a guard may refuse some commands at any time, and limit their number.
 import type { Codec, Logger, MemberId, Quota, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { decodeSessionCommand } from '../../formats/index.ts';
+import { decodeSessionCommand, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
+import type { MachineGuard } from '../../host/index.ts';
 import { bytesOf, type RaftState } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import { OwnTicket } from './own-ticket.ts';
@@ -25,7 +27,9 @@ export interface AdmissionParts<C> {
   readonly options: {
     readonly id: MemberId;
     readonly codec: { readonly command: Pick<Codec<C>, 'decode'> };
-    readonly stateMachine: Pick<StateMachine<C, unknown>, 'isAllowedOverQuota' | 'quotas'>;
+    readonly stateMachine: Pick<StateMachine<C, unknown>, 'isAllowedOverQuota' | 'quotas'> & {
+      readonly guard?: MachineGuard | undefined;
+    };
   };
   readonly logger: Logger;
   readonly proposals: Pick<Proposals, 'queued'>;
@@ -38,6 +42,8 @@ const MAX_EXPANSION = 16;
 const MIN_UNAPPLIED_BYTES = 128 * 1024;
 /** A member warns at the first share of a quota, and again only after it was below the second. */
 const [WARNING_SHARE, CLEAR_SHARE] = [0.8, 0.7];
+
+const MALFORMED = Symbol('malformed');
 
 export class Admission<C> {
   readonly #parts: AdmissionParts<C>;
@@ -70,11 +76,18 @@ export class Admission<C> {
       Math.max(applied.index, state.log.base.index) + 1,
       state.log.last + 1,
     );
+    const { guard } = this.#parts.options.stateMachine;
+    const unapplied = state.log.last - applied.index;
     let count = 0;
     for (const ticket of proposals.queued()) {
       if (bytes <= 0) break;
+      if (guard !== undefined && this.#isGuarded(guard, ticket)) {
+        const command = this.#commandOf(ticket);
+        if (isRefused(guard.refusalOf(command), ticket)) continue;
+        if (unapplied + count >= guard.maxUnapplied(command)) break;
+      }
       if (isReached && !this.#isAllowed(ticket)) {
-        ticket.fail(this.#refusal(fullest, ticket));
+        ticket.fail(this.#refusal(guard?.quotaOf(this.#commandOf(ticket)) ?? fullest, ticket));
         continue;
       }
       bytes -= ticket.body.length;
@@ -108,17 +121,30 @@ export class Admission<C> {
     return this.#parts.options.stateMachine.quotas?.() ?? [];
   }
 
-  #isAllowed(ticket: Ticket): boolean {
+  #isGuarded(guard: MachineGuard, ticket: Ticket): boolean {
+    if (!isHostCommand(ticket)) return false;
     const { body, kind } = ticket;
-    const isCommand = kind === 'command' || kind === 'session-command';
-    if (!isCommand || ticket instanceof OwnTicket) return true;
-    const { codec, stateMachine } = this.#parts.options;
+    return guard.isGuarded(body.bytes, kind === 'command' ? 0 : SESSION_COMMAND_BYTES);
+  }
+
+  #isAllowed(ticket: Ticket): boolean {
+    if (!isHostCommand(ticket)) return true;
     try {
-      const bytes = kind === 'command' ? body.bytes : decodeSessionCommand(body.bytes).command;
-      return stateMachine.isAllowedOverQuota?.(codec.command.decode(bytes)) === true;
+      const command = this.#commandOf(ticket);
+      const { stateMachine } = this.#parts.options;
+      return command !== MALFORMED && stateMachine.isAllowedOverQuota?.(command) === true;
     } catch {
       // Nobody has validated the command yet. A malformed one must not stop the leader.
       return false;
+    }
+  }
+
+  #commandOf({ body, kind }: Ticket): C | typeof MALFORMED {
+    try {
+      const bytes = kind === 'command' ? body.bytes : decodeSessionCommand(body.bytes).command;
+      return this.#parts.options.codec.command.decode(bytes);
+    } catch {
+      return MALFORMED;
     }
   }
 
@@ -131,6 +157,21 @@ export class Admission<C> {
     const retryable = kind === 'command';
     return new CoxswainError('ERR_QUOTA_EXCEEDED', message, { outcome: 'not-applied', retryable });
   }
+}
+
+/** Fails the ticket if there is a refusal. */
+function isRefused(refusal: CoxswainError | undefined, ticket: Ticket): boolean {
+  if (refusal === undefined) return false;
+  const { code, message } = refusal;
+  // A session repeats a retryable command, which helps only if another member may soon lead.
+  const retryable = refusal.retryable && (ticket.kind === 'command' || code === 'ERR_DIVERGED');
+  ticket.fail(new CoxswainError(code, message, { outcome: 'not-applied', retryable }));
+  return true;
+}
+
+function isHostCommand(ticket: Ticket): boolean {
+  const { kind } = ticket;
+  return (kind === 'command' || kind === 'session-command') && !(ticket instanceof OwnTicket);
 }
 
 function shareOf({ limitBytes, usedBytes }: Quota): number {

@@ -1,0 +1,37 @@
+// What a node learns from a state machine whose parts can fail one by one, as those of
+// `openCluster` do. Any other machine is either sound or stops its member.
+import type { Quota } from '../contracts/index.ts';
+import type { CoxswainError } from '../errors.ts';
+
+export type GuardReason = 'machine-differs' | 'machine-suspended' | 'machine-unsaved';
+
+export interface MachineGuard {
+  /** When long work last made progress, by the node's clock. Such work is no stall. */
+  readonly progressMs: number;
+  /** The reasons why the member is not healthy. */
+  reasons(): readonly GuardReason[];
+  /** Why no snapshot can be taken now. A retryable error ends without anybody's help. */
+  snapshotObstacle(): CoxswainError | undefined;
+  /** True if `maxUnapplied` and `refusalOf` apply to the command that begins at `at`. */
+  isGuarded(bytes: Uint8Array, at: number): boolean;
+  /** Such a command waits in the leader's queue while this many entries are not applied yet. */
+  maxUnapplied(command: unknown): number;
+  /** The quota because of which any command is refused, if the machine has several parts. */
+  quotaOf(command: unknown): Quota | undefined;
+  /** Why the leader must not log such a command. */
+  refusalOf(command: unknown): CoxswainError | undefined;
+}
+
+/** A guarded machine throws this for a snapshot. The node tries again after the obstacle. */
+export class SnapshotDeferred extends Error {}
+
+/** A fact about machine objects, not state of the module: each goes with its machine. */
+const GUARDS = new WeakMap<object, MachineGuard>();
+
+export function offerGuard(machine: object, guard: MachineGuard): void {
+  GUARDS.set(machine, guard);
+}
+
+export function guardOf(machine: object): MachineGuard | undefined {
+  return GUARDS.get(machine);
+}
