@@ -3,6 +3,7 @@
 import type { OpenedSession } from '../http/protocol/index.ts';
 import { SESSION_WINDOW } from '../raft/index.ts';
 
+/** @internal */
 export class ClientSession {
   readonly id: number;
   readonly proof: string;
@@ -23,6 +24,11 @@ export class ClientSession {
   /** False while the cluster would refuse the next number as too far above the floor. */
   get hasRoom(): boolean {
     return this.#last - this.#floor < SESSION_WINDOW;
+  }
+
+  /** True if every command is settled. */
+  get isIdle(): boolean {
+    return this.#floor === this.#last;
   }
 
   next(): number {

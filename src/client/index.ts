@@ -14,5 +14,7 @@
  *
  * @module coxswain/client
  */
+/** @internal */
+export { ClientSession } from './client-session.ts';
 export { type ClusterClient, connect, createClient, type RemoteFeed } from './connect.ts';
 export type { ConnectOptions } from './options.ts';

@@ -1,7 +1,13 @@
 // The one way from a request to the node. Every command passes its checks here, and so does every
 // query of a defined machine. `key-reader.ts` does the same for the queries of keys.
 import type { Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
-import { DESCRIBE, isCall, type MachineCall, type MachineDescription } from '../defined/index.ts';
+import {
+  DESCRIBE,
+  isCall,
+  isWithheld,
+  type MachineCall,
+  type MachineDescription,
+} from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
@@ -69,7 +75,7 @@ export class Gateway {
     const send = () =>
       name === undefined
         ? node.propose(command as never, wait)
-        : node.relay.propose(name, command as never, wait);
+        : node.relay.propose(name, command as never, wait).then(unlessWithheld);
     const checking = this.#checkCommand(principal, command, wait);
     const given = command as KvCommand;
     if (given.type === 'grant' && principal.namespaces !== undefined && name !== undefined) {
@@ -150,4 +156,11 @@ export class Gateway {
     requireNamespace(principal, machine);
     return { machine, call };
   }
+}
+
+/** The client sends the command again, and gets its result from a leader that has it. */
+function unlessWithheld(proposed: Proposed<unknown>): Proposed<unknown> {
+  const { result } = proposed;
+  if (!isWithheld(result)) return proposed;
+  throw new CoxswainError('ERR_DIVERGED', result[2], { outcome: 'unknown', retryable: true });
 }

@@ -192,6 +192,7 @@ export const IMPORT_TABLE: ImportTable = {
       'carriers',
       'combined',
       'contracts',
+      'defined',
       'disk',
       'file',
       'formats',
@@ -207,7 +208,6 @@ export const IMPORT_TABLE: ImportTable = {
       'versions',
       ...LEAVES,
     ],
-    types: ['defined'],
     packages: ['croner', 'node:*'],
   },
   config: {

@@ -1,8 +1,15 @@
 // The commands and queries that a cluster has besides those of a `KvMachine`. They have a `type`
 // like those, so a plain `KvMachine` refuses them as unknown, and changes nothing.
 import type { Proposer } from '../../contracts/index.ts';
-import type { MachineCall } from '../../defined/index.ts';
+import { isCall, type MachineCall } from '../../defined/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
+import type { MachineReport } from '../rules/index.ts';
+
+/**
+ * From this version of the keys on, every member compares and repairs own machines one by one, and
+ * reads their states in slices.
+ */
+export const SUPERVISED_VERSION = 9;
 
 /** The versions of own machines, by name. A list, because a name may be `__proto__`. */
 export type MachineVersions = readonly (readonly [name: string, version: number])[];
@@ -20,12 +27,51 @@ export interface RaiseMachines {
   readonly versions: MachineVersions;
 }
 
+/** Asks every member for a report about its machines, as they are at this entry. */
+export interface CheckMachines {
+  readonly type: 'check-machines';
+  readonly voters: readonly string[];
+  readonly leader: string;
+  /** The machines whose reports need a digest. */
+  readonly digests: readonly string[];
+}
+
+export interface ReportMachines {
+  readonly type: 'report-machines';
+  /** The entry of the check. */
+  readonly check: number;
+  readonly member: string;
+  readonly machines: readonly MachineReport[];
+}
+
+/** The source will send the state that it has at this entry. */
+export interface RepairMachine {
+  readonly type: 'repair-machine';
+  readonly machine: string;
+  readonly source: string;
+  readonly targets: readonly string[];
+}
+
+export interface MachineChunk {
+  readonly type: 'machine-chunk';
+  readonly machine: string;
+  /** The entry that began the repair. */
+  readonly repair: number;
+  /** Counts from 0. A chunk may be logged twice. */
+  readonly part: number;
+  readonly bytes: Uint8Array;
+  readonly isLast: boolean;
+}
+
+/** Only members log these. They change no replicated state, and have no result. */
+export type SupervisionCommand = CheckMachines | ReportMachines | RepairMachine | MachineChunk;
+
 /** Its answer is the `MachineVersions` in force. */
 export interface VersionsQuery {
   readonly type: 'machine-versions';
 }
 
-export type ClusterCommand = KvCommand | OwnCall | RaiseMachines;
+export type ClusterCommand = KvCommand | OwnCall | RaiseMachines | SupervisionCommand;
 export type ClusterQuery = KvQuery | OwnCall | VersionsQuery;
 export type ClusterProposer = Proposer<ClusterCommand, unknown, ClusterQuery, unknown>;
 
@@ -33,4 +79,32 @@ export function areVersions(given: unknown): given is MachineVersions {
   const isPair = (pair: unknown) =>
     Array.isArray(pair) && typeof pair[0] === 'string' && Number.isSafeInteger(pair[1]);
   return Array.isArray(given) && given.every(isPair);
+}
+
+const SUPERVISION: ReadonlySet<unknown> = new Set<SupervisionCommand['type']>([
+  'check-machines',
+  'report-machines',
+  'repair-machine',
+  'machine-chunk',
+]);
+
+export function isSupervision(command: ClusterCommand): command is SupervisionCommand {
+  const type = command?.type;
+  return type !== undefined && SUPERVISION.has(type);
+}
+
+export function isOwnCall(command: unknown): command is OwnCall {
+  const { call, machine, type } = (command ?? {}) as Partial<OwnCall>;
+  return type === 'machine' && typeof machine === 'string' && isCall(call);
+}
+
+/** How the default codec begins a map of three fields, of which the first is `type: 'machine'`. */
+const OWN_CALL_START = Buffer.from('\xde\x00\x03\xa4type\xa7machine', 'latin1');
+
+/** Tells the calls of this library from the commands of keys, without decoding them. */
+export function beginsOwnCall(bytes: Uint8Array, at: number): boolean {
+  for (let place = OWN_CALL_START.length - 1; place >= 0; place--) {
+    if (bytes[at + place] !== OWN_CALL_START[place]) return false;
+  }
+  return true;
 }

@@ -2,7 +2,7 @@
 // cluster has begun, or after the last member was upgraded, so the first calls wait for that. The
 // calls themselves wait for later versions.
 import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
-import type { MachineCall, MachineReply } from '../../defined/index.ts';
+import { DESCRIBE, type MachineCall, type MachineReply } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { ClusterProposer, MachineVersions } from './commands.ts';
@@ -53,7 +53,7 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
       if (await this.#look({ ...left(), consistency: 'linearizable' })) return left();
       untilMs ??= Math.min(clock.now() + MACHINE_WAIT_MS, dueMs);
       // The last read needs some time of its own.
-      if (clock.now() + 2 * pauseMs > untilMs) throw this.#notInForce();
+      if (clock.now() + 2 * pauseMs > untilMs) throw await this.#notInForce(left());
       await pause(clock, pauseMs, signal);
     }
   }
@@ -65,10 +65,15 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
     return this.#isInForce;
   }
 
-  #notInForce(): CoxswainError {
-    const message =
-      `the machine '${this.#machine}' is not in force yet: it will be once every member is ` +
-      'running, with that name in its option machines';
+  /** A member's own refusal names the members that lack the machine. */
+  async #notInForce(options: ReadOptions | undefined): Promise<CoxswainError> {
+    const query = { type: 'machine', machine: this.#machine, call: DESCRIBE } as const;
+    const refusal = await this.#proposer.read(query, { ...options, consistency: 'local' }).then(
+      () => undefined,
+      (error: CoxswainError) => (error.code === 'ERR_VERSION_UNSUPPORTED' ? error : undefined),
+    );
+    const start = refusal?.message ?? `the machine '${this.#machine}' is not in force yet`;
+    const message = `${start}. Every member must be running, with that name in its option machines`;
     const details = { outcome: 'not-applied', retryable: true } as const;
     return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, details);
   }

@@ -12,10 +12,19 @@ const LOCKS_GRACE_MS = 10_000;
 const TRANSFER_MS = 1000;
 const LINGER_MS = 100;
 
+/** Neither step rejects. */
+export interface ClosingSteps {
+  /** Runs while this member may still lead. */
+  readonly beforeHandover: () => Promise<void>;
+  /** Runs last, so that the cluster does not wait for it. */
+  readonly afterHandover: () => Promise<void> | undefined;
+}
+
 export async function closeNode(
   node: MemberNode,
   machine: Pick<StateMachine<never, unknown>, 'memberClosing'>,
   clock: Clock,
+  steps: ClosingSteps,
 ): Promise<void> {
   if (!node.status().running) return node.close();
   const deadline = { clock, ms: LOCKS_GRACE_MS, late: () => new Error('a lock is still held') };
@@ -23,12 +32,14 @@ export async function closeNode(
     () => true,
     () => false,
   );
+  await steps.beforeHandover();
   const { votersHeard = 0 } = node.metrics().health.cluster;
   if (node.status().role === 'leader' && votersHeard > 1) {
     const linger = () => pause(clock, LINGER_MS, undefined);
     // If the transfer fails, `close` asks the other voters.
     await node.transferLeadership(undefined, { timeoutMs: TRANSFER_MS }).then(linger, () => {});
   }
+  await steps.afterHandover();
   // With `transfer`, the node would wait for the same locks once more.
   await node.close({ transfer: areReleased });
 }

@@ -10,14 +10,17 @@ import { backgroundClock, HostMistakes } from '../../host/index.ts';
 import { Authenticator, createHandler, type Lineage } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
-import { RaftNode } from '../../node/index.ts';
+import { defaultLimits, RaftNode } from '../../node/index.ts';
 import { compressed, TcpTransport } from '../../tcp/index.ts';
 import type { Backend } from '../backend.ts';
 import { ClusterMachine } from '../machines/cluster-machine.ts';
+import { processGauge } from '../machines/process-gauge.ts';
 import type { ListedNode } from '../membership/reconciler.ts';
 import { type ListedOptions, type StartedMember, startMember } from '../membership/start-member.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { stderrLogger } from '../options/stderr-logger.ts';
+import { MachineFiles } from '../supervision/machine-files.ts';
+import { guardMachine, Supervisor } from '../supervision/supervisor.ts';
 import { closeNode } from './close-node.ts';
 import { Endpoints } from './endpoints.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
@@ -45,6 +48,7 @@ export class MemberBackend implements Backend {
   node: MemberNode | undefined;
   readonly #settings: ClusterSettings;
   readonly #machine: ClusterMachine;
+  readonly #files: MachineFiles | undefined;
   readonly #gate: MemberProposer;
   readonly #stopping = new AbortController();
   #started: StartedMember<unknown> | undefined;
@@ -54,6 +58,9 @@ export class MemberBackend implements Backend {
   #backups: BackupSchedule | undefined;
   #backingUp: Promise<void> | undefined;
   #lastFailure: Error | undefined;
+  #supervisor: Supervisor | undefined;
+  /** By machine: the commands that were edited since the last start. */
+  #edited: ReadonlyMap<string, readonly string[]> = new Map();
   #label: FolderLabel | undefined;
   #lineage: Lineage | undefined;
   #reportFault: (fault: Error) => void = () => undefined;
@@ -77,10 +84,17 @@ export class MemberBackend implements Backend {
   }
 
   private constructor(settings: ClusterSettings, keys: KvMachine) {
-    const { api, clock, logger, machines, sites } = settings;
+    const { api, clock, folder, logger, machines, sites } = settings;
     const hasTokens = api.token !== undefined || api.tokens !== undefined;
     this.#settings = settings;
-    this.#machine = new ClusterMachine(keys, machines);
+    this.#machine = new ClusterMachine(keys, machines, {
+      clock,
+      gauge: processGauge(settings.memoryBytes),
+      checksEachCommand: folder === undefined,
+    });
+    if (machines.size > 0) guardMachine(this.#machine);
+    this.#files =
+      folder === undefined ? undefined : new MachineFiles(folder, this.#machine, logger);
     this.#gate = new MemberProposer(clock, () => this.#explain());
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = this.#gate as unknown as Backend['proposer'];
@@ -126,7 +140,13 @@ export class MemberBackend implements Backend {
     await this.#backingUp;
     await this.sites?.engine.close().catch(logged);
     if (this.node === undefined) this.#machine.memberEnded();
-    else await closeNode(this.node, this.#machine, this.clock).catch(logged);
+    else {
+      await closeNode(this.node, this.#machine, this.clock, {
+        beforeHandover: () => this.#gate.closeSession(),
+        afterHandover: () => this.#supervisor?.close(),
+      }).catch(logged);
+    }
+    await this.#files?.settled();
     await closeServer(this.#server);
     this.#state = 'stopped';
   }
@@ -142,6 +162,7 @@ export class MemberBackend implements Backend {
     const { clock, folder, self, tcp } = settings;
     if (folder !== undefined) await checkMemberPort(settings);
     if (folder !== undefined) this.#label = await readFolderLabel(folder);
+    this.#edited = (await this.#files?.checkCode()) ?? this.#edited;
     this.#server = await listenForHttp(settings, this.endpoints);
     let caughtUp: () => void = () => undefined;
     const writable = new Promise<void>((resolve) => {
@@ -156,7 +177,7 @@ export class MemberBackend implements Backend {
         const transport = new TcpTransport(tcp);
         return this.#settings.compression ? compressed(transport, { clock }) : transport;
       },
-      openNode: (options) => this.#openNode(options, caughtUp),
+      openNode: (options) => this.#openNode(options, writable, caughtUp),
       writable,
       machineVersions: this.#machine,
       signal: this.#stopping.signal,
@@ -169,7 +190,11 @@ export class MemberBackend implements Backend {
     });
   }
 
-  async #openNode(options: ListedOptions, caughtUp: () => void): Promise<MemberNode & ListedNode> {
+  async #openNode(
+    options: ListedOptions,
+    writable: Promise<void>,
+    caughtUp: () => void,
+  ): Promise<MemberNode & ListedNode> {
     const { clock, logger, sites } = this;
     const stateMachine = this.#machine;
     const nodeLogger = forNode(logger, this.#settings.listed.length);
@@ -180,6 +205,7 @@ export class MemberBackend implements Backend {
     });
     this.node = node;
     this.#transport = options.transport;
+    this.#supervise(node, options, writable);
     node.on('fault', (error) => this.#fail(error));
     sites?.opened(node);
     this.#gate.opened(node);
@@ -202,6 +228,26 @@ export class MemberBackend implements Backend {
       this.#startBackups(node, options.transport.incarnation);
     });
     return node as MemberNode & ListedNode;
+  }
+
+  #supervise(node: MemberNode, { id, transport }: ListedOptions, caughtUp: Promise<void>): void {
+    if (this.#settings.machines.size === 0) return;
+    const files = this.#files;
+    this.#supervisor = new Supervisor({
+      self: id,
+      node,
+      keys: this.feed,
+      machine: this.#machine,
+      transport,
+      keepsakes: files,
+      edited: this.#edited,
+      versionsChanged: () => files?.record(),
+      maxCommandBytes: defaultLimits.maxCommandBytes,
+      clock: this.clock,
+      logger: this.logger,
+      signal: this.#stopping.signal,
+    });
+    void this.#supervisor.run(caughtUp);
   }
 
   /**

@@ -1,12 +1,14 @@
 // The proposer of a member, from the first moment on. There may be no node yet, and a node must not
 // take writes before the member has been prepared. Until then calls wait, each for its own time.
-// It also repeats a write that was surely not applied because its leader stepped down.
+// It also repeats a write that was surely not applied because its leader stepped down. The calls
+// of own machines go through a session.
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, Waits } from '../../host/index.ts';
 import { ANYTHING, checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import type { NodeStatus, RaftNode } from '../../node/index.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
+import { MemberSession } from './member-session.ts';
 
 export type MemberNode = RaftNode<ClusterCommand, unknown, ClusterQuery, unknown>;
 
@@ -23,6 +25,7 @@ export class MemberProposer implements ClusterProposer {
   /** The node, as soon as it takes reads, and as soon as it takes writes. */
   #reading: MemberNode | undefined;
   #writing: MemberNode | undefined;
+  #session: MemberSession | undefined;
 
   /** `explain` says what the member is waiting for. */
   constructor(clock: Clock, explain: () => string) {
@@ -37,6 +40,7 @@ export class MemberProposer implements ClusterProposer {
 
   opened(node: MemberNode): void {
     this.#reading = node;
+    this.#session = new MemberSession(node, this.#clock, DEFAULT_MS);
     this.#waits.look();
   }
 
@@ -82,7 +86,25 @@ export class MemberProposer implements ClusterProposer {
     return query?.type === 'room' ? this.#writing : this.#reading;
   }
 
-  async #send(
+  /** Ends the session, if there is one. It never rejects. */
+  async closeSession(): Promise<void> {
+    await this.#session?.close();
+  }
+
+  #send(
+    node: MemberNode,
+    command: ClusterCommand,
+    options: WaitOptions | undefined,
+  ): Promise<Proposed<unknown>> {
+    if (command?.type !== 'machine') return this.#sendOnce(node, command, options);
+    try {
+      return (this.#session as MemberSession).propose(command, options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async #sendOnce(
     node: MemberNode,
     command: ClusterCommand,
     options: WaitOptions | undefined,

@@ -15,7 +15,7 @@ import type {
   TransportSupports,
 } from '../../contracts/index.ts';
 import { areVersions } from '../machines/commands.ts';
-import type { Announcement } from '../rules/index.ts';
+import { type Announcement, areCodePrints } from '../rules/index.ts';
 
 export interface AnnouncingParts {
   readonly transport: Transport;
@@ -34,6 +34,8 @@ const PHASES: readonly unknown[] = ['empty', 'founding', 'member'];
 
 export class AnnouncingTransport implements Transport {
   readonly supports: TransportSupports;
+  /** Is called with each announcement from a peer or a listed process. */
+  onHeard: ((from: MemberId, announcement: Announcement) => void) | undefined;
   readonly #parts: AnnouncingParts;
   readonly #heard = new Map<MemberId, { announcement: Announcement; atMs: number }>();
   #self: Identity | undefined;
@@ -134,6 +136,7 @@ export class AnnouncingTransport implements Transport {
     if (!this.#isNamed(from) && !listed.some(({ id }) => id === from)) return;
     const before = this.#heard.get(from)?.announcement;
     this.#heard.set(from, { announcement, atMs: clock.now() });
+    this.onHeard?.(from, announcement);
     if (JSON.stringify(before) !== JSON.stringify(announcement)) changed();
   }
 }
@@ -152,6 +155,7 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
   try {
     const {
       address,
+      code = [],
       founders,
       isJoiner,
       machines = [],
@@ -162,8 +166,10 @@ function decodeAnnouncement(frame: Uint8Array): Announcement | undefined {
     const isValid = Array.isArray(founders) && texts.every((text) => typeof text === 'string');
     if (!isValid || !PHASES.includes(phase)) return undefined;
     if (!areVersions(machines)) return undefined;
+    const isCode = ([name, prints]: unknown[]) => typeof name === 'string' && areCodePrints(prints);
+    if (!code.every(isCode)) return undefined;
     const own = { store: store ?? undefined, isJoiner: isJoiner === true };
-    return { phase, address, founders, ...own, machines };
+    return { phase, address, founders, ...own, machines, ...(code.length > 0 && { code }) };
   } catch {
     return undefined;
   }

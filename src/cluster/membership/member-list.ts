@@ -1,6 +1,7 @@
 // What discovery and reconciliation both know about this process and its list of members.
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { MachineVersions } from '../machines/commands.ts';
+import type { Announcement } from '../rules/index.ts';
 
 export interface MemberList {
   /** The name of the cluster. */
@@ -18,6 +19,7 @@ export interface MemberList {
   readonly machineVersions?: {
     readonly supported: MachineVersions;
     readonly versions: MachineVersions;
+    readonly code?: Announcement['code'];
   };
 }
 

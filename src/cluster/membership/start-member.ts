@@ -75,13 +75,13 @@ async function openListed<N extends ListedNode>(
 ): Promise<N> {
   const { clock, createTransport, listed, name, openNode, self, signal } = options;
   const wakeup = new Wakeup(clock);
-  const machines = options.machineVersions?.supported ?? [];
+  const { code = [], supported: machines = [] } = options.machineVersions ?? {};
   let node: N | undefined;
   const transport = new AnnouncingTransport({
     transport: createTransport(),
     clock,
     listed,
-    announce: (identity) => node && { ...announcementOf(node, identity), machines },
+    announce: (identity) => node && { ...announcementOf(node, identity), machines, code },
     changed: wakeup.wake,
   });
   const begin = how === 'found' ? { bootstrap: listed } : { join: true };

@@ -1,4 +1,5 @@
 // What a process says about itself to the others on its list of members.
+import type { CodePrints } from './code-changes.ts';
 
 /** An entry of the option `members`. */
 export interface ListedMember {
@@ -23,4 +24,6 @@ export interface Announcement {
   readonly isJoiner: boolean;
   /** The versions of the host's own machines that its code has. */
   readonly machines?: readonly (readonly [name: string, version: number])[];
+  /** The code of those machines. Earlier releases do not announce it. */
+  readonly code?: readonly (readonly [name: string, prints: CodePrints])[];
 }

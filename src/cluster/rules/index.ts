@@ -1,4 +1,12 @@
 export type { Announcement } from './announcement.ts';
+export { areCodePrints, type CodePrints, findCodeChanges, isOtherMachine } from './code-changes.ts';
+export {
+  compareStates,
+  findFirstDifference,
+  MAX_LISTED,
+  type MachineReport,
+  type StateVerdict,
+} from './comparison.ts';
 export { decideFounding } from './founding.ts';
 export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
 export { planVersions } from './machine-versions.ts';

@@ -15,7 +15,11 @@ const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/g;
  */
 export const MEMORY_BYTES: Rule = wholeNumber(16 * MIB);
 
-/** The limits of the old generation of the heap, and of the container or the machine. */
+/**
+ * The limits of the old generation of the heap, and of the container or the machine.
+ *
+ * @internal
+ */
 export function readMemoryLimits(totalBytes: number = containerMemory()): Footprint {
   // Bun's heap has no limit of its own.
   const heapBytes = 'bun' in process.versions ? totalBytes : limitOf(oldGenerationBytes);

@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { defineMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { expect, test, vi } from 'vitest';
 import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
 import { Bank, NewBank } from '../../support/front-door/members.ts';
 
-const context = { index: 1, term: 1, timeMs: 0, machineVersion: 8, random: () => 0 };
+const context = { index: 1, term: 1, timeMs: 0, machineVersion: 9, random: () => 0 };
 const write = { type: 'write', writes: [{ namespace: 'a', key: 'b', content: Buffer.of(1) }] };
 const raise = (version: number) => ({ type: 'raise-machines', versions: [['bank', version]] });
 
@@ -47,16 +49,44 @@ test('a snapshot restores own machines, and a plain one removes them', async () 
   from.apply(write, context);
   const plain = await bytesOf(from);
   from.apply(raise(1), context);
-  const unpaid = from.digest();
   await bankOn(from).pay({ to: 'shop', cents: 5n });
-  expect(from.digest()).not.toBe(unpaid);
 
   await to.restore(byteByByte(await bytesOf(from)), context);
   expect([to.digest(), to.versions]).toEqual([from.digest(), [['bank', 1]]]);
   expect(await bankOn(to).balance('shop')).toBe(5n);
   await to.restore(byteByByte(plain), context);
   to.apply(raise(1), context);
-  expect(to.digest()).toBe(unpaid);
+  expect(await bankOn(to).balance('shop')).toBe(0n);
+});
+
+test('a state is saved in slices only once every member can read them', async () => {
+  const formatAt = async (machineVersion: number) => {
+    const machine = await create({ bank: Bank });
+    machine.apply(raise(1), { ...context, machineVersion });
+    const bytes = await bytesOf(machine);
+    return bytes[bytes.indexOf('machine/bank') + 'machine/bank'.length + 4];
+  };
+  expect([await formatAt(8), await formatAt(9)]).toEqual([1, 2]);
+});
+
+test('while a large state is encoded, keys go on, and its own calls wait', async () => {
+  const List = defineMachine({
+    state: () => Array.from({ length: 50_000 }, (_, at) => at),
+    commands: { shift: (list) => list.shift() },
+    queries: { reverse: (list) => list.reverse()[0] },
+  });
+  const [from, to] = [await create({ bank: List }), await create({ bank: List })];
+  from.apply(raise(1), context);
+  const envelope = (name) => ({ type: 'machine', machine: 'bank', call: List.call(name) });
+  const saving = bytesOf(from);
+  expect(from.apply(write, context)).toMatchObject({ ok: true });
+  const calls = [from.apply(envelope('shift'), context), from.query(envelope('reverse'))];
+  expect(await Promise.all(calls)).toEqual([
+    [0, 0],
+    [0, 49_999],
+  ]);
+  await to.restore(Readable.from([await saving]), context);
+  expect(to.find('bank').machine.state).toEqual(List.create().state);
 });
 
 test('a raise migrates at its own entry, and a late one never lowers the version', async () => {
@@ -94,6 +124,7 @@ test('every optional method of a StateMachine reaches keys and own machines', as
   expect(absent.filter((name) => name in keys || name in own)).toEqual([]);
   expect(ofKeys.filter((name) => name in own)).toEqual([]);
   for (const name of methods) for (const part of [keys, own]) part[name] = vi.fn();
+  own.query.mockReturnValue([0, undefined]);
   const full = [{ name: 'heap', usedBytes: 1, limitBytes: 1, advice: '' }];
   for (const part of [keys, own]) part.quotas.mockReturnValue(full);
   const machine = new ClusterMachine(keys, new Map([['bank', { ...Bank, create: () => own }]]));
@@ -105,7 +136,9 @@ test('every optional method of a StateMachine reaches keys and own machines', as
     for (const type of ['get', 'machine']) machine[name]({ ...context, type, machine: 'bank' });
   }
   for (const part of [keys, own]) {
-    expect(methods.filter((name) => part[name].mock.calls.length === 0)).toEqual([]);
+    // The supervision compares own machines, so the node's digest leaves them out.
+    const uncalled = methods.filter((name) => part[name].mock.calls.length === 0);
+    expect(uncalled).toEqual(part === own ? ['digest'] : []);
   }
   expect(fields.map((name) => machine[name])).toEqual([keys.version, true]);
 });

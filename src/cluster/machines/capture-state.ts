@@ -1,0 +1,78 @@
+// Encodes the state of one of the host's own machines, and lets the event loop run between slices.
+import { createHash } from 'node:crypto';
+import type { Clock } from '../../contracts/index.ts';
+import type { AnyDefinedMachine, FunctionMachine, StateSummary } from '../../defined/index.ts';
+
+/**
+ * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it,
+ * or has defined it with another copy of this library.
+ */
+export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
+  Pick<FunctionMachine, 'apply'> &
+  Partial<Pick<FunctionMachine, 'code' | 'slices' | 'whenFull'>>;
+
+export interface CapturedState extends StateSummary {
+  readonly digest: string;
+  /** The bytes for `restore`. Empty unless they were asked for. */
+  readonly chunks: readonly Uint8Array[];
+}
+
+export interface CaptureParts {
+  readonly clock: Pick<Clock, 'soon'>;
+  /** Is called after each slice. */
+  readonly progressed: () => void;
+}
+
+/** A state of one slice needs no promise. It never rejects, because `fault` says what is wrong. */
+export function captureState(
+  machine: Instance,
+  keepsChunks: boolean,
+  { clock, progressed }: CaptureParts,
+): CapturedState | Promise<CapturedState> {
+  if (machine.slices === undefined) return captureWhole(machine);
+  const [header, slices] = machine.slices();
+  const hash = createHash('sha256').update(header);
+  const chunks = keepsChunks ? [header] : [];
+  const advance = (): CapturedState | undefined => {
+    try {
+      const next = slices.next();
+      const slice = next.done === true ? next.value[0] : next.value;
+      hash.update(slice);
+      if (keepsChunks) chunks.push(slice);
+      return next.done === true
+        ? { ...next.value[1], digest: hash.digest('hex'), chunks }
+        : undefined;
+    } catch (error) {
+      return failed(error);
+    }
+  };
+  const finish = async (): Promise<CapturedState> => {
+    for (;;) {
+      progressed();
+      await new Promise<void>((resolve) => clock.soon(resolve));
+      const captured = advance();
+      if (captured !== undefined) return captured;
+    }
+  };
+  return advance() ?? finish();
+}
+
+/** Takes the machine's own snapshot, which earlier releases read. It blocks the event loop. */
+export function captureWhole(machine: Instance): CapturedState {
+  try {
+    const source = machine.snapshot() as Uint8Array | Iterable<Uint8Array>;
+    const chunks = source instanceof Uint8Array ? [source] : [...source];
+    const hash = createHash('sha256');
+    for (const chunk of chunks) hash.update(chunk);
+    const items = chunks.reduce((sum, { length }) => sum + length, 0);
+    const size = { items, heapBytes: items, externalBytes: 0 };
+    return { ...size, fault: undefined, digest: hash.digest('hex'), chunks };
+  } catch (error) {
+    return failed(error);
+  }
+}
+
+function failed(error: unknown): CapturedState {
+  const fault = error instanceof Error ? error.message : String(error);
+  return { items: 0, heapBytes: 0, externalBytes: 0, fault, digest: 'failed', chunks: [] };
+}

@@ -1,0 +1,186 @@
+// Keeps the states of the host's own machines within the memory of their process.
+//
+// The problem: a command of 30 bytes may add a megabyte to a state, and only a walk over the whole
+// state tells its size. That is too slow for each command.
+//
+// The rule: a state is measured again when it may have used up half of the room that was left, by
+// the growth of its earlier commands or by that of the heap. The leader logs no more commands at
+// once than are likely to fit.
+//
+// All machines together get a quarter of the memory: a walk needs about as much again, and so does
+// a repair. Each is sure of a share, so a full one does not stop the others.
+import type { Clock, Quota } from '../../contracts/index.ts';
+import type { Measurement, OwnMachine } from './own-machine.ts';
+
+export interface MemorySize {
+  readonly heapBytes: number;
+  /** With the memory outside the heap. */
+  readonly totalBytes: number;
+}
+
+/** The memory of the process. A simulation replaces it. */
+export interface MemoryGauge {
+  limits(): MemorySize;
+  /** Includes garbage, apart from that in the young generation. */
+  used(): MemorySize;
+}
+
+/** What is known about the growth of one state. */
+interface StateGrowth {
+  readonly measured: Measurement | undefined;
+  readonly perCommand: MemorySize;
+  /** The least memory that the process has used since the measurement. */
+  lowest: MemorySize | undefined;
+  /** The number of commands when the process's memory was last looked at. */
+  lookedAt: number;
+  /** The last result of `maxUnapplied`, which is asked for each command. */
+  unapplied?: { readonly commands: number; readonly most: number };
+  /** The number of commands when the state could last be saved. */
+  readonly savedAt: number;
+}
+
+const MIB = 1024 * 1024;
+const NOTHING: MemorySize = { heapBytes: 0, totalBytes: 0 };
+const KINDS = ['heapBytes', 'totalBytes'] as const;
+/** What a member needs without any state. */
+const BASE: MemorySize = { heapBytes: 8 * MIB, totalBytes: 160 * MIB };
+/** A state of this many items is measured whenever the number of its commands has doubled. */
+const CHEAP_ITEMS = 100_000;
+const FIRST_UNAPPLIED = 4;
+/** While a state cannot be saved, the log keeps its commands. Each counts with this length. */
+const [ENTRY_BYTES, MAX_LOG_BYTES] = [256, 256 * MIB];
+
+type MemoryKind = keyof MemorySize;
+
+export class MachineQuota {
+  readonly #gauge: MemoryGauge;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #growths = new WeakMap<OwnMachine, StateGrowth>();
+  readonly #advice = new Map<string, string>();
+  #shared: MemorySize | undefined;
+
+  constructor(gauge: MemoryGauge, clock: Pick<Clock, 'now'>) {
+    this.#gauge = gauge;
+    this.#clock = clock;
+  }
+
+  /** Also begins a measurement if one is due. */
+  quotasOf(own: OwnMachine, all: readonly OwnMachine[]): readonly Quota[] {
+    if (this.#isDue(own, all)) void own.capture('digest');
+    const start = this.#advice.get(own.name) ?? adviceOn(own);
+    this.#advice.set(own.name, start);
+    const quotaOf = (name: string, usedBytes: number, limitBytes: number, more: string): Quota => {
+      return { name, usedBytes, limitBytes, advice: start + more };
+    };
+    const { heapBytes, totalBytes } = sizeOf(own.measured);
+    const [heapLimit, totalLimit] = KINDS.map((kind) => this.#limitOf(own, all, kind));
+    const quotas = [
+      quotaOf('heap', heapBytes, heapLimit ?? 0, 'a larger --max-old-space-size.'),
+      quotaOf('memory', totalBytes, totalLimit ?? 0, 'more memory, or a larger memoryBytes.'),
+    ];
+    if (own.measured?.fault === undefined) return quotas;
+    const logBytes = (own.commands - this.#growthOf(own).savedAt) * ENTRY_BYTES;
+    return [...quotas, quotaOf('log', logBytes, MAX_LOG_BYTES, 'code whose state can be saved.')];
+  }
+
+  /** How many commands may be logged before the state has to be looked at again. */
+  maxUnapplied(own: OwnMachine, all: readonly OwnMachine[]): number {
+    const growth = this.#growthOf(own);
+    const { perCommand } = growth;
+    if (growth.unapplied?.commands === own.commands) return growth.unapplied.most;
+    const since = own.commands - (own.measured?.commands ?? 0);
+    let most = Math.max(FIRST_UNAPPLIED, 2 * own.commands);
+    for (const kind of KINDS) {
+      const room = this.#limitOf(own, all, kind) - sizeOf(own.measured)[kind];
+      // A full machine takes only commands that make room.
+      if (room > 0 && perCommand[kind] > 0) most = Math.min(most, room / perCommand[kind] - since);
+    }
+    growth.unapplied = { commands: own.commands, most: Math.max(1, most) };
+    return growth.unapplied.most;
+  }
+
+  #isDue(own: OwnMachine, all: readonly OwnMachine[]): boolean {
+    const { commands, measured } = own;
+    if (own.isBusy || own.suspension !== undefined || commands === measured?.commands) return false;
+    if (measured === undefined) return true;
+    if (commands >= 2 * measured.commands && measured.items <= CHEAP_ITEMS) return true;
+    const growth = this.#growthOf(own);
+    const grown = this.#grownSince(growth, commands);
+    return KINDS.some((kind) => {
+      const limit = this.#limitOf(own, all, kind);
+      const room = limit - sizeOf(measured)[kind];
+      if (room <= 0) return this.#clock.now() >= measured.endedMs + 2 * measured.tookMs;
+      const likely = growth.perCommand[kind] * (commands - measured.commands);
+      return (
+        likely >= Math.max(room / 2, limit / 64) || grown[kind] >= Math.max(room, limit / 2) / 2
+      );
+    });
+  }
+
+  /** By how much the process has grown since the measurement. Nothing without new commands. */
+  #grownSince(growth: StateGrowth, commands: number): MemorySize {
+    if (growth.lookedAt === commands) return NOTHING;
+    const used = this.#gauge.used();
+    const lowest = combine(growth.lowest ?? used, used, Math.min);
+    growth.lookedAt = commands;
+    growth.lowest = lowest;
+    return combine(used, lowest, (now, then) => now - then);
+  }
+
+  #growthOf(own: OwnMachine): StateGrowth {
+    const { measured } = own;
+    const known = this.#growths.get(own);
+    if (known !== undefined && known.measured === measured) return known;
+    const count = (measured?.commands ?? 0) - (known?.measured?.commands ?? 0);
+    const added = combine(sizeOf(measured), sizeOf(known?.measured), (now, then) => now - then);
+    // An estimate fades slowly, because cheap commands may alternate with costly ones.
+    const blend = (bytes: number, before: number) => Math.max(bytes / count, before / 2);
+    const before = known?.perCommand ?? NOTHING;
+    const isComparable = known?.measured !== undefined && count > 0;
+    const growth = {
+      measured,
+      perCommand: isComparable ? combine(added, before, blend) : before,
+      lowest: this.#gauge.used(),
+      lookedAt: own.commands,
+      savedAt: measured?.fault === undefined ? own.commands : (known?.savedAt ?? own.commands),
+    };
+    this.#growths.set(own, growth);
+    return growth;
+  }
+
+  #limitOf(own: OwnMachine, all: readonly OwnMachine[], kind: MemoryKind): number {
+    this.#shared ??= combine(this.#gauge.limits(), BASE, (bytes, base) =>
+      Math.max((bytes - base) / 4, bytes / 16),
+    );
+    const shared = this.#shared[kind];
+    let left = shared;
+    for (const other of all) if (other !== own) left -= sizeOf(other.measured)[kind];
+    return Math.floor(Math.max(left, shared / (2 * all.length)));
+  }
+}
+
+export function sizeOf(measured: Measurement | undefined): MemorySize {
+  if (measured === undefined) return NOTHING;
+  const { externalBytes, heapBytes } = measured;
+  return { heapBytes, totalBytes: heapBytes + externalBytes };
+}
+
+function combine(
+  one: MemorySize,
+  other: MemorySize,
+  by: (one: number, other: number) => number,
+): MemorySize {
+  return {
+    heapBytes: by(one.heapBytes, other.heapBytes),
+    totalBytes: by(one.totalBytes, other.totalBytes),
+  };
+}
+
+function adviceOn({ machine, name }: OwnMachine): string {
+  const allowed = machine.whenFull ?? [];
+  const room =
+    allowed.length === 0
+      ? 'Mark a command that makes room with whenFull: true'
+      : `Make room with its command ${allowed.join(' or ')}`;
+  return `That is the state of the machine '${name}'. ${room}, or restart the members with `;
+}

@@ -1,0 +1,271 @@
+// One of the host's own machines on one member. Whatever goes wrong in it stays here.
+//
+//   sound ── a comparison goes against it ──▶ outvoted: applies commands, but gives no result
+//     │ ▲                                        │
+//     │ └──── it receives another's state ◀──────┤
+//     └── a command or a migration fails ───▶ suspended: applies nothing
+//
+// A large state is encoded in slices, and must not change meanwhile. So commands, queries and the
+// rest take turns. Only those for this machine wait, until the log brings one of them.
+import type { ApplyContext, Clock } from '../../contracts/index.ts';
+import {
+  type MachineCall,
+  type MachineDescription,
+  type MachineReply,
+  REFUSED,
+  RETURNED,
+  withheld,
+} from '../../defined/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { isThenable } from '../../host/index.ts';
+import { createPrng, nextFloat } from '../../lib/prng.ts';
+import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
+import { Outcomes } from './outcomes.ts';
+import { Turnstile } from './turnstile.ts';
+
+/** The methods are called while the node applies an entry, so they must not call the node. */
+export interface MachineObserver {
+  /** A command is about to run, or, without its name, a query. */
+  called(own: OwnMachine, command: string | undefined, index: number): void;
+  suspended(own: OwnMachine, error: CoxswainError): void;
+  /** Its state was encoded, and `own.measured` is new. */
+  measured(own: OwnMachine): void;
+  /** The end of a message that says which members lack a version; or the empty string. */
+  whoLacks(machine: string, version: number): string;
+}
+
+export interface OwnMachineParts {
+  readonly clock: Pick<Clock, 'now' | 'soon'>;
+  readonly observer: () => MachineObserver | undefined;
+  readonly progressed: () => void;
+  /** True: a small state is encoded after every command, to find what cannot be saved. */
+  readonly checksEachCommand: boolean;
+}
+
+/** The latest encoding of the state. */
+export interface Measurement extends Omit<CapturedState, 'chunks'> {
+  /** The counters of the machine at that moment. */
+  readonly commands: number;
+  readonly queries: number;
+  readonly tookMs: number;
+  readonly endedMs: number;
+}
+
+/** A change of the state. It is repeated on a state that was received from an earlier entry. */
+type Step = (context: ApplyContext) => MachineReply | undefined;
+type LoggedStep = readonly [step: Step, context: ApplyContext];
+
+const MAX_ITEMS_CHECKED_EACH = 2000;
+const STEPS_PER_TURN = 1000;
+
+export class OwnMachine {
+  readonly name: string;
+  readonly machine: Instance;
+  readonly outcomes: Outcomes;
+  /** The version in force. */
+  version: number;
+  suspension: CoxswainError | undefined;
+  isOutvoted = false;
+  /** How often it has kept a result from its caller. */
+  withheld = 0;
+  /** The number of changes and of queries so far. */
+  commands = 0;
+  queries = 0;
+  measured: Measurement | undefined;
+  readonly #parts: OwnMachineParts;
+  readonly #turns = new Turnstile();
+  /** The steps since the entry whose state this member is receiving. */
+  #missed: LoggedStep[] | undefined;
+
+  /** `from` is the entry that brings it into force, or 0 if it will be restored. */
+  constructor(name: string, machine: Instance, from: number, parts: OwnMachineParts) {
+    this.name = name;
+    this.machine = machine;
+    this.version = 0;
+    this.outcomes = new Outcomes(from);
+    this.#parts = parts;
+  }
+
+  get isBusy(): boolean {
+    return this.#turns.isBusy;
+  }
+
+  get isTrusted(): boolean {
+    return this.suspension === undefined && !this.isOutvoted;
+  }
+
+  /** `context` has the version of this machine. */
+  apply(call: MachineCall, context: ApplyContext): MachineReply | Promise<MachineReply> {
+    if (!this.#turns.isBusy) return this.#apply(call, context);
+    return this.#turns.run(() => this.#apply(call, context));
+  }
+
+  /** Takes a step without a result, such as a migration. */
+  change(step: (context: ApplyContext) => unknown, context: ApplyContext): void {
+    void this.#turns.run(() => this.#take((own) => void step(own), context));
+  }
+
+  /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine is trusted. */
+  query(call: MachineCall): MachineReply | Promise<MachineReply> {
+    if (call?.[0] === '') return this.#describe(call);
+    return this.#turns.run(() => {
+      if (!this.isTrusted) throw this.distrust();
+      this.queries++;
+      this.#parts.observer()?.called(this, undefined, 0);
+      return this.#explained(this.machine.query(call));
+    });
+  }
+
+  /** The error for a call that this member cannot answer. */
+  distrust(): CoxswainError {
+    const why = this.suspension?.message ?? `the machine '${this.name}' differs on this member`;
+    const message = `${why}. It gives no results here until it is repaired`;
+    const details = { outcome: 'not-applied', retryable: true, cause: this.suspension } as const;
+    return new CoxswainError('ERR_DIVERGED', message, details);
+  }
+
+  /**
+   * Encodes the state as it is after all earlier steps. Undefined if the machine is suspended by
+   * then. `whole` is the format of earlier releases.
+   */
+  capture(
+    what: 'digest' | 'slices' | 'whole',
+  ): CapturedState | undefined | Promise<CapturedState | undefined> {
+    return this.#turns.run(() => {
+      if (this.suspension !== undefined) return undefined;
+      const { commands, measured, queries } = this;
+      const isCurrent = measured?.commands === commands && measured.queries === queries;
+      if (what === 'digest' && isCurrent) return { ...measured, chunks: [] };
+      const whole = what === 'whole' ? captureWhole(this.machine) : undefined;
+      if (whole !== undefined && whole.fault === undefined) return whole;
+      return this.#measure(what === 'slices', whole?.fault);
+    });
+  }
+
+  /** Its state was replaced by that of a snapshot. */
+  restored(): void {
+    this.commands++;
+    this.measured = undefined;
+  }
+
+  /** From now on, the steps are kept for `replace`. */
+  expectState(): void {
+    void this.#turns.run(() => {
+      this.#missed = [];
+    });
+  }
+
+  stopExpecting(): void {
+    void this.#turns.run(() => {
+      this.#missed = undefined;
+    });
+  }
+
+  /**
+   * Replaces the state by one from the entry of `expectState`, and repeats the steps since then.
+   * `lost` is given the state that is replaced.
+   */
+  replace(
+    chunks: readonly Uint8Array[],
+    context: ApplyContext,
+    lost: (state: CapturedState) => void,
+  ): Promise<void> {
+    const task = async () => {
+      const missed = this.#missed ?? [];
+      this.#missed = undefined;
+      lost(await captureState(this.machine, true, this.#parts));
+      this.suspension = undefined;
+      this.commands++;
+      try {
+        await this.machine.restore(this.#paced(chunks), context);
+      } catch (cause) {
+        this.#suspend(cause, context.index);
+      }
+      for (const [at, [step, logged]] of missed.entries()) {
+        this.#take(step, withFreshRandom(logged));
+        if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#turn();
+      }
+      this.isOutvoted = false;
+    };
+    this.outcomes.spoil();
+    return this.#turns.run(task) as Promise<void>;
+  }
+
+  #apply(call: MachineCall, context: ApplyContext): MachineReply {
+    const name = call?.[0];
+    this.#parts.observer()?.called(this, name, context.index);
+    const reply = this.#take((own) => this.machine.apply(call, own, true), context);
+    if (reply !== undefined) this.outcomes.add(name, context.index, reply);
+    const isSmall = (this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH;
+    if (this.#parts.checksEachCommand && isSmall) void this.capture('digest');
+    if (reply !== undefined && !this.isOutvoted) return this.#explained(reply);
+    this.withheld++;
+    return withheld(this.distrust().message);
+  }
+
+  /** Returns undefined if the machine is suspended, before the step or by it. */
+  #take(step: Step, context: ApplyContext): MachineReply | undefined {
+    this.#missed?.push([step, context]);
+    this.commands++;
+    try {
+      return this.suspension === undefined ? step(context) : undefined;
+    } catch (cause) {
+      this.#suspend(cause, context.index);
+      return undefined;
+    }
+  }
+
+  #suspend(cause: unknown, index: number): void {
+    const text = cause instanceof Error ? cause.message : String(cause);
+    const message = `the machine '${this.name}' is suspended since entry ${index}: ${text}`;
+    this.suspension = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
+    this.#parts.observer()?.suspended(this, this.suspension);
+  }
+
+  #measure(keepsChunks: boolean, known?: string): CapturedState | Promise<CapturedState> {
+    const { clock, observer } = this.#parts;
+    const { commands, queries } = this;
+    const startMs = clock.now();
+    const record = (captured: CapturedState) => {
+      const { chunks, ...summary } = { ...captured, fault: captured.fault ?? known };
+      const endedMs = clock.now();
+      this.measured = { ...summary, commands, queries, tookMs: endedMs - startMs, endedMs };
+      observer()?.measured(this);
+      return { ...summary, chunks };
+    };
+    const captured = captureState(this.machine, keepsChunks, this.#parts);
+    return isThenable(captured) ? captured.then(record) : record(captured);
+  }
+
+  /** It depends on the code alone, so it is also answered while the state cannot be used. */
+  #describe(call: MachineCall): MachineReply {
+    const reply = this.machine.query(call);
+    if (reply[0] !== RETURNED) return reply;
+    return [RETURNED, { ...(reply[1] as MachineDescription), version: this.version }];
+  }
+
+  #explained(reply: MachineReply): MachineReply {
+    if (reply[0] !== REFUSED || reply[1] !== 'version') return reply;
+    const who = this.#parts.observer()?.whoLacks(this.name, this.version + 1) ?? '';
+    return [REFUSED, 'version', reply[2] + who];
+  }
+
+  async *#paced(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, undefined> {
+    for (const [at, chunk] of chunks.entries()) {
+      if (at > 0) await this.#turn();
+      yield chunk;
+    }
+  }
+
+  #turn(): Promise<void> {
+    this.#parts.progressed();
+    return new Promise((resolve) => this.#parts.clock.soon(resolve));
+  }
+}
+
+/** The context of an entry has already given out its first random numbers. */
+function withFreshRandom(context: ApplyContext): ApplyContext {
+  const { index, machineVersion, session, term, timeMs, wallMs = timeMs } = context;
+  const prng = createPrng(index);
+  return { index, term, timeMs, wallMs, session, machineVersion, random: () => nextFloat(prng) };
+}

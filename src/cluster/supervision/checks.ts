@@ -1,0 +1,167 @@
+// Decides when the members' machines are compared, and sends this member's reports.
+//
+// A check and its reports are entries of the log. So all members describe their machines at the
+// same entry, every member learns every report, and a new leader needs nothing from the old one.
+//
+// The leader logs a check soon after commands. Any member logs one after it has started or has
+// installed a snapshot, and again and again while one of its machines is in trouble. Otherwise an
+// idle cluster logs nothing.
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { CheckMachines } from '../machines/commands.ts';
+import type { OutcomeWindow } from '../machines/outcomes.ts';
+import type { OwnMachine } from '../machines/own-machine.ts';
+import type { MachineReport } from '../rules/index.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+
+/** This member's report about one machine, with what it knows besides. */
+export interface OwnReport extends Pick<OutcomeWindow, 'commands' | 'from'> {
+  readonly name: string;
+  /** It may have to wait for the digest. */
+  readonly report: Promise<MachineReport>;
+}
+
+/** The least time between two checks that follow commands. */
+const CHECK_MS = 500;
+/** The pauses between the checks of a member in trouble double from the first to the last. */
+const [FIRST_RECHECK_MS, LAST_RECHECK_MS] = [2000, 60_000];
+const RESEND_MS = 200;
+/** A state of up to this many items is encoded in a few tens of ms. */
+const SMALL_ITEMS = 100_000;
+
+export class MachineChecks {
+  readonly #parts: SupervisionParts;
+  /** The machines that have had commands since their last digest was asked for. */
+  readonly #undigested = new Set<string>();
+  /** The machines whose digest this member wants at once. */
+  readonly #urgent = new Set<string>();
+  #hasCommands = false;
+  #checkedMs = Number.NEGATIVE_INFINITY;
+  #recheckMs = FIRST_RECHECK_MS;
+  #latest = 0;
+  #isProposing = false;
+
+  constructor(parts: SupervisionParts) {
+    this.#parts = parts;
+  }
+
+  commanded(name: string): void {
+    if (!this.#hasCommands) this.#parts.wake();
+    this.#hasCommands = true;
+    this.#undigested.add(name);
+  }
+
+  /** A new leader compares the members, but does not hurry the digest of a large state. */
+  elected(): void {
+    for (const { name } of this.#parts.machine.inForce) this.commanded(name);
+  }
+
+  hurry(name: string): void {
+    this.#urgent.add(name);
+    this.#parts.wake();
+  }
+
+  /** Logs a check if one is due. Returns when the next step is. */
+  step(status: NodeStatus, troubled: readonly string[]): number {
+    const { clock, machine } = this.#parts;
+    if (troubled.length === 0) this.#recheckMs = FIRST_RECHECK_MS;
+    const nowMs = clock.now();
+    const dueOf = (own: OwnMachine) => {
+      if (this.#urgent.has(own.name)) return nowMs;
+      const isChanged = status.role === 'leader' && this.#undigested.has(own.name);
+      const pauseMs = isChanged ? CHECK_MS : troubled.includes(own.name) ? this.#recheckMs : NEVER;
+      return Math.max(this.#checkedMs + pauseMs, restedMs(own));
+    };
+    const hasOutcomes = status.role === 'leader' && this.#hasCommands;
+    const outcomesMs = hasOutcomes ? this.#checkedMs + CHECK_MS : NEVER;
+    const dueMs = Math.min(outcomesMs, ...machine.inForce.map(dueOf));
+    if (dueMs > nowMs) return dueMs;
+    const { leader, voters } = status;
+    if (this.#isProposing || leader === undefined) return nowMs + RESEND_MS;
+    const digests = machine.inForce.filter((own) => dueOf(own) <= nowMs).map(({ name }) => name);
+    if (digests.some((name) => troubled.includes(name) && !this.#urgent.has(name))) {
+      this.#recheckMs = Math.min(2 * this.#recheckMs, LAST_RECHECK_MS);
+    }
+    void this.#propose({ type: 'check-machines', voters, leader, digests });
+    return nowMs + RESEND_MS;
+  }
+
+  /** The check at this entry is applied. Returns this member's reports. */
+  apply({ digests }: CheckMachines, index: number): readonly OwnReport[] {
+    const { clock, historyUpTo, machine } = this.#parts;
+    const isHistory = index <= historyUpTo;
+    this.#latest = index;
+    this.#hasCommands = false;
+    if (!isHistory) this.#checkedMs = clock.now();
+    const reports = machine.inForce.map((own) => {
+      const isAsked = digests.includes(own.name);
+      if (isAsked) this.#undigested.delete(own.name);
+      if (isAsked && !isHistory) this.#urgent.delete(own.name);
+      // A replay of many checks would repeat the digests of hours.
+      const isCheap = (own.measured?.items ?? 0) <= SMALL_ITEMS;
+      const { commands, ...window } = own.outcomes.take(index);
+      const report = reportOn(own, window, isAsked && (!isHistory || isCheap));
+      return { name: own.name, from: window.from, commands, report };
+    });
+    if (!isHistory) void this.#send(index, reports);
+    return reports;
+  }
+
+  async #propose(check: CheckMachines): Promise<void> {
+    const { node, signal } = this.#parts;
+    this.#isProposing = true;
+    // The check stays due until one is applied.
+    await node.propose(check, { signal }).catch((error: unknown) => this.#failed(error));
+    this.#isProposing = false;
+  }
+
+  /** Ends when a later check has made the report useless. */
+  async #send(check: number, reports: readonly OwnReport[]): Promise<void> {
+    const { clock, node, self: member, signal } = this.#parts;
+    const machines = await Promise.all(reports.map(({ report }) => report));
+    while (!signal.aborted) {
+      try {
+        await node.propose({ type: 'report-machines', check, member, machines }, { signal });
+        return;
+      } catch (error) {
+        if (!this.#failed(error) || this.#latest !== check) return;
+      }
+      await pause(clock, RESEND_MS, signal);
+    }
+  }
+
+  /** Returns true if another attempt may succeed. The node itself reports a missing leader. */
+  #failed(err: unknown): boolean {
+    if (err instanceof CoxswainError && err.retryable) return true;
+    const { node, notices, signal } = this.#parts;
+    if (signal.aborted || !node.status().running) return false;
+    notices.tell('warn', 'check', { err }, 'the machines of the members could not be compared');
+    return false;
+  }
+}
+
+/** True if a query may have changed this state, and it is cheap to find that out. */
+export function isWorthALook({ commands, isTrusted, measured, queries }: OwnMachine): boolean {
+  const isQueried = measured?.commands === commands && measured.queries < queries;
+  return isQueried && measured.items <= SMALL_ITEMS && isTrusted;
+}
+
+/** When the next digest of this machine keeps all of them within their share of the time. */
+export function restedMs({ measured }: OwnMachine): number {
+  return measured === undefined ? 0 : measured.endedMs + PAUSE_FACTOR * measured.tookMs;
+}
+
+/** Everything up to the first `await` happens at the entry of the check. */
+async function reportOn(
+  own: OwnMachine,
+  window: Omit<OutcomeWindow, 'commands'>,
+  hasDigest: boolean,
+): Promise<MachineReport> {
+  const report = { name: own.name, ...window, isOutvoted: own.isOutvoted };
+  const suspended = { ...report, from: 0, isSuspended: true };
+  if (!hasDigest) return own.suspension === undefined ? report : suspended;
+  const captured = await own.capture('digest');
+  if (captured === undefined) return suspended;
+  return { ...report, digest: captured.digest, isUnsaved: captured.fault !== undefined };
+}

@@ -1,0 +1,135 @@
+// Keeps old commands from meeting new code.
+//
+// The problem: a member replays its log at each start. If a release has edited a command, the
+// replay gives another state than the one whose results were acknowledged.
+//
+// The rule: a member takes a snapshot when it closes and, while that is cheap, a few seconds after
+// commands, so that even a crash leaves little to replay. If a replay gives another state all the
+// same, the member keeps a copy of its store before a snapshot replaces the log.
+import { CoxswainError } from '../../errors.ts';
+import { sizeOf } from '../machines/machine-quota.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+
+const MIB = 1024 * 1024;
+const AFTER_COMMANDS_MS = 2000;
+/** A larger state is saved only at a close, and when the log has grown. */
+const MAX_EARLY_BYTES = 32 * MIB;
+/** Early snapshots write at most this much of the state in a millisecond, on average. */
+const BYTES_PER_MS = 512;
+const CLOSING_MS = 60_000;
+
+export class EarlySnapshots {
+  /** Is set while the store has to be kept as it is. */
+  hold: CoxswainError | undefined;
+  readonly #parts: SupervisionParts;
+  readonly #keyBytes: () => number;
+  /** The entry of the last command. */
+  #commanded = 0;
+  #dueMs = NEVER;
+  #restedMs = 0;
+  #isBusy = false;
+  #isKept = false;
+
+  /** `keyBytes` returns the size of the keys, which each snapshot has too. */
+  constructor(parts: SupervisionParts, keyBytes: () => number) {
+    this.#parts = parts;
+    this.#keyBytes = keyBytes;
+  }
+
+  commanded(index: number): void {
+    this.#commanded = index;
+    if (this.#dueMs !== NEVER) return;
+    this.#dueMs = Math.max(this.#restedMs, this.#parts.clock.now() + AFTER_COMMANDS_MS);
+    this.#parts.wake();
+  }
+
+  /** The replay of the log may not have given the state that the machine had before. */
+  replayed(machine: string, how: string): void {
+    const { keepsakes, notices, wake } = this.#parts;
+    const message =
+      `the replay of the log into the machine '${machine}' ${how}. A command whose behaviour ` +
+      'changes needs a new version, and none may read a clock or a setting';
+    notices.once('error', { machine }, message, `replayed ${machine}`);
+    if (this.#isKept || keepsakes === undefined) return;
+    const why = 'no snapshot can be taken until a copy of the store is kept';
+    this.hold = new CoxswainError('ERR_STATE_MACHINE', why, { retryable: true });
+    wake();
+  }
+
+  /** Takes a snapshot if one is due. Returns when the next step is. */
+  step(): number {
+    const { clock, keepsakes, machine } = this.#parts;
+    if (this.#isBusy || keepsakes === undefined) return NEVER;
+    if (this.hold !== undefined) return this.#run(() => this.#keepStore());
+    if (clock.now() < this.#dueMs) return this.#dueMs;
+    const sizes = machine.inForce.map(({ measured }) => sizeOf(measured).totalBytes);
+    const bytes = sizes.reduce((sum, each) => sum + each, this.#keyBytes());
+    this.#dueMs = NEVER;
+    // A repair or the next command asks again.
+    if (bytes > MAX_EARLY_BYTES || machine.snapshotObstacle() !== undefined) return NEVER;
+    return this.#run(async () => {
+      const startMs = clock.now();
+      await this.#take(this.#parts.signal).catch(() => undefined);
+      const pauseMs = Math.max(PAUSE_FACTOR * (clock.now() - startMs), bytes / BYTES_PER_MS);
+      this.#restedMs = clock.now() + pauseMs;
+      this.#dueMs = Math.max(this.#dueMs, this.#restedMs);
+    });
+  }
+
+  /** Takes a last snapshot if commands would be replayed otherwise. It never rejects. */
+  async close(): Promise<void> {
+    const { keepsakes, logger, machine } = this.#parts;
+    if (keepsakes === undefined) return;
+    try {
+      // Other members go on writing, so a second attempt has to do.
+      for (let left = 2; left > 0 && this.#isUnsaved(); left--) {
+        const obstacle = machine.snapshotObstacle();
+        if (obstacle !== undefined) throw obstacle;
+        await this.#take(undefined);
+      }
+    } catch (err) {
+      logger.warn(
+        { err },
+        'no snapshot was taken at the close, so the next start replays commands',
+      );
+    }
+  }
+
+  #isUnsaved(): boolean {
+    const { running, snapshot } = this.#parts.node.status();
+    return running && this.#commanded > (snapshot?.index ?? 0);
+  }
+
+  async #take(signal: AbortSignal | undefined): Promise<void> {
+    if (this.#isUnsaved()) await this.#parts.node.takeSnapshot({ signal, timeoutMs: CLOSING_MS });
+  }
+
+  async #keepStore(): Promise<void> {
+    const { keepsakes, logger, node } = this.#parts;
+    try {
+      let folder: string | undefined;
+      // A copy from two terms could have entries that are newer than its vote.
+      for (let term = -1; term !== node.status().term; ) {
+        term = node.status().term;
+        folder = await keepsakes?.keepStore();
+      }
+      const message =
+        `a copy of this member's folder from before the replay is in ${folder}. With the earlier ` +
+        'code it has the earlier state';
+      logger.warn({ folder }, message);
+    } catch (err) {
+      logger.error({ err }, 'no copy of the store from before the replay could be kept');
+    }
+    this.#isKept = true;
+    this.hold = undefined;
+  }
+
+  #run(work: () => Promise<void>): number {
+    this.#isBusy = true;
+    void work().then(() => {
+      this.#isBusy = false;
+      this.#parts.wake();
+    });
+    return NEVER;
+  }
+}

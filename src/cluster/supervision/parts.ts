@@ -1,0 +1,40 @@
+// What all parts of the supervision share.
+import type { Clock, Logger } from '../../contracts/index.ts';
+import type { RaftNode } from '../../node/index.ts';
+import type { ClusterMachine } from '../machines/cluster-machine.ts';
+import type { ClusterCommand } from '../machines/commands.ts';
+import type { Notices } from './notices.ts';
+
+export type SupervisedNode = Pick<
+  RaftNode<ClusterCommand, unknown>,
+  'propose' | 'status' | 'takeSnapshot' | 'transferLeadership'
+> & { on(event: 'role', listener: () => void): unknown };
+
+/** The files that the supervision keeps in a member's folder. Each method resolves with a path. */
+export interface Keepsakes {
+  /** Keeps the first and the last state that a machine has lost. */
+  keepLostState(machine: string, chunks: readonly Uint8Array[]): Promise<string>;
+  /** Keeps a copy of the store, as it was at the first and at the last such call. */
+  keepStore(): Promise<string>;
+}
+
+export interface SupervisionParts {
+  /** The id of this member. */
+  readonly self: string;
+  readonly node: SupervisedNode;
+  readonly machine: ClusterMachine;
+  /** Undefined for a member without a folder. */
+  readonly keepsakes: Keepsakes | undefined;
+  /** The entries up to here were in the log when this process started. */
+  readonly historyUpTo: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly notices: Notices;
+  readonly signal: AbortSignal;
+  /** Makes the supervisor take a step now. */
+  readonly wake: () => void;
+}
+
+/** Costly work waits this many times its duration, so it takes about 5 % of the time. */
+export const PAUSE_FACTOR = 20;
+export const NEVER: number = Number.POSITIVE_INFINITY;

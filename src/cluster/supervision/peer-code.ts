@@ -1,0 +1,164 @@
+// Knows which code the other members run, from their announcements: who lacks a version or a
+// command, and whose code differs under the same version.
+import { CoxswainError } from '../../errors.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { OwnCall } from '../machines/commands.ts';
+import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
+import { type Announcement, findCodeChanges } from '../rules/index.ts';
+import { NEVER, type SupervisionParts } from './parts.ts';
+
+/** A version that is not in force, and the members for which it waits. */
+export interface WaitingVersion {
+  readonly machine: string;
+  readonly version: number;
+  readonly lacking: readonly string[];
+}
+
+const ASK_MS = 1000;
+
+export class PeerCode {
+  readonly #parts: SupervisionParts;
+  readonly #transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
+  readonly #heard = new Map<string, Announcement>();
+  /** By machine and command: the members, this one included, that have announced the command. */
+  #havers = new Map<string, Map<string, number>>();
+  /** By machine: the members whose code is known. */
+  #known = new Map<string, readonly string[]>();
+  #askedMs = Number.NEGATIVE_INFINITY;
+  /** The versions that were waiting at the last step. */
+  #waited = '';
+
+  constructor(parts: SupervisionParts, transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>) {
+    this.#parts = parts;
+    this.#transport = transport;
+    this.#index();
+    transport.onHeard = (from, announcement) => this.#hear(from, announcement);
+  }
+
+  /** The versions of this member's code that are not in force, with the members that lack them. */
+  waiting(): readonly WaitingVersion[] {
+    const { machine } = this.#parts;
+    return machine.supported.flatMap(([name, version]) => {
+      if (version <= (machine.find(name)?.version ?? 0)) return [];
+      return [{ machine: name, version, lacking: this.#lacking(name, version) }];
+    });
+  }
+
+  whoLacks(machine: string, version: number): string {
+    const lacking = this.#lacking(machine, version);
+    return lacking.length === 0 ? '' : `. It waits for ${lacking.join(', ')}`;
+  }
+
+  /** A member that is down, or runs an earlier release of this library, holds up nothing. */
+  refusalOf({ call: [name, since], machine }: OwnCall): CoxswainError | undefined {
+    const known = this.#known.get(machine) ?? [];
+    if (this.#havers.get(machine)?.get(name) === known.length) return undefined;
+    // Such a call is a query or a migration, or is refused by every member alike.
+    const inForce = this.#parts.machine.find(machine)?.version ?? 0;
+    if (name === '' || since === 0 || since > inForce) return undefined;
+    const { electionTimeoutMs, followers } = this.#parts.node.status();
+    const isRunning = (id: string) =>
+      id === this.#parts.self ||
+      followers.some((each) => each.id === id && each.silentMs < electionTimeoutMs[0]);
+    const lacks = (id: string) =>
+      !this.#codeOf(id, machine)?.commands.some(([own]) => own === name);
+    const lacking = known.filter((id) => lacks(id) && isRunning(id));
+    if (lacking.length === 0) return undefined;
+    const message =
+      `${name}: the code of ${lacking.join(', ')} lacks this command of the machine ` +
+      `'${machine}'. A new command needs a new version and since, and an old one must stay`;
+    return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { retryable: true });
+  }
+
+  /** Tells all members which code this one runs, and asks for theirs. */
+  announce(): void {
+    for (const id of this.#othersIn(this.#parts.node.status())) this.#transport.ask(id);
+  }
+
+  /** Asks the members whose code is not known, or may be about to change. */
+  step(status: NodeStatus): number {
+    const { clock, notices } = this.#parts;
+    const waiting = this.waiting();
+    const isUneven = [...this.#havers].some(([machine, counts]) =>
+      [...counts.values()].some((count) => count < (this.#known.get(machine)?.length ?? 0)),
+    );
+    const others = this.#othersIn(status);
+    const isMoving = waiting.length > 0 || isUneven;
+    const asked = isMoving ? others : others.filter((id) => !this.#heard.has(id));
+    if (asked.length === 0) return NEVER;
+    if (clock.now() < this.#askedMs + ASK_MS) return this.#askedMs + ASK_MS;
+    this.#askedMs = clock.now();
+    for (const id of asked) this.#transport.ask(id);
+    // The members of a new cluster need a moment to hear each other.
+    const waited = JSON.stringify(waiting);
+    for (const { lacking, machine, version } of waited === this.#waited ? waiting : []) {
+      if (lacking.length === 0) continue;
+      const members = lacking.join(', ');
+      const message = `version ${version} of the machine '${machine}' waits for ${members}`;
+      notices.once('warn', { machine, version, members: lacking }, message);
+    }
+    this.#waited = waited;
+    return this.#askedMs + ASK_MS;
+  }
+
+  /** Those that have not announced the version, and those that the leader does not hear. */
+  #lacking(machine: string, version: number): readonly string[] {
+    const { machine: own, node, self } = this.#parts;
+    const status = node.status();
+    const has = (versions: Announcement['machines'] = []) =>
+      versions.some(([name, its]) => name === machine && its >= version);
+    const isDown = (id: string) =>
+      status.followers.some(
+        (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],
+      );
+    const others = this.#othersIn(status).filter(
+      (id) => !has(this.#heard.get(id)?.machines) || isDown(id),
+    );
+    return has(own.supported) ? others : [self, ...others];
+  }
+
+  #othersIn({ learners, voters }: NodeStatus): readonly string[] {
+    return [...voters, ...learners].filter((id) => id !== this.#parts.self);
+  }
+
+  #hear(from: string, announcement: Announcement): void {
+    // A process that has no node yet does not say which code it has.
+    if (announcement.phase === 'empty') return;
+    const { machine, notices, wake } = this.#parts;
+    const before = this.#heard.get(from);
+    this.#heard.set(from, announcement);
+    if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;
+    this.#index();
+    wake();
+    for (const [name, own] of machine.code) {
+      const theirs = this.#codeOf(from, name);
+      const { phrases = [] } = theirs === undefined ? {} : findCodeChanges(own, theirs);
+      if (phrases.length === 0) continue;
+      const message =
+        `${from} runs other code for the machine '${name}' than this member: ` +
+        `${phrases.join(', ')}. If that changes what it does, it needs a new version`;
+      notices.once('warn', { machine: name, member: from }, message);
+    }
+  }
+
+  #codeOf(id: string, machine: string) {
+    const code = id === this.#parts.self ? this.#parts.machine.code : this.#heard.get(id)?.code;
+    return code?.find(([name]) => name === machine)?.[1];
+  }
+
+  /** Makes the usual case of `refusalOf` two lookups. */
+  #index(): void {
+    const ids = [this.#parts.self, ...this.#heard.keys()];
+    this.#havers = new Map();
+    this.#known = new Map();
+    for (const [machine] of this.#parts.machine.supported) {
+      const known = ids.filter((id) => this.#codeOf(id, machine) !== undefined);
+      const counts = new Map<string, number>();
+      for (const [name] of known.flatMap((id) => this.#codeOf(id, machine)?.commands ?? [])) {
+        counts.set(name, (counts.get(name) ?? 0) + 1);
+      }
+      this.#known.set(machine, known);
+      this.#havers.set(machine, counts);
+    }
+  }
+}

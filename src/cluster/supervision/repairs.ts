@@ -1,0 +1,183 @@
+// Sends the state of one machine to the members that need it, in chunks through the log.
+//
+// Commands go on meanwhile. The source sends the state that it has at the entry that begins the
+// repair. A target keeps the commands since that entry, and repeats them on the state it receives.
+// A target that restarts finds all of that in its log again.
+import type { ApplyContext } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
+import type { CapturedState } from '../machines/capture-state.ts';
+import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
+import type { OwnMachine } from '../machines/own-machine.ts';
+import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
+
+export interface RepairParts extends SupervisionParts {
+  readonly chunkBytes: number;
+  /** The last chunk of a repair was applied, at this entry. */
+  readonly ended: (machine: string, index: number, isSource: boolean) => void;
+}
+
+interface StateTransfer {
+  readonly index: number;
+  readonly source: string;
+  /** Undefined unless this member is a target. */
+  readonly chunks: Uint8Array[] | undefined;
+  parts: number;
+  readonly begunMs: number;
+  heardMs: number;
+}
+
+/** The least time between two repairs of one machine. */
+const REPAIR_MS = 1000;
+/** A source that logs no chunk for this long is taken for gone. */
+const SILENT_MS = 30_000;
+const RESEND_MS = 100;
+
+export class Repairs {
+  readonly #parts: RepairParts;
+  readonly #transfers = new Map<string, StateTransfer>();
+  /** By machine: the members to which this one should send its state. */
+  readonly #wanted = new Map<string, readonly string[]>();
+  readonly #restedMs = new Map<string, number>();
+  /** The machines whose state this process is sending. */
+  readonly #sending = new Set<string>();
+
+  constructor(parts: RepairParts) {
+    this.#parts = parts;
+  }
+
+  want(machine: string, targets: readonly string[]): void {
+    this.#wanted.set(machine, targets);
+  }
+
+  /** A snapshot has replaced all machines. */
+  clear(): void {
+    this.#transfers.clear();
+    this.#wanted.clear();
+  }
+
+  /** Begins the repairs that are due. Returns when the next step is. */
+  step(): number {
+    const { clock, machine, node, self: source, signal } = this.#parts;
+    const nowMs = clock.now();
+    let nextMs = NEVER;
+    for (const [name, { heardMs }] of this.#transfers) {
+      if (nowMs < heardMs + SILENT_MS) nextMs = Math.min(nextMs, heardMs + SILENT_MS);
+      else this.#abandon(name);
+    }
+    for (const [name, targets] of this.#wanted) {
+      const dueMs = this.#restedMs.get(name) ?? nowMs;
+      if (dueMs > nowMs) nextMs = Math.min(nextMs, dueMs);
+      else this.#wanted.delete(name);
+      const isFree = !this.#sending.has(name) && machine.find(name)?.isTrusted === true;
+      if (dueMs > nowMs || !isFree) continue;
+      this.#restedMs.set(name, nowMs + REPAIR_MS);
+      // If this fails, the next comparison asks for it again.
+      node
+        .propose({ type: 'repair-machine', machine: name, source, targets }, { signal })
+        .catch(() => undefined);
+    }
+    return nextMs;
+  }
+
+  /** True while chunks of this machine keep arriving. */
+  isUnderWay(machine: string): boolean {
+    const transfer = this.#transfers.get(machine);
+    const own = this.#parts.machine.find(machine);
+    if (transfer === undefined || transfer.index <= this.#parts.historyUpTo) return false;
+    const patienceMs = REPAIR_MS + 2 * (own?.measured?.tookMs ?? 0);
+    return this.#parts.clock.now() < transfer.heardMs + patienceMs;
+  }
+
+  begin({ machine: name, source, targets }: RepairMachine, { index }: ApplyContext): void {
+    const { clock, historyUpTo, machine, self, wake } = this.#parts;
+    const own = machine.find(name);
+    if (own === undefined) return;
+    this.#abandon(name);
+    const chunks = targets.includes(self) ? [] : undefined;
+    const nowMs = clock.now();
+    this.#transfers.set(name, { index, source, chunks, parts: 0, begunMs: nowMs, heardMs: nowMs });
+    if (chunks !== undefined) own.expectState();
+    if (source === self && index > historyUpTo) void this.#send(name, index, own.capture('slices'));
+    wake();
+  }
+
+  chunk({ bytes, isLast, machine: name, part, repair }: MachineChunk, context: ApplyContext): void {
+    const { clock, ended, historyUpTo, machine, self } = this.#parts;
+    const [transfer, own] = [this.#transfers.get(name), machine.find(name)];
+    if (own === undefined || transfer?.index !== repair || transfer.parts !== part) return;
+    transfer.parts++;
+    transfer.heardMs = clock.now();
+    transfer.chunks?.push(bytes);
+    if (!isLast) return;
+    this.#transfers.delete(name);
+    this.#wanted.delete(name);
+    const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
+    if (repair > historyUpTo) this.#restedMs.set(name, transfer.heardMs + pauseMs);
+    if (transfer.chunks !== undefined) void this.#replace(own, transfer, context);
+    ended(name, context.index, transfer.source === self);
+  }
+
+  #abandon(name: string): void {
+    if (this.#transfers.get(name)?.chunks) this.#parts.machine.find(name)?.stopExpecting();
+    this.#transfers.delete(name);
+  }
+
+  async #send(
+    machine: string,
+    repair: number,
+    capture: ReturnType<OwnMachine['capture']>,
+  ): Promise<void> {
+    const { chunkBytes, clock, node, notices, signal } = this.#parts;
+    this.#sending.add(machine);
+    try {
+      const captured = await capture;
+      if (captured === undefined || captured.fault !== undefined) return;
+      const pieces = captured.chunks.flatMap((chunk) => split(chunk, chunkBytes));
+      const isWanted = () => this.#transfers.get(machine)?.index === repair && !signal.aborted;
+      for (let part = 0; part < pieces.length && isWanted(); ) {
+        const piece = { bytes: pieces[part] as Uint8Array, isLast: part === pieces.length - 1 };
+        try {
+          await node.propose(
+            { type: 'machine-chunk', machine, repair, part, ...piece },
+            { signal },
+          );
+          part++;
+        } catch (error) {
+          if (!(error instanceof CoxswainError && error.retryable)) throw error;
+          await pause(clock, RESEND_MS, signal);
+        }
+      }
+    } catch (err) {
+      const message = `the state of the machine '${machine}' could not be sent`;
+      if (!signal.aborted) notices.tell('error', message, { err, machine }, message);
+    } finally {
+      this.#sending.delete(machine);
+    }
+  }
+
+  async #replace(own: OwnMachine, transfer: StateTransfer, context: ApplyContext): Promise<void> {
+    const { historyUpTo, keepsakes, notices, wake } = this.#parts;
+    const { name: machine } = own;
+    const isHistory = context.index <= historyUpTo;
+    let kept: Promise<string> | undefined;
+    const keep = ({ chunks }: CapturedState) => {
+      if (!isHistory) kept = keepsakes?.keepLostState(machine, chunks);
+      kept?.catch(() => undefined);
+    };
+    await own.replace(transfer.chunks ?? [], context, keep);
+    wake();
+    if (isHistory) return;
+    const where = await kept?.then(
+      (file) => `. The state that it had is in ${file}`,
+      (error: Error) => `. The state that it had could not be kept: ${error.message}`,
+    );
+    const message = `the machine '${machine}' has taken the state of ${transfer.source}`;
+    notices.tell('warn', `repaired ${machine}`, { machine }, message + (where ?? ''));
+  }
+}
+
+function split(bytes: Uint8Array, most: number): readonly Uint8Array[] {
+  const length = Math.ceil(bytes.length / most);
+  return Array.from({ length }, (_, at) => bytes.subarray(at * most, (at + 1) * most));
+}

@@ -1,0 +1,307 @@
+// Watches over the host's own machines on one member, so that no mistake of their author goes
+// unnoticed, and none stops the keys or another machine. It hears from the state machine what
+// happens, and takes its steps outside of `apply`, whenever one of its parts is due.
+import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { type GuardReason, type MachineGuard, offerGuard } from '../../host/index.ts';
+import type { KvMachine } from '../../kv/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
+import {
+  beginsOwnCall,
+  isOwnCall,
+  SUPERVISED_VERSION,
+  type SupervisionCommand,
+} from '../machines/commands.ts';
+import type { OwnMachine } from '../machines/own-machine.ts';
+import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
+import { Wakeup } from '../membership/wakeup.ts';
+import { isWorthALook, MachineChecks, restedMs } from './checks.ts';
+import { Comparisons } from './comparisons.ts';
+import { EarlySnapshots } from './early-snapshots.ts';
+import { Notices } from './notices.ts';
+import { type Keepsakes, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
+import { PeerCode, type WaitingVersion } from './peer-code.ts';
+import { Repairs } from './repairs.ts';
+
+export interface SupervisorOptions {
+  readonly self: string;
+  readonly node: SupervisedNode;
+  readonly keys: KvMachine;
+  readonly machine: ClusterMachine;
+  readonly transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
+  readonly keepsakes: Keepsakes | undefined;
+  /** By machine: the commands whose text has changed since the last start, without a version. */
+  readonly edited: ReadonlyMap<string, readonly string[]>;
+  /** Is called when the versions in force may have changed. */
+  readonly versionsChanged: () => void;
+  readonly maxCommandBytes: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+const LONGEST_PAUSE_MS = 3_600_000;
+const LOOK_MS = 500;
+const HANDOVER_MS = 1000;
+/** A suspended leader waits this long to hear of a member that is not, and then refuses calls. */
+const PATIENCE_MS = 1000;
+const MAX_CHUNK_BYTES = 256 * 1024;
+
+/** Call it before the node is opened. Until a supervisor exists, the guard lets everything pass. */
+export function guardMachine(machine: ClusterMachine): void {
+  const supervisor = () => (machine.observer instanceof Supervisor ? machine.observer : undefined);
+  const guard: MachineGuard = {
+    get progressMs() {
+      return machine.progressMs;
+    },
+    reasons: () => supervisor()?.reasons() ?? [],
+    snapshotObstacle: () => machine.snapshotObstacle(),
+    isGuarded: beginsOwnCall,
+    quotaOf: (command) => machine.reachedQuota(isOwnCall(command) ? command.machine : undefined),
+    refusalOf: (command) => supervisor()?.refusalOf(command),
+    maxUnapplied: (command) => {
+      const own = isOwnCall(command) ? machine.find(command.machine) : undefined;
+      return own === undefined ? Number.POSITIVE_INFINITY : machine.maxUnapplied(own);
+    },
+  };
+  offerGuard(machine, guard);
+}
+
+export class Supervisor implements ClusterObserver {
+  readonly #options: SupervisorOptions;
+  readonly #parts: SupervisionParts;
+  readonly #wakeup: Wakeup;
+  readonly #checks: MachineChecks;
+  readonly #comparisons: Comparisons;
+  readonly #repairs: Repairs;
+  readonly #snapshots: EarlySnapshots;
+  readonly #peers: PeerCode;
+  readonly #suspendedMs = new Map<string, number>();
+  /** By machine: how many results it had withheld when this member last did not lead. */
+  readonly #withheld = new Map<string, number>();
+  /** By machine: its latest measurement. */
+  readonly #measured = new WeakMap<OwnMachine, OwnMachine['measured']>();
+  #lookMs = NEVER;
+  #handoverMs = 0;
+
+  /** Call it as soon as the node is open, before that applies its first entry. */
+  constructor(options: SupervisorOptions) {
+    const { clock, keys, logger, machine, node, transport } = options;
+    this.#options = options;
+    this.#wakeup = new Wakeup(clock);
+    const notices = new Notices(logger, clock);
+    const parts = { ...options, historyUpTo: node.status().last, notices, wake: this.#wakeup.wake };
+    this.#parts = parts;
+    this.#checks = new MachineChecks(parts);
+    this.#peers = new PeerCode(parts, transport);
+    this.#snapshots = new EarlySnapshots(parts, () => keyBytesOf(keys));
+    this.#repairs = new Repairs({
+      ...parts,
+      chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),
+      ended: (name, index, isSource) => {
+        this.#comparisons.outdate(name, index);
+        this.#snapshots.commanded(index);
+        if (isSource) this.#checks.hurry(name);
+      },
+    });
+    this.#comparisons = new Comparisons(parts, {
+      suspect: (name) => this.#checks.hurry(name),
+      repair: (name, targets) => this.#repairs.want(name, targets),
+      replayed: (name, how) => this.#snapshots.replayed(name, how),
+    });
+    machine.observer = this;
+    node.on('role', () => node.status().role === 'leader' && this.#checks.elected());
+  }
+
+  get snapshotHold(): CoxswainError | undefined {
+    return this.#snapshots.hold;
+  }
+
+  /** The versions that are not in force yet, with the members for which they wait. */
+  waiting(): readonly WaitingVersion[] {
+    return this.#peers.waiting();
+  }
+
+  /**
+   * Resolves when the signal aborts or the node has ended. `caughtUp` resolves when this member has
+   * applied what the cluster had committed at its start.
+   */
+  async run(caughtUp: Promise<void>): Promise<void> {
+    const { clock, machine, node, signal } = this.#parts;
+    let isCaughtUp = false;
+    void caughtUp.then(() => {
+      isCaughtUp = true;
+      // The leader must know this code before the first call from this member.
+      this.#peers.announce();
+      for (const { name } of machine.inForce) this.#checks.hurry(name);
+      this.#wakeup.wake();
+    });
+    for (let status = node.status(); status.running && !signal.aborted; status = node.status()) {
+      const dueMs = Math.min(this.#peers.step(status), isCaughtUp ? this.#step(status) : NEVER);
+      const pauseMs = Math.min(Math.max(1, Math.ceil(dueMs - clock.now())), LONGEST_PAUSE_MS);
+      await this.#wakeup.pause(pauseMs, signal);
+    }
+  }
+
+  /** Call it when the member no longer leads, just before its node is closed. */
+  close(): Promise<void> {
+    return this.#snapshots.close();
+  }
+
+  reasons(): readonly GuardReason[] {
+    return this.#parts.machine.inForce.flatMap((own): GuardReason[] => {
+      if (own.suspension !== undefined) return ['machine-suspended'];
+      const differs = own.isOutvoted || this.#comparisons.hasDiffered(own.name);
+      const unsaved: GuardReason[] = own.measured?.fault === undefined ? [] : ['machine-unsaved'];
+      return differs ? ['machine-differs', ...unsaved] : unsaved;
+    });
+  }
+
+  /** Why this leader does not log the command. */
+  refusalOf(command: unknown): CoxswainError | undefined {
+    const { clock, machine } = this.#parts;
+    if (!isOwnCall(command)) return undefined;
+    const own = machine.find(command.machine);
+    if (own === undefined) return undefined;
+    if (own.isTrusted) return this.#peers.refusalOf(command);
+    const isRecent = clock.now() < (this.#suspendedMs.get(own.name) ?? 0) + PATIENCE_MS;
+    const hasHeirs = this.#comparisons.soundPeers(own.name).length > 0;
+    if (own.suspension === undefined || isRecent || hasHeirs) return own.distrust();
+    const message = `${own.suspension.message}. Start the members with corrected code`;
+    return new CoxswainError('ERR_STATE_MACHINE', message);
+  }
+
+  called(own: OwnMachine, command: string | undefined, index: number): void {
+    if (command === undefined) {
+      if (this.#lookMs !== NEVER) return;
+      this.#lookMs = this.#parts.clock.now() + LOOK_MS;
+      return this.#wakeup.wake();
+    }
+    this.#checks.commanded(own.name);
+    this.#snapshots.commanded(index);
+    if (index > this.#parts.historyUpTo) return;
+    if (this.#options.edited.get(own.name)?.includes(command) !== true) return;
+    this.#snapshots.replayed(own.name, `has run the edited command '${command}' at entry ${index}`);
+  }
+
+  suspended({ name }: OwnMachine, err: CoxswainError): void {
+    const { clock, notices } = this.#parts;
+    const message =
+      `${err.message}. Keys and other machines go on. It is repaired if another member has its ` +
+      'state; otherwise start the members with corrected code';
+    notices.tell('error', `suspended ${name}`, { err: err.cause, machine: name }, message);
+    this.#suspendedMs.set(name, clock.now());
+    this.#comparisons.forgetPeers(name);
+    this.#checks.hurry(name);
+  }
+
+  measured(own: OwnMachine): void {
+    const { measured, name: machine } = own;
+    const before = this.#measured.get(own);
+    const { notices } = this.#parts;
+    this.#measured.set(own, measured);
+    if (measured?.fault !== undefined) {
+      const message =
+        `the state of the machine '${machine}' cannot be saved: ${measured.fault}. Commands go ` +
+        'on, but snapshots and backups fail, and the log grows, until that value is gone';
+      notices.tell('error', `unsaved ${machine}`, { machine }, message);
+    } else if (before?.fault !== undefined) {
+      const message = `the state of the machine '${machine}' can be saved again`;
+      notices.tell('info', message, { machine }, message);
+    }
+    if (before?.commands !== measured?.commands || before?.digest === measured?.digest) return;
+    const message =
+      `the state of the machine '${machine}' has changed without a command. A query must not ` +
+      'change it, as sort and reverse do, and nor may code that keeps a reference to it';
+    notices.tell('error', `queried ${machine}`, { machine }, message);
+    this.#checks.hurry(machine);
+  }
+
+  whoLacks(machine: string, version: number): string {
+    return this.#peers.whoLacks(machine, version);
+  }
+
+  changed(how: 'raised' | 'restored', index: number): void {
+    this.#options.versionsChanged();
+    if (how === 'restored') this.#repairs.clear();
+    else this.#snapshots.commanded(index);
+    for (const { name } of this.#parts.machine.inForce) {
+      if (how === 'raised') this.#checks.commanded(name);
+      else {
+        this.#comparisons.outdate(name, index);
+        this.#checks.hurry(name);
+      }
+    }
+  }
+
+  apply(command: SupervisionCommand, context: ApplyContext): void {
+    const { index } = context;
+    if (command.type === 'check-machines') {
+      this.#comparisons.checked(command, index, this.#checks.apply(command, index));
+    } else if (command.type === 'report-machines') this.#comparisons.reported(command);
+    else if (command.type === 'repair-machine') this.#repairs.begin(command, context);
+    else this.#repairs.chunk(command, context);
+  }
+
+  /** Returns when the next step is due. */
+  #step(status: NodeStatus): number {
+    const { clock, machine } = this.#parts;
+    const always = Math.min(this.#snapshots.step(), this.#lookForChanges());
+    if (status.machineVersion < SUPERVISED_VERSION) return Math.min(always, clock.now() + 1000);
+    const isTroubled = ({ isTrusted, name }: OwnMachine) =>
+      !isTrusted || this.#comparisons.isUnequal(name);
+    const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);
+    const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
+    return Math.min(
+      always,
+      this.#comparisons.step(),
+      this.#repairs.step(),
+      this.#checks.step(status, waiting),
+      this.#handOver(status),
+      waiting.length < troubled.length ? clock.now() + LOOK_MS : NEVER,
+    );
+  }
+
+  /** Queries are not logged, so only the member that has run one can find what it has changed. */
+  #lookForChanges(): number {
+    const { clock, machine } = this.#parts;
+    if (clock.now() < this.#lookMs) return this.#lookMs;
+    this.#lookMs = NEVER;
+    for (const own of machine.inForce.filter(isWorthALook)) {
+      if (clock.now() >= restedMs(own)) void own.capture('digest');
+      else this.#lookMs = Math.min(this.#lookMs, restedMs(own));
+    }
+    return this.#lookMs;
+  }
+
+  /**
+   * A leader answers all commands, so it must trust its machines. One that has withheld a result
+   * hands over even after its repair, since only another member can still give that result.
+   */
+  #handOver({ followers, role, voters, electionTimeoutMs }: NodeStatus): number {
+    const { clock, machine, node } = this.#parts;
+    const { inForce } = machine;
+    const owes = (own: OwnMachine) => own.withheld > (this.#withheld.get(own.name) ?? 0);
+    if (role !== 'leader') for (const own of inForce) this.#withheld.set(own.name, own.withheld);
+    const unfit = role === 'leader' ? inForce.filter((own) => !own.isTrusted || owes(own)) : [];
+    if (unfit.length === 0) return NEVER;
+    if (clock.now() < this.#handoverMs) return this.#handoverMs;
+    const heir = followers.find(({ id, silentMs }) => {
+      const isLive = voters.includes(id) && silentMs < electionTimeoutMs[0];
+      const isSound = (own: OwnMachine) =>
+        this.#comparisons.soundPeers(own.name).includes(id) ||
+        (!unfit.includes(own) && !this.#comparisons.isUnequal(own.name));
+      return isLive && inForce.every(isSound);
+    });
+    if (heir === undefined) return clock.now() + LOOK_MS;
+    this.#handoverMs = clock.now() + HANDOVER_MS;
+    // If it fails, the next step tries again.
+    node.transferLeadership(heir.id, { timeoutMs: HANDOVER_MS }).catch(() => undefined);
+    return this.#handoverMs;
+  }
+}
+
+function keyBytesOf(keys: KvMachine): number {
+  return keys.quotas().find(({ name }) => name === 'rows')?.usedBytes ?? 0;
+}
