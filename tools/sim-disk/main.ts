@@ -3,7 +3,8 @@
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
 import { commit } from '../sim/commit.ts';
-import { replayListed, searchListed } from './listed/index.ts';
+import { drawAuthorsPlan, simulateAuthors } from './authors/index.ts';
+import { drawListedPlan, simulateListed } from './listed/index.ts';
 import {
   drawNodesPlan,
   type NodesLine,
@@ -11,13 +12,15 @@ import {
   simulateNodes,
   tryEndPoints,
 } from './nodes/index.ts';
+import { type FlaggedSimulation, replaySeed, searchSeeds } from './seed-search.ts';
 
 const usage = `npm run sim:disk -- OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
   --seed S               replays one seed with its trace, a line of JSON an event
   --ends N [--from F]    lets processes end at N pairs of calls of the disk, and opens what is left
   --canary               with any of these: disks that confirm before they have stored
-  --listed               with --seeds or --seed: growth by a list, lost stores and duplicate ids`;
+  --listed               with --seeds or --seed: growth by a list, lost stores and duplicate ids
+  --authors              with --seeds or --seed: mistakes in the code of a host's own machine`;
 
 const options = {
   seeds: { type: 'string' },
@@ -26,8 +29,17 @@ const options = {
   ends: { type: 'string' },
   canary: { type: 'boolean' },
   listed: { type: 'boolean' },
+  authors: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
+
+const FLAGGED: Readonly<Record<'listed' | 'authors', FlaggedSimulation>> = {
+  listed: { flag: '--listed', run: (seed, trace) => simulateListed(drawListedPlan(seed), trace) },
+  authors: {
+    flag: '--authors',
+    run: (seed, trace) => simulateAuthors(drawAuthorsPlan(seed), trace),
+  },
+};
 
 const PROGRESS_EVERY_MS = 5000;
 const MAX_FAILURES = 5;
@@ -50,9 +62,14 @@ async function main(): Promise<number> {
     throw new UsageError('--seed, --seeds and --ends exclude each other');
   }
   const first = from ?? Math.floor(Date.now() / 1000) * 1000;
-  if (values.listed === true) {
-    if (canary || ends !== undefined) throw new UsageError('--listed excludes --canary and --ends');
-    return seed === undefined ? searchListed(first, seeds ?? 100) : replayListed(seed);
+  const [flagged, other] = (['listed', 'authors'] as const).filter((name) => values[name]);
+  if (flagged !== undefined) {
+    if (canary || ends !== undefined || other !== undefined) {
+      throw new UsageError(`--${flagged} excludes --canary, --ends and another simulation`);
+    }
+    const simulation = FLAGGED[flagged];
+    if (seed !== undefined) return replaySeed(simulation, seed);
+    return searchSeeds(simulation, first, seeds ?? 100);
   }
   if (ends !== undefined) return endProcesses(first, ends);
   if (seed === undefined) return search(first, seeds ?? 100, canary);

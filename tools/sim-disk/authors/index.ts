@@ -1,0 +1,2 @@
+export { drawAuthorsPlan, MISTAKES } from './plan.ts';
+export { simulateAuthors } from './run.ts';

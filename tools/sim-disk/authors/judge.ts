@@ -1,0 +1,102 @@
+// Judges a run by the states of the members' machines, and by their logs.
+import type { Callers } from './callers.ts';
+import type { MemberProcess } from './process.ts';
+import type { AuthorsSite } from './site.ts';
+
+const SILENCE_MS = 2000;
+/** More than the quota, and the commands that are under way when it is reached. */
+const MAX_EXTRAS = 30;
+
+export class AuthorsJudge {
+  readonly #site: AuthorsSite;
+  /** Since when two members have been seen to differ, by their ids. */
+  readonly #differing = new Map<string, number>();
+
+  constructor(site: AuthorsSite) {
+    this.#site = site;
+  }
+
+  /** No two members may answer differently for long, unless both have logged an error. */
+  look(): void {
+    const site = this.#site;
+    const { clock, plan, running } = site;
+    if (!site.isWhole) {
+      site.disturbedMs = clock.now();
+      this.#differing.clear();
+      return;
+    }
+    const views = running.map((process) => ({ process, ...viewOf(process) }));
+    if (views.some(({ hasLeader }) => !hasLeader)) this.#differing.clear();
+    for (const [at, one] of views.entries()) {
+      const extras = one.process.stateOf('shop')?.extras.length ?? 0;
+      if (plan.mistake === 'grows without end' && extras > MAX_EXTRAS) {
+        site.fail(`the state of ${one.process.id} has grown beyond its quota`);
+      }
+      for (const other of views.slice(at + 1)) {
+        if (one.applied !== other.applied || one.isBusy || other.isBusy) continue;
+        const pair = `${one.process.id} and ${other.process.id}`;
+        const isEqual = one.text === other.text || !one.answers || !other.answers;
+        if (isEqual) this.#differing.delete(pair);
+        else this.#differ(pair, [one.process, other.process]);
+      }
+    }
+  }
+
+  /** Says what keeps the members from being equal and sound. Undefined if nothing does. */
+  obstacle(): string | undefined {
+    const { isWhole, running } = this.#site;
+    if (!isWhole) return 'not all members are ready';
+    const views = running.map((process) => ({ id: process.id, ...viewOf(process) }));
+    const silent = views.find(({ answers, isBusy }) => !answers || isBusy);
+    if (silent !== undefined) return `${silent.id} gives no results`;
+    if (new Set(views.map(({ applied, text }) => `${applied} ${text}`)).size > 1) {
+      return 'the members differ';
+    }
+    return running.map(({ machine }) => machine?.snapshotObstacle()?.message).find(Boolean);
+  }
+
+  /** Every confirmed call is applied once, and no refused one at all. */
+  checkCalls({ confirmed, refused }: Callers): void {
+    for (const process of this.#site.running) {
+      const fail = (what: string) => this.#site.fail(`${what} on ${process.id}`);
+      const orders = process.stateOf('shop')?.orders ?? [];
+      for (const [name, ids] of [
+        ['shop', orders],
+        ['ledger', process.stateOf('ledger')],
+      ] as const) {
+        const applied = new Set(ids);
+        const lost = confirmed[name].find((id) => !applied.has(id));
+        if (lost !== undefined) fail(`the confirmed call ${lost} of the ${name} is lost`);
+        if (applied.size !== ids?.length) fail(`a call of the ${name} was applied twice`);
+      }
+      if (refused.some((id) => orders.includes(id))) fail('a refused order was applied');
+      const lacks = (id: number) =>
+        process.keys?.query({ type: 'get', namespace: 'app', key: `${id}` }).versions.length !== 1;
+      if (confirmed.keys.some(lacks)) fail('a confirmed key is lost');
+    }
+  }
+
+  #differ(pair: string, processes: readonly MemberProcess[]): void {
+    const site = this.#site;
+    const sinceMs = this.#differing.get(pair) ?? site.clock.now();
+    if (!this.#differing.has(pair)) site.say('differ', pair);
+    this.#differing.set(pair, sinceMs);
+    const silent = processes.find(({ errors }) => !errors.some((line) => line.includes("'shop'")));
+    if (silent === undefined || site.clock.now() - sinceMs <= SILENCE_MS) return;
+    site.fail(`${pair} have differed since ${sinceMs} ms, and ${silent.id} has logged no error`);
+  }
+}
+
+function viewOf(process: MemberProcess) {
+  const own = process.machine?.find('shop');
+  const { applied, leader } = process.node?.status() ?? {};
+  const { extras = [], orders, padding, ...rest } = process.stateOf('shop') ?? {};
+  const shown = [rest, orders, padding?.length, extras.length, `${extras[0]}`.slice(0, 20)];
+  return {
+    applied,
+    hasLeader: leader !== undefined,
+    isBusy: own?.isBusy === true,
+    answers: own?.isTrusted === true,
+    text: JSON.stringify(shown),
+  };
+}
