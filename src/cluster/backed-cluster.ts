@@ -22,6 +22,7 @@ export type MemberExtras = Pick<Cluster, 'handler' | 'node' | 'sync'>;
 /** Work that ignores its signal, or a cluster that cannot be reached, delays closing this long. */
 const JOBS_GRACE_MS = 10_000;
 const SERVICES_GRACE_MS = 2000;
+const CACHE_GRACE_MS = 5000;
 const SLOW_DRAIN_MS = 10_000;
 const SLOW_DRAIN =
   `closing still waits for drain, after ${SLOW_DRAIN_MS} ms. Check for open connections, and ` +
@@ -62,7 +63,13 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.signal = this.#closing.signal;
     this.#feed = closingFeed(feed, this.signal, () => this.#fault);
     this.#jobs = new Jobs(backend, this.#feed, this.signal);
-    this.#live = { backend, closing: this.signal, ended: this.#drained.signal, failing: new Set() };
+    this.#live = {
+      backend,
+      closing: this.signal,
+      ended: this.#drained.signal,
+      failing: new Set(),
+      saving: new Set(),
+    };
     this.proposer = proposer;
     this.handler = extras.handler;
     this.sync = extras.sync;
@@ -145,6 +152,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.#drained.abort();
     await this.#within(SERVICES_GRACE_MS, 'a deregistration', this.services.close());
     await this.#backend.close();
+    for (const saving of this.#live.saving) await this.#within(CACHE_GRACE_MS, 'a cache', saving);
     this.#settleClosed();
   }
 

@@ -22,9 +22,9 @@ export class CacheWriter<V> {
     this.#logger = logger;
   }
 
-  /** Resolves when no write is under way. It never rejects. */
-  async settled(): Promise<void> {
-    await this.#saving;
+  /** The write that is under way, if there is one. It never rejects. */
+  get saving(): Promise<void> | undefined {
+    return this.#saving;
   }
 
   changed(revision: number): void {

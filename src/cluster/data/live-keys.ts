@@ -72,6 +72,8 @@ export interface LiveContext {
   readonly ended: AbortSignal;
   /** Those that find the cluster unavailable at present. */
   readonly failing: Set<Pick<LiveKeys<unknown>, 'state'>>;
+  /** The last writes to the cache files of those that have ended. They never reject. */
+  readonly saving: Set<Promise<void>>;
 }
 
 const HEARTBEAT_MS = 1000;
@@ -157,6 +159,10 @@ export class LiveMap<V> implements LiveKeys<V> {
     this.#follower.ended.addEventListener('abort', () => {
       context.failing.delete(this);
       this.#attempted?.abort();
+      const saving: Promise<void> | undefined = this.#writer?.saving?.then(() => {
+        context.saving.delete(saving as Promise<void>);
+      });
+      if (saving !== undefined) context.saving.add(saving);
     });
   }
 
@@ -206,7 +212,7 @@ export class LiveMap<V> implements LiveKeys<V> {
       const failure = follower.failure ?? known?.state.error;
       if (failure !== undefined) await this.#fallBack(failure);
     }
-    await this.#writer?.settled();
+    await this.#writer?.saving;
   }
 
   /** Takes the values from the first fallback that has any, unless the cluster answers first. */

@@ -1,12 +1,12 @@
-import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { CoxswainError } from 'coxswain';
 import { byteValues, jsonValues, KvMachine, proposeWrites } from 'coxswain/kv';
 import { expect, test } from 'vitest';
 import { CacheFile } from '../../../src/cluster/data/cache-file.ts';
 import { pause } from '../../../src/host/index.ts';
 import { backedWorld } from '../../support/front-door/backends.ts';
-import { tempFolder } from '../../support/front-door/members.ts';
+import { open, tempFolder } from '../../support/front-door/members.ts';
 import { until } from '../../support/http/served.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 import { proposerOf } from '../../support/kv/proposer.ts';
@@ -279,4 +279,19 @@ test('a cache file of many pieces and odd keys is read as written, and not if cu
   expect(await file.read()).toEqual(keys);
   truncateSync(file.path, statSync(file.path).size - 2);
   await expect(file.read()).rejects.toThrow('cut short');
+});
+
+test('closing a cluster waits for the cache file that is being written', async () => {
+  const cluster = await open({ data: ':memory:' });
+  await cluster.keys('flags').set('beta', 1);
+  const cache = join(tempFolder(), 'flags.json');
+  const closed = new Promise((resolve) => {
+    const encode = () => {
+      resolve(cluster.close());
+      return Buffer.from('1');
+    };
+    cluster.live('flags', { cache, codec: { ...jsonValues(), encode } }).catch(() => undefined);
+  });
+  await closed;
+  expect(readdirSync(dirname(cache))).toEqual(['flags.json']);
 });
