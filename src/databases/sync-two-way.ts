@@ -90,8 +90,8 @@ export async function syncTwoWay(options: SyncTwoWayOptions): Promise<TwoWaySync
   const fromSecondary = await assembleDirection(options, false, signal);
   const directions = [fromPrimary, fromSecondary];
   const isNew = !directions.some(({ checked }) => checked.hasCursor);
-  const warnings = isNew ? undefined : guardLogger(options.logger ?? silentLogger);
-  await checkPair(fromPrimary, fromSecondary, warnings, signal);
+  const logger = guardLogger(options.logger ?? silentLogger);
+  await checkPair(fromPrimary, fromSecondary, { isNew, logger }, signal);
   for (const { source } of directions) await source.install(signal);
   const sync = new TwoWaySync(fromPrimary.sync, fromSecondary.sync, options.clock ?? systemClock);
   if (options.start === false) return sync;
@@ -134,5 +134,6 @@ async function assembleDirection(
   });
   const stream = { ...shared, from, to, name: TWO_WAY_PREFIX + name };
   const assembled = await assembleStream(stream, { source, sink, tables, clock, logger });
-  return { ...assembled, source, database: from, tables: source.described };
+  const alter = source.alter.bind(source);
+  return { ...assembled, source, database: from, tables: source.described, alter };
 }

@@ -286,15 +286,15 @@ describe.skipIf(server === undefined)('two-way tables', () => {
   };
 
   test.each([
-    ['start at the same value', 'increment 2 restart 1', 'increment 2 restart 2'],
-    ['start in the same range', 'maxvalue 99', 'restart 100'],
-    ['cycle to the same value', 'increment 2 cycle', 'increment 2 start 2 restart cycle'],
-    ['descend', 'increment -1 minvalue -9 maxvalue 1', 'increment -1 minvalue -9 maxvalue 1'],
-  ])('refuse sequences that %s, and lose no row after the remedy', async (_, first, second) => {
+    ['start at the same value', 'increment 2 restart 1', 'increment 2 restart 2', false],
+    ['start in the same range', 'maxvalue 99', 'restart 100', false],
+    ['cycle to the same value', 'increment 2 cycle', 'increment 2 start 2 restart cycle', true],
+    ['descend', 'increment -1 minvalue -9', 'increment -1 minvalue -9', true],
+  ])('lose no row after a restart of sequences that %s', async (_, first, second, isRefused) => {
     await create('id serial primary key, v text');
     await run(primary, `alter sequence @_id_seq ${first}`);
     await run(secondary, `alter sequence @_id_seq ${second}`);
-    await separate(await start().catch((error) => error));
+    if (isRefused) await separate(await start().catch((error) => error));
     const sync = await start();
     await run(secondary, 'truncate @ restart identity');
     const insert = (v: string) => `insert into @ (v) values ('${v}')`;
@@ -302,15 +302,15 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     expect(await pair.same(`select v from ${table} order by v`)).toEqual(['(p)', '(s)']);
   });
 
-  test('only warn of a sequence that could restart, if they have run before', async () => {
+  test('only warn of a sequence that could cycle, if they have run before', async () => {
     await create('id serial primary key');
     await separate(await start().catch((error) => error));
     await (await start()).close();
-    await run(secondary, 'alter sequence @_id_seq start with 2');
+    await run(primary, 'alter sequence @_id_seq cycle');
     const warnings: string[] = [];
     const warn = (_: object, message: string) => warnings.push(message);
     await start({ logger: { debug() {}, info() {}, warn, error: warn } });
-    expect(warnings).toEqual([expect.stringContaining('restart identity')]);
+    expect(warnings).toEqual([expect.stringContaining('no cycle')]);
   });
 
   test.each([
@@ -391,6 +391,10 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     await expect(start(plain)).rejects.toThrow('written as a replica');
     await primary.query(`grant ${REPLICA_RIGHT} to ${user}`);
     onTestFinished(() => primary.query(`revoke ${REPLICA_RIGHT} from ${user}`));
+    await pair.both(`create sequence ${table}_ids increment 2 owned by ${table}.id;
+      grant select on ${table}_ids to ${user}`);
+    await run(secondary, 'alter sequence @_ids restart 2');
+    await separate(await start(plain).catch((error) => error));
     const sync = await start(plain);
     await apart(sync, [primary, 'insert into @ values (1)'], [secondary, 'truncate @']);
     expect(await rows()).toBe('(1,)');

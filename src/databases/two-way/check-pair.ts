@@ -1,4 +1,5 @@
-// Refuses two databases whose tables would lose rows if both were written.
+// Refuses two databases whose tables would lose rows if both were written, and corrects the start
+// values of their sequences.
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { READ_IDENTITY } from '../postgres/postgres-schema.ts';
@@ -7,16 +8,13 @@ import type { PostgresSourceTable } from '../postgres/source-table.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, list } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
-import {
-  type KeySequence,
-  mayCollideLater,
-  mayCollideNow,
-  readKeySequence,
-} from './key-sequence.ts';
+import { type KeySequence, mayCollideNow, planStarts, readKeySequence } from './key-sequence.ts';
 
 export interface PairSide {
   readonly database: SqlDatabase;
   readonly tables: readonly PostgresSourceTable[];
+  /** See `VersionedSource.alter`. */
+  alter(statement: string, signal: AbortSignal): Promise<void>;
 }
 
 /**
@@ -34,12 +32,12 @@ export function checkDatabase(database: SqlDatabase, signal: AbortSignal): Promi
 
 /**
  * Sequences that only collide after a restart have lost no row so far. So a stream that has run
- * before gets a warning in `warnings`, while a new one is refused.
+ * before gets a warning for those that remain, while a new one is refused.
  */
 export async function checkPair(
   primary: PairSide,
   secondary: PairSide,
-  warnings: Logger | undefined,
+  { isNew, logger }: { readonly isNew: boolean; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
   for (const one of primary.tables) {
@@ -58,10 +56,19 @@ export async function checkPair(
     if (isKnown && mayCollideNow(first, second)) {
       throw refusal(`${COLLISION}; ${interleave(first, second)}`);
     }
-    if (isKnown && !mayCollideLater(first, second)) continue;
+    const fields = { table: one.shape.name };
+    const plan = isKnown ? planStarts(first, second) : undefined;
+    for (const sequence of plan ?? []) {
+      const side = sequence === first ? primary : secondary;
+      const statement = `alter sequence ${sequence.name} start with ${sequence.last}`;
+      await side.alter(statement, signal);
+      const fact = "a restart of a sequence would have repeated the other database's keys";
+      logger.warn(fields, `${side.database.label}: ${fact}, so this was run: ${statement}`);
+    }
+    if (plan !== undefined) continue;
     const error = refusal(isKnown ? explainRestart(first, second) : UNKNOWN_SEQUENCE);
-    if (warnings === undefined) throw error;
-    warnings.warn({ table: one.shape.name }, error.message);
+    if (isNew) throw error;
+    logger.warn(fields, error.message);
   }
 }
 

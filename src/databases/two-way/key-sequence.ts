@@ -14,6 +14,8 @@ export interface KeySequence {
   readonly min: bigint;
   readonly max: bigint;
   readonly isCyclic: boolean;
+  /** Whether this role may alter it. */
+  readonly isOwned: boolean;
   /** The largest value of the sequence or of the key. */
   readonly highest: bigint;
 }
@@ -33,7 +35,7 @@ const CONSTANT = /^\(?'((?:[^']|'')*)'(?:::(?:text|character varying)\))?::regcl
 
 const SEQUENCE = `
   select format('%s.%I', relnamespace::regnamespace, relname), seqstart, seqincrement, seqmin,
-    seqmax, seqcycle
+    seqmax, seqcycle, pg_has_role(relowner, 'usage')
   from pg_sequence join pg_class c on c.oid = seqrelid where seqrelid = to_regclass($1)`;
 
 /**
@@ -70,6 +72,7 @@ export async function readKeySequence(
       min: BigInt(min),
       max: BigInt(max),
       isCyclic: found[5] === 't',
+      isOwned: found[6] === 't',
       highest: BigInt(highest),
     };
   });
@@ -80,8 +83,23 @@ export function mayCollideNow(one: KeySequence, other: KeySequence): boolean {
   return mayMeet({ ...one, start: one.last }, { ...other, start: other.last });
 }
 
+/**
+ * Returns the fewest sequences whose start value must become their present value, so that both stay
+ * apart after a restart. Returns undefined if that does not suffice, or if the role may not do it.
+ */
+export function planStarts(
+  one: KeySequence,
+  other: KeySequence,
+): readonly KeySequence[] | undefined {
+  return [[], [other], [one], [one, other]].find((plan) => {
+    const after = (each: KeySequence) =>
+      plan.includes(each) ? { ...each, start: each.last } : each;
+    return plan.every(({ isOwned }) => isOwned) && !mayCollideLater(after(one), after(other));
+  });
+}
+
 /** Whether they may meet after one of them, or both, have restarted or cycled. */
-export function mayCollideLater(one: KeySequence, other: KeySequence): boolean {
+function mayCollideLater(one: KeySequence, other: KeySequence): boolean {
   const runsOf = (sequence: KeySequence) => {
     const { increment, isCyclic, last, max, min, start } = sequence;
     const starts = [last, start, ...(isCyclic ? [increment > 0n ? min : max] : [])];

@@ -64,6 +64,11 @@ export class VersionedSource extends PostgresTriggerSource {
     await this.#installVersions(signal);
   }
 
+  /** Runs a statement that needs a lock, without keeping the application waiting. */
+  alter(statement: string, signal: AbortSignal): Promise<void> {
+    return this.#installer.runLocked(signal, (connection) => connection.query(statement));
+  }
+
   override async open(
     cursor: string | undefined,
     stream: string,
