@@ -22,6 +22,7 @@ export type { EveryOptions } from './jobs/jobs.ts';
 export { openCluster } from './open-cluster.ts';
 export type {
   ClusterBackups,
+  ClusterNodeOptions,
   ClusterOptions,
   OwnMachines,
   ServerCertificate,

@@ -44,6 +44,7 @@ export {
 } from './observe/trace-messages.ts';
 export type { OptionChanges } from './options/configuring.ts';
 export {
+  checkOptions as checkNodeOptions,
   defaultLimits,
   type LeaseOptions,
   type Limits,

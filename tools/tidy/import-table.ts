@@ -191,6 +191,7 @@ export const IMPORT_TABLE: ImportTable = {
       'backups',
       'carriers',
       'combined',
+      'conflicts',
       'contracts',
       'defined',
       'disk',

@@ -95,7 +95,7 @@ export class MemberBackend implements Backend {
     if (machines.size > 0) guardMachine(this.#machine);
     this.#files =
       folder === undefined ? undefined : new MachineFiles(folder, this.#machine, logger);
-    this.#gate = new MemberProposer(clock, () => this.#explain());
+    this.#gate = new MemberProposer(clock, () => this.#explain(), settings.node.requestTimeoutMs);
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = this.#gate as unknown as Backend['proposer'];
     this.feed = keys;
@@ -198,8 +198,7 @@ export class MemberBackend implements Backend {
     const { clock, logger, sites } = this;
     const stateMachine = this.#machine;
     const nodeLogger = forNode(logger, this.#settings.listed.length);
-    const snapshot = { maxParts: this.#settings.snapshotParts };
-    const own = { stateMachine, snapshot, clock, logger: nodeLogger };
+    const own = { ...this.#settings.node, stateMachine, clock, logger: nodeLogger };
     const node = await RaftNode.open({ ...options, ...own }).catch((error: unknown) => {
       throw withNameAdvice(error, this.#label, options.cluster);
     });
@@ -242,7 +241,7 @@ export class MemberBackend implements Backend {
       keepsakes: files,
       edited: this.#edited,
       versionsChanged: () => files?.record(),
-      maxCommandBytes: defaultLimits.maxCommandBytes,
+      maxCommandBytes: this.#settings.node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes,
       clock: this.clock,
       logger: this.logger,
       signal: this.#stopping.signal,

@@ -21,6 +21,7 @@ const READ = { ...WAIT, consistency: ANYTHING };
 export class MemberProposer implements ClusterProposer {
   readonly #clock: Clock;
   readonly #waits: Waits;
+  readonly #defaultMs: number;
   readonly #explain: () => string;
   /** The node, as soon as it takes reads, and as soon as it takes writes. */
   #reading: MemberNode | undefined;
@@ -28,7 +29,8 @@ export class MemberProposer implements ClusterProposer {
   #session: MemberSession | undefined;
 
   /** `explain` says what the member is waiting for. */
-  constructor(clock: Clock, explain: () => string) {
+  constructor(clock: Clock, explain: () => string, defaultMs: number = DEFAULT_MS) {
+    this.#defaultMs = defaultMs;
     this.#clock = clock;
     this.#waits = new Waits(clock);
     this.#explain = explain;
@@ -40,7 +42,7 @@ export class MemberProposer implements ClusterProposer {
 
   opened(node: MemberNode): void {
     this.#reading = node;
-    this.#session = new MemberSession(node, this.#clock, DEFAULT_MS);
+    this.#session = new MemberSession(node, this.#clock, this.#defaultMs);
     this.#waits.look();
   }
 
@@ -114,7 +116,7 @@ export class MemberProposer implements ClusterProposer {
       try {
         return await node.propose(command, left);
       } catch (error) {
-        const dueMs = sentMs + (options?.timeoutMs ?? DEFAULT_MS);
+        const dueMs = sentMs + (options?.timeoutMs ?? this.#defaultMs);
         if (!isRefusedByOldLeader(error) || this.#clock.now() + RESEND_MS >= dueMs) throw error;
         await pause(this.#clock, RESEND_MS, options?.signal);
         left = { ...options, timeoutMs: Math.max(1, Math.ceil(dueMs - this.#clock.now())) };
@@ -129,7 +131,7 @@ export class MemberProposer implements ClusterProposer {
     send: (node: MemberNode, left: ReadOptions) => Promise<T>,
   ): Promise<T> {
     checkOptions(call, options, call === 'read' ? READ : WAIT);
-    const { signal, timeoutMs = DEFAULT_MS } = options;
+    const { signal, timeoutMs = this.#defaultMs } = options;
     const dueMs = this.#clock.now() + timeoutMs;
     const node = await this.#waits.until(find, this.#why, { signal, timeoutMs }).catch(asNoLeader);
     return send(node, { ...options, timeoutMs: Math.max(1, Math.ceil(dueMs - this.#clock.now())) });

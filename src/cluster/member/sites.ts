@@ -16,7 +16,7 @@ export class Sites {
   /** Checks peers and namespaces before any node exists. Throws ERR_INVALID_OPTION. */
   constructor(settings: ClusterSettings, machine: KvMachine, gated: KvProposer) {
     const { clock, logger, sites } = settings;
-    const { insecure, namespaces, peers } = sites;
+    const { insecure, namespaces, peers, resolver } = sites;
     // The engine writes before the member is prepared, so it goes to the node directly.
     const target = () => (this.#node as KvProposer | undefined) ?? gated;
     const proposer: KvProposer = {
@@ -24,7 +24,8 @@ export class Sites {
       read: (query, options) => target().read(query, options),
     };
     const receivers = namespaces.map(
-      (namespace) => new VersionReceiver({ proposer, machine, namespace }),
+      (namespace) =>
+        new VersionReceiver({ proposer, machine, namespace, ...(resolver && { resolver }) }),
     );
     const secrets = Object.fromEntries(peers.map((peer) => [peer?.site, sites.secrets]));
     this.carrier = new HttpCarrier({ secrets, insecure });

@@ -2,6 +2,7 @@
 // It opens nothing, so a refusal leaves nothing behind.
 
 import type { ConnectOptions } from '../../client/index.ts';
+import { type ConflictResolver, checkResolver } from '../../conflicts/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { AnyDefinedMachine } from '../../defined/index.ts';
 import {
@@ -34,8 +35,9 @@ import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
 import { type BackupSettings, checkBackups } from './check-backups.ts';
 import { checkHttps } from './check-https.ts';
+import { checkNode } from './check-node.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
-import type { ClusterOptions } from './options.ts';
+import type { ClusterNodeOptions, ClusterOptions } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
 import {
   type Environment,
@@ -63,7 +65,7 @@ export interface ClusterSettings {
   readonly sites: SiteSettings;
   readonly backups: BackupSettings | undefined;
   readonly replaceAfterMs: number;
-  readonly snapshotParts: number;
+  readonly node: ClusterNodeOptions;
   readonly logger: Logger;
   /** False if the log goes to stderr. */
   readonly hasOwnLogger: boolean;
@@ -83,6 +85,7 @@ export interface SiteSettings {
   readonly peers: readonly SyncPeer[];
   readonly secrets: readonly string[];
   readonly namespaces: readonly string[];
+  readonly resolver: ConflictResolver<unknown> | undefined;
   readonly insecure: boolean;
 }
 
@@ -109,6 +112,8 @@ const RULES: Rules = {
   tls: ANYTHING,
   https: ANYTHING,
   backups: ANYTHING,
+  node: ANYTHING,
+  resolver: ANYTHING,
   machines: { accepted: 'an object such as { bank: Bank }', accepts: isPlainObject },
   settings: {
     accepted: 'an object such as { keepVersions: 20 }; site is an option of its own',
@@ -131,13 +136,13 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     listen,
     secret,
     showValues = false,
-    snapshotParts = 1,
+    snapshotParts,
     tls,
   } = options;
   const folder = folderOf(options, nameOf);
   checkText(nameOf('name'), name, 255);
   checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
-  checkInteger(nameOf('snapshotParts'), snapshotParts, 1, MAX_PARTS);
+  checkInteger(nameOf('snapshotParts'), snapshotParts ?? 1, 1, MAX_PARTS);
   checkBoolean('insecure', insecure);
   checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
@@ -169,7 +174,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     sites: sitesOf(options, nameOf),
     backups: checkBackups(options.backups, folder, env),
     replaceAfterMs,
-    snapshotParts,
+    node: checkNode(options.node ?? {}, snapshotParts),
     logger,
     hasOwnLogger: options.logger !== undefined,
     clock,
@@ -286,5 +291,7 @@ function sitesOf(options: ClusterOptions, nameOf: NameOf): SiteSettings {
     throw invalid('peers need namespaces to exchange: set the option replicate');
   }
   const isNamed = options.site !== undefined || peers.length > 0;
-  return { site, isNamed, peers, secrets, namespaces, insecure };
+  const resolver = options.resolver as SiteSettings['resolver'];
+  if (resolver !== undefined) checkResolver('resolver', resolver);
+  return { site, isNamed, peers, secrets, namespaces, resolver, insecure };
 }

@@ -1,14 +1,32 @@
 // The options of `openCluster`, as the host gives them.
 import type { BackupStore } from '../../backups/index.ts';
+import type { ConflictResolver } from '../../conflicts/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
 import type { AnyDefinedMachine } from '../../defined/index.ts';
 import type { AccessToken } from '../../http/index.ts';
 import type { KvSettings } from '../../kv/index.ts';
+import type { RaftNodeOptions } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { CertificateSource, Certificates } from '../../tcp/index.ts';
 
 /** Machines from `defineMachine`, by name. */
 export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
+
+/** The options of `RaftNode.open` that `openCluster` leaves to the host. */
+export type ClusterNodeOptions = Omit<
+  RaftNodeOptions<never, never>,
+  | 'address'
+  | 'bootstrap'
+  | 'clock'
+  | 'cluster'
+  | 'codec'
+  | 'id'
+  | 'join'
+  | 'logger'
+  | 'stateMachine'
+  | 'storage'
+  | 'transport'
+>;
 
 /** The certificate of an HTTPS server and its private key, in PEM format. */
 export type ServerCertificate = Pick<Certificates, 'cert' | 'key'>;
@@ -28,10 +46,10 @@ export interface ClusterBackups {
 }
 
 /**
- * The options of `openCluster`. All but `machines`, `settings`, `tls`, `https`, `logger`
- * and `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET` for
- * `peerSecret`. An option in code wins. Secrets and `ca` can also come from a file, whose path is
- * in a variable that ends in `_FILE`.
+ * The options of `openCluster`. All but `machines`, `settings`, `node`, `resolver`, `tls`, `https`,
+ * `logger` and `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET`
+ * for `peerSecret`. An option in code wins. Secrets and `ca` can also come from a file, whose path
+ * is in a variable that ends in `_FILE`.
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**
@@ -101,7 +119,8 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
   /**
    * The memory that this process may use, in bytes, at least 16 MiB. The keys may take about a
-   * third of it. Default: the limit of the container, or else the memory of the machine.
+   * third of it, and own machines a quarter. Default: the limit of the container, or else the
+   * memory of the machine.
    */
   readonly memoryBytes?: number | undefined;
   /**
@@ -115,6 +134,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * parts. A count from 1 to 100. Default 1.
    */
   readonly snapshotParts?: number | undefined;
+  /**
+   * Options of this member's node, as for `RaftNode.open`: its timeouts, `limits`, `sessions`,
+   * `snapshot` and others. Default: those of the node.
+   */
+  readonly node?: ClusterNodeOptions | undefined;
   /** The name of this site. Default `main`. */
   readonly site?: string | undefined;
   /**
@@ -129,6 +153,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * name, not a pattern.
    */
   readonly replicate?: string | readonly string[] | undefined;
+  /**
+   * Resolves the conflicts with `peers`, in all namespaces. Give every site the same. Default: that
+   * of `VersionReceiver`.
+   */
+  readonly resolver?: ConflictResolver<never> | ConflictResolver<unknown> | undefined;
   /**
    * How long the store of a member must have been silent before an empty one may take its id, in
    * ms, at least 1000. Default 10 000.

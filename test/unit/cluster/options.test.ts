@@ -6,7 +6,14 @@ import { openCluster } from 'coxswain/cluster';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { checkClusterOptions } from '../../../src/cluster/options/check-options.ts';
-import { Bank, freeAddress, listOf, open, tempFolder } from '../../support/front-door/members.ts';
+import {
+  Bank,
+  freeAddress,
+  listOf,
+  open,
+  PATIENTLY,
+  tempFolder,
+} from '../../support/front-door/members.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -17,6 +24,11 @@ const settingsOf = (env: object, given = {}) =>
 
 test.each([
   [{ member: THREE }, {}, /no option 'member'; accepted: .*members/],
+  [{ node: { heartbeat: 5 } }, {}, /node\.heartbeat.*heartbeatMs/],
+  [{ node: { storage: {} } }, {}, /node\.storage/],
+  [{ node: { heartbeatMs: 900 }, members: THREE, id: 'a' }, {}, /node: electionTimeoutMs/],
+  [{ node: { snapshot: { maxParts: 2 } }, snapshotParts: 3 }, {}, /give only one/],
+  [{ resolver: 'newest' }, {}, /resolver is "newest"/],
   [{ url: 'http://a' }, {}, /no option 'url'/],
   [{}, { COXSWAIN_MEMBER: THREE }, /no variable COXSWAIN_MEMBER; accepted: .*COXSWAIN_MEMBERS/],
   [{}, { coxswain_id: 'b' }, /no variable coxswain_id/],
@@ -154,4 +166,37 @@ test('the folder of another cluster or member is refused, and left as it was', a
   }
   expect(contents().join() === before.join()).toBe(true);
   expect((await (await open(options)).keys('flags').get('beta'))?.content).toBe(true);
+});
+
+test('the options in node reach the node', async () => {
+  const node = { electionTimeoutMs: [300, 600], limits: { maxCommandBytes: 2048 } };
+  const cluster = await open({ data: ':memory:', node });
+  await expect(cluster.keys('app').set('long', 'x'.repeat(4096))).rejects.toMatchObject({
+    code: 'ERR_COMMAND_TOO_LARGE',
+  });
+  expect(cluster.node.status().electionTimeoutMs).toEqual([300, 600]);
+});
+
+test('the resolver decides the conflicts between sites', async () => {
+  const [eu, us] = [await freeAddress(), await freeAddress()];
+  const resolver = {
+    name: 'fixed',
+    deterministic: true,
+    resolve: () => ({ type: 'merged', value: 'decided' }),
+  };
+  const siteOf = async (site, http, peers) => {
+    const place = { data: tempFolder(), members: `a=${await freeAddress()}`, site };
+    const alone = await open(place);
+    await alone.keys('app').set('colour', site);
+    await alone.close();
+    return open({ ...place, http, peers, peerSecret: SECRET, replicate: 'app', resolver });
+  };
+  const sites = [
+    await siteOf('eu', eu, `us=http://${us}`),
+    await siteOf('us', us, `eu=http://${eu}`),
+  ];
+  const colours = () => Promise.all(sites.map((site) => site.keys('app').get('colour')));
+  await expect
+    .poll(colours, PATIENTLY)
+    .toMatchObject([{ content: 'decided' }, { content: 'decided' }]);
 });

@@ -1,0 +1,61 @@
+// Checks the option `node`. A member with an empty folder opens its node only once it has heard the
+// others, and a mistake should not wait for that.
+import { CoxswainError } from '../../errors.ts';
+import { checkKnown, checkObject } from '../../host/index.ts';
+import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
+import { checkNodeOptions } from '../../node/index.ts';
+import type { ClusterNodeOptions } from './options.ts';
+import { invalid } from './variables.ts';
+
+const NAMES = [
+  'heartbeatMs',
+  'electionTimeoutMs',
+  'requestTimeoutMs',
+  'limits',
+  'sessions',
+  'lease',
+  'snapshot',
+  'stall',
+  'maxClockOffsetMs',
+  'verifyEveryEntries',
+  'minFreeBytes',
+  'seed',
+  'checkInvariants',
+  'trace',
+] as const satisfies readonly (keyof ClusterNodeOptions)[];
+
+/** Has every method that an option may need. */
+const ANY_MACHINE = {
+  apply() {},
+  snapshot: () => [],
+  restore() {},
+  changesSince: () => undefined,
+  restoreChanges() {},
+};
+
+/** Returns the options with `snapshotParts` among them. Throws ERR_INVALID_OPTION. */
+export function checkNode(
+  given: ClusterNodeOptions,
+  snapshotParts: number | undefined,
+): ClusterNodeOptions {
+  checkObject('node', given);
+  checkKnown('node.', given, NAMES);
+  const parts = { storage: new MemoryStorage(), transport: new MemoryNetwork().transport('a') };
+  try {
+    checkNodeOptions({
+      ...given,
+      ...parts,
+      stateMachine: ANY_MACHINE,
+      cluster: 'a',
+      id: 'a',
+      address: 'a',
+    });
+  } catch (error) {
+    throw error instanceof CoxswainError ? invalid(`node: ${error.message}`) : error;
+  }
+  if (snapshotParts === undefined) return given;
+  if ((given.snapshot?.maxParts ?? snapshotParts) !== snapshotParts) {
+    throw invalid('snapshotParts and node.snapshot.maxParts differ: give only one of them');
+  }
+  return { ...given, snapshot: { ...given.snapshot, maxParts: snapshotParts } };
+}
