@@ -112,7 +112,13 @@ export {
 } from './defined/index.ts';
 export { CoxswainError, type ErrorCode, type ErrorDetails, type Outcome } from './errors.ts';
 export { msgpack, msgpackCodec, rawCodec } from './formats/index.ts';
-export { type ApplyByKeyOptions, type ApplyKey, applyByKey, systemClock } from './host/index.ts';
+export {
+  type ApplyByKeyOptions,
+  type ApplyKey,
+  applyByKey,
+  systemClock,
+  type WaitingVersion,
+} from './host/index.ts';
 export {
   createMemoryCluster,
   MemoryCluster,

@@ -35,6 +35,7 @@ export {
   type MachineGuard,
   offerGuard,
   SnapshotDeferred,
+  type WaitingVersion,
 } from './machine-guard.ts';
 export {
   checkBoolean,

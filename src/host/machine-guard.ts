@@ -5,11 +5,24 @@ import type { CoxswainError } from '../errors.ts';
 
 export type GuardReason = 'machine-differs' | 'machine-suspended' | 'machine-unsaved';
 
+/**
+ * A version of a machine of `openCluster` that this member's code has, and that is not in force.
+ *
+ * @category Status and events
+ */
+export interface WaitingVersion {
+  readonly machine: string;
+  readonly version: number;
+  /** The members that run other code, or are down. */
+  readonly lacking: readonly string[];
+}
+
 export interface MachineGuard {
   /** When long work last made progress, by the node's clock. Such work is no stall. */
   readonly progressMs: number;
   /** The reasons why the member is not healthy. */
   reasons(): readonly GuardReason[];
+  waitingVersions(): readonly WaitingVersion[];
   /** Why no snapshot can be taken now. A retryable error ends without anybody's help. */
   snapshotObstacle(): CoxswainError | undefined;
   /** True if `maxUnapplied` and `refusalOf` apply to the command that begins at `at`. */

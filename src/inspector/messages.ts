@@ -56,11 +56,19 @@ export interface MemberSample {
   readonly uptimeMs: number;
   readonly snapshot?: { readonly index: number; readonly bytes: number } | undefined;
   readonly health: MemberHealth;
+  /** The versions of machines that its code has, and the members for which they wait. */
+  readonly waitingVersions?: readonly UpgradeSample[] | undefined;
   /** The other members as this one sees them; empty unless it leads. */
   readonly peers: readonly PeerSample[];
   /** The recent commit latency, in ms; undefined if nothing was committed. */
   readonly p50?: number | undefined;
   readonly p99?: number | undefined;
+}
+
+export interface UpgradeSample {
+  readonly machine: string;
+  readonly version: number;
+  readonly lacking: readonly string[];
 }
 
 export interface TermSpan {

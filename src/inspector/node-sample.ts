@@ -45,6 +45,7 @@ export class NodeSampler {
       electionTimeoutMs,
       uptimeMs: gauges.uptimeMs,
       snapshot: snapshot && { index: snapshot.index, bytes: snapshot.bytes },
+      waitingVersions: health.waitingVersions,
       health: { reasons: health.reasons, hasLeader, canCommit, votersHeard, faultTolerance },
       peers: status.followers.map(({ id, isMatchKnown, match, silentMs }): PeerSample => {
         return { id, match: isMatchKnown ? match : undefined, silentMs };

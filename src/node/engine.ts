@@ -236,8 +236,8 @@ export class Engine<C, R, Q, A> {
   metrics(): MetricsSnapshot {
     const standing = this.#standing();
     const quota = standing.running ? this.#admission.fullest() : undefined;
-    const guarded = this.#basics.options.stateMachine.guard?.reasons();
-    const inputs = { ...standing, quota, guarded, fault: this.#fault };
+    const { guard } = this.#basics.options.stateMachine;
+    const inputs = { ...standing, quota, guard, fault: this.#fault };
     return snapshotOf(this.#state, this.#basics.meter, inputs);
   }
 

@@ -1,18 +1,12 @@
 // Knows which code the other members run, from their announcements: who lacks a version or a
 // command, and whose code differs under the same version.
 import { CoxswainError } from '../../errors.ts';
+import type { WaitingVersion } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { OwnCall } from '../machines/commands.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { type Announcement, findCodeChanges } from '../rules/index.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
-
-/** A version that is not in force, and the members for which it waits. */
-export interface WaitingVersion {
-  readonly machine: string;
-  readonly version: number;
-  readonly lacking: readonly string[];
-}
 
 const ASK_MS = 1000;
 
@@ -90,8 +84,10 @@ export class PeerCode {
     this.#askedMs = clock.now();
     for (const id of asked) this.#transport.ask(id);
     // The members of a new cluster need a moment to hear each other.
-    const waited = JSON.stringify(waiting);
-    for (const { lacking, machine, version } of waited === this.#waited ? waiting : []) {
+    const waited = status.leader === undefined ? '' : JSON.stringify(waiting);
+    for (const { lacking, machine, version } of waited !== '' && waited === this.#waited
+      ? waiting
+      : []) {
       if (lacking.length === 0) continue;
       const members = lacking.join(', ');
       const message = `version ${version} of the machine '${machine}' waits for ${members}`;

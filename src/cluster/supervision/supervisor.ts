@@ -3,7 +3,12 @@
 // happens, and takes its steps outside of `apply`, whenever one of its parts is due.
 import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type GuardReason, type MachineGuard, offerGuard } from '../../host/index.ts';
+import {
+  type GuardReason,
+  type MachineGuard,
+  offerGuard,
+  type WaitingVersion,
+} from '../../host/index.ts';
 import type { KvMachine } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
@@ -21,7 +26,7 @@ import { Comparisons } from './comparisons.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
 import { Notices } from './notices.ts';
 import { type Keepsakes, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
-import { PeerCode, type WaitingVersion } from './peer-code.ts';
+import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
 
 export interface SupervisorOptions {
@@ -56,6 +61,7 @@ export function guardMachine(machine: ClusterMachine): void {
       return machine.progressMs;
     },
     reasons: () => supervisor()?.reasons() ?? [],
+    waitingVersions: () => supervisor()?.waiting() ?? [],
     snapshotObstacle: () => machine.snapshotObstacle(),
     isGuarded: beginsOwnCall,
     quotaOf: (command) => machine.reachedQuota(isOwnCall(command) ? command.machine : undefined),

@@ -112,6 +112,8 @@ function judgeWriting(view: PageClusterView): PageVerdict {
     const title = `${ill.id} ${list(reasons)}`;
     return { level: 'warn', title, text: `${led}, and writes continue. ${spare}` };
   }
+  const upgrade = judgeUpgrade(view, `${led}, and writes continue. ${spare}`);
+  if (upgrade !== undefined) return upgrade;
   const hidden = inState('unreachable');
   if (hidden.length > 0) {
     const title = `${list(hidden)} cannot be reached from here`;
@@ -121,6 +123,16 @@ function judgeWriting(view: PageClusterView): PageVerdict {
   }
   if (view.leading === undefined) return judgeFromFollowers(view, `${led}. ${spare}`);
   return { level: 'good', title: 'Healthy', text: `${led}. ${spare}` };
+}
+
+function judgeUpgrade({ members }: PageClusterView, text: string): PageVerdict | undefined {
+  const waiting = members
+    .flatMap(({ isHeard, sample }) => (isHeard && sample?.waitingVersions) || [])
+    .find(({ lacking }) => lacking.length > 0);
+  if (waiting === undefined) return undefined;
+  const ids = list(waiting.lacking);
+  const title = `Version ${waiting.version} of the machine ${waiting.machine} waits for ${ids}`;
+  return { level: 'warn', title, text, todo: `Start ${ids} with the new code.` };
 }
 
 /** A follower would report the same if all other followers were down. */

@@ -12,6 +12,7 @@ export const WINDOW_MS: number = 300_000;
 export const HEARD_MS: number = 10_000;
 /** A cluster with fewer voters can never tolerate a failure. */
 export const SPARE_FROM: number = 3;
+const MACHINE_FAULTS: readonly string[] = ['machine-suspended', 'machine-unsaved'];
 
 /**
  * Returns the readings of a node, for `AlertManager`. Their subject is this member and, on a
@@ -35,6 +36,7 @@ export function nodeReadings(node: MonitoredNode): Readings {
         spare_voters: voters < SPARE_FROM ? undefined : faultTolerance,
         has_failed: Number(hasFailed),
         machine_differs: Number(health.reasons.includes('machine-differs')),
+        machine_faulty: Number(health.reasons.some((reason) => MACHINE_FAULTS.includes(reason))),
         leader_changes_per_voter: changes.count(snapshot),
         store_write_p99_ms: recentP99(storeWrites, histograms.storeWriteMs, gauges.uptimeMs),
         loop_lateness_p99_ms: recentP99(lateness, histograms.turnLatenessMs, gauges.uptimeMs),

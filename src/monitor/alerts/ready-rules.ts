@@ -186,6 +186,19 @@ function memberRules(timeoutMs: number): readonly ReadyRule[] {
     },
     {
       rule: {
+        name: 'machine-faulty',
+        metric: 'machine_faulty',
+        when: '>',
+        threshold: 0,
+        severity: 'critical',
+        advice: 'A state machine is suspended, or cannot be saved: the log says where it fails.',
+      },
+      query:
+        'max by (cluster_name, member)' +
+        ' (coxswain_health_reason{reason=~"machine-suspended|machine-unsaved"})',
+    },
+    {
+      rule: {
         name: 'store-slow',
         metric: 'store_write_p99_ms',
         ...slow,

@@ -1,7 +1,7 @@
 // The health of a node, and of its cluster as far as the node can tell.
 import type { Quota } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import type { GuardReason } from '../../host/index.ts';
+import type { MachineGuard, WaitingVersion } from '../../host/index.ts';
 import {
   bytesOf,
   isEstablished,
@@ -90,6 +90,8 @@ export interface Health {
   /** Empty when it is `ok`. */
   readonly reasons: readonly HealthReason[];
   readonly cluster: ClusterHealth;
+  /** Is present while a rolling upgrade of a machine of `openCluster` is not finished. */
+  readonly waitingVersions?: readonly WaitingVersion[];
 }
 
 export interface HealthInputs {
@@ -100,7 +102,7 @@ export interface HealthInputs {
   readonly disk: Pick<Disk, 'isLow'>;
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
-  readonly guarded?: readonly GuardReason[] | undefined;
+  readonly guard?: Pick<MachineGuard, 'reasons' | 'waitingVersions'> | undefined;
   readonly running: boolean;
   readonly fault: CoxswainError | undefined;
 }
@@ -113,12 +115,14 @@ export function healthOf(state: RaftState, inputs: HealthInputs): Health {
   }
   const cluster = clusterHealth(state, inputs.nowMs);
   const reasons = reasonsOf(state, inputs, cluster);
-  return { node: reasons.length === 0 ? 'ok' : 'degraded', reasons, cluster };
+  const waitingVersions = inputs.guard?.waitingVersions() ?? [];
+  const node = reasons.length === 0 ? 'ok' : 'degraded';
+  return { node, reasons, cluster, ...(waitingVersions.length > 0 && { waitingVersions }) };
 }
 
 function reasonsOf(
   state: RaftState,
-  { applied, applyingMs, disk, guarded = [], quota, writingMs }: HealthInputs,
+  { applied, applyingMs, disk, guard, quota, writingMs }: HealthInputs,
   { canCommit, hasLeader }: ClusterHealth,
 ): HealthReason[] {
   const { commit, leader, log, options, recognition, role, snapshots } = state;
@@ -134,7 +138,7 @@ function reasonsOf(
   if (applyingMs > options.electionMinMs) reasons.push('machine-slow');
   if (lagBytes > options.maxApplyLagBytes / 2) reasons.push('machine-behind');
   if (snapshots.repairFrom > 0) reasons.push('machine-differs');
-  return [...new Set([...reasons, ...guarded])];
+  return [...new Set([...reasons, ...(guard?.reasons() ?? [])])];
 }
 
 function clusterHealth(state: RaftState, nowMs: number): ClusterHealth {

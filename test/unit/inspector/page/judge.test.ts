@@ -105,6 +105,12 @@ describe('the verdict', () => {
     expect(found.title).toMatch(/^b has hardly any free disk space left/);
   });
 
+  test('names the members for which a version waits', () => {
+    const waitingVersions = [{ machine: 'bank', version: 2, lacking: ['a', 'c'] }];
+    const found = verdict({ live: [leader(), follower('b', { waitingVersions }), follower('c')] });
+    expect(found.title).toBe('Version 2 of the machine bank waits for a and c');
+  });
+
   test('of a page over one follower says what that one knows, and no more', () => {
     const found = verdict({ live: [follower('b')] });
     expect(found).toMatchObject({ level: 'unknown', title: 'b follows a' });

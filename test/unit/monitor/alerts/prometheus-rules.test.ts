@@ -133,6 +133,15 @@ const cases: readonly RulesTest[] = [
     alert_rule_test: expecting('member-stopped', { '1m': { member: 'b' } }),
   },
   {
+    name: 'machine-faulty fires for a suspended machine, not for one that is slow',
+    interval: '15s',
+    input_series: [
+      series('health_reason', 'member="a",reason="machine-slow"', '1x9'),
+      series('health_reason', 'member="b",reason="machine-suspended"', '1x9'),
+    ],
+    alert_rule_test: expecting('machine-faulty', { '1m': { member: 'b' } }),
+  },
+  {
     name: 'store-slow fires when one write in fifty takes too long',
     interval: '15s',
     input_series: [
