@@ -1,6 +1,8 @@
 // Scans of tables whose writers never stop, and are faster than the scan.
 import { describe, expect, test } from 'vitest';
-import { systemClock } from '../../src/host/index.ts';
+import { PostgresTimestampSource } from '../../src/databases/postgres/timestamp-source.ts';
+import { readTableOptions } from '../../src/databases/shared/table-options.ts';
+import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { createMemoryTarget } from '../support/databases/followed.ts';
 import { lacks, numberedRows, useSides } from '../support/databases/two-sides.ts';
 
@@ -145,3 +147,29 @@ test.skipIf(lacks('postgres'))('caughtUp resolves between sweeps that exceed swe
   await stream.caughtUp();
   expect(looks).toBeLessThan(1000);
 });
+
+test.skipIf(lacks('postgres'))(
+  'two tables with pages of recent rows catch up together',
+  async () => {
+    const { from, table } = sides('postgres', 'postgres');
+    const names = [`${table}_a`, `${table}_b`];
+    for (const name of names) {
+      await from.run(`create table ${name} (id int primary key, updated_at timestamptz)`);
+    }
+    const { signal } = new AbortController();
+    const options = { tables: readTableOptions(names), overlapMs: 0, logger: silentLogger };
+    const source = new PostgresTimestampSource({ ...options, database: from.database });
+    await source.describe(signal);
+    await source.open(undefined, 'stream', signal);
+    await source.read(signal);
+    const reads: (readonly [changes: number, isComplete: boolean])[] = [];
+    // These rows stay recent, so each round through a table takes two reads.
+    for (const name of [...names, undefined, undefined, undefined]) {
+      const rows = "select generate_series(1, 5001), now() + interval '1 day'";
+      if (name !== undefined) await from.run(`insert into ${name} ${rows}`);
+      const { changes, isComplete } = await source.read(signal);
+      reads.push([changes.length, isComplete]);
+    }
+    expect(reads.join(' ')).toBe('5000,false 5001,false 1,true 0,false 0,true');
+  },
+);

@@ -65,6 +65,8 @@ interface Round {
   readonly bound: string;
   /** The time and the key of the last row; undefined at the start. */
   readonly last: readonly (string | null)[] | undefined;
+  /** Whether it has read all rows, and only follows new ones until the other rounds end. */
+  readonly isAtEnd?: boolean;
   /** The versions of the rows that the next round is going to see again, by key. */
   readonly seen: Map<string, string>;
 }
@@ -225,7 +227,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     // Before the rows: a transaction that commits in between is open in one, visible in the other.
     const bounds = await this.#bounds.read(signal);
     const changes: Change[] = [];
-    let isComplete = true;
+    let [isComplete, isLocked] = [true, false];
     await this.inSnapshot(signal, async (connection, tables) => {
       await connection.query('savepoint tables');
       for (const table of this.#followed) {
@@ -239,11 +241,24 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
           // A locked table keeps its position, and the others are read without it.
           if (!this.isLockTimeout(error)) throw error;
           await connection.query('rollback to savepoint tables');
-          isComplete = false;
+          isLocked = true;
         }
       }
     });
-    return { changes, to: this.#write(this.#cursor), isComplete, ageMs: 0 };
+    // Tables with several pages of recent rows begin together, or one might always be under way.
+    if (isComplete)
+      for (const [name, round] of this.#rounds) if (round.isAtEnd) this.#end(name, round);
+    return {
+      changes,
+      to: this.#write(this.#cursor),
+      isComplete: isComplete && !isLocked,
+      ageMs: 0,
+    };
+  }
+
+  #end(table: string, { seen }: Round): void {
+    this.#known.set(table, seen);
+    this.#rounds.delete(table);
   }
 
   /** Advances the position of the table only after its last query has succeeded. */
@@ -290,12 +305,9 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     const end = rows.at(-1);
     const isComplete = rows.length < limit;
     const reached = isComplete ? bound : String(end?.[2]);
-    if (isComplete) {
-      this.#known.set(name, seen);
-      this.#rounds.delete(name);
-    } else {
-      this.#rounds.set(name, { bound, seen, last: [end?.[0] ?? null, ...(end ?? []).slice(4)] });
-    }
+    const next = end === undefined ? last : [end[0] ?? null, ...end.slice(4)];
+    if (isComplete && seen.size < limit) this.#end(name, round);
+    else this.#rounds.set(name, { bound, seen, last: next, isAtEnd: isComplete });
     const places = { ...this.#cursor.places, [name]: { ...position, at: reached } };
     this.#cursor = { ...this.#cursor, places };
     // Keys that are known already cost little.
