@@ -6,3 +6,5 @@ export {
 export { MemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts';
 export { MemorySnapshotStore } from './memory-snapshot-store.ts';
 export { MemoryStorage } from './memory-storage.ts';
+/** @internal */
+export { PausingClock } from './pausing-clock.ts';

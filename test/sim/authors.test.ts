@@ -67,6 +67,23 @@ test('a leader whose machine fails hands over, and no call of that machine fails
   }
 });
 
+test('a member that a majority has outvoted answers no query until it is repaired', async () => {
+  const log = await logOf({
+    mistake: 'reads a setting',
+    rollouts: ['crash of all', 'crash of all'],
+    callEveryMs: 15,
+    delayMs: 20,
+  });
+  expect(log).toMatch(/a a query fails with ERR_DIVERGED/);
+  expect(log).not.toMatch(/[bc] a query fails with ERR_DIVERGED/);
+});
+
+test('no call on a surviving member fails when members crash one after another', async () => {
+  const rollouts = ['rolling crashes', 'rolling crashes'];
+  const plan = { mistake: 'adds a field', rollouts, callEveryMs: 40, delayMs: 10 };
+  expect(await logOf(plan)).not.toMatch(/an order fails/);
+});
+
 const SEEDS = howMany(MISTAKES.length, 2 * MISTAKES.length);
 
 test(`in ${SEEDS} seeds, no mistake stays silent or reaches the keys`, async () => {

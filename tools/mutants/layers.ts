@@ -14,6 +14,7 @@ export const LAYERS = [
   'stores',
   'disks',
   'listed',
+  'machines',
   'tcp',
   'sync',
   'sites',
@@ -63,6 +64,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   stores: 180,
   disks: 180,
   listed: 240,
+  machines: 240,
   tcp: 120,
   sync: 180,
   sites: 240,
@@ -76,6 +78,8 @@ const SITES_SEEDS = 500;
 const LISTED_SEEDS = 150;
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
+const OF_MACHINES =
+  /^src\/(defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
 /**
@@ -85,6 +89,7 @@ const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conf
 export function layersFor({ edits }: Mutant): readonly Layer[] {
   const isIn = (folder: string) => edits.every(({ file }) => file.startsWith(folder));
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
+  if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/tcp/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
@@ -98,6 +103,7 @@ const TESTS = {
   cluster: ['test/unit/node', 'test/unit/formats', 'test/unit/host', 'test/cluster'],
   stores: ['test/unit/disk', 'test/unit/file', 'test/unit/level', 'test/contracts/disk-stores'],
   disks: ['test/sim/disks'],
+  machines: ['test/unit/cluster/machine-', 'test/unit/cluster/cluster-machine', 'test/sim/authors'],
   tcp: ['test/unit/tcp', 'test/contracts/tcp'],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
   services: ['test/unit/services'],

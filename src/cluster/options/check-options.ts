@@ -29,6 +29,7 @@ import {
   type Rules,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { PausingClock } from '../../memory/index.ts';
 import { MAX_PARTS } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
@@ -93,6 +94,7 @@ export interface SiteSettings {
 type NameOf = (option: keyof ClusterOptions) => string;
 
 const MEMORY = ':memory:';
+const PAUSE_STEP_MS = 300;
 const DEFAULT_ADDRESS = '127.0.0.1:7400';
 const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls', 'compression'] as const;
 const OF_WORKERS = [
@@ -129,7 +131,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   const variables = given.data === MEMORY ? {} : readVariables(env, given);
   const options = { ...given, ...variables };
   const nameOf: NameOf = (option) => (option in variables ? variableOf(option) : option);
-  const { clock = systemClock, http, name = 'default', replaceAfterMs = 10_000, token } = options;
+  const { http, name = 'default', replaceAfterMs = 10_000, token } = options;
   const {
     compression = false,
     insecure = false,
@@ -140,9 +142,13 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     tls,
   } = options;
   const folder = folderOf(options, nameOf);
+  // In a test, a breakpoint must not make a call time out, or end the leadership.
+  const canPause = folder === undefined && !options.clock && !options.node?.stall?.loopMs;
+  const { clock = canPause ? new PausingClock(PAUSE_STEP_MS) : systemClock } = options;
   checkText(nameOf('name'), name, 255);
   checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
   checkInteger(nameOf('snapshotParts'), snapshotParts ?? 1, 1, MAX_PARTS);
+  const node = checkNode(options.node ?? {}, snapshotParts);
   checkBoolean('insecure', insecure);
   checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
@@ -174,7 +180,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     sites: sitesOf(options, nameOf),
     backups: checkBackups(options.backups, folder, env),
     replaceAfterMs,
-    node: checkNode(options.node ?? {}, snapshotParts),
+    node: canPause ? { maxClockOffsetMs: MAX_TIMER_MS, ...node } : node,
     logger,
     hasOwnLogger: options.logger !== undefined,
     clock,

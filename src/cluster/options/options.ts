@@ -165,6 +165,9 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly replaceAfterMs?: number | undefined;
   /** A pino logger fits, and so does `console`. Default: warnings and errors go to stderr. */
   readonly logger?: Logger | undefined;
-  /** Default: the system clock. Tests use a `ManualClock`. */
+  /**
+   * Default: the system clock; with `:memory:`, one that stands still while the process is paused.
+   * Tests use a `ManualClock`.
+   */
   readonly clock?: Clock | undefined;
 }

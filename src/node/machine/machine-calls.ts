@@ -36,10 +36,19 @@ export class MachineCalls {
   readonly #isAsync = new Map<Method, boolean>();
   /** The synchronous method that was called last: mostly it is called again. */
   #latestSync: Method | undefined;
+  readonly #isFollowed: boolean;
   #asyncUnderWay = 0;
   /** The synchronous method that runs now. It has a visit only if somebody asks for it. */
   #running: Method | undefined;
   #current: MethodCall | undefined;
+
+  /**
+   * `isFollowed` is false for a machine of this library whose promises run no code of the host
+   * that could call the member.
+   */
+  constructor(isFollowed: boolean = true) {
+    this.#isFollowed = isFollowed;
+  }
 
   /** The method of the state machine that has called the running code, if any. */
   get within(): Method | undefined {
@@ -82,7 +91,7 @@ export class MachineCalls {
   run<T>(method: Method, call: () => T): T;
   run<A, B, T>(method: Method, call: (a: A, b: B) => T, a: A, b: B): T;
   run<T>(method: Method, call: (a?: unknown, b?: unknown) => T, a?: unknown, b?: unknown): T {
-    if (method === this.#latestSync || this.#isAsync.get(method) === false) {
+    if (method === this.#latestSync || !this.#isFollowed || this.#isAsync.get(method) === false) {
       return this.#runSync(method, call, a, b);
     }
     const visit = visitOf(method);

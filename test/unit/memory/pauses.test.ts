@@ -1,6 +1,7 @@
 // A memory cluster whose process is paused. A pause is a jump of the system's two clocks.
 import { performance } from 'node:perf_hooks';
 import { afterEach, expect, test, vi } from 'vitest';
+import { openCluster } from '../../../src/cluster/index.ts';
 import { createMemoryCluster, defineMachine } from '../../../src/index.ts';
 
 const Tickets = defineMachine({
@@ -44,6 +45,17 @@ test.each([400, 11_000, 3_600_000])(
     expect(leader.status()).toMatchObject({ role: 'leader', term });
   },
 );
+
+test("after a pause of an hour at any turn, a cluster in ':memory:' fails no call", async () => {
+  const pause = pausing();
+  await using cluster = await openCluster({ data: ':memory:', machines: { tickets: Tickets } });
+  for (let turns = 0; turns < 6; turns++) {
+    pause(3_600_000, turns);
+    expect(await cluster.machines.tickets.next()).toBe(turns + 1);
+    pause(3_600_000, turns);
+    await cluster.keys('app').set('turns', turns);
+  }
+});
 
 test('a leader of a memory cluster does not answer by its lease after a pause', async () => {
   const pause = pausing();

@@ -12,6 +12,7 @@ import { LISTED } from './listed.ts';
 import { LIVENESS } from './liveness.ts';
 import { LOCKS } from './locks.ts';
 import { LOG } from './log.ts';
+import { MACHINES } from './machines.ts';
 import { MEMBERSHIP } from './membership.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
@@ -34,6 +35,7 @@ export const CATALOG: readonly Mutant[] = [
   ...MEMBERSHIP,
   ...IDENTITY,
   ...LISTED,
+  ...MACHINES,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

@@ -54,7 +54,11 @@ export class Callers {
     const id = ++this.#count;
     if (draw.chance(0.2)) {
       const call = ['points', 0, undefined] as const;
-      process.proposer.read({ type: 'machine', machine: 'shop', call }).catch(() => undefined);
+      process.proposer
+        .read({ type: 'machine', machine: 'shop', call })
+        .catch(({ code }: CoxswainError) =>
+          this.#site.say(`a query fails with ${code}`, process.id),
+        );
       return;
     }
     const hasBonus = plan.mistake === 'adds a command' && process.release !== 'first';
@@ -80,7 +84,7 @@ export class Callers {
           grants: process.keys as KvMachine,
           clock: process.clock,
         });
-        await locks.run(`lock ${id}`, () => undefined, { waitMs: 5000 });
+        await (await locks.acquire(`lock ${id}`, { waitMs: 5000 })).release();
       } else if (!(await this.call(process, 'ledger', ['book', 1, id]))) throw new Error('refused');
       if (what !== 'lock') this.confirmed[what].push(id);
     };

@@ -1,0 +1,171 @@
+// Bugs in how `openCluster` supervises the host's own machines.
+import type { Mutant } from '../mutant.ts';
+
+const OWN = 'src/cluster/machines/own-machine.ts';
+const SUPERVISOR = 'src/cluster/supervision/supervisor.ts';
+const SNAPSHOTS = 'src/cluster/supervision/early-snapshots.ts';
+const QUOTA = 'src/cluster/machines/machine-quota.ts';
+const GUIDE = 'docs/guide/machine-faults.md';
+
+type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
+
+const ROWS: readonly Row[] = [
+  [
+    'no-snapshot-at-close',
+    'a closing member takes no snapshot, so old commands meet new code',
+    SNAPSHOTS,
+    'let left = 2;',
+    'let left = 0;',
+  ],
+  [
+    'no-early-snapshot',
+    'a crash replays every command since the log was last long enough for a snapshot',
+    SNAPSHOTS,
+    'bytes > MAX_EARLY_BYTES ||',
+    'bytes >= 0 ||',
+  ],
+  [
+    'replay-is-not-compared',
+    'a replay to another state passes in silence',
+    'src/cluster/supervision/comparisons.ts',
+    'member === self && check <= historyUpTo',
+    'false',
+  ],
+  [
+    'edited-command-is-not-named',
+    'a command whose text has changed without a version gives no warning',
+    'src/cluster/rules/code-changes.ts',
+    'others.has(name) && others.get(name) !== ones.get(name)',
+    'false',
+  ],
+  [
+    'other-program-takes-the-folder',
+    'a machine with none of the recorded commands is started on their state',
+    'src/cluster/supervision/machine-files.ts',
+    'if (isOtherMachine(earlier, later))',
+    'if (false)',
+  ],
+  [
+    'lacking-command-is-logged',
+    'the leader logs a command that a running member lacks',
+    SUPERVISOR,
+    'if (own.isTrusted) return this.#peers.refusalOf(command);',
+    'if (own.isTrusted) return undefined;',
+  ],
+  [
+    'no-check-after-commands',
+    'members are compared only after a start',
+    SUPERVISOR,
+    '    this.#checks.commanded(own.name);\n',
+    '',
+  ],
+  [
+    'queries-are-trusted',
+    'a query that changes the state is not noticed while no command follows',
+    SUPERVISOR,
+    'machine.inForce.filter(isWorthALook)',
+    'machine.inForce.slice(0, 0)',
+  ],
+  [
+    'outcomes-cover-messages',
+    'members with different versions of Node.js are said to have different outcomes',
+    'src/cluster/machines/outcomes.ts',
+    'fold(fold(THREW, reply[1]), reply[3])',
+    'fold(THREW, reply)',
+  ],
+  [
+    'outvoted-member-answers',
+    'a member whose state differs from a majority goes on answering',
+    'src/cluster/supervision/comparisons.ts',
+    'own.isOutvoted = true;',
+    'own.isOutvoted = false;',
+  ],
+  [
+    'unfit-leader-stays',
+    'a leader whose machine is suspended does not hand over',
+    SUPERVISOR,
+    'if (unfit.length === 0) return NEVER;',
+    'return NEVER;',
+  ],
+  [
+    'withheld-result-is-final',
+    'a call fails although the next leader has its result',
+    'src/cluster/member/member-session.ts',
+    'if (!isWithheld(proposed.result)) return settled(proposed);',
+    'return settled(proposed);',
+  ],
+  [
+    'no-majority-no-repair',
+    'members that all differ stay different for ever',
+    'src/cluster/rules/comparison.ts',
+    'majority ?? best',
+    'majority ?? []',
+  ],
+  [
+    'repair-forgets-later-commands',
+    'the commands that were applied during a repair are lost on its target',
+    OWN,
+    '    this.#missed?.push([step, context]);\n',
+    '',
+  ],
+  [
+    'repair-draws-other-numbers',
+    'a command that is repeated after a repair gets the next random numbers',
+    OWN,
+    'withFreshRandom(logged)',
+    'logged',
+  ],
+  [
+    'fault-stops-the-member',
+    'a migration that throws stops the member, with its keys',
+    OWN,
+    '      this.#suspend(cause, context.index);\n      return undefined;',
+    '      throw cause;',
+  ],
+  [
+    'unsavable-state-is-saved',
+    'a snapshot stores a state without the values that it cannot hold',
+    'src/defined/slices/encode-slices.ts',
+    'this.fault ??= ',
+    'void ',
+  ],
+  [
+    'query-during-an-encoding',
+    'a query can change a state while its slices are being written',
+    OWN,
+    'return this.#turns.run(() => {\n      if (!this.isTrusted)',
+    'return ((task) => task())(() => {\n      if (!this.isTrusted)',
+  ],
+  [
+    'slices-before-all-can-read-them',
+    'a member of the last release is sent a snapshot that it cannot read',
+    'src/cluster/machines/cluster-machine.ts',
+    "this.#logVersion >= SUPERVISED_VERSION ? 'slices' : 'whole'",
+    "'slices'",
+  ],
+  [
+    'burst-passes-the-quota',
+    'the leader logs a burst of commands that together exhaust the memory',
+    QUOTA,
+    'most: Math.max(1, most)',
+    'most: Number.POSITIVE_INFINITY',
+  ],
+  [
+    'full-machine-stops-the-others',
+    'one machine that has reached its quota leaves no room to the others',
+    QUOTA,
+    'Math.max(left, shared / (2 * all.length))',
+    'Math.max(left, 0)',
+  ],
+  [
+    'member-calls-at-most-once',
+    'a call on a member has an unknown outcome when the leader fails',
+    'src/cluster/member/member-proposer.ts',
+    "if (command?.type !== 'machine') return",
+    'return',
+  ],
+];
+
+export const MACHINES: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
+  return { name, bug, source: GUIDE, edits: [{ file, find, replace }] };
+});
