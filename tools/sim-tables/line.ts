@@ -17,8 +17,9 @@ export class Line {
     const socket = new Socket().setNoDelay();
     const push = socket.push.bind(socket);
     socket.push = (chunk, encoding) => {
-      if (chunk === null || !this.#loses(socket)) return push(chunk, encoding);
-      return true;
+      // A silent socket does not learn either that the server has closed it.
+      const isLost = chunk === null ? this.#silent.has(socket) : this.#loses(socket);
+      return isLost || push(chunk, encoding);
     };
     this.#sockets.add(socket);
     return socket.on('close', () => {
