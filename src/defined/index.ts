@@ -21,13 +21,11 @@ export {
   type MachineDescription,
   type MachineReply,
   MIGRATE,
-  QUERY,
   REFUSED,
   RETURNED,
   THREW,
   withheld,
 } from './envelopes.ts';
 export { FunctionMachine } from './function-machine.ts';
-export type { MachineCode } from './machine-code.ts';
 export { MachineError } from './machine-error.ts';
 export type { StateSummary } from './slices/encode-slices.ts';
