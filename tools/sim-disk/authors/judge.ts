@@ -11,6 +11,8 @@ export class AuthorsJudge {
   readonly #site: AuthorsSite;
   /** Since when two members have been seen to differ, by their ids. */
   readonly #differing = new Map<string, number>();
+  /** The orders that the faulty release may replay after a crash. No quota can refuse them. */
+  #replayable = 0;
 
   constructor(site: AuthorsSite) {
     this.#site = site;
@@ -20,6 +22,10 @@ export class AuthorsJudge {
   look(): void {
     const site = this.#site;
     const { clock, plan, running } = site;
+    if (plan.rollouts[0] !== 'rolling' && running.every(({ release }) => release === 'first')) {
+      const counts = running.map((process) => process.stateOf('shop')?.orders.length ?? 0);
+      this.#replayable = Math.max(this.#replayable, ...counts);
+    }
     if (!site.isWhole) {
       site.disturbedMs = clock.now();
       this.#differing.clear();
@@ -29,7 +35,7 @@ export class AuthorsJudge {
     if (views.some(({ hasLeader }) => !hasLeader)) this.#differing.clear();
     for (const [at, one] of views.entries()) {
       const extras = one.process.stateOf('shop')?.extras.length ?? 0;
-      if (plan.mistake === 'grows without end' && extras > MAX_EXTRAS) {
+      if (plan.mistake === 'grows without end' && extras > MAX_EXTRAS + this.#replayable) {
         site.fail(`the state of ${one.process.id} has grown beyond its quota`);
       }
       for (const other of views.slice(at + 1)) {
