@@ -5,7 +5,7 @@
 // again at each restart. So a caller first asks its member which commands it has.
 import type { Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { pause, systemClock } from '../host/index.ts';
+import { pause, systemClock, type WaitingVersion } from '../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../lib/check-arguments.ts';
 import type { CheckedDefinition } from './check-definition.ts';
 import {
@@ -21,6 +21,7 @@ import { openReply } from './open-reply.ts';
 
 type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply> & {
   status?(): { readonly machineUpgrade?: string };
+  metrics?(): { readonly health: { readonly waitingVersions?: readonly WaitingVersion[] } };
 };
 type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
 
@@ -87,7 +88,7 @@ class MachineCaller {
     if (isEarly(result) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
       ({ index, result } = await this.#target.propose(call, remaining(given, startMs)));
     }
-    return openReply(name, result, index);
+    return openReply(name, this.#withLacking(result), index);
   }
 
   async query(name: string, since: number, input: unknown, given?: ReadOptions) {
@@ -101,7 +102,15 @@ class MachineCaller {
     if (isEarly(reply) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
       reply = await this.#target.read(call, remaining(given, startMs));
     }
-    return openReply(name, reply);
+    return openReply(name, this.#withLacking(reply));
+  }
+
+  /** A reply is the same on all members, so the caller adds which of them lack its version. */
+  #withLacking(reply: MachineReply): MachineReply {
+    if (!isEarly(reply)) return reply;
+    const [waiting] = this.#target.metrics?.().health.waitingVersions ?? [];
+    if (waiting === undefined) return reply;
+    return [REFUSED, 'version', `${reply[2]}. It waits for ${waiting.lacking.join(', ')}`];
   }
 
   async #checkCommand(name: string, options: WaitOptions | undefined): Promise<void> {

@@ -28,6 +28,7 @@ import {
   readAddressReport,
   readCapabilities,
   readDigestReport,
+  readOutcomeReport,
   reportBytes,
   writeReport,
 } from './report-fields.ts';
@@ -154,6 +155,8 @@ function decodeKind(reader: ByteReader, kind: FrameKind): Frame {
       return readForwardReply(reader);
     case 'digest-report':
       return readDigestReport(reader);
+    case 'outcome-report':
+      return readOutcomeReport(reader);
     case 'capabilities':
       return readCapabilities(reader);
     case 'address-report':

@@ -34,6 +34,7 @@ export const frameKinds = {
   'digest-report': 34,
   capabilities: 35,
   'address-report': 37,
+  'outcome-report': 38,
 } as const;
 
 export type FrameKind = keyof typeof frameKinds;

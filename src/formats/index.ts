@@ -48,6 +48,9 @@ export {
   type Capabilities,
   type DigestAt,
   MAX_DIGESTS,
+  MAX_WINDOWS,
+  type OutcomeReport,
+  type OutcomeWindow,
   type Report,
 } from './report-fields.ts';
 export {

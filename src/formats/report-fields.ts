@@ -1,5 +1,5 @@
-// Encodes reports, after the header: digests, supported versions, addresses. They do not concern
-// the core. A lost report does no harm, as there will be another one.
+// Encodes reports, after the header: digests, outcomes, supported versions, addresses. They do not
+// concern the core. A lost report does no harm, as there will be another one.
 import type { MemberId } from '../contracts/index.ts';
 import { type ByteReader, type ByteWriter, frameError } from '../lib/bytes.ts';
 import { decodeText, readText, textBytes, writeText } from '../lib/text.ts';
@@ -21,6 +21,23 @@ export interface DigestReport {
   readonly digests: readonly DigestAt[];
 }
 
+/** Most windows of outcomes that a member keeps and reports: a count. */
+export const MAX_WINDOWS = 16;
+
+/** A hash of the results of all commands from entry `first` to entry `last`. */
+export interface OutcomeWindow {
+  readonly first: number;
+  readonly last: number;
+  readonly hash: number;
+}
+
+export interface OutcomeReport {
+  readonly type: 'outcome-report';
+  /** The last applied entry, if the sender has no digest since its start or restore; else 0. */
+  readonly undigestedAt: number;
+  readonly windows: readonly OutcomeWindow[];
+}
+
 /** The highest versions that the sender supports. */
 export interface Capabilities extends VersionEntry {
   readonly type: 'capabilities';
@@ -35,14 +52,16 @@ export interface AddressReport {
   readonly address: string;
 }
 
-export type Report = DigestReport | Capabilities | AddressReport;
+export type Report = DigestReport | OutcomeReport | Capabilities | AddressReport;
 
 /** Longest address, the same as for the option `address`. */
 const MAX_ADDRESS_BYTES = 1024;
 const DIGEST_AT_BYTES = 8 + DIGEST_BYTES;
+const WINDOW_BYTES = 8 + 8 + 4;
 
 export function reportBytes(report: Report): number {
   if (report.type === 'capabilities') return 4 + 4;
+  if (report.type === 'outcome-report') return 8 + 4 + report.windows.length * WINDOW_BYTES;
   if (report.type === 'address-report') {
     return 1 + textBytes(report.id) + 4 + Buffer.byteLength(report.address);
   }
@@ -61,6 +80,16 @@ export function writeReport(writer: ByteWriter, report: Report): void {
     writeText(writer, report.id);
     writer.u32(address.length);
     writer.bytes(address);
+    return;
+  }
+  if (report.type === 'outcome-report') {
+    writer.u53(report.undigestedAt);
+    writer.u32(report.windows.length);
+    for (const { first, hash, last } of report.windows) {
+      writer.u53(first);
+      writer.u53(last);
+      writer.u32(hash);
+    }
     return;
   }
   writer.u32(report.digests.length);
@@ -82,6 +111,14 @@ export function readAddressReport(reader: ByteReader): AddressReport {
   const bytes = reader.u32();
   if (bytes === 0 || bytes > MAX_ADDRESS_BYTES) throw frameError(`an address of ${bytes} bytes`);
   return { type: 'address-report', isSure, id, address: decodeText(reader.bytes(bytes)) };
+}
+
+export function readOutcomeReport(reader: ByteReader): OutcomeReport {
+  const undigestedAt = reader.u53();
+  const length = reader.count(WINDOW_BYTES);
+  if (length > MAX_WINDOWS) throw frameError(`${length} windows of outcomes`);
+  const readWindow = () => ({ first: reader.u53(), last: reader.u53(), hash: reader.u32() });
+  return { type: 'outcome-report', undigestedAt, windows: Array.from({ length }, readWindow) };
 }
 
 export function readDigestReport(reader: ByteReader): DigestReport {

@@ -6,11 +6,12 @@ import type { CoxswainError } from '../errors.ts';
 export type GuardReason = 'machine-differs' | 'machine-suspended' | 'machine-unsaved';
 
 /**
- * A version of a machine of `openCluster` that this member's code has, and that is not in force.
+ * A version of a state machine that some members have, and that is not in force.
  *
  * @category Status and events
  */
 export interface WaitingVersion {
+  /** Its name in `openCluster`, or `keys`. The machine of a `RaftNode` has its cluster's name. */
   readonly machine: string;
   readonly version: number;
   /** The members that run other code, or are down. */

@@ -29,7 +29,10 @@ import { PausingClock } from './pausing-clock.ts';
  * @category In-memory cluster
  */
 export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachine<C, R, Q, A>>
-  extends Pick<RaftNodeOptions<C, R, Q, A>, 'lease' | 'maxClockOffsetMs' | 'trace'> {
+  extends Pick<
+    RaftNodeOptions<C, R, Q, A>,
+    'lease' | 'maxClockOffsetMs' | 'trace' | 'verifyContinuously'
+  > {
   /** The number of members, from 1 to 26. Default 3. */
   readonly size?: number;
   /**
@@ -247,6 +250,7 @@ const known = [
   'logger',
   'checkInvariants',
   'verifyEveryEntries',
+  'verifyContinuously',
   'lease',
   'maxClockOffsetMs',
   'trace',

@@ -17,6 +17,7 @@ import { Writer } from './log/writer.ts';
 import { AppliedPoint, BEGINNING } from './machine/applied-point.ts';
 import { type BackupTarget, backUp } from './machine/backing-up.ts';
 import { MachineHost } from './machine/machine-host.ts';
+import { OutcomeLog } from './machine/outcome-log.ts';
 import { SessionApplier } from './machine/session-applier.ts';
 import { Meter } from './metrics/meter.ts';
 import { meteredTransport } from './metrics/metered-transport.ts';
@@ -77,12 +78,12 @@ export class Engine<C, R, Q, A> {
 
   constructor(options: CheckedOptions<C, R, Q, A>, startup: Startup, emit: Emit) {
     const basics = createBasics(options, startup, emit, (cause) => this.#fail(cause));
-    const { announcer, logger, meter, reach, state } = basics;
+    const { announcer, logger, meter, outcomes, reach, state } = basics;
     const { codec, stateMachine, storage, trace } = options;
     const store = storage.log;
     const point = new AppliedPoint(BEGINNING);
     const { command, result } = codec;
-    const sessions = new SessionApplier({ machine: stateMachine, command, result });
+    const sessions = new SessionApplier({ machine: stateMachine, command, result, outcomes });
     const upkeep = new MachineUpkeep({ ...basics, applied: point, sessions });
     const machine = new MachineHost({ ...basics, point, sessions, upkeep });
     const { applier, snapshotter } = machine;
@@ -237,7 +238,8 @@ export class Engine<C, R, Q, A> {
     const standing = this.#standing();
     const quota = standing.running ? this.#admission.fullest() : undefined;
     const { guard } = this.#basics.options.stateMachine;
-    const inputs = { ...standing, quota, guard, fault: this.#fault };
+    const { waitingVersions } = this.#upkeep;
+    const inputs = { ...standing, quota, guard, waitingVersions, fault: this.#fault };
     return snapshotOf(this.#state, this.#basics.meter, inputs);
   }
 
@@ -372,6 +374,7 @@ function createBasics<C, R, Q, A>(
     gate: new FoundingGate({ state, queue, transport }),
     window: new LogWindow(state.log.last + 1, limits),
     proposals: new Proposals(limits),
+    outcomes: given.verifyContinuously ? new OutcomeLog() : undefined,
     announcer: new Announcer({ state, emit, logger, roster, identity, origin }),
     reach: new Reach({ state, transport, logger }),
     peers: new Peers({ id, state, roster, transport, bootstrap, logger }),

@@ -48,12 +48,11 @@ export {
   defaultLimits,
   type LeaseOptions,
   type Limits,
-  presets,
   type RaftNodeOptions,
   type SessionLimits,
   type StallLimits,
-  type TimingPreset,
 } from './options/options.ts';
+export { presets, type TimingPreset } from './options/presets.ts';
 export {
   defaultSnapshotSettings,
   MAX_PARTS,

@@ -26,6 +26,7 @@ export type ClusterNodeOptions = Omit<
   | 'stateMachine'
   | 'storage'
   | 'transport'
+  | 'verifyContinuously'
 >;
 
 /** The certificate of an HTTPS server and its private key, in PEM format. */

@@ -39,6 +39,7 @@ import { EntryFeed, type EntryFeedParts } from './entry-feed.ts';
 import { type ExclusiveJob, JobQueue } from './exclusive-jobs.ts';
 import { isPending } from './is-pending.ts';
 import type { MachineCalls } from './machine-calls.ts';
+import type { OutcomeLog } from './outcome-log.ts';
 import { WorkWatch } from './work-watch.ts';
 
 export interface ApplierParts<C, R, Q, A> extends EntryFeedParts<C, R> {
@@ -53,6 +54,7 @@ export interface ApplierParts<C, R, Q, A> extends EntryFeedParts<C, R> {
   /** Whoever waits for an entry gets its result from here. */
   readonly proposals: Pick<Proposals, 'apply'>;
   readonly upkeep: Pick<MachineUpkeep, 'advanced' | 'due' | 'verify'>;
+  readonly outcomes?: Pick<OutcomeLog, 'add'> | undefined;
   readonly meter: Pick<Meter, 'applied'>;
   readonly queue: Pick<EventQueue, 'push'>;
   /** Stops this member. */
@@ -279,6 +281,9 @@ export class Applier<C, R, Q, A> {
 
   readonly #settle = (entry: LogEntry, result: unknown): void => {
     this.#point.pass(entry);
+    const { outcomes } = this.#parts;
+    if (outcomes && entry.kind === 'command' && entry.index > this.kept)
+      outcomes.add(entry, result);
     this.#parts.proposals.apply(entry.index, entry.term, result);
   };
 

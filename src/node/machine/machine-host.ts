@@ -14,6 +14,7 @@ import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { AppliedPoint } from './applied-point.ts';
 import { Applier } from './applier.ts';
 import { MachineState } from './machine-state.ts';
+import type { OutcomeLog } from './outcome-log.ts';
 import type { SessionApplier } from './session-applier.ts';
 import { Snapshotter } from './snapshotter.ts';
 
@@ -27,6 +28,7 @@ export interface MachineHostParts<C, R, Q, A> {
   readonly window: LogWindow;
   readonly point: AppliedPoint;
   readonly sessions: SessionApplier<C, R>;
+  readonly outcomes: OutcomeLog | undefined;
   readonly proposals: Proposals;
   readonly upkeep: MachineUpkeep;
   readonly roster: Roster;
@@ -53,6 +55,7 @@ export class MachineHost<C, R, Q, A> {
       clock,
       limits,
       sessions,
+      outcomes: parts.outcomes,
       point: parts.point,
       state: parts.state,
       proposals: parts.proposals,

@@ -22,12 +22,14 @@ import {
   type Sessions,
 } from '../../raft/index.ts';
 import { EntryContext, type LogSays } from './entry-context.ts';
+import type { OutcomeLog } from './outcome-log.ts';
 import { Refusal } from './refusal.ts';
 
 export interface SessionApplierParts<C, R> {
   readonly machine: Pick<StateMachine<C, R>, 'apply'>;
   readonly command: Pick<Codec<C>, 'decode'>;
   readonly result: Pick<Codec<R>, 'encode'>;
+  readonly outcomes?: Pick<OutcomeLog, 'add'> | undefined;
 }
 
 /** The result of an entry; undefined when it has none. */
@@ -99,7 +101,9 @@ export class SessionApplier<C, R> {
   }
 
   /** Keeps the result of a command that was applied, for repeats. */
-  keep({ index, term }: LogEntry, command: SessionCommand, value: R): Settled {
+  keep(entry: LogEntry, command: SessionCommand, value: R): Settled {
+    const { index, term } = entry;
+    this.#parts.outcomes?.add(entry, value);
     let result: Uint8Array;
     try {
       // Copied, because the codec may use its bytes again.

@@ -90,7 +90,7 @@ export interface Health {
   /** Empty when it is `ok`. */
   readonly reasons: readonly HealthReason[];
   readonly cluster: ClusterHealth;
-  /** Is present while a rolling upgrade of a machine of `openCluster` is not finished. */
+  /** Is present while a new version of a state machine waits for other members. */
   readonly waitingVersions?: readonly WaitingVersion[];
 }
 
@@ -103,6 +103,8 @@ export interface HealthInputs {
   /** The quota of which the largest share is used. */
   readonly quota?: Quota | undefined;
   readonly guard?: Pick<MachineGuard, 'reasons' | 'waitingVersions'> | undefined;
+  /** Those of the node's own state machine. */
+  readonly waitingVersions?: readonly WaitingVersion[];
   readonly running: boolean;
   readonly fault: CoxswainError | undefined;
 }
@@ -115,7 +117,10 @@ export function healthOf(state: RaftState, inputs: HealthInputs): Health {
   }
   const cluster = clusterHealth(state, inputs.nowMs);
   const reasons = reasonsOf(state, inputs, cluster);
-  const waitingVersions = inputs.guard?.waitingVersions() ?? [];
+  const waitingVersions = [
+    ...(inputs.waitingVersions ?? []),
+    ...(inputs.guard?.waitingVersions() ?? []),
+  ];
   const node = reasons.length === 0 ? 'ok' : 'degraded';
   return { node, reasons, cluster, ...(waitingVersions.length > 0 && { waitingVersions }) };
 }

@@ -96,6 +96,12 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
    */
   readonly verifyEveryEntries?: number;
   /**
+   * True: states are also compared within a second of commands, and after a start or an election,
+   * within the same 5 % of the time. The state machine needs `digest`. Set it on all members. A
+   * machine that is not deterministic then stops its members within seconds. Default false.
+   */
+  readonly verifyContinuously?: boolean;
+  /**
    * A leader refuses commands with ERR_DISK_FULL while its disk has less free space than this, in
    * bytes; 0 for never. It has no effect with a store that cannot tell. Default 64 MiB.
    */
@@ -210,28 +216,6 @@ export const defaultLimits: Limits = {
   maxApplyBatch: 4096,
 };
 
-/**
- * The heartbeat interval and election timeout for one kind of network.
- *
- * @category Options
- */
-export interface TimingPreset {
-  readonly heartbeatMs: number;
-  readonly electionTimeoutMs: readonly [min: number, max: number];
-}
-
-/**
- * Timeouts for common networks: `RaftNode.open({ ...presets.lan, … })`.
- *
- * @category Getting started
- */
-export const presets: Readonly<Record<'lan' | 'wan', TimingPreset>> = {
-  /** Members in one data centre, whose event loops are never blocked for long. */
-  lan: { heartbeatMs: 50, electionTimeoutMs: [150, 300] },
-  /** Members in different regions. */
-  wan: { heartbeatMs: 500, electionTimeoutMs: [5000, 10_000] },
-};
-
 /** The options of a node with all defaults filled in. `configure` changes this object in place. */
 export interface CheckedOptions<C, R, Q, A> {
   readonly cluster: string;
@@ -254,6 +238,7 @@ export interface CheckedOptions<C, R, Q, A> {
   readonly stall: StallLimits;
   readonly maxClockOffsetMs: number;
   readonly verifyEveryEntries: number;
+  readonly verifyContinuously: boolean;
   readonly minFreeBytes: number;
   readonly clock: Clock;
   readonly seed: number;
@@ -286,6 +271,7 @@ export const knownOptions: readonly string[] = [
   'stall',
   'maxClockOffsetMs',
   'verifyEveryEntries',
+  'verifyContinuously',
   'minFreeBytes',
   'checkInvariants',
   'trace',
@@ -339,6 +325,7 @@ export function checkOptions<C, R, Q, A>(
     stall: checkStall(options.stall ?? {}, electionMinMs),
     maxClockOffsetMs: checkMaxClockOffset(maxClockOffsetMs),
     verifyEveryEntries: checkVerifyEvery(options.verifyEveryEntries ?? 10_000),
+    verifyContinuously: checkContinuous(options.verifyContinuously ?? false, options.stateMachine),
     minFreeBytes: checkMinFree(options.minFreeBytes ?? 64 * 1024 * 1024),
     clock,
     seed,
@@ -435,6 +422,12 @@ export function checkMaxClockOffset(maxClockOffsetMs: number): number {
 export function checkVerifyEvery(verifyEveryEntries: number): number {
   checkInteger('verifyEveryEntries', verifyEveryEntries, 1, Number.MAX_SAFE_INTEGER);
   return verifyEveryEntries;
+}
+
+function checkContinuous(isOn: boolean, { digest }: { readonly digest?: unknown }): boolean {
+  checkBoolean('verifyContinuously', isOn);
+  if (!isOn || digest !== undefined) return isOn;
+  throw invalidOption('verifyContinuously', isOn, 'false, as the state machine has no digest()');
 }
 
 export function checkMinFree(minFreeBytes: number): number {

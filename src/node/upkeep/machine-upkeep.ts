@@ -10,9 +10,11 @@ import {
   type Report,
   readStored,
 } from '../../formats/index.ts';
+import type { WaitingVersion } from '../../host/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { AppliedAt, AppliedPoint } from '../machine/applied-point.ts';
+import type { OutcomeLog } from '../machine/outcome-log.ts';
 import type { SessionApplier } from '../machine/session-applier.ts';
 import type { Announcer } from '../observe/announcer.ts';
 import type { CheckedOptions } from '../options/options.ts';
@@ -22,6 +24,7 @@ import type { Proposals } from '../requests/proposals.ts';
 import type { StoreRecord } from '../startup/store-record.ts';
 import { Divergence, type MachineUsers } from './divergence.ts';
 import { Moving } from './moving.ts';
+import { OutcomeReports } from './outcome-reports.ts';
 import { OwnCommands } from './own-commands.ts';
 import { OwnEntries } from './own-entries.ts';
 import { ReportSender } from './report-sender.ts';
@@ -30,13 +33,21 @@ import { Ticker } from './ticker.ts';
 import { TimeOfDay } from './time-of-day.ts';
 import { Upgrades } from './upgrades.ts';
 import { Verifier } from './verifier.ts';
+import { WaitingVersions } from './waiting-versions.ts';
 import { WallOffset } from './wall-offset.ts';
 
 export interface MachineUpkeepParts {
   readonly state: RaftState;
   readonly options: Pick<
     CheckedOptions<never, unknown, never, unknown>,
-    'address' | 'bootstrap' | 'electionMinMs' | 'sessions' | 'stateMachine' | 'verifyEveryEntries'
+    | 'address'
+    | 'bootstrap'
+    | 'cluster'
+    | 'electionMinMs'
+    | 'sessions'
+    | 'stateMachine'
+    | 'verifyContinuously'
+    | 'verifyEveryEntries'
   > & {
     readonly clock: Clock;
     readonly codec: { readonly command: Pick<Codec<unknown>, 'encode'> };
@@ -51,6 +62,8 @@ export interface MachineUpkeepParts {
   /** How far the state machine has come. */
   readonly applied: AppliedPoint;
   readonly sessions: Pick<SessionApplier<never, unknown>, 'table'>;
+  /** Exists with `verifyContinuously`. */
+  readonly outcomes: OutcomeLog | undefined;
   readonly announcer: Pick<Announcer, 'announce' | 'divergence'>;
   readonly queue: EventQueue;
 }
@@ -60,7 +73,9 @@ export class MachineUpkeep {
   readonly #ticker: Ticker;
   readonly #divergence: Divergence;
   readonly #verifier: Verifier;
+  readonly #outcomes: OutcomeReports | undefined;
   readonly #upgrades: Upgrades;
+  readonly #waiting: WaitingVersions;
   readonly #ownCommands: OwnCommands;
   readonly #moving: Moving;
   readonly #timeOfDay: TimeOfDay;
@@ -83,6 +98,7 @@ export class MachineUpkeep {
       offset,
       reports,
     });
+    this.#waiting = new WaitingVersions({ state, options, upgrades: this.#upgrades });
     this.#timeOfDay = new TimeOfDay({ state, clock, proposals, offset, upgrades: this.#upgrades });
     this.#ownCommands = new OwnCommands({
       state,
@@ -94,7 +110,11 @@ export class MachineUpkeep {
     const entries = new OwnEntries('verify', proposals, queue);
     const verifier = new Verifier({ state, entries, options, applied, upgrades: this.#upgrades });
     this.#verifier = verifier;
-    this.#divergence = new Divergence({ ...parts, verifier, reports });
+    const divergence = new Divergence({ ...parts, verifier, reports });
+    this.#divergence = divergence;
+    const { outcomes } = parts;
+    const comparing = { divergence, reports, upgrades: this.#upgrades, verifier };
+    this.#outcomes = outcomes && new OutcomeReports({ ...parts, ...comparing, outcomes });
   }
 
   /** See `MachineUsers`. Called once, before the node takes its first step. */
@@ -110,6 +130,11 @@ export class MachineUpkeep {
 
   get machineUpgrade(): 'pending' | 'blocked' | undefined {
     return this.#upgrades.progress;
+  }
+
+  /** See `Health.waitingVersions`. */
+  get waitingVersions(): readonly WaitingVersion[] {
+    return this.#waiting.list();
   }
 
   /** The error that a read gets; undefined while the state machine may be asked. */
@@ -129,6 +154,7 @@ export class MachineUpkeep {
   verify({ body, index }: LogEntry, at: AppliedAt | undefined): PromiseLike<void> | undefined {
     const compared = readStored('verify', index, () => decodeVerify(body));
     this.#verifier.logged(index, compared);
+    if (at === undefined) this.#outcomes?.stateReplaced();
     return this.#divergence.apply(index, compared, at);
   }
 
@@ -142,11 +168,15 @@ export class MachineUpkeep {
   /** The state machine was restored from a snapshot of entry `index`. */
   restored(index: number): void {
     this.#divergence.restored(index);
+    this.#outcomes?.stateReplaced();
   }
 
   receive(from: MemberId, report: Report, { incarnation }: FrameSource): void {
     if (report.type === 'address-report') return this.#moving.receive(from, incarnation, report);
-    if (report.type === 'capabilities') this.#upgrades.receive(from, report);
+    if (report.type === 'capabilities') {
+      this.#upgrades.receive(from, report);
+      this.#waiting.warn();
+    } else if (report.type === 'outcome-report') this.#outcomes?.receive(from, report);
     else this.#verifier.receive(from, report.digests);
     this.advanced();
   }
@@ -162,12 +192,15 @@ export class MachineUpkeep {
       this.#verifier.stepDown();
     }
     this.#divergence.report();
+    this.#outcomes?.leaderChanged();
   }
 
   expire(nowMs: number): void {
     this.#ticker.expire(nowMs);
+    if (nowMs >= this.#upgrades.nextExpiry()) this.#waiting.warn();
     this.#upgrades.expire(nowMs);
     this.#ownCommands.expire(nowMs);
+    this.#outcomes?.expire(nowMs);
     this.#verifier.expire(nowMs);
     this.#moving.expire(nowMs);
   }
@@ -177,6 +210,7 @@ export class MachineUpkeep {
       this.#ticker.nextExpiry(),
       this.#upgrades.nextExpiry(),
       this.#ownCommands.nextExpiry(),
+      this.#outcomes?.nextExpiry() ?? Number.POSITIVE_INFINITY,
       this.#verifier.nextExpiry(),
       this.#moving.nextExpiry(),
     );

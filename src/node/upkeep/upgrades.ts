@@ -2,7 +2,8 @@
 // version that all members support. Members with a newer state machine report what they support
 // until the log has caught up with them; others do so when the leader asks. The leader's
 // request names the version that all running members support, so each of them knows whether the
-// upgrade only waits for a member that is down.
+// upgrade only waits for a member that is down. Reports go to all members, so that each one with
+// the newer code can name those that lack it.
 import type { MemberId } from '../../contracts/index.ts';
 import { type Capabilities, encodeVersion, type VersionEntry } from '../../formats/index.ts';
 import { membersOf, otherMembers, type RaftState } from '../../raft/index.ts';
@@ -30,6 +31,14 @@ export interface UpgradesParts {
  * code.
  */
 const VALID_TIMEOUTS = 3;
+
+/** A version that cannot come into force. */
+export interface Blockage {
+  readonly version: number;
+  readonly lacking: readonly MemberId[];
+  /** True if none of these members is running. */
+  readonly isOnlyDown: boolean;
+}
 
 interface Said extends Capabilities {
   readonly atMs: number;
@@ -72,7 +81,7 @@ export class Upgrades {
   }
 
   receive(from: MemberId, said: Capabilities): void {
-    const { leader, leading, now, options } = this.#parts.state;
+    const { config, leader, leading, now, options } = this.#parts.state;
     // A report from the leader is a question. Older builds do not answer it.
     if (leading === undefined && from === leader) {
       this.#said.set(from, { ...said, atMs: now });
@@ -83,7 +92,8 @@ export class Upgrades {
       return this.#send([from]);
     }
     const progress = leading?.progress.get(from);
-    if (progress === undefined || progress.stranger) return;
+    const isKnown = leading ? progress?.stranger === false : membersOf(config).includes(from);
+    if (!isKnown) return;
     this.#said.set(from, { ...said, atMs: now });
   }
 
@@ -105,13 +115,56 @@ export class Upgrades {
     return common > applied.machineVersion ? 'pending' : 'blocked';
   }
 
+  /**
+   * The newer version, and the members that keep it from coming into force. A leader also knows of
+   * a version that it lacks itself. A member is named only once it has had the time to report.
+   */
+  get blockage(): Blockage | undefined {
+    const { applied, machineVersion: own, state } = this.#parts;
+    const { config, id: self, leader, leading } = state;
+    const heard = leading ? [...this.#said.values()].filter((said) => this.#isValid(said)) : [];
+    const version = Math.max(own, ...heard.map(({ machineVersion }) => machineVersion));
+    if (version <= applied.machineVersion || leader === undefined) return undefined;
+    // The entry that raises the version may be among those that this member has not applied yet.
+    if (!this.#isEstablished() || state.snapshots.incoming !== undefined) return undefined;
+    const lacking: MemberId[] = [];
+    let isOnlyDown = true;
+    for (const id of membersOf(config)) {
+      if (this.#isDown(id)) {
+        if (!this.#isValid({ atMs: this.#ledSinceMs })) lacking.push(id);
+      } else if (id === self ? own <= applied.machineVersion : this.#lacksNewer(id)) {
+        lacking.push(id);
+        isOnlyDown = false;
+      }
+    }
+    return lacking.length === 0 ? undefined : { version, lacking, isOnlyDown };
+  }
+
+  #lacksNewer(id: MemberId): boolean {
+    const { applied, state } = this.#parts;
+    const said = this.#said.get(id);
+    if (said === undefined || !this.#isValid(said)) {
+      return !this.#isValid({ atMs: this.#downMs.get(id) ?? this.#ledSinceMs });
+    }
+    // The leader's question does not carry its own version. It asks because that is newer.
+    return id !== state.leader && said.machineVersion <= applied.machineVersion;
+  }
+
+  /** Only a leader can tell. */
+  #isDown(id: MemberId): boolean {
+    const { leading, now, options } = this.#parts.state;
+    const contactMs = leading?.progress.get(id)?.contactMs ?? now;
+    if (now - contactMs <= options.electionMaxMs) return false;
+    this.#downMs.set(id, now);
+    return true;
+  }
+
   /** The highest version that all members support which this leader hears from. */
   #commonVersion(): number {
     const { machineVersion, state } = this.#parts;
     let lowest = machineVersion;
-    for (const [id, { contactMs }] of state.leading?.progress ?? []) {
-      if (state.now - contactMs > state.options.electionMaxMs) this.#downMs.set(id, state.now);
-      else lowest = Math.min(lowest, this.#versionOf(id));
+    for (const id of state.leading?.progress.keys() ?? []) {
+      if (!this.#isDown(id)) lowest = Math.min(lowest, this.#versionOf(id));
     }
     return lowest;
   }
@@ -162,7 +215,8 @@ export class Upgrades {
     const { leader, config, id } = this.#parts.state;
     if (leader === undefined) return;
     this.#sentMs = nowMs;
-    this.#send(leader === id ? otherMembers(config, id) : [leader]);
+    const others = otherMembers(config, id);
+    this.#send(leader === id || others.includes(leader) ? others : [leader]);
     this.check();
   }
 

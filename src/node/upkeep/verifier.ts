@@ -11,7 +11,7 @@ import type { Upgrades } from './upgrades.ts';
 export interface VerifierParts {
   readonly state: RaftState;
   readonly entries: Pick<OwnEntries, 'isUnderWay' | 'log' | 'stepDown'>;
-  readonly options: { readonly verifyEveryEntries: number };
+  readonly options: { readonly verifyContinuously: boolean; readonly verifyEveryEntries: number };
   readonly applied: Pick<AppliedPoint, 'index'>;
   /** While members run code of several versions their digests cannot be compared. */
   readonly upgrades: Pick<Upgrades, 'isMixed'>;
@@ -21,6 +21,8 @@ export interface VerifierParts {
 const PAUSE_FACTOR = 20;
 /** A smaller `verifyEveryEntries` asks for frequent comparisons, and is followed exactly. */
 const PACED_FROM_ENTRIES = 10_000;
+/** The shortest time between two comparisons that `verifyContinuously` asks for. */
+const CONTINUOUS_MS = 500;
 
 export class Verifier {
   readonly #parts: VerifierParts;
@@ -39,6 +41,15 @@ export class Verifier {
   #unequalMs: number | undefined;
   /** No ordinary comparison begins before this time. */
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /** The state after this entry is in doubt, until a later `verify` entry is applied. */
+  #doubted = -1;
+  /**
+   * A doubt may cut one pause short. The next pause then begins when that one would have ended, so
+   * digests keep to their share of the time however often results differ.
+   */
+  #borrowedUntilMs = Number.NEGATIVE_INFINITY;
+  /** When a `verify` entry was last logged, or was due and could not be. */
+  #triedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: VerifierParts) {
     this.#parts = parts;
@@ -56,7 +67,13 @@ export class Verifier {
 
   /** A digest of a large state must not take more of a busy cluster's time than its commands. */
   digested(tookMs: number): void {
-    if (tookMs > 0) this.#pausedUntilMs = this.#parts.state.now + (1 + PAUSE_FACTOR) * tookMs;
+    const startMs = Math.max(this.#parts.state.now, this.#borrowedUntilMs);
+    if (tookMs > 0) this.#pausedUntilMs = startMs + (1 + PAUSE_FACTOR) * tookMs;
+  }
+
+  /** With `verifyContinuously`: the state after entry `index` should be compared soon. */
+  urge(index: number): void {
+    this.#doubted = Math.max(this.#doubted, index);
   }
 
   /** A comparison is due at once. */
@@ -75,28 +92,37 @@ export class Verifier {
     const { id, leading } = this.#parts.state;
     const progress = leading?.progress.get(from);
     const isKnown = from === id || (progress !== undefined && !progress.stranger);
-    if (leading !== undefined && isKnown) this.#reports.add(from, digests);
+    if (leading === undefined || !isKnown) return;
+    this.#reports.add(from, digests);
+    // A late member judges itself at the next entry, which an idle cluster would never log.
+    const known = this.#known;
+    const differs = ({ digest, index }: DigestAt) =>
+      index === known?.index && digest !== known.digest;
+    if (digests.some(differs)) this.urge(known?.index ?? 0);
   }
 
   nextExpiry(): number {
-    const { options } = this.#parts.state;
-    return (this.#unequalMs ?? Number.POSITIVE_INFINITY) + options.heartbeatMs;
+    if (this.#unequalMs === undefined) return this.#continuousDueMs();
+    return this.#unequalMs + this.#parts.state.options.heartbeatMs;
   }
 
   expire(nowMs: number): void {
     if (nowMs < this.nextExpiry()) return;
-    this.check();
-    this.#unequalMs = undefined;
+    const wasUnequal = this.#unequalMs !== undefined;
+    this.check(nowMs);
+    if (wasUnequal) this.#unequalMs = undefined;
+    else this.#triedMs = nowMs;
   }
 
   stepDown(): void {
     this.#unequalMs = undefined;
+    this.#doubted = -1;
     this.#reports.clear();
     this.#parts.entries.stepDown();
   }
 
   /** Logs a `verify` entry when it is due, or when a member has diverged. */
-  check(): void {
+  check(nowMs: number = this.#parts.state.now): void {
     const { applied, entries, options, state, upgrades } = this.#parts;
     if (state.role !== 'leader' || entries.isUnderWay) return;
     // First the entries of earlier leaders must be applied, with what they have found.
@@ -105,11 +131,24 @@ export class Verifier {
     const verdict = this.#findVerdict();
     const every = options.verifyEveryEntries;
     const isPaused = every >= PACED_FROM_ENTRIES && state.now < this.#pausedUntilMs;
-    const isTime = applied.index - this.#last >= every && !isPaused;
+    const isContinuous = nowMs >= this.#continuousDueMs() && !upgrades.isMixed;
+    const isTime = isContinuous || (applied.index - this.#last >= every && !isPaused);
     // While a difference is being examined, an ordinary entry would let that member judge itself.
     if (verdict === undefined && (!isTime || this.#unequalMs !== undefined)) return;
     this.#unequalMs = undefined;
+    this.#triedMs = nowMs;
+    if (isContinuous) this.#borrowedUntilMs = this.#pausedUntilMs;
     entries.log(encodeVerify(verdict ?? this.#ordinary()));
+  }
+
+  /** When `verifyContinuously` wants the next comparison; Infinity while the cluster is idle. */
+  #continuousDueMs(): number {
+    const { applied, options, state } = this.#parts;
+    if (!options.verifyContinuously || state.role !== 'leader') return Number.POSITIVE_INFINITY;
+    const isDoubted = this.#doubted >= this.#last;
+    if (!isDoubted && applied.index <= this.#last) return Number.POSITIVE_INFINITY;
+    const allowedMs = isDoubted ? this.#borrowedUntilMs : this.#pausedUntilMs;
+    return Math.max(this.#triedMs + CONTINUOUS_MS, allowedMs);
   }
 
   #findVerdict(): DigestComparison | undefined {

@@ -196,6 +196,12 @@ export const digestReport: Extract<Frame, { type: 'digest-report' }> = {
   ],
 };
 
+const outcomeReport: Extract<Frame, { type: 'outcome-report' }> = {
+  type: 'outcome-report',
+  undigestedAt: 12,
+  windows: [{ first: 3, last: 2 ** 53 - 1, hash: 2 ** 32 - 1 }],
+};
+
 const addressReport: Extract<Frame, { type: 'address-report' }> = {
   type: 'address-report',
   isSure: true,
@@ -240,6 +246,7 @@ export const frames: readonly (readonly [string, Uint8Array])[] = [
   ['digest-report', join(codec.encodeReport(digestReport))],
   ['capabilities', join(codec.encodeReport(capabilities))],
   ['address-report', join(codec.encodeReport(addressReport))],
+  ['outcome-report', join(codec.encodeReport(outcomeReport))],
 ];
 
 /** What decodes, as plain data that can be compared: entries with their bodies. */

@@ -4,9 +4,9 @@ import { MemoryNetwork, MemoryStorage } from '../../../../src/memory/index.ts';
 import {
   checkOptions,
   defaultLimits,
-  presets,
   type RaftNodeOptions,
 } from '../../../../src/node/options/options.ts';
+import { presets } from '../../../../src/node/options/presets.ts';
 import { defaultSnapshotSettings } from '../../../../src/node/options/snapshot-settings.ts';
 
 type Options = RaftNodeOptions<number, number>;
