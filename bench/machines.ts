@@ -1,5 +1,7 @@
-// Compares a call of a machine from `defineMachine` with one of the same machine written by hand.
+// Compares a call of a machine from `defineMachine` with one of the same machine written by hand. A
+// second table has such calls through `openCluster`, in three processes.
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
+import { clusterCallsTable, measureClusterCalls } from './machines/cluster-calls.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
 import type { MachineResult, MachineSpec } from './rows/row-types.ts';
@@ -8,7 +10,8 @@ const MAX_RATIO = 1.5;
 
 export const machines: Bench = {
   name: 'machines',
-  async run({ options, progress, runner }: BenchContext): Promise<BenchReport> {
+  async run(context: BenchContext): Promise<BenchReport> {
+    const { options, progress, runner } = context;
     const { rounds, smoke } = options;
     const load = smoke
       ? { calls: 300, pairs: 1, warmPairs: 0 }
@@ -43,6 +46,7 @@ export const machines: Bench = {
         'both have 100 accounts; the machine that is written by hand has no digest',
       ],
     };
-    return { tables: [table], records };
+    const calls = await measureClusterCalls(context);
+    return { tables: [table, clusterCallsTable(calls)], records: [...records, ...calls] };
   },
 };

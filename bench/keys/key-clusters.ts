@@ -15,18 +15,25 @@ export type StartKeyCluster = (group: ProcessGroup, root: string) => Promise<Key
 const MEMBER = new URL('./keys-member.ts', import.meta.url);
 
 /** The callers are in the members' own processes. */
-export const startCoxswain: StartKeyCluster = async (group, root) => {
+export const startCoxswain: StartKeyCluster = (group, root) => startMembers(group, MEMBER, root);
+
+/** Runs `script` three times, with the arguments FOLDER ADDRESS ALL ADDRESSES. */
+export async function startMembers(
+  group: ProcessGroup,
+  script: URL,
+  root: string,
+): Promise<KeyCluster> {
   const folders = foldersIn(root);
   const addresses = await findAddresses(folders.length);
   const members = folders.map((folder, at) =>
-    startScript(group, MEMBER, [folder, addresses[at] ?? '', ...addresses]),
+    startScript(group, script, [folder, addresses[at] ?? '', ...addresses]),
   );
   const roles = await Promise.all(members.map((member) => member.ready()));
   const leader = members.find((_, at) => roles[at]?.isLeader === true);
   const follower = members.find((member) => member !== leader);
   if (leader === undefined || follower === undefined) throw new Error('no member leads');
   return { leader, follower };
-};
+}
 
 /** The callers are in processes of `program`, which use etcd's own Go client. */
 export function etcdStarter(program: string): StartKeyCluster {

@@ -17,7 +17,7 @@ interface Payment {
   readonly cents: Amount;
 }
 
-const ACCOUNTS = Array.from({ length: 100 }, (_, at) => `account-${at}`);
+export const ACCOUNTS: readonly string[] = Array.from({ length: 100 }, (_, at) => `account-${at}`);
 const TIMING = { electionTimeoutMs: [2000, 4000], heartbeatMs: 100 } as const;
 const states = msgpackr<Map<string, Amount>>();
 
@@ -28,7 +28,7 @@ function pay(accounts: Map<string, Amount>, { cents, to }: Payment): Amount {
   return next;
 }
 
-const Bank = defineMachine({ state: () => new Map<string, Amount>(), commands: { pay } });
+export const Bank = defineMachine({ state: () => new Map<string, Amount>(), commands: { pay } });
 
 class HandWrittenBank {
   #accounts = new Map<string, Amount>();

@@ -223,6 +223,12 @@ describe('npm run bench -- --smoke', () => {
     expect(table && column(table, 'amounts')).toEqual(['number', 'bigint']);
   });
 
+  it('has calls of a defined machine through openCluster, at the leader and at a follower', () => {
+    const [, table] = tablesOf('machines');
+    expect(table && column(table, 'at')).toEqual(['leader', 'leader', 'follower', 'follower']);
+    expect(table && column(table, 'in flight')).toEqual(['64', '1', '64', '1']);
+  });
+
   it('has a busy cluster with monitoring and without', () => {
     const [table] = tablesOf('monitor');
     expect(table && column(table, 'monitoring')).toEqual(['off', 'on']);
