@@ -1,5 +1,5 @@
-// A member from `openCluster` with a defined machine and default options. It takes loads, whether it
-// leads or follows: cluster-member.ts FOLDER ADDRESS ALL ADDRESSES
+// A member from `openCluster` with a defined machine and default options. It takes loads, whether
+// it leads or follows: cluster-member.ts FOLDER ADDRESS ALL ADDRESSES
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openCluster } from 'coxswain/cluster';
 import type { ProcessLoad, ProcessResult, Readiness } from '../processes/messages.ts';

@@ -50,8 +50,8 @@ export {
   MAX_DIGESTS,
   MAX_WINDOWS,
   type OutcomeReport,
-  type OutcomeWindow,
   type Report,
+  type ResultWindow,
 } from './report-fields.ts';
 export {
   decodeAnswer,

@@ -25,7 +25,7 @@ export interface DigestReport {
 export const MAX_WINDOWS = 16;
 
 /** A hash of the results of all commands from entry `first` to entry `last`. */
-export interface OutcomeWindow {
+export interface ResultWindow {
   readonly first: number;
   readonly last: number;
   readonly hash: number;
@@ -35,7 +35,7 @@ export interface OutcomeReport {
   readonly type: 'outcome-report';
   /** The last applied entry, if the sender has no digest since its start or restore; else 0. */
   readonly undigestedAt: number;
-  readonly windows: readonly OutcomeWindow[];
+  readonly windows: readonly ResultWindow[];
 }
 
 /** The highest versions that the sender supports. */

@@ -5,7 +5,7 @@
 // need no entry that tells them where one ends. The messages of errors are left out, because
 // versions of Node.js word them differently.
 import type { LogEntry } from '../../contracts/index.ts';
-import { MAX_WINDOWS, type OutcomeWindow } from '../../formats/index.ts';
+import { MAX_WINDOWS, type ResultWindow } from '../../formats/index.ts';
 
 const WINDOW_MS = 250;
 /** Only the beginning of a result is hashed: so many values, and so many characters of each. */
@@ -13,7 +13,7 @@ const MAX_VALUES = 64;
 const MAX_LENGTH = 256;
 const [FNV_BASIS, FNV_PRIME] = [0x811c9dc5, 0x01000193];
 
-type OpenWindow = { -readonly [Name in keyof OutcomeWindow]: OutcomeWindow[Name] };
+type OpenWindow = { -readonly [Name in keyof ResultWindow]: ResultWindow[Name] };
 
 export class OutcomeLog {
   /** True if there are outcomes that were not reported yet. */
@@ -25,7 +25,7 @@ export class OutcomeLog {
   #valuesLeft = 0;
 
   /** The latest windows, in order. The last one may still grow. */
-  get windows(): readonly OutcomeWindow[] {
+  get windows(): readonly ResultWindow[] {
     return this.#windows;
   }
 

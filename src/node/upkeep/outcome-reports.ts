@@ -2,7 +2,7 @@
 // compares them with its own. A difference only brings the next digest forward: a command may
 // return a random number and still leave equal states.
 import type { Logger, MemberId } from '../../contracts/index.ts';
-import type { OutcomeReport, OutcomeWindow } from '../../formats/index.ts';
+import type { OutcomeReport, ResultWindow } from '../../formats/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
 import type { OutcomeLog } from '../machine/outcome-log.ts';
@@ -27,7 +27,7 @@ const REPORT_MS = 250;
 export class OutcomeReports {
   readonly #parts: OutcomeReportsParts;
   /** On the leader: the latest report from each follower. */
-  readonly #heard = new Map<MemberId, readonly OutcomeWindow[]>();
+  readonly #heard = new Map<MemberId, readonly ResultWindow[]>();
   #hasWarned = false;
   #reportedMs = Number.NEGATIVE_INFINITY;
 
@@ -78,7 +78,7 @@ export class OutcomeReports {
     reports.send(state.leader, { type: 'outcome-report', undigestedAt, windows: outcomes.windows });
   }
 
-  #compare(member: MemberId, windows: readonly OutcomeWindow[]): void {
+  #compare(member: MemberId, windows: readonly ResultWindow[]): void {
     const { options, outcomes, upgrades, verifier } = this.#parts;
     if (upgrades.isMixed) return;
     const differing = windows.filter(({ first, hash, last }) =>
