@@ -216,6 +216,7 @@ describe('options that are accepted', () => {
       lease: { maxClockDrift: 0.2 },
       maxClockOffsetMs: 60_000,
       verifyEveryEntries: 10_000,
+      verifyContinuously: false,
       minFreeBytes: 64 * 1024 * 1024,
       stall: { storeMs: 1000, applyMs: 1000, loopMs: 1000 },
       snapshot: defaultSnapshotSettings,
