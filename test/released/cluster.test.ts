@@ -1,24 +1,16 @@
 // The folder of one member from `openCluster` of 0.2, and the folders of plain KvMachines.
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { MemoryNetwork, RaftNode, systemClock } from 'coxswain';
 import { FileStorage } from 'coxswain/file';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/cluster-machine.ts';
 import { OwnProposer } from '../../src/cluster/machines/own-proposer.ts';
-import { allReady, listOf, open, tempFolder } from '../support/front-door/members.ts';
+import { allReady, listOf, open } from '../support/front-door/members.ts';
 import { ledgerOf } from './cluster.ts';
 import { MADE_MS, MEMBERS, readContents, SITE } from './contents.ts';
-
-function unpack(name: string): string {
-  const root = tempFolder();
-  const archive = fileURLToPath(new URL(`${name}.tar.gz`, import.meta.url));
-  execFileSync('tar', ['-xzf', archive, '-C', root]);
-  return root;
-}
+import { unpack } from './unpack.ts';
 
 test('own machines, and the records of members and jobs, open from a folder of 0.2', async () => {
   const data = join(unpack('cluster-0.2'), 'a');

@@ -6,13 +6,17 @@ import ts from 'typescript';
 import { expect, test } from 'vitest';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 
-const released = readFileSync(new URL('5c687ee-names.txt', import.meta.url), 'utf8')
-  .trim()
-  .split('\n')
-  .map((line) => line.split(' '));
+const RELEASES = ['5c687ee', '4f8cccd'];
+
+const namesOf = (release: string) =>
+  readFileSync(new URL(`${release}-names.txt`, import.meta.url), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' '));
 
 const fileOf = (entry: string) => join(REPOSITORY, 'src', entry, 'index.ts');
-const program = ts.createProgram([...new Set(released.map(([entry = '']) => fileOf(entry)))], {
+const files = new Set(RELEASES.flatMap(namesOf).map(([entry = '']) => fileOf(entry)));
+const program = ts.createProgram([...files], {
   module: ts.ModuleKind.NodeNext,
   target: ts.ScriptTarget.ESNext,
   allowImportingTsExtensions: true,
@@ -32,7 +36,8 @@ function missingOf([entry = '', name = '', ...members]: readonly string[]): read
   return gone.map((member) => `${entry} ${name}.${member}`);
 }
 
-test('every name and member that 5c687ee exported is still exported', () => {
+test.each(RELEASES)('every name and member that %s exported is still exported', (release) => {
+  const released = namesOf(release);
   expect(released.length).toBeGreaterThan(800);
   expect(released.flatMap(missingOf)).toEqual([]);
 });

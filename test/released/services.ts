@@ -39,10 +39,16 @@ export async function openMembers(root: string, clock: Clock, members = MEMBERS,
 }
 
 /** `us` calls `eu`, within this process. Conflicts about `closing` are left to a person. */
-export async function openSites(root: string) {
-  const eu = await openSite(root, 'eu', { site: 'us' });
+export async function openSites(root: string, namespace = NAMESPACE) {
+  const eu = await openSite(root, namespace, 'eu', { site: 'us' });
   const fetch = (url: unknown, init?: RequestInit) => eu.carrier.fetch(new Request(`${url}`, init));
-  const us = await openSite(root, 'us', { site: 'eu', addresses: ['https://eu.test'] }, { fetch });
+  const us = await openSite(
+    root,
+    namespace,
+    'us',
+    { site: 'eu', addresses: ['https://eu.test'] },
+    { fetch },
+  );
   const settle = async () => {
     for (let round = 0; round < 2; round++) {
       await us.engine.waitFor('eu');
@@ -54,13 +60,14 @@ export async function openSites(root: string) {
 
 async function openSite(
   root: string,
+  namespace: string,
   site: string,
   peer: { site: string; addresses?: string[] },
   more = {},
 ) {
   const proposer = await FileVersionStore.open(join(root, site), { site: `${site}@1` });
   const { machine } = proposer;
-  const shop = { proposer, machine, namespace: NAMESPACE };
+  const shop = { proposer, machine, namespace };
   const byHand = {
     match: ({ key }: { key: string }) => key === 'closing',
     use: resolvers.manual(),

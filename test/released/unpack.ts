@@ -1,0 +1,12 @@
+// Unpacks an archive from this folder for one test.
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { tempFolder } from '../support/front-door/members.ts';
+
+/** Returns a folder that is removed after the test. Without `paths`, it has the whole archive. */
+export function unpack(name: string, ...paths: readonly string[]): string {
+  const root = tempFolder();
+  const archive = fileURLToPath(new URL(`${name}.tar.gz`, import.meta.url));
+  execFileSync('tar', ['-xzf', archive, '-C', root, ...paths]);
+  return root;
+}
