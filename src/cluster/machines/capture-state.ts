@@ -12,7 +12,6 @@ export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
   Partial<Pick<FunctionMachine, 'code' | 'slices' | 'whenFull'>>;
 
 export interface CapturedState extends StateSummary {
-  readonly digest: string;
   /** The bytes for `restore`. Empty unless they were asked for. */
   readonly chunks: readonly Uint8Array[];
 }
@@ -31,17 +30,15 @@ export function captureState(
 ): CapturedState | Promise<CapturedState> {
   if (machine.slices === undefined) return captureWhole(machine);
   const [header, slices] = machine.slices();
-  const hash = createHash('sha256').update(header);
   const chunks = keepsChunks ? [header] : [];
   const advance = (): CapturedState | undefined => {
     try {
       const next = slices.next();
       const slice = next.done === true ? next.value[0] : next.value;
-      hash.update(slice);
       if (keepsChunks) chunks.push(slice);
-      return next.done === true
-        ? { ...next.value[1], digest: hash.digest('hex'), chunks }
-        : undefined;
+      if (next.done !== true) return undefined;
+      const [, summary] = next.value;
+      return { ...summary, digest: `${header.join('.')} ${summary.digest}`, chunks };
     } catch (error) {
       return failed(error);
     }

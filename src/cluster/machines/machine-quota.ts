@@ -9,6 +9,9 @@
 //
 // All machines together get a quarter of the memory: a walk needs about as much again, and so does
 // a repair. Each is sure of a share, so a full one does not stop the others.
+//
+// A walk cannot see everything: a short piece of a long text may keep all of it in memory. So while
+// the heap of the process is nearly full, for whatever reason, no machine may grow.
 import type { Clock, Quota } from '../../contracts/index.ts';
 import type { Measurement, OwnMachine } from './own-machine.ts';
 
@@ -37,6 +40,8 @@ interface StateGrowth {
   unapplied?: { readonly commands: number; readonly most: number };
   /** The number of commands when the state could last be saved. */
   readonly savedAt: number;
+  /** How many walks in a row have found the state full. */
+  readonly fullWalks: number;
 }
 
 const MIB = 1024 * 1024;
@@ -49,6 +54,13 @@ const CHEAP_ITEMS = 100_000;
 const FIRST_UNAPPLIED = 4;
 /** While a state cannot be saved, the log keeps its commands. Each counts with this length. */
 const [ENTRY_BYTES, MAX_LOG_BYTES] = [256, 256 * MIB];
+/** V8 collects garbage before half of the free heap is used, so of 80 %, at least 60 are live. */
+const [NEARLY_FULL, RELIEVED] = [0.8, 0.7];
+/** A state whose size merely varies does not count as growing. */
+const [SLACK, SLACK_BYTES] = [1.04, 16 * 1024];
+const LOOK_AGAIN_MS = 100;
+/** The pause after a walk over a full state is up to this many times as long as the walk. */
+const LONGEST_PAUSE = 8;
 
 type MemoryKind = keyof MemorySize;
 
@@ -57,7 +69,10 @@ export class MachineQuota {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #growths = new WeakMap<OwnMachine, StateGrowth>();
   readonly #advice = new Map<string, string>();
-  #shared: MemorySize | undefined;
+  #limits: MemorySize | undefined;
+  /** While the heap is nearly full: how much of it each machine may take, by its name. */
+  #ceilings: ReadonlyMap<string, number> | undefined;
+  #lookedMs = 0;
 
   constructor(gauge: MemoryGauge, clock: Pick<Clock, 'now'>) {
     this.#gauge = gauge;
@@ -66,6 +81,7 @@ export class MachineQuota {
 
   /** Also begins a measurement if one is due. */
   quotasOf(own: OwnMachine, all: readonly OwnMachine[]): readonly Quota[] {
+    if (this.#ceilings && this.#clock.now() >= this.#lookedMs + LOOK_AGAIN_MS) this.#look(all);
     if (this.#isDue(own, all)) void own.capture('digest');
     const start = this.#advice.get(own.name) ?? adviceOn(own);
     this.#advice.set(own.name, start);
@@ -74,18 +90,21 @@ export class MachineQuota {
     };
     const { heapBytes, totalBytes } = sizeOf(own.measured);
     const [heapLimit, totalLimit] = KINDS.map((kind) => this.#limitOf(own, all, kind));
+    const why = this.#ceilings
+      ? ' The heap of the process is nearly full, so no machine may grow.'
+      : '';
     const quotas = [
-      quotaOf('heap', heapBytes, heapLimit ?? 0, 'a larger --max-old-space-size.'),
+      quotaOf('heap', heapBytes, heapLimit ?? 0, `a larger --max-old-space-size.${why}`),
       quotaOf('memory', totalBytes, totalLimit ?? 0, 'more memory, or a larger memoryBytes.'),
     ];
     if (own.measured?.fault === undefined) return quotas;
-    const logBytes = (own.commands - this.#growthOf(own).savedAt) * ENTRY_BYTES;
+    const logBytes = (own.commands - this.#growthOf(own, all).savedAt) * ENTRY_BYTES;
     return [...quotas, quotaOf('log', logBytes, MAX_LOG_BYTES, 'code whose state can be saved.')];
   }
 
   /** How many commands may be logged before the state has to be looked at again. */
   maxUnapplied(own: OwnMachine, all: readonly OwnMachine[]): number {
-    const growth = this.#growthOf(own);
+    const growth = this.#growthOf(own, all);
     const { perCommand } = growth;
     if (growth.unapplied?.commands === own.commands) return growth.unapplied.most;
     const since = own.commands - (own.measured?.commands ?? 0);
@@ -104,12 +123,13 @@ export class MachineQuota {
     if (own.isBusy || own.suspension !== undefined || commands === measured?.commands) return false;
     if (measured === undefined) return true;
     if (commands >= 2 * measured.commands && measured.items <= CHEAP_ITEMS) return true;
-    const growth = this.#growthOf(own);
-    const grown = this.#grownSince(growth, commands);
+    const growth = this.#growthOf(own, all);
+    const grown = this.#grownSince(growth, commands, all);
     return KINDS.some((kind) => {
       const limit = this.#limitOf(own, all, kind);
       const room = limit - sizeOf(measured)[kind];
-      if (room <= 0) return this.#clock.now() >= measured.endedMs + 2 * measured.tookMs;
+      const pauseMs = Math.min(2 ** growth.fullWalks, LONGEST_PAUSE) * measured.tookMs;
+      if (room <= 0) return this.#clock.now() >= measured.endedMs + pauseMs;
       const likely = growth.perCommand[kind] * (commands - measured.commands);
       return (
         likely >= Math.max(room / 2, limit / 64) || grown[kind] >= Math.max(room, limit / 2) / 2
@@ -118,16 +138,34 @@ export class MachineQuota {
   }
 
   /** By how much the process has grown since the measurement. Nothing without new commands. */
-  #grownSince(growth: StateGrowth, commands: number): MemorySize {
+  #grownSince(growth: StateGrowth, commands: number, all: readonly OwnMachine[]): MemorySize {
     if (growth.lookedAt === commands) return NOTHING;
-    const used = this.#gauge.used();
+    const used = this.#look(all);
     const lowest = combine(growth.lowest ?? used, used, Math.min);
     growth.lookedAt = commands;
     growth.lowest = lowest;
     return combine(used, lowest, (now, then) => now - then);
   }
 
-  #growthOf(own: OwnMachine): StateGrowth {
+  #look(all: readonly OwnMachine[]): MemorySize {
+    const used = this.#gauge.used();
+    const share = used.heapBytes / this.#limitsOfProcess().heapBytes;
+    const ceilingOf = ({ measured }: OwnMachine) =>
+      SLACK * sizeOf(measured).heapBytes + SLACK_BYTES;
+    if (share < RELIEVED) this.#ceilings = undefined;
+    else if (share >= NEARLY_FULL) {
+      this.#ceilings ??= new Map(all.map((own) => [own.name, ceilingOf(own)]));
+    }
+    this.#lookedMs = this.#clock.now();
+    return used;
+  }
+
+  #limitsOfProcess(): MemorySize {
+    this.#limits ??= this.#gauge.limits();
+    return this.#limits;
+  }
+
+  #growthOf(own: OwnMachine, all: readonly OwnMachine[]): StateGrowth {
     const { measured } = own;
     const known = this.#growths.get(own);
     if (known !== undefined && known.measured === measured) return known;
@@ -137,7 +175,9 @@ export class MachineQuota {
     const blend = (bytes: number, before: number) => Math.max(bytes / count, before / 2);
     const before = known?.perCommand ?? NOTHING;
     const isComparable = known?.measured !== undefined && count > 0;
+    const isFull = KINDS.some((kind) => sizeOf(measured)[kind] >= this.#limitOf(own, all, kind));
     const growth = {
+      fullWalks: isFull ? (known?.fullWalks ?? 0) + 1 : 0,
       measured,
       perCommand: isComparable ? combine(added, before, blend) : before,
       lowest: this.#gauge.used(),
@@ -149,13 +189,12 @@ export class MachineQuota {
   }
 
   #limitOf(own: OwnMachine, all: readonly OwnMachine[], kind: MemoryKind): number {
-    this.#shared ??= combine(this.#gauge.limits(), BASE, (bytes, base) =>
-      Math.max((bytes - base) / 4, bytes / 16),
-    );
-    const shared = this.#shared[kind];
+    const bytes = this.#limitsOfProcess()[kind];
+    const shared = Math.max((bytes - BASE[kind]) / 4, bytes / 16);
+    const ceiling = (kind === 'heapBytes' && this.#ceilings?.get(own.name)) || shared;
     let left = shared;
     for (const other of all) if (other !== own) left -= sizeOf(other.measured)[kind];
-    return Math.floor(Math.max(left, shared / (2 * all.length)));
+    return Math.floor(Math.min(ceiling, Math.max(left, shared / (2 * all.length))));
   }
 }
 

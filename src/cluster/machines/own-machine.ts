@@ -28,6 +28,8 @@ export interface MachineObserver {
   /** A command is about to run, or, without its name, a query. */
   called(own: OwnMachine, command: string | undefined, index: number): void;
   suspended(own: OwnMachine, error: CoxswainError): void;
+  /** The error for the calls of a suspended machine, if no other member can repair it. */
+  failureOf(own: OwnMachine): CoxswainError | undefined;
   /** Its state was encoded, and `own.measured` is new. */
   measured(own: OwnMachine): void;
   /** The end of a message that says which members lack a version; or the empty string. */
@@ -109,7 +111,7 @@ export class OwnMachine {
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
     if (call?.[0] === '') return this.#describe(call);
     return this.#turns.run(() => {
-      if (!this.isTrusted) throw this.distrust();
+      if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
       this.queries++;
       this.#parts.observer()?.called(this, undefined, 0);
       return this.#explained(this.machine.query(call));

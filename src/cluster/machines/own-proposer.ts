@@ -7,9 +7,10 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { ClusterProposer, MachineVersions } from './commands.ts';
 
-/** A call waits at most this long for its machine. A rolling upgrade may take hours. */
+/** A call waits at most this long for its machine, or its repair. An upgrade may take hours. */
 const MACHINE_WAIT_MS = 2000;
 const FIRST_PAUSE_MS = 5;
+const REPAIR_MS = 50;
 
 export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineCall, MachineReply> {
   readonly #machine: string;
@@ -34,7 +35,16 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
   read(call: MachineCall, options?: ReadOptions): Promise<MachineReply> {
     if (!this.#isInForce) return this.#awaitMachine(options).then((left) => this.read(call, left));
     const query = { type: 'machine', machine: this.#machine, call } as const;
-    return this.#proposer.read(query, options) as Promise<MachineReply>;
+    const startMs = this.#clock.now();
+    const attempt = (): Promise<unknown> => this.#proposer.read(query, options).catch(awaitRepair);
+    const awaitRepair = async (error: unknown) => {
+      const dueMs = startMs + Math.min(options?.timeoutMs ?? MACHINE_WAIT_MS, MACHINE_WAIT_MS);
+      const isDiverged = error instanceof CoxswainError && error.code === 'ERR_DIVERGED';
+      if (!isDiverged || !error.retryable || this.#clock.now() + REPAIR_MS > dueMs) throw error;
+      await pause(this.#clock, REPAIR_MS, options?.signal);
+      return attempt();
+    };
+    return attempt() as Promise<MachineReply>;
   }
 
   /** Resolves with the options for the call itself, less the time that has passed. */

@@ -10,8 +10,9 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CheckMachines } from '../machines/commands.ts';
+import { sizeOf } from '../machines/machine-quota.ts';
 import type { OutcomeWindow } from '../machines/outcomes.ts';
-import type { OwnMachine } from '../machines/own-machine.ts';
+import type { Measurement, OwnMachine } from '../machines/own-machine.ts';
 import type { MachineReport } from '../rules/index.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
@@ -27,8 +28,8 @@ const CHECK_MS = 500;
 /** The pauses between the checks of a member in trouble double from the first to the last. */
 const [FIRST_RECHECK_MS, LAST_RECHECK_MS] = [2000, 60_000];
 const RESEND_MS = 200;
-/** A state of up to this many items is encoded in a few tens of ms. */
-const SMALL_ITEMS = 100_000;
+/** A state of up to this size is encoded in a few tens of ms. */
+const [SMALL_ITEMS, SMALL_BYTES] = [100_000, 16 * 1024 * 1024];
 
 export class MachineChecks {
   readonly #parts: SupervisionParts;
@@ -36,6 +37,8 @@ export class MachineChecks {
   readonly #undigested = new Set<string>();
   /** The machines whose digest this member wants at once. */
   readonly #urgent = new Set<string>();
+  /** By machine: when its last digest was compared. Walks for the quota do not put off the next. */
+  readonly #comparedMs = new Map<string, number>();
   #hasCommands = false;
   #checkedMs = Number.NEGATIVE_INFINITY;
   #recheckMs = FIRST_RECHECK_MS;
@@ -71,7 +74,9 @@ export class MachineChecks {
       if (this.#urgent.has(own.name)) return nowMs;
       const isChanged = status.role === 'leader' && this.#undigested.has(own.name);
       const pauseMs = isChanged ? CHECK_MS : troubled.includes(own.name) ? this.#recheckMs : NEVER;
-      return Math.max(this.#checkedMs + pauseMs, restedMs(own));
+      const comparedMs = this.#comparedMs.get(own.name) ?? Number.NEGATIVE_INFINITY;
+      const shareMs = (PAUSE_FACTOR + 1) * (own.measured?.tookMs ?? 0);
+      return Math.max(this.#checkedMs + pauseMs, comparedMs + shareMs);
     };
     const hasOutcomes = status.role === 'leader' && this.#hasCommands;
     const outcomesMs = hasOutcomes ? this.#checkedMs + CHECK_MS : NEVER;
@@ -97,9 +102,12 @@ export class MachineChecks {
     const reports = machine.inForce.map((own) => {
       const isAsked = digests.includes(own.name);
       if (isAsked) this.#undigested.delete(own.name);
-      if (isAsked && !isHistory) this.#urgent.delete(own.name);
+      if (isAsked && !isHistory) {
+        this.#urgent.delete(own.name);
+        this.#comparedMs.set(own.name, clock.now());
+      }
       // A replay of many checks would repeat the digests of hours.
-      const isCheap = (own.measured?.items ?? 0) <= SMALL_ITEMS;
+      const isCheap = isSmall(own.measured);
       const { commands, ...window } = own.outcomes.take(index);
       const report = reportOn(own, window, isAsked && (!isHistory || isCheap));
       return { name: own.name, from: window.from, commands, report };
@@ -144,7 +152,11 @@ export class MachineChecks {
 /** True if a query may have changed this state, and it is cheap to find that out. */
 export function isWorthALook({ commands, isTrusted, measured, queries }: OwnMachine): boolean {
   const isQueried = measured?.commands === commands && measured.queries < queries;
-  return isQueried && measured.items <= SMALL_ITEMS && isTrusted;
+  return isQueried && isSmall(measured) && isTrusted;
+}
+
+function isSmall(measured: Measurement | undefined): boolean {
+  return (measured?.items ?? 0) <= SMALL_ITEMS && sizeOf(measured).totalBytes <= SMALL_BYTES;
 }
 
 /** When the next digest of this machine keeps all of them within their share of the time. */

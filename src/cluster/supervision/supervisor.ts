@@ -166,16 +166,18 @@ export class Supervisor implements ClusterObserver {
 
   /** Why this leader does not log the command. */
   refusalOf(command: unknown): CoxswainError | undefined {
-    const { clock, machine } = this.#parts;
     if (!isOwnCall(command)) return undefined;
-    const own = machine.find(command.machine);
+    const own = this.#parts.machine.find(command.machine);
     if (own === undefined) return undefined;
-    if (own.isTrusted) return this.#peers.refusalOf(command);
-    const isRecent = clock.now() < (this.#suspendedMs.get(own.name) ?? 0) + PATIENCE_MS;
-    const hasHeirs = this.#comparisons.soundPeers(own.name).length > 0;
-    if (own.suspension === undefined || isRecent || hasHeirs) return own.distrust();
-    const message = `${own.suspension.message}. Start the members with corrected code`;
-    return new CoxswainError('ERR_STATE_MACHINE', message);
+    return own.isTrusted ? this.#peers.refusalOf(command) : (this.failureOf(own) ?? own.distrust());
+  }
+
+  failureOf({ name, suspension }: OwnMachine): CoxswainError | undefined {
+    const isRecent = this.#parts.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
+    const hasHeirs = this.#comparisons.soundPeers(name).length > 0;
+    if (suspension === undefined || isRecent || hasHeirs) return undefined;
+    const message = `${suspension.message}. Start the members with corrected code`;
+    return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied' });
   }
 
   called(own: OwnMachine, command: string | undefined, index: number): void {

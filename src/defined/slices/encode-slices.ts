@@ -1,4 +1,4 @@
-// Encodes a state in slices, and estimates the memory that it takes once it is decoded.
+// Encodes a state in slices, hashes it, and estimates the memory that it takes once it is decoded.
 //
 // A part that cannot be encoded does not end the walk. Such a state must still be compared with
 // those of other members, and held within its quota.
@@ -6,10 +6,13 @@ import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { isDense, propertyStep, refusalText, shownKey } from '../../msgpackr/index.ts';
 import { isWellFormed, SliceWriter } from './slice-writer.ts';
+import { StateDigest } from './state-digest.ts';
 import * as TAG from './tags.ts';
 
 /** What a walk over a state has found. */
 export interface StateSummary {
+  /** Is equal for states with equal values, whichever objects they share. */
+  readonly digest: string;
   /** The number of values and keys. */
   readonly items: number;
   readonly heapBytes: number;
@@ -30,6 +33,8 @@ const NUMBERS_PER_MAP = 2 ** 20;
 const HEAP = { object: 56, table: 200, field: 8, entry: 48, slowField: 64, boxed: 16, view: 200 };
 /** An object with more properties than this is a hash table. */
 const FAST_FIELDS = 16;
+/** V8's `kMaxGap` and `kMaxUncheckedFastElementsLength`. */
+const [MAX_GAP, MAX_SLOTS] = [1024, 5000];
 
 /** An object whose contents are being written. */
 interface OpenObject {
@@ -55,12 +60,13 @@ export function* encodeSlices(
   const walk = new StateWalk();
   walk.add(state);
   while (!walk.advance()) yield walk.writer.take();
-  const { externalBytes, fault, heapBytes, items } = walk;
-  return [walk.writer.take(), { items, heapBytes, externalBytes, fault }];
+  const { digest, externalBytes, fault, heapBytes, items } = walk;
+  return [walk.writer.take(), { digest: `${digest}`, items, heapBytes, externalBytes, fault }];
 }
 
 class StateWalk {
   readonly writer = new SliceWriter();
+  readonly digest = new StateDigest();
   items = 0;
   heapBytes = 0;
   externalBytes = 0;
@@ -77,34 +83,42 @@ class StateWalk {
     const until = this.items + SLICE_ITEMS;
     while (stack.length > 0) {
       const frame = stack[stack.length - 1] as OpenObject;
-      if (frame.at === frame.count && !frame.isAtKey) stack.pop();
-      else if (this.items >= until || this.writer.length >= SLICE_BYTES) return false;
+      if (frame.at === frame.count && !frame.isAtKey) {
+        stack.pop();
+        this.digest.end();
+      } else if (this.items >= until || this.writer.length >= SLICE_BYTES) return false;
       else this.#step(frame);
     }
     return true;
   }
 
   add(value: unknown): void {
-    const { writer } = this;
+    const { digest, writer } = this;
     this.items++;
     switch (typeof value) {
       case 'string':
         this.heapBytes += textBytes(value, writer.text(value));
-        return;
+        return digest.text(TAG.TEXT, value);
       case 'number':
         if ((value | 0) !== value) this.heapBytes += HEAP.boxed;
+        digest.number(TAG.FLOAT, value);
         return writer.number(value);
       case 'bigint':
         this.heapBytes += 2 * HEAP.boxed + writer.text(value.toString(16), TAG.BIGINT) / 2;
-        return;
+        return digest.text(TAG.BIGINT, value.toString(16));
       case 'boolean':
-        return writer.tag(value ? TAG.TRUE : TAG.FALSE);
+        return this.#constant(value ? TAG.TRUE : TAG.FALSE);
       case 'object':
-        return value === null ? writer.tag(TAG.NULL) : this.#object(value);
+        return value === null ? this.#constant(TAG.NULL) : this.#object(value);
       default:
         if (value !== undefined) this.#refuse(`is a ${typeof value}`);
-        writer.tag(TAG.UNDEFINED);
+        this.#constant(TAG.UNDEFINED);
     }
+  }
+
+  #constant(tag: number): void {
+    this.writer.tag(tag);
+    this.digest.word(tag);
   }
 
   #step(frame: OpenObject): void {
@@ -133,6 +147,7 @@ class StateWalk {
 
   #name(key: string): void {
     this.items++;
+    this.digest.text(TAG.TEXT, key);
     const known = this.#names.get(key);
     if (known !== undefined) return this.writer.counted(TAG.NAME, known);
     const isKept = this.#names.size < MAX_NAMES && isWellFormed(key);
@@ -142,7 +157,11 @@ class StateWalk {
 
   #object(value: object): void {
     const known = this.#numberOf(value);
-    if (known !== undefined) return this.writer.counted(TAG.KNOWN, known);
+    if (known !== undefined) {
+      this.digest.known(known);
+      return this.writer.counted(TAG.KNOWN, known);
+    }
+    this.digest.begin(this.#objects - 1);
     if (isPlainObject(value) && !Array.isArray(value)) {
       return this.#record(value, Object.getPrototypeOf(value) ? TAG.RECORD : TAG.DICTIONARY);
     }
@@ -168,6 +187,8 @@ class StateWalk {
       this.#checkBare(value);
       this.heapBytes += 2 * HEAP.object;
       this.writer.double(TAG.DATE, value.getTime());
+      this.digest.number(TAG.DATE, value.getTime());
+      this.digest.end();
     } else if (isArrayBuffer(value) || ArrayBuffer.isView(value)) {
       expect(TAG.BINARIES.find((each) => each === name));
       this.#binary(value, Math.max(0, TAG.BINARIES.indexOf(name as string)));
@@ -184,6 +205,7 @@ class StateWalk {
     const keys = tag === TAG.SPARSE ? names.filter((key) => key !== 'length') : names;
     const isFast = tag === TAG.RECORD && keys.length <= FAST_FIELDS;
     this.heapBytes += HEAP.object + keys.length * (isFast ? HEAP.field : HEAP.slowField);
+    this.heapBytes += HEAP.field * slotsOf(keys);
     this.#open(tag, value, keys.length, keys);
   }
 
@@ -194,10 +216,13 @@ class StateWalk {
     keys?: readonly string[],
     entries?: Iterator<unknown>,
   ): void {
-    this.writer.tag(tag);
-    if (tag === TAG.SPARSE) this.writer.count((owner as readonly unknown[]).length);
+    this.#constant(tag);
+    if (tag === TAG.SPARSE) {
+      this.writer.count((owner as readonly unknown[]).length);
+      this.digest.word((owner as readonly unknown[]).length);
+    }
     this.writer.count(count);
-    if (count === 0) return;
+    if (count === 0) return this.digest.end();
     this.#stack.push({ tag, owner, count, keys, entries, at: 0, pair: undefined, isAtKey: false });
   }
 
@@ -209,6 +234,9 @@ class StateWalk {
     this.externalBytes += bytes.length;
     this.writer.counted(TAG.BINARY, kind);
     this.writer.bytes(bytes);
+    this.digest.number(TAG.BINARY, kind);
+    this.digest.bytes(bytes);
+    this.digest.end();
   }
 
   /** Returns the number of an object that was met before. A new one gets its number. */
@@ -246,4 +274,17 @@ function stepOf({ at, isAtKey, keys, pair, tag }: OpenObject): string {
 /** Each use of a text counts, because decoding makes a copy for each. */
 function textBytes({ length }: string, encodedBytes: number): number {
   return 24 + (encodedBytes === length ? length : 2 * length);
+}
+
+/** V8 keeps properties with small whole numbers as keys in an array, however few they are. */
+function slotsOf(keys: readonly string[]): number {
+  let slots = 0;
+  // Such keys come first, in ascending order.
+  for (const key of keys) {
+    const index = key.charCodeAt(0) <= 0x39 ? Number(key) : Number.NaN;
+    if (!Number.isInteger(index)) break;
+    if (index >= slots + MAX_GAP || slots > MAX_SLOTS) return 0;
+    if (index >= slots) slots = Math.ceil(1.5 * (index + 1)) + 16;
+  }
+  return slots;
 }

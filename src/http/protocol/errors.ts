@@ -27,7 +27,7 @@ export function encodeError(error: unknown): WireError {
   const clipped = message.slice(0, MAX_MESSAGE).replace(/\p{Surrogate}/gu, '\ufffd');
   return {
     code,
-    message: INTERNAL.test(code) ? HIDDEN : clipped,
+    message: INTERNAL.test(code) && !isMachineRefusal(error) ? HIDDEN : clipped,
     retryable,
     outcome,
     index,
@@ -47,4 +47,12 @@ export function decodeError(value: unknown): CoxswainError | undefined {
     ...(typeof index === 'number' && { index }),
     ...(typeof leader === 'string' && { leader }),
   });
+}
+
+/** A custom machine that is suspended, or cannot be saved, tells its callers why. */
+function isMachineRefusal(error: unknown): boolean {
+  if (!(error instanceof CoxswainError) || error.code !== 'ERR_STATE_MACHINE') return false;
+  return error.cause === undefined
+    ? error.outcome === 'not-applied'
+    : isMachineRefusal(error.cause);
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { defineMachine } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
+import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
 import { Bank, NewBank } from '../../support/front-door/members.ts';
@@ -87,6 +88,35 @@ test('while a large state is encoded, keys go on, and its own calls wait', async
   ]);
   await to.restore(Readable.from([await saving]), context);
   expect(to.find('bank').machine.state).toEqual(List.create().state);
+});
+
+test('no machine may grow while the heap of the process is nearly full', async () => {
+  const Texts = defineMachine({
+    state: () => [],
+    commands: { add: (all) => all.push('x'.repeat(1000)), keep: () => undefined },
+  });
+  const [clock, limits] = [new ManualClock(), { heapBytes: 1e9, totalBytes: 1e10 }];
+  let heapBytes = 0.75e9;
+  const gauge = { limits: () => limits, used: () => ({ heapBytes, totalBytes: heapBytes }) };
+  const defined = new Map([['bank', Texts]]);
+  const machine = new ClusterMachine(await KvMachine.create(), defined, { clock, gauge });
+  machine.apply(raise(1), context);
+  const admitted = (name: string) => {
+    let count = 0;
+    for (; count < 64 && machine.reachedQuota('bank') === undefined; count++) {
+      machine.apply({ type: 'machine', machine: 'bank', call: Texts.call(name) }, context);
+      if (name === 'add') heapBytes += 100_000;
+    }
+    return count;
+  };
+  expect(admitted('add')).toBe(64);
+  heapBytes = 0.85e9;
+  expect(admitted('keep')).toBe(64);
+  expect(admitted('add')).toBeLessThan(30);
+  expect(machine.reachedQuota('bank').advice).toContain('nearly full');
+  heapBytes = 0.5e9;
+  await clock.advance(100);
+  expect(admitted('add')).toBe(64);
 });
 
 test('a raise migrates at its own entry, and a late one never lowers the version', async () => {

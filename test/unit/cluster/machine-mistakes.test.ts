@@ -24,9 +24,10 @@ const shopOf = (commands, more = {}) =>
 const One = shopOf({ order: (state) => (state.points += 1) });
 const Ten = shopOf({ order: (state) => (state.points += 10) });
 
-async function start(data: string, machines) {
+async function start(data: string, machines, more = {}) {
   const { lines, logger } = recordingLogger();
-  const cluster = await open({ data, members: `a=${await freeAddress()}`, logger, machines });
+  const members = `a=${await freeAddress()}`;
+  const cluster = await open({ data, members, logger, machines, ...more });
   const logged = (text) =>
     expect.poll(() => lines, PATIENTLY).toContainEqual(expect.stringMatching(text));
   return { cluster, lines, logged, shop: cluster.machines.shop };
@@ -96,11 +97,16 @@ test('a migrate that throws suspends its machine alone, until the code is correc
   const migrating = (migrate) =>
     shopOf({ order: (state) => ++state.points }, { version: 2, migrate });
   const broken = migrating((state) => void state.no.such);
-  const first = await start(data, { shop: broken, other: One });
+  const http = await freeAddress();
+  const first = await start(data, { shop: broken, other: One }, { http });
   await first.logged(/'shop' is suspended since entry \d+: Cannot read/);
   const refusal = { code: 'ERR_STATE_MACHINE', outcome: 'not-applied' };
   await expect(first.shop.order()).rejects.toMatchObject(refusal);
-  await expect(first.shop.points()).rejects.toMatchObject({ code: 'ERR_DIVERGED' });
+  await expect(first.shop.points()).rejects.toMatchObject(refusal);
+  const worker = await open({ urls: [`http://${http}`], machines: { shop: broken } });
+  await expect(worker.machines.shop.points()).rejects.toThrow("'shop' is suspended");
+  await expect(worker.machines.shop.order()).rejects.toThrow("'shop' is suspended");
+  await worker.close();
   expect(await first.cluster.machines.other.order()).toBe(1);
   await first.cluster.keys('app').set('a', 1);
   expect(first.cluster.node.metrics().health.reasons).toEqual(['machine-suspended']);

@@ -254,12 +254,44 @@ describe('the encoding of a state in slices', () => {
     return reader.state;
   }
 
+  test('has the same digest whether an object is shared or copied', () => {
+    const roles = () => ({ list: ['reader'], since: new Date(5), key: Buffer.of(1), none: [] });
+    const shared = roles();
+    const { digest } = sliced([roles(), { roles: roles() }, roles().list]);
+    expect(sliced([shared, { roles: shared }, shared.list]).digest).toBe(digest);
+  });
+
+  test('has another digest for every other value', () => {
+    const ring = (depth: number) => {
+      const outer = [[[]]];
+      outer[0][0].push(depth === 0 ? outer : outer[0]);
+      return outer;
+    };
+    const long = 'x'.repeat(300);
+    const kinds = [
+      [undefined, null, false, true, 0, -0, 1, 1n, '1', '', 'a', 'a\0', Number.NaN, 2 ** 32],
+      [`${long}a`, `${long}b`, new Date(0), new Date(1), Buffer.of(1), Buffer.of(2)],
+      [Uint8Array.of(1), [], {}, Object.create(null), new Map(), new Set(), new Array(1)],
+      [[[1], 2], [[1, 2]], [1, [2]], [2, [1]], { a: 1, b: 2 }, { b: 2, a: 1 }, { a: 2, b: 1 }],
+      [new Map([[1, 2]]), new Set([1, 2]), [1, 2], ring(0), ring(1), new Array(2)],
+      Array.from({ length: 5000 }, (_, at) => ({ points: at })),
+    ];
+    const states = kinds.flat();
+    expect(new Set(states.map((state) => sliced([state]).digest)).size).toBe(states.length);
+  });
+
+  test('counts the empty slots that V8 keeps below a small whole number as a key', () => {
+    expect(sliced({ 900: 1 }).heapBytes).toBeGreaterThan(10_000);
+    expect(sliced({ 90000: 1, name: 1 }).heapBytes).toBeLessThan(200);
+  });
+
   test('brings back every supported value exactly, and encodes it to the same bytes again', () => {
     const property = fc.property(fc.array(fc.oneof(leaf, graphs, graphs)), (state) => {
       const { bytes, fault } = sliced(state);
       expect(fault).toBeUndefined();
       expectExact(read(bytes), state);
       expect(sliced(read(bytes)).bytes.equals(bytes)).toBe(true);
+      expect(sliced(read(bytes)).digest).toBe(sliced(state).digest);
     });
     fc.assert(property, { ...RUNS, numRuns: RUNS.numRuns / 4 });
   });
