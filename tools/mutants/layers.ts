@@ -103,7 +103,12 @@ const TESTS = {
   cluster: ['test/unit/node', 'test/unit/formats', 'test/unit/host', 'test/cluster'],
   stores: ['test/unit/disk', 'test/unit/file', 'test/unit/level', 'test/contracts/disk-stores'],
   disks: ['test/sim/disks'],
-  machines: ['test/unit/cluster/machine-', 'test/unit/cluster/cluster-machine', 'test/sim/authors'],
+  machines: [
+    'test/unit/cluster/machine-',
+    'test/unit/cluster/cluster-machine',
+    'test/unit/msgpackr/values',
+    'test/sim/authors',
+  ],
   tcp: ['test/unit/tcp', 'test/contracts/tcp'],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
   services: ['test/unit/services'],

@@ -49,8 +49,8 @@ const ROWS: readonly Row[] = [
     'lacking-command-is-logged',
     'the leader logs a command that a running member lacks',
     SUPERVISOR,
-    'if (own.isTrusted) return this.#peers.refusalOf(command);',
-    'if (own.isTrusted) return undefined;',
+    'own.isTrusted ? this.#peers.refusalOf(command) :',
+    'own.isTrusted ? undefined :',
   ],
   [
     'no-check-after-commands',
@@ -149,6 +149,20 @@ const ROWS: readonly Row[] = [
     QUOTA,
     'most: Math.max(1, most)',
     'most: Number.POSITIVE_INFINITY',
+  ],
+  [
+    'machines-grow-in-a-full-heap',
+    'memory that no walk can see exhausts the heap',
+    QUOTA,
+    'share >= NEARLY_FULL',
+    'share >= 2',
+  ],
+  [
+    'digest-covers-identity',
+    'a restarted member differs for ever, because it holds a copy of a constant',
+    'src/defined/slices/encode-slices.ts',
+    'this.digest.known(known);',
+    'this.digest.word(known);',
   ],
   [
     'full-machine-stops-the-others',
