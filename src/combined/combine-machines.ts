@@ -130,8 +130,8 @@ export function partOf(node: object, part: string): object {
       return ((await proposer.read({ part, query }, options)) as { answer: unknown }).answer;
     };
   }
-  // A `SyncEngine` uses these as well.
-  for (const name of ['status', 'whileLeader'] as const) {
+  // A `SyncEngine` uses these as well, and so do the calls of a defined machine.
+  for (const name of ['metrics', 'status', 'whileLeader'] as const) {
     const method: unknown = Reflect.get(node, name);
     if (typeof method === 'function') Reflect.set(own, name, method.bind(node));
   }

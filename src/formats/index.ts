@@ -14,7 +14,13 @@ export {
   joinerClusterId,
 } from './cluster-id.ts';
 export { ContentReader } from './content-blocks.ts';
-export { CopyRoom, decodeBody, encodeAnew, encodeCommand } from './encode-anew.ts';
+export {
+  CopyRoom,
+  decodeBody,
+  decodeSessionBody,
+  encodeAnew,
+  encodeCommand,
+} from './encode-anew.ts';
 export { type Section, sectionOf } from './entries.ts';
 export {
   APPLIED_BYTES,

@@ -67,10 +67,11 @@ export function decodeSessionClose(body: Uint8Array): number {
 export function encodeSessionCommand(name: SequenceName, command: Uint8Array): Uint8Array {
   // Node.js takes a short buffer from a pool, which is several times as fast as allocating one.
   const { buffer, byteOffset, length } = Buffer.allocUnsafe(SESSION_COMMAND_BYTES + command.length);
-  const writer = new ByteWriter(new Uint8Array(buffer, byteOffset, length));
+  const body = new Uint8Array(buffer, byteOffset, length);
+  const writer = new ByteWriter(body);
   writeName(writer, name);
   writer.bytes(command);
-  return writer.block();
+  return body;
 }
 
 export function decodeSessionCommand(body: Uint8Array): SessionCommand {
@@ -100,7 +101,7 @@ export function checkSessionEntry(kind: EntryKind, body: Uint8Array): void {
       decodeSessionClose(body);
       break;
     case 'session-command':
-      decodeSessionCommand(body);
+      readName(new ByteReader(body));
       break;
     case 'fence':
       decodeFence(body);

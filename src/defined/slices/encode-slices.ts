@@ -33,6 +33,11 @@ const NUMBERS_PER_MAP = 2 ** 20;
 const HEAP = { object: 56, table: 200, field: 8, entry: 48, slowField: 64, boxed: 16, view: 200 };
 /** An object with more properties than this is a hash table. */
 const FAST_FIELDS = 16;
+/**
+ * Keys cannot be listed in slices, and listing those that are not enumerable takes three times as
+ * long. An object with more keys than this is not searched for them.
+ */
+const MANY_KEYS = 100_000;
 /** V8's `kMaxGap` and `kMaxUncheckedFastElementsLength`. */
 const [MAX_GAP, MAX_SLOTS] = [1024, 5000];
 
@@ -201,7 +206,8 @@ class StateWalk {
   #record(value: object, tag: number): void {
     const [symbol] = Object.getOwnPropertySymbols(value);
     if (symbol !== undefined) this.#refuse('has a symbol as its key', propertyStep(symbol));
-    const names = Object.getOwnPropertyNames(value);
+    const enumerable = Object.keys(value);
+    const names = enumerable.length > MANY_KEYS ? enumerable : Object.getOwnPropertyNames(value);
     const keys = tag === TAG.SPARSE ? names.filter((key) => key !== 'length') : names;
     const isFast = tag === TAG.RECORD && keys.length <= FAST_FIELDS;
     this.heapBytes += HEAP.object + keys.length * (isFast ? HEAP.field : HEAP.slowField);

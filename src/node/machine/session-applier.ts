@@ -4,6 +4,7 @@ import type { Codec, LogEntry, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorDetails } from '../../errors.ts';
 import {
   decodeFence,
+  decodeSessionBody,
   decodeSessionClose,
   decodeSessionCommand,
   decodeSessionOpen,
@@ -71,7 +72,7 @@ export class SessionApplier<C, R> {
     const { machine, command: codec } = this.#parts;
     const { command } = judged;
     const context = new EntryContext(entry, log, command.session);
-    const result = machine.apply(codec.decode(command.command), context);
+    const result = machine.apply(decodeSessionBody(codec, entry, command.command), context);
     if (!isThenable(result)) return this.keep(entry, command, result);
     return result.then((value) => this.keep(entry, command, value));
   }
