@@ -5,6 +5,7 @@ import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
+import { EntryContext } from '../../../src/node/machine/entry-context.ts';
 import { Bank, NewBank } from '../../support/front-door/members.ts';
 
 const context = { index: 1, term: 1, timeMs: 0, machineVersion: 9, random: () => 0 };
@@ -117,6 +118,24 @@ test('no machine may grow while the heap of the process is nearly full', async (
   heapBytes = 0.5e9;
   await clock.advance(100);
   expect(admitted('add')).toBe(64);
+});
+
+test('a command that is repeated after a repair draws the same random numbers', async () => {
+  const Dice = defineMachine({
+    state: () => [],
+    commands: { roll: (rolls, _, { random }) => rolls.push(random()) },
+  });
+  const [source, target] = [await create({ bank: Dice }), await create({ bank: Dice })];
+  for (const machine of [source, target]) machine.apply(raise(1), context);
+  const { chunks } = await source.find('bank').capture('slices');
+  target.find('bank').expectState();
+  for (const machine of [source, target]) {
+    const entry = new EntryContext({ ...context, index: 2 }, { ...context, wallMsOf: () => 0 });
+    machine.apply({ type: 'machine', machine: 'bank', call: Dice.call('roll') }, entry);
+  }
+  await target.find('bank').replace(chunks, context, () => undefined);
+  expect(source.find('bank').machine.state).toHaveLength(1);
+  expect(target.find('bank').machine.state).toEqual(source.find('bank').machine.state);
 });
 
 test('a raise migrates at its own entry, and a late one never lowers the version', async () => {

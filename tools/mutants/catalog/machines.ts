@@ -144,7 +144,7 @@ const ROWS: readonly Row[] = [
     "'slices'",
   ],
   [
-    'burst-passes-the-quota',
+    'burst-passes-the-quota-of-a-machine',
     'the leader logs a burst of commands that together exhaust the memory',
     QUOTA,
     'most: Math.max(1, most)',

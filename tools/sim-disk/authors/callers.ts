@@ -1,5 +1,5 @@
 // The application of a run: it calls both machines, writes keys and holds a lock, all the time.
-import { type MachineCall, type MachineReply, RETURNED } from '../../../src/defined/index.ts';
+import { isWithheld, type MachineCall, type MachineReply, RETURNED } from '../../../src/defined/index.ts';
 import type { CoxswainError } from '../../../src/errors.ts';
 import { KvClient, type KvMachine, type KvProposer } from '../../../src/kv/index.ts';
 import { Locks } from '../../../src/services/index.ts';
@@ -46,6 +46,7 @@ export class Callers {
   /** Resolves with true if the command has returned. */
   async call(process: MemberProcess, machine: string, call: MachineCall): Promise<boolean> {
     const { result } = await process.proposer.propose({ type: 'machine', machine, call });
+    if (isWithheld(result)) this.#site.say('an order fails without a result', process.id);
     return (result as MachineReply)[0] === RETURNED;
   }
 

@@ -11,8 +11,10 @@ export class AuthorsJudge {
   readonly #site: AuthorsSite;
   /** Since when two members have been seen to differ, by their ids. */
   readonly #differing = new Map<string, number>();
-  /** The orders that the faulty release may replay after a crash. No quota can refuse them. */
-  #replayable = 0;
+  /** How many orders were saved before the faulty release began, and so never meet its code. */
+  #saved = 0;
+  /** How many other orders a leader with the first release has admitted, by its own quota. */
+  #unchecked = 0;
 
   constructor(site: AuthorsSite) {
     this.#site = site;
@@ -22,10 +24,7 @@ export class AuthorsJudge {
   look(): void {
     const site = this.#site;
     const { clock, plan, running } = site;
-    if (plan.rollouts[0] !== 'rolling' && running.every(({ release }) => release === 'first')) {
-      const counts = running.map((process) => process.stateOf('shop')?.orders.length ?? 0);
-      this.#replayable = Math.max(this.#replayable, ...counts);
-    }
+    this.#countUnchecked();
     if (!site.isWhole) {
       site.disturbedMs = clock.now();
       this.#differing.clear();
@@ -35,7 +34,7 @@ export class AuthorsJudge {
     if (views.some(({ hasLeader }) => !hasLeader)) this.#differing.clear();
     for (const [at, one] of views.entries()) {
       const extras = one.process.stateOf('shop')?.extras.length ?? 0;
-      if (plan.mistake === 'grows without end' && extras > MAX_EXTRAS + this.#replayable) {
+      if (plan.mistake === 'grows without end' && extras > MAX_EXTRAS + this.#unchecked) {
         site.fail(`the state of ${one.process.id} has grown beyond its quota`);
       }
       for (const other of views.slice(at + 1)) {
@@ -80,6 +79,16 @@ export class AuthorsJudge {
         process.keys?.query({ type: 'get', namespace: 'app', key: `${id}` }).versions.length !== 1;
       if (confirmed.keys.some(lacks)) fail('a confirmed key is lost');
     }
+  }
+
+  #countUnchecked(): void {
+    const { plan, running } = this.#site;
+    const old = running.filter(({ release }) => release === 'first');
+    const leader = old.find(({ node }) => node?.status().role === 'leader');
+    const orders = leader?.stateOf('shop')?.orders.length;
+    if (orders === undefined) return;
+    if (plan.rollouts[0] === 'rolling' && old.length === plan.size) this.#saved = orders;
+    this.#unchecked = orders - this.#saved;
   }
 
   #differ(pair: string, processes: readonly MemberProcess[]): void {
