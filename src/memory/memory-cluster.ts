@@ -60,7 +60,7 @@ export interface MemoryClusterOptions<C, R, Q = never, A = never, M = StateMachi
   /** The seed of every random choice, a whole number below 2^32. Default 1. */
   readonly seed?: number;
   /**
-   * Default: a clock that stands still while the process is paused, so that a pause causes no
+   * Default: a clock that stops while the process is paused, so that a pause causes no
    * election and no timeout. If `stall.loopMs` is given, the default is `systemClock`.
    */
   readonly clock?: Clock;

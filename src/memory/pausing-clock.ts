@@ -1,4 +1,4 @@
-// A clock that stands still while the process is paused.
+// A clock that stops while the process is paused.
 //
 // The problem: a leads b and c, all in one process, and that process is paused for 400 ms by a busy
 // machine, a garbage collection or a breakpoint. Afterwards a has not heard from a majority for an

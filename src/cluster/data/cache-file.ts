@@ -67,7 +67,7 @@ export class CacheFile<V> {
   }
 
   /**
-   * Overwrites only the time in the file, which is much cheaper than writing it anew. The keys have
+   * Overwrites only the time in the file, which is much cheaper than rewriting it. The keys have
    * not changed between the revisions `from` and `to`. Resolves with false if the file has to be
    * written, for example because it is from an earlier revision.
    */

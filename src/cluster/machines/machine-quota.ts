@@ -54,7 +54,7 @@ const CHEAP_ITEMS = 100_000;
 const FIRST_UNAPPLIED = 4;
 /** While a state cannot be saved, the log keeps its commands. Each counts with this length. */
 const [ENTRY_BYTES, MAX_LOG_BYTES] = [256, 256 * MIB];
-/** V8 collects garbage before half of the free heap is used, so of 80 %, at least 60 are live. */
+/** V8 collects garbage before half of the free heap is used. So if 80 % is used, 60 % is live. */
 const [NEARLY_FULL, RELIEVED] = [0.8, 0.7];
 /** A state whose size merely varies does not count as growing. */
 const [SLACK, SLACK_BYTES] = [1.04, 16 * 1024];

@@ -238,7 +238,7 @@ export class MemberBackend implements Backend {
       keys: this.feed,
       machine: this.#machine,
       transport,
-      keepsakes: files,
+      archive: files,
       edited: this.#edited,
       versionsChanged: () => files?.record(),
       maxCommandBytes: this.#settings.node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes,

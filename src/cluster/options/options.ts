@@ -167,7 +167,7 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /** A pino logger fits, and so does `console`. Default: warnings and errors go to stderr. */
   readonly logger?: Logger | undefined;
   /**
-   * Default: the system clock; with `:memory:`, one that stands still while the process is paused.
+   * Default: the system clock; with `:memory:`, one that stops while the process is paused.
    * Tests use a `ManualClock`.
    */
   readonly clock?: Clock | undefined;

@@ -160,7 +160,7 @@ function isSmall(measured: Measurement | undefined): boolean {
 }
 
 /** When the next digest of this machine keeps all of them within their share of the time. */
-export function restedMs({ measured }: OwnMachine): number {
+export function nextWalkMs({ measured }: OwnMachine): number {
   return measured === undefined ? 0 : measured.endedMs + PAUSE_FACTOR * measured.tookMs;
 }
 

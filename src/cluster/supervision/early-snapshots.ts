@@ -26,7 +26,7 @@ export class EarlySnapshots {
   /** The entry of the last command. */
   #commanded = 0;
   #dueMs = NEVER;
-  #restedMs = 0;
+  #notBeforeMs = 0;
   #isBusy = false;
   #isKept = false;
 
@@ -39,18 +39,18 @@ export class EarlySnapshots {
   commanded(index: number): void {
     this.#commanded = index;
     if (this.#dueMs !== NEVER) return;
-    this.#dueMs = Math.max(this.#restedMs, this.#parts.clock.now() + AFTER_COMMANDS_MS);
+    this.#dueMs = Math.max(this.#notBeforeMs, this.#parts.clock.now() + AFTER_COMMANDS_MS);
     this.#parts.wake();
   }
 
   /** The replay of the log may not have given the state that the machine had before. */
   replayed(machine: string, how: string): void {
-    const { keepsakes, notices, wake } = this.#parts;
+    const { archive, notices, wake } = this.#parts;
     const message =
       `the replay of the log into the machine '${machine}' ${how}. A command whose behaviour ` +
       'changes needs a new version, and none may read a clock or a setting';
     notices.once('error', { machine }, message, `replayed ${machine}`);
-    if (this.#isKept || keepsakes === undefined) return;
+    if (this.#isKept || archive === undefined) return;
     const why = 'no snapshot can be taken until a copy of the store is kept';
     this.hold = new CoxswainError('ERR_STATE_MACHINE', why, { retryable: true });
     wake();
@@ -58,8 +58,8 @@ export class EarlySnapshots {
 
   /** Takes a snapshot if one is due. Returns when the next step is. */
   step(): number {
-    const { clock, keepsakes, machine } = this.#parts;
-    if (this.#isBusy || keepsakes === undefined) return NEVER;
+    const { clock, archive, machine } = this.#parts;
+    if (this.#isBusy || archive === undefined) return NEVER;
     if (this.hold !== undefined) return this.#run(() => this.#keepStore());
     if (clock.now() < this.#dueMs) return this.#dueMs;
     const sizes = machine.inForce.map(({ measured }) => sizeOf(measured).totalBytes);
@@ -71,15 +71,15 @@ export class EarlySnapshots {
       const startMs = clock.now();
       await this.#take(this.#parts.signal).catch(() => undefined);
       const pauseMs = Math.max(PAUSE_FACTOR * (clock.now() - startMs), bytes / BYTES_PER_MS);
-      this.#restedMs = clock.now() + pauseMs;
-      this.#dueMs = Math.max(this.#dueMs, this.#restedMs);
+      this.#notBeforeMs = clock.now() + pauseMs;
+      this.#dueMs = Math.max(this.#dueMs, this.#notBeforeMs);
     });
   }
 
   /** Takes a last snapshot if commands would be replayed otherwise. It never rejects. */
   async close(): Promise<void> {
-    const { keepsakes, logger, machine } = this.#parts;
-    if (keepsakes === undefined) return;
+    const { archive, logger, machine } = this.#parts;
+    if (archive === undefined) return;
     try {
       // Other members go on writing, so a second attempt has to do.
       for (let left = 2; left > 0 && this.#isUnsaved(); left--) {
@@ -105,13 +105,13 @@ export class EarlySnapshots {
   }
 
   async #keepStore(): Promise<void> {
-    const { keepsakes, logger, node } = this.#parts;
+    const { archive, logger, node } = this.#parts;
     try {
       let folder: string | undefined;
       // A copy from two terms could have entries that are newer than its vote.
       for (let term = -1; term !== node.status().term; ) {
         term = node.status().term;
-        folder = await keepsakes?.keepStore();
+        folder = await archive?.keepStore();
       }
       const message =
         `a copy of this member's folder from before the replay is in ${folder}. With the earlier ` +

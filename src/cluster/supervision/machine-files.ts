@@ -13,7 +13,7 @@ import { CoxswainError } from '../../errors.ts';
 import { type ClusterMachine, lacksVersion } from '../machines/cluster-machine.ts';
 import { Turnstile } from '../machines/turnstile.ts';
 import { areCodePrints, type CodePrints, findCodeChanges, isOtherMachine } from '../rules/index.ts';
-import type { Keepsakes } from './parts.ts';
+import type { MachineArchive } from './parts.ts';
 
 interface MachineRecord {
   readonly name: string;
@@ -32,7 +32,7 @@ const STORE = ['vote', 'snapshots', 'segments'];
 const MAX_NAME_LENGTH = 100;
 const OWNER_ONLY = { recursive: true, mode: 0o700 } as const;
 
-export class MachineFiles implements Keepsakes {
+export class MachineFiles implements MachineArchive {
   readonly #folder: string;
   readonly #machine: ClusterMachine;
   readonly #logger: Logger;

@@ -11,7 +11,7 @@ export type SupervisedNode = Pick<
 > & { on(event: 'role', listener: () => void): unknown };
 
 /** The files that the supervision keeps in a member's folder. Each method resolves with a path. */
-export interface Keepsakes {
+export interface MachineArchive {
   /** Keeps the first and the last state that a machine has lost. */
   keepLostState(machine: string, chunks: readonly Uint8Array[]): Promise<string>;
   /** Keeps a copy of the store, as it was at the first and at the last such call. */
@@ -24,7 +24,7 @@ export interface SupervisionParts {
   readonly node: SupervisedNode;
   readonly machine: ClusterMachine;
   /** Undefined for a member without a folder. */
-  readonly keepsakes: Keepsakes | undefined;
+  readonly archive: MachineArchive | undefined;
   /** The entries up to here were in the log when this process started. */
   readonly historyUpTo: number;
   readonly clock: Clock;

@@ -97,7 +97,7 @@ export class PeerCode {
     return this.#askedMs + ASK_MS;
   }
 
-  /** Those that have not announced the version, and those that the leader does not hear. */
+  /** The members that have not announced the version, or that the leader does not hear. */
   #lacking(machine: string, version: number): readonly string[] {
     const { machine: own, node, self } = this.#parts;
     const status = node.status();

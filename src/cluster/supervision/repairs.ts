@@ -38,7 +38,7 @@ export class Repairs {
   readonly #transfers = new Map<string, StateTransfer>();
   /** By machine: the members to which this one should send its state. */
   readonly #wanted = new Map<string, readonly string[]>();
-  readonly #restedMs = new Map<string, number>();
+  readonly #notBeforeMs = new Map<string, number>();
   /** The machines whose state this process is sending. */
   readonly #sending = new Set<string>();
 
@@ -66,12 +66,12 @@ export class Repairs {
       else this.#abandon(name);
     }
     for (const [name, targets] of this.#wanted) {
-      const dueMs = this.#restedMs.get(name) ?? nowMs;
+      const dueMs = this.#notBeforeMs.get(name) ?? nowMs;
       if (dueMs > nowMs) nextMs = Math.min(nextMs, dueMs);
       else this.#wanted.delete(name);
       const isFree = !this.#sending.has(name) && machine.find(name)?.isTrusted === true;
       if (dueMs > nowMs || !isFree) continue;
-      this.#restedMs.set(name, nowMs + REPAIR_MS);
+      this.#notBeforeMs.set(name, nowMs + REPAIR_MS);
       // If this fails, the next comparison asks for it again.
       node
         .propose({ type: 'repair-machine', machine: name, source, targets }, { signal })
@@ -113,7 +113,7 @@ export class Repairs {
     this.#transfers.delete(name);
     this.#wanted.delete(name);
     const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
-    if (repair > historyUpTo) this.#restedMs.set(name, transfer.heardMs + pauseMs);
+    if (repair > historyUpTo) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
     if (transfer.chunks !== undefined) void this.#replace(own, transfer, context);
     ended(name, context.index, transfer.source === self);
   }
@@ -157,12 +157,12 @@ export class Repairs {
   }
 
   async #replace(own: OwnMachine, transfer: StateTransfer, context: ApplyContext): Promise<void> {
-    const { historyUpTo, keepsakes, notices, wake } = this.#parts;
+    const { historyUpTo, archive, notices, wake } = this.#parts;
     const { name: machine } = own;
     const isHistory = context.index <= historyUpTo;
     let kept: Promise<string> | undefined;
     const keep = ({ chunks }: CapturedState) => {
-      if (!isHistory) kept = keepsakes?.keepLostState(machine, chunks);
+      if (!isHistory) kept = archive?.keepLostState(machine, chunks);
       kept?.catch(() => undefined);
     };
     await own.replace(transfer.chunks ?? [], context, keep);

@@ -21,11 +21,11 @@ import {
 import type { OwnMachine } from '../machines/own-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { Wakeup } from '../membership/wakeup.ts';
-import { isWorthALook, MachineChecks, restedMs } from './checks.ts';
+import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
 import { Notices } from './notices.ts';
-import { type Keepsakes, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
+import { type MachineArchive, NEVER, type SupervisedNode, type SupervisionParts } from './parts.ts';
 import { PeerCode } from './peer-code.ts';
 import { Repairs } from './repairs.ts';
 
@@ -35,7 +35,7 @@ export interface SupervisorOptions {
   readonly keys: KvMachine;
   readonly machine: ClusterMachine;
   readonly transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
-  readonly keepsakes: Keepsakes | undefined;
+  readonly archive: MachineArchive | undefined;
   /** By machine: the commands whose text has changed since the last start, without a version. */
   readonly edited: ReadonlyMap<string, readonly string[]>;
   /** Is called when the versions in force may have changed. */
@@ -174,8 +174,8 @@ export class Supervisor implements ClusterObserver {
 
   failureOf({ name, suspension }: OwnMachine): CoxswainError | undefined {
     const isRecent = this.#parts.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
-    const hasHeirs = this.#comparisons.soundPeers(name).length > 0;
-    if (suspension === undefined || isRecent || hasHeirs) return undefined;
+    const hasSoundPeers = this.#comparisons.soundPeers(name).length > 0;
+    if (suspension === undefined || isRecent || hasSoundPeers) return undefined;
     const message = `${suspension.message}. Start the members with corrected code`;
     return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied' });
   }
@@ -277,8 +277,8 @@ export class Supervisor implements ClusterObserver {
     if (clock.now() < this.#lookMs) return this.#lookMs;
     this.#lookMs = NEVER;
     for (const own of machine.inForce.filter(isWorthALook)) {
-      if (clock.now() >= restedMs(own)) void own.capture('digest');
-      else this.#lookMs = Math.min(this.#lookMs, restedMs(own));
+      if (clock.now() >= nextWalkMs(own)) void own.capture('digest');
+      else this.#lookMs = Math.min(this.#lookMs, nextWalkMs(own));
     }
     return this.#lookMs;
   }
@@ -295,17 +295,17 @@ export class Supervisor implements ClusterObserver {
     const unfit = role === 'leader' ? inForce.filter((own) => !own.isTrusted || owes(own)) : [];
     if (unfit.length === 0) return NEVER;
     if (clock.now() < this.#handoverMs) return this.#handoverMs;
-    const heir = followers.find(({ id, silentMs }) => {
+    const target = followers.find(({ id, silentMs }) => {
       const isLive = voters.includes(id) && silentMs < electionTimeoutMs[0];
       const isSound = (own: OwnMachine) =>
         this.#comparisons.soundPeers(own.name).includes(id) ||
         (!unfit.includes(own) && !this.#comparisons.isUnequal(own.name));
       return isLive && inForce.every(isSound);
     });
-    if (heir === undefined) return clock.now() + LOOK_MS;
+    if (target === undefined) return clock.now() + LOOK_MS;
     this.#handoverMs = clock.now() + HANDOVER_MS;
     // If it fails, the next step tries again.
-    node.transferLeadership(heir.id, { timeoutMs: HANDOVER_MS }).catch(() => undefined);
+    node.transferLeadership(target.id, { timeoutMs: HANDOVER_MS }).catch(() => undefined);
     return this.#handoverMs;
   }
 }

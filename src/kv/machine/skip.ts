@@ -5,7 +5,7 @@ import type { KvState } from '../state/kv-state.ts';
 import type { Watchers } from './watchers.ts';
 
 /**
- * The change log has no gaps, so it begins anew at `to`. Unlike a compaction, this removes no
+ * The change log has no gaps, so it begins again at `to`. Unlike a compaction, this removes no
  * version: after a restore, operators need the histories, also those of deleted keys.
  */
 export function skipRevisions(state: KvState, watchers: Watchers, to: number): void {

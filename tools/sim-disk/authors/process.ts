@@ -153,7 +153,7 @@ export class MemberProcess {
       self: id,
       machine,
       transport: options.transport,
-      keepsakes: { keepLostState: keep('keeps a lost state'), keepStore: keep('keeps its store') },
+      archive: { keepLostState: keep('keeps a lost state'), keepStore: keep('keeps its store') },
       edited: new Map(),
       versionsChanged: () => undefined,
       maxCommandBytes,
