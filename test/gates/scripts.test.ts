@@ -59,6 +59,7 @@ describe('the scripts', () => {
       `vitest run --project=long --shard=\${SHARD:-1/1}`,
       `npm run -s sim -- --seeds $((300 / ${slowdown}))`,
       `npm run -s sim:disk -- --seeds $((30 / ${slowdown}))`,
+      `npm run -s sim:disk -- --authors --seeds $((24 / ${slowdown}))`,
       `npm run -s sim:sites -- --seeds $((150 / ${slowdown}))`,
       'npm run -s sim:tables -- --from 0 --seeds 200 --budget 32',
       `npm run -s mutants -- --rotate $((64 * ${slowdown})) --budget $((240 * ${slowdown}))`,
