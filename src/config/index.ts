@@ -17,7 +17,6 @@
  * @module coxswain/config
  */
 
-/** @internal */
 export { type ExportOptions, exportKeys, exportPieces } from './export-keys.ts';
 export type { ConfigFormat } from './formats/format.ts';
 export { type ImportOptions, type ImportResult, importKeys } from './import-keys.ts';
