@@ -50,7 +50,10 @@ describe('the catalog', () => {
 
   it.each(CATALOG.map((mutant) => [mutant.name, mutant] as const))('plants %s', (_, mutant) => {
     expect(mutant.bug).toMatch(/^[a-z].{20,}[^.]$/);
-    expect(mutant.source).toMatch(/#\d|§\d|fig\. 2|\d\.\d|\d{4}|^seed \d|CCF: |etcd-io\/raft: /);
+    // A rule of this library has the page that promises it as its source.
+    if (mutant.source.startsWith('docs/')) expect(sourceOf(mutant.source)).toMatch(/^# /);
+    else
+      expect(mutant.source).toMatch(/#\d|§\d|fig\. 2|\d\.\d|\d{4}|^seed \d|CCF: |etcd-io\/raft: /);
     for (const [file, text] of plantedTexts(mutant)) {
       expect(text).not.toBe(sourceOf(file));
       const { diagnostics } = ts.transpileModule(text, { reportDiagnostics: true });

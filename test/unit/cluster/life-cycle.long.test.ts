@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { createServer, get } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { defineMachine } from 'coxswain';
 import express from 'express';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
@@ -133,16 +132,19 @@ test('a job that ignores its signal delays closing only for a while', async () =
 test('a member that stops with a fault says so on stderr, and closed rejects', async () => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
-  const recurse = (): number => recurse() + 1;
-  const Deep = defineMachine({ state: () => ({}), commands: { recurse } });
-  const cluster = await open({ data: ':memory:', machines: { deep: Deep } });
+  const cluster = await open({ data: ':memory:' });
+  await cluster.ready();
   const { url } = await serve(cluster.handler);
   const watched = cluster.keys('flags').watch({ prefix: '' }).next();
-  const calls = [cluster.closed, watched, cluster.machines.deep.recurse()];
+  // A member stops when a machine comes into force that its code lacks.
+  const raised = cluster.node.propose({ type: 'raise-machines', versions: [['unknown', 1]] });
+  const calls = [cluster.closed, watched, raised];
   const codes = await Promise.all(calls.map((call) => call.catch(({ code }) => code)));
-  expect(codes).toEqual(Array(3).fill('ERR_STATE_MACHINE'));
-  expect(cluster.signal.reason.code).toBe('ERR_STATE_MACHINE');
-  expect(write.mock.calls.join()).toMatch(/coxswain: the member has stopped.*ERR_STATE_MACHINE/);
+  expect(codes).toEqual(Array(3).fill('ERR_VERSION_UNSUPPORTED'));
+  expect(cluster.signal.reason.code).toBe('ERR_VERSION_UNSUPPORTED');
+  expect(write.mock.calls.join()).toMatch(
+    /coxswain: the member has stopped.*ERR_VERSION_UNSUPPORTED/,
+  );
   expect(await answerOf(`${url}/live`)).toBe('503 stopped\n');
 });
 
