@@ -63,7 +63,8 @@ test('a leader whose machine fails hands over, and no call of that machine fails
       odd: [odd],
       rollouts: ['crash of all', 'crash of all'],
     };
-    expect(await logOf({ ...plan, callEveryMs: 40 })).not.toMatch(/an order fails/);
+    // A call that gets no result fails only at its timeout, after ten seconds.
+    expect(await logOf({ ...plan, faultyMs: 13_000 })).not.toMatch(/an order fails/);
   }
 });
 
