@@ -23,6 +23,13 @@ export type ErrorCode =
    */
   | 'ERR_INVALID_OPTION'
   /**
+   * A schema of yours has refused the input of a call or the value of a key, or has thrown.
+   *
+   * - `not-applied`: The message names each path and what is wrong there. In the process that has
+   *   run the schema, `cause` is the list of its issues, or what it has thrown.
+   */
+  | 'ERR_INVALID_INPUT'
+  /**
    * The codec could not encode the command, or could not encode or decode its result.
    *
    * - `not-applied`: The command cannot be encoded. Pass plain data, or use a codec that knows your

@@ -116,6 +116,9 @@ export {
   type ApplyByKeyOptions,
   type ApplyKey,
   applyByKey,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
   systemClock,
   type WaitingVersion,
 } from './host/index.ts';

@@ -51,6 +51,13 @@ export { claimMachine, markExclusive, markParts } from './running-machines.ts';
 export { offerShortCommands, type Shorten, shortenerOf } from './short-commands.ts';
 export { silentLogger } from './silent-logger.ts';
 export { type Address, isLoopback, parseAddress } from './socket-address.ts';
+export {
+  checkBySchema,
+  SCHEMA,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
+} from './standard-schema.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
 export { isThenable } from './thenable.ts';

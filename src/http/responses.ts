@@ -7,6 +7,7 @@ import { encodeError, type WireError } from './protocol/index.ts';
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_INVALID_OPTION: 400,
   ERR_FRAME: 400,
+  ERR_INVALID_INPUT: 400,
   ERR_COMMAND_ENCODING: 400,
   ERR_ACCESS_DENIED: 403,
   ERR_CONDITION: 409,

@@ -1,0 +1,96 @@
+// Checks a value by a schema from any library that implements Standard Schema, version 1.
+import { CoxswainError } from '../errors.ts';
+import { isObject, type Rule } from '../lib/check-arguments.ts';
+import { isThenable } from './thenable.ts';
+
+/**
+ * A schema from zod, valibot, ArkType or another library that implements
+ * [Standard Schema](https://standardschema.dev). It accepts `In`, and returns `Out`.
+ *
+ * @category Defined machines
+ */
+export interface StandardSchema<In = unknown, Out = In> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly validate: (value: unknown) => SchemaResult<Out> | Promise<SchemaResult<Out>>;
+    readonly types?: { readonly input: In; readonly output: Out } | undefined;
+  };
+}
+
+/**
+ * What a Standard Schema says about a value.
+ *
+ * @category Defined machines
+ */
+export type SchemaResult<Out> =
+  | { readonly value: Out; readonly issues?: undefined }
+  | { readonly issues: readonly SchemaIssue[] };
+
+/**
+ * One reason why a schema refuses a value. The `cause` of ERR_INVALID_INPUT is a list of these.
+ *
+ * @category Defined machines
+ */
+export interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+export const SCHEMA: Rule = {
+  accepted: 'a Standard Schema, such as one from zod or valibot',
+  // A schema from ArkType is a function.
+  accepts: (value) =>
+    (isObject(value) || typeof value === 'function') &&
+    typeof (value as Partial<StandardSchema>)['~standard']?.validate === 'function',
+};
+
+const MAX_ISSUES = 5;
+const MAX_TEXT_LENGTH = 300;
+
+/**
+ * Returns the output of the schema, in a promise only if the schema is asynchronous. Throws or
+ * rejects with ERR_INVALID_INPUT. Its message begins with `subject`, and its paths with `root`.
+ */
+export function checkBySchema<Out>(
+  schema: StandardSchema<unknown, Out>,
+  value: unknown,
+  subject: string,
+  root: string,
+): Out | Promise<Out> {
+  const threw = (cause: unknown): never => {
+    const text = clip(cause instanceof Error ? cause.message : String(cause));
+    throw invalidInput(`${subject}: the schema of the ${root} threw: ${text}`, cause);
+  };
+  const open = (result: SchemaResult<Out>): Out => {
+    if (!isObject(result)) return threw(new TypeError('validate returned no result'));
+    if (!result.issues) return result.value;
+    const { issues } = result;
+    const texts = issues.slice(0, MAX_ISSUES).map((issue) => textOf(issue, root));
+    if (issues.length > MAX_ISSUES) texts.push(`and ${issues.length - MAX_ISSUES} more`);
+    throw invalidInput(`${subject}: ${texts.join('; ')}`, issues);
+  };
+  let result: SchemaResult<Out> | Promise<SchemaResult<Out>>;
+  try {
+    result = schema['~standard'].validate(value);
+  } catch (cause) {
+    return threw(cause);
+  }
+  return isThenable(result) ? Promise.resolve(result).then(open, threw) : open(result);
+}
+
+function textOf({ message, path = [] }: SchemaIssue, root: string): string {
+  const steps = Array.from(path, (step) => {
+    const key = typeof step === 'object' ? step.key : step;
+    if (typeof key !== 'string') return `[${String(key)}]`;
+    return /^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
+  });
+  return `${clip(root + steps.join(''))}: ${clip(String(message))}`;
+}
+
+function clip(text: string): string {
+  return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text;
+}
+
+function invalidInput(message: string, cause: unknown): CoxswainError {
+  return new CoxswainError('ERR_INVALID_INPUT', message, { outcome: 'not-applied', cause });
+}
