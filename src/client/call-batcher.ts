@@ -165,7 +165,7 @@ export class CallBatcher {
         call.attempts--;
         this.#repeats.push(call);
       } else {
-        const error = decodeError(value) ?? frameError("the member's reply cannot be decoded");
+        const error = errorIn(value);
         call.attemptFailed(error);
         const isExpired = error.code === 'ERR_SESSION_EXPIRED';
         if (isExpired && call.session === this.session) this.session = undefined;
@@ -244,4 +244,8 @@ export function replyIn(body: Uint8Array): WireReply {
   } catch {
     return [-1];
   }
+}
+
+export function errorIn(value: unknown): CoxswainError {
+  return decodeError(value) ?? frameError("the member's reply cannot be decoded");
 }

@@ -14,12 +14,14 @@ import {
 import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
+import { offerQueryFeed } from '../live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import { CallBatcher } from './call-batcher.ts';
 import { ClusterLink, isMemberFault, retryDelaysFor } from './cluster-link.ts';
 import { type ClientSettings, type ConnectOptions, checkConnectOptions } from './options.ts';
 import { PollingFeed } from './polling-feed.ts';
 import { RemoteCall } from './remote-call.ts';
+import { RemoteQueries } from './remote-queries.ts';
 
 /** The changes of keys and the grants of locks, as they reach a client. */
 export type RemoteFeed = WatchedMachine & GrantFeed;
@@ -107,7 +109,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   constructor(settings: ClientSettings) {
     this.#timeoutMs = settings.requestTimeoutMs;
     this.#link = new ClusterLink(settings, {
-      moved: () => this.feed.moved(),
+      moved: () => {
+        this.feed.moved();
+        queries.moved();
+      },
       reset: () => {
         this.#writes.session = undefined;
         this.feed.reset();
@@ -118,6 +123,9 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
       },
     });
     this.feed = new PollingFeed(this.#link);
+    const read = (query: unknown) => this.read(query as Q);
+    const queries = new RemoteQueries(this.#link, read, this.#ended.signal);
+    offerQueryFeed(this, queries);
     this.#reads = new CallBatcher(this.#link);
     this.#writes = new CallBatcher(this.#link, (timeoutMs) => {
       return this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;

@@ -7,7 +7,6 @@ import type { Cancel } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { backgroundClock, systemClock } from '../host/index.ts';
 import {
-  decodeError,
   encodeValue,
   MAX_POLL_ITEMS,
   POLL,
@@ -24,9 +23,8 @@ import {
   type Wake,
   type WatchedNames,
 } from '../kv/index.ts';
-import { frameError } from '../lib/bytes.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
-import { replyIn } from './call-batcher.ts';
+import { errorIn, replyIn } from './call-batcher.ts';
 import { type ChangeWindow, ChangeWindows, idOf } from './change-windows.ts';
 import {
   type ClusterLink,
@@ -35,11 +33,11 @@ import {
   retryDelaysFor,
 } from './cluster-link.ts';
 
-const POLL_MS = 4000;
+export const POLL_MS = 4000;
 /** An idle client asks for the revision this often, because a new watch begins there. */
 const HEARTBEAT_MS = 3000;
 /** A member ends a poll when it gets the next one. Behind a load balancer, another member may. */
-const MAX_OPEN_POLLS = 4;
+export const MAX_OPEN_POLLS = 4;
 const CONFIRM_EVERY_MS = 100;
 
 interface OpenPoll {
@@ -237,10 +235,6 @@ export class PollingFeed {
     const isIdle = systemClock.now() - this.#link.contactMs > HEARTBEAT_MS / 2;
     if (isIdle && this.#latest === undefined) this.#link.greet().catch(() => undefined);
   }
-}
-
-function errorIn(value: unknown): CoxswainError {
-  return decodeError(value) ?? frameError("the member's reply cannot be decoded");
 }
 
 function restored(): CoxswainError {

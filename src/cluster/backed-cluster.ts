@@ -10,9 +10,9 @@ import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysOptions } from './cluster.ts';
 import { closingFeed } from './data/closing-feed.ts';
 import { type LiveContext, type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
+import { watchableProposer } from './data/watchable-proposer.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, Jobs } from './jobs/jobs.ts';
-import { OwnProposer } from './machines/own-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
 
@@ -76,7 +76,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.locks = new Locks({ proposer, grants: feed, clock, logger });
     this.services = new ServiceRegistry({ proposer, machine: feed, clock, logger });
     const calls = [...machines].map(([name, machine]) => {
-      return [name, machine.on(new OwnProposer(name, proposer, clock))] as const;
+      return [name, machine.on(watchableProposer(name, backend, this.signal))] as const;
     });
     this.machines = Object.fromEntries(calls) as Cluster<M>['machines'];
     this.closed = new Promise((resolve, reject) => {

@@ -58,6 +58,7 @@ export {
   type SchemaResult,
   type StandardSchema,
 } from './standard-schema.ts';
+export { offerStateChanges, type StateChanges, stateChangesOf } from './state-changes.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
 export { isThenable } from './thenable.ts';

@@ -11,6 +11,7 @@ import {
 import { CoxswainError } from '../errors.ts';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
+import { type QueryWait, queryFeedOf } from '../live-queries/index.ts';
 import type { SequenceName } from '../raft/index.ts';
 import { grantResult, ownedGrant, requireLease } from './access/lease-owners.ts';
 import {
@@ -95,6 +96,21 @@ export class Gateway {
     const isVersions = isPlainObject(query) && query['type'] === 'machine-versions';
     const isDefined = isVersions || this.#definedCall(principal, query) !== undefined;
     return isDefined ? this.node.read(query as never, options) : undefined;
+  }
+
+  /** Throws unless this is a query of a defined machine that the token may read. */
+  requireWatchable(principal: Principal, query: unknown): void {
+    const defined = this.#definedCall(principal, query);
+    if (defined === undefined || (defined.machine === undefined) !== (this.#keys === undefined))
+      throw badRequest('this member has no defined machine that the query could be for');
+  }
+
+  /** Opens a live query. It may also throw. */
+  watchDefined(principal: Principal, query: unknown): QueryWait {
+    this.requireWatchable(principal, query);
+    const feed = queryFeedOf(this.node);
+    if (feed === undefined) throw badRequest('the node of this member does not report changes');
+    return feed.open(query);
   }
 
   /** Returns a promise only if the check has to wait. */

@@ -24,6 +24,7 @@ import {
   claimMachine,
   HostMistakes,
   invalidOption,
+  offerStateChanges,
 } from '../host/index.ts';
 import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { Engine } from './engine.ts';
@@ -31,6 +32,7 @@ import { type BackupTarget, runBackup, watchTarget } from './machine/backing-up.
 import { closingGrace } from './machine/closing-grace.ts';
 import type { MetricsSnapshot } from './metrics/metrics-snapshot.ts';
 import type { NodeEvents } from './observe/events.ts';
+import { nodeChanges } from './observe/node-changes.ts';
 import type { NodeStatus } from './observe/status.ts';
 import { checkChange } from './options/change-checks.ts';
 import type { OptionChanges } from './options/configuring.ts';
@@ -132,6 +134,7 @@ export class RaftNode<C, R, Q = never, A = never>
       calls.outside(() => this.emit(event, ...args));
     });
     this.#defaultWait = { signal: undefined, timeoutMs: options.requestTimeoutMs };
+    offerStateChanges(this, nodeChanges(this, options.clock));
   }
 
   /**

@@ -43,6 +43,7 @@ import {
   SUPERVISED_VERSION,
   type SupervisionCommand,
 } from './commands.ts';
+import { MachineChanges } from './machine-changes.ts';
 import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
 import { type MachineObserver, OwnMachine, type OwnMachineParts } from './own-machine.ts';
 import { processGauge } from './process-gauge.ts';
@@ -70,6 +71,7 @@ export class ClusterMachine
   /** The versions that this code supports. */
   readonly supported: MachineVersions;
   readonly code: readonly (readonly [name: string, prints: CodePrints])[];
+  readonly changes: MachineChanges = new MachineChanges();
   observer: ClusterObserver | undefined;
   /** When a state that is being encoded or decoded last made progress. */
   progressMs: number = Number.NEGATIVE_INFINITY;
@@ -99,7 +101,8 @@ export class ClusterMachine
     const progressed = () => {
       this.progressMs = clock.now();
     };
-    this.#parts = { clock, checksEachCommand, progressed, observer: () => this.observer };
+    const changed = this.changes.report;
+    this.#parts = { clock, checksEachCommand, progressed, changed, observer: () => this.observer };
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
     markParts(this, [keys]);
     offerShortCommands(this, shortenerOf(keys));
@@ -254,6 +257,7 @@ export class ClusterMachine
 
   memberEnded(fault?: Error): void {
     for (const machine of this.#all) machine.memberEnded?.(fault);
+    this.changes.reportAll();
   }
 
   get #all(): readonly Pick<Instance, 'memberClosing' | 'memberEnded'>[] {
@@ -283,6 +287,7 @@ export class ClusterMachine
     keys: SnapshotReaders['keys'],
   ): Promise<void> {
     this.#logVersion = meta.machineVersion;
+    this.changes.reportAll();
     await readSnapshot(this.#progressing(chunks), {
       // The old states are dropped first, so that they need not fit beside the new ones.
       versions: (versions) => {

@@ -40,6 +40,8 @@ export interface OwnMachineParts {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly observer: () => MachineObserver | undefined;
   readonly progressed: () => void;
+  /** Is called when a query of this machine may give another result, or none. */
+  readonly changed: (machine: string) => void;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
 }
@@ -67,7 +69,6 @@ export class OwnMachine {
   /** The version in force. */
   version: number;
   suspension: CoxswainError | undefined;
-  isOutvoted = false;
   /** How often it has kept a result from its caller. */
   withheld = 0;
   /** The number of changes and of queries so far. */
@@ -76,6 +77,7 @@ export class OwnMachine {
   measured: Measurement | undefined;
   readonly #parts: OwnMachineParts;
   readonly #turns = new Turnstile();
+  #isOutvoted = false;
   /** The steps since the entry whose state this member is receiving. */
   #missed: LoggedStep[] | undefined;
 
@@ -92,18 +94,29 @@ export class OwnMachine {
     return this.#turns.isBusy;
   }
 
+  get isOutvoted(): boolean {
+    return this.#isOutvoted;
+  }
+
+  set isOutvoted(isOutvoted: boolean) {
+    if (isOutvoted !== this.#isOutvoted) this.#parts.changed(this.name);
+    this.#isOutvoted = isOutvoted;
+  }
+
   get isTrusted(): boolean {
     return this.suspension === undefined && !this.isOutvoted;
   }
 
   /** `context` has the version of this machine. */
   apply(call: MachineCall, context: ApplyContext): MachineReply | Promise<MachineReply> {
+    this.#parts.changed(this.name);
     if (!this.#turns.isBusy) return this.#apply(call, context);
     return this.#turns.run(() => this.#apply(call, context));
   }
 
   /** Takes a step without a result, such as a migration. */
   change(step: (context: ApplyContext) => unknown, context: ApplyContext): void {
+    this.#parts.changed(this.name);
     void this.#turns.run(() => this.#take((own) => void step(own), context));
   }
 
@@ -190,6 +203,7 @@ export class OwnMachine {
       this.isOutvoted = false;
     };
     this.outcomes.spoil();
+    this.#parts.changed(this.name);
     return this.#turns.run(task) as Promise<void>;
   }
 

@@ -9,6 +9,7 @@ import { FileStorage } from '../../file/index.ts';
 import { backgroundClock, HostMistakes } from '../../host/index.ts';
 import { Authenticator, createHandler, type Lineage } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
+import { offerQueryFeed, type QueryFeed } from '../../live-queries/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
 import { compressed, TcpTransport } from '../../tcp/index.ts';
@@ -50,6 +51,7 @@ export class MemberBackend implements Backend {
   readonly #machine: ClusterMachine;
   readonly #files: MachineFiles | undefined;
   readonly #gate: MemberProposer;
+  readonly #queries: QueryFeed;
   readonly #stopping = new AbortController();
   #started: StartedMember<unknown> | undefined;
   #transport: ListedOptions['transport'] | undefined;
@@ -96,6 +98,8 @@ export class MemberBackend implements Backend {
     this.#files =
       folder === undefined ? undefined : new MachineFiles(folder, this.#machine, logger);
     this.#gate = new MemberProposer(clock, () => this.#explain(), settings.node.requestTimeoutMs);
+    this.#queries = this.#machine.changes.feed(machines.keys(), this.#gate, clock);
+    offerQueryFeed(this.#gate, this.#queries);
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = this.#gate as unknown as Backend['proposer'];
     this.feed = keys;
@@ -203,6 +207,7 @@ export class MemberBackend implements Backend {
       throw withNameAdvice(error, this.#label, options.cluster);
     });
     this.node = node;
+    offerQueryFeed(node, this.#queries);
     this.#transport = options.transport;
     this.#supervise(node, options, writable);
     node.on('fault', (error) => this.#fail(error));

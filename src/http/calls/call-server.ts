@@ -33,10 +33,13 @@ import {
   POLL,
   QUERY,
   RETURNED,
+  WATCH,
   type WireCall,
 } from '../protocol/index.ts';
 import { badRequest, StatusError, unavailable } from '../responses.ts';
 import { LongPolls } from './long-polls.ts';
+import { QueryPolls } from './query-polls.ts';
+import { UnsentAnswers } from './unsent-answers.ts';
 import { UpgradableRequest } from './upgradable-request.ts';
 
 /** The memory that a waiting call takes besides its body. */
@@ -63,11 +66,14 @@ interface CallBatch {
 export class CallServer {
   readonly #parts: ApiParts;
   readonly #polls: LongPolls;
+  readonly #queryPolls: QueryPolls;
   readonly #sessions: SessionProofs;
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
-    this.#polls = new LongPolls(parts);
+    const unsent = new UnsentAnswers(parts);
+    this.#polls = new LongPolls(parts, unsent);
+    this.#queryPolls = new QueryPolls(parts, unsent);
     this.#sessions = new SessionProofs(parts.gateway);
   }
 
@@ -184,6 +190,9 @@ export class CallServer {
         wait.timeoutMs ?? 1,
         batch.bodyBytes,
       );
+    }
+    if (kind === WATCH && calls.length === 1) {
+      return this.#queryPolls.answer(batch, decoder.decode(body, true), wait.timeoutMs ?? 1);
     }
     if (kind !== OPEN && kind !== CLOSE)
       throw badRequest(`a call of kind ${kind} is not accepted here`);

@@ -1,10 +1,7 @@
 // Long polling for the changes and grants that a client waits for. One poll carries all its watches
 // and claims, and is answered as soon as one of them has news.
-//
-// One long change wakes all polls at once, and each answer is a copy. So the answers that have not
-// been sent yet have a budget. A poll that finds no room is answered without changes, and repeated.
-import type { Cancel } from '../../contracts/index.ts';
-import { pause, RequestBudget, type Reservation, whenAborted } from '../../host/index.ts';
+import type { Cancel, WaitOptions } from '../../contracts/index.ts';
+import { whenAborted } from '../../host/index.ts';
 import { requireLease } from '../access/lease-owners.ts';
 import { requireKey } from '../access/rights.ts';
 import type { Principal } from '../access/tokens.ts';
@@ -21,13 +18,12 @@ import {
   type WireReply,
 } from '../protocol/index.ts';
 import { badRequest } from '../responses.ts';
+import type { UnsentAnswers } from './unsent-answers.ts';
 
-const ANSWER_BYTES = 1024 * 1024;
+export const ANSWER_BYTES: number = 1024 * 1024;
 /** A watcher stands for this much memory, which is more than the longest name takes. */
-const WATCHER_BYTES = 4096;
-const CATCH_UP = { timeoutMs: 900 };
-/** A poll looks for room this often before it is answered without changes. */
-const [ROOM_LOOKS, ROOM_PAUSE_MS] = [10, 25];
+export const WATCHER_BYTES = 4096;
+export const CATCH_UP: WaitOptions = { timeoutMs: 900 };
 /** What the objects of a version take on the heap, until the answer is encoded. */
 const OBJECT_BYTES = 1024;
 const WAITING: WireReply = [RETURNED, 0];
@@ -41,12 +37,11 @@ export class LongPolls {
   readonly #parts: ApiParts;
   /** Ends the waiting poll of each client. */
   readonly #waiting = new Map<string, Cancel>();
-  readonly #budget = new RequestBudget();
-  /** The unsent answers for each token. */
-  readonly #unsent = new Map<string | undefined, Reservation>();
+  readonly #unsent: UnsentAnswers;
 
-  constructor(parts: ApiParts) {
+  constructor(parts: ApiParts, unsent: UnsentAnswers) {
     this.#parts = parts;
+    this.#unsent = unsent;
   }
 
   async answer(
@@ -60,9 +55,10 @@ export class LongPolls {
     const { authenticator, gateway, watchers } = this.#parts;
     const { principal, request, reservation } = exchange;
     const [id, watches, leases] = question;
+    const unsent = this.#unsent;
     const client = `${principal.name}/${id}`;
     if (watches.some(([, , after]) => after > gateway.revision)) await gateway.catchUp(CATCH_UP);
-    for (let looks = 0; this.#mustPause(principal, looks); looks++) await this.#pause();
+    for (let looks = 0; unsent.mustPause(principal, looks); looks++) await unsent.pause();
     this.#waiting.get(client)?.();
     const first = this.#look(principal, exchange.ended, watches, leases);
     if (first.hasNews) return first.answer;
@@ -71,7 +67,7 @@ export class LongPolls {
     // From here on the poll counts as watchers, so that it does not keep the token's calls out.
     if (bodyBytes <= count * WATCHER_BYTES) reservation.release();
     const { isQuiet, positions } = await this.#wait(exchange, client, question, waitMs, release);
-    for (let looks = 0; this.#mustPause(principal, looks); looks++) await this.#pause();
+    for (let looks = 0; unsent.mustPause(principal, looks); looks++) await unsent.pause();
     // The token may have lost its rights during the wait.
     const current = principal.name === undefined ? principal : authenticator.principalOf(request);
     const { answer } = this.#look(current, exchange.ended, positions, leases);
@@ -122,20 +118,6 @@ export class LongPolls {
     });
   }
 
-  #mustPause(principal: Principal, looks: number): boolean {
-    return looks < ROOM_LOOKS && !this.#unsentOf(principal).hasRoom();
-  }
-
-  #pause(): Promise<void> {
-    return pause(this.#parts.clock, ROOM_PAUSE_MS, this.#parts.closing);
-  }
-
-  #unsentOf({ name }: Principal): Reservation {
-    const unsent = this.#unsent.get(name) ?? this.#budget.open(name ?? 'this machine');
-    this.#unsent.set(name, unsent);
-    return unsent;
-  }
-
   /** The answer counts against the budget until `ended`. */
   #look(
     principal: Principal,
@@ -144,7 +126,7 @@ export class LongPolls {
     leases: readonly number[],
   ): PollState {
     const { keys } = this.#parts.gateway;
-    const unsent = this.#unsentOf(principal);
+    const unsent = this.#unsent.of(principal);
     let room = unsent.hasRoom() ? ANSWER_BYTES : 0;
     let heldBytes = 0;
     // A poll must not wait for further changes if it could not read those that exist.

@@ -24,6 +24,9 @@ export {
   type PollQuestion,
   QUERY,
   RETURNED,
+  WATCH,
+  type WatchAnswer,
+  type WatchQuestion,
   type WireCall,
   type WireReply,
 } from './messages.ts';

@@ -13,7 +13,7 @@ export const CALLS_TYPE = 'application/vnd.coxswain.calls';
 export const MAX_CALLS = 256;
 export const MAX_REQUEST_BYTES: number = 8 * 1024 * 1024;
 export const MAX_WAIT_MS = 60_000;
-/** The watches and leases in one poll: a count. */
+/** The watches and leases, or the live queries, in one poll: a count. */
 export const MAX_POLL_ITEMS = 10_000;
 
 /** The body is a command. The value is `[result, index, term]`. */
@@ -26,6 +26,8 @@ export const OPEN = 2;
 export const CLOSE = 3;
 /** A long poll. The body is a `PollQuestion`, and the value a `PollAnswer`. */
 export const POLL = 4;
+/** A long poll for live queries. The body is a `WatchQuestion`, and the value a `WatchAnswer`. */
+export const WATCH = 5;
 
 export const RETURNED = 0;
 export const FAILED = 1;
@@ -82,6 +84,18 @@ export type PollQuestion = readonly [
  * has `[RETURNED, token]`, with 0 while its claim waits. Each may have `[FAILED, error]` instead.
  */
 export type PollAnswer = readonly [watches: readonly WireReply[], leases: readonly WireReply[]];
+
+/** `id` is as in a `PollQuestion`. `known` is the hash of the last answer, or the empty string. */
+export type WatchQuestion = readonly [
+  id: string,
+  items: readonly (readonly [query: Uint8Array, known: string])[],
+];
+
+/**
+ * Lists the items with news, by their place in the question. Each has `[RETURNED, [bytes, hash]]`
+ * or `[FAILED, error]`; or `[DEFERRED, error]` if this member cannot answer for now.
+ */
+export type WatchAnswer = readonly (readonly [at: number, reply: WireReply])[];
 
 /** A byte can announce an object, which takes fifty times as much memory. */
 const MAX_ITEMS = 2 ** 18;

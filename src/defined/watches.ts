@@ -1,0 +1,97 @@
+// `query.watch()`: the live queries of a defined machine, through one proposer.
+import type { Proposer, WaitOptions } from '../contracts/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { isThenable, pause } from '../host/index.ts';
+import { checkOptions, WAIT } from '../lib/check-arguments.ts';
+import { type QueryFeed, QueryWatch, queryFeedOf, ReadBarrier } from '../live-queries/index.ts';
+import {
+  DESCRIBE,
+  type MachineCall,
+  type MachineDescription,
+  type MachineReply,
+} from './envelopes.ts';
+import { openReply } from './open-reply.ts';
+
+type WatchTarget = Pick<Proposer<MachineCall, MachineReply, MachineCall, MachineReply>, 'read'>;
+
+/** How long a watch waits for a version that may be about to be in force, as in a new cluster. */
+const UPGRADE_WAIT_MS = 2000;
+const UPGRADE_PAUSE_MS = 10;
+/** Watches that get no answers are logged after the first time, and then once in the second. */
+const [PATIENCE_MS, REPEAT_MS] = [5000, 60_000];
+
+export class MachineWatches {
+  readonly #target: WatchTarget;
+  /** By the version that their queries need. */
+  readonly #barriers = new Map<number, ReadBarrier>();
+  /** When to log that watches get no answers, and when the last such attempt has failed. */
+  #delay: { warnMs: number; lastMs: number } | undefined;
+
+  constructor(target: WatchTarget) {
+    this.#target = target;
+  }
+
+  /** `toCall` checks the input. It is called at once, since the caller may change the input. */
+  watch(
+    name: string,
+    since: number,
+    toCall: () => MachineCall | Promise<MachineCall>,
+    options: WaitOptions = {},
+  ): QueryWatch<unknown> {
+    try {
+      checkOptions(`${name}.watch`, options, WAIT);
+      const feed = queryFeedOf(this.#target);
+      if (feed === undefined) throw cannotWatch(name);
+      const query = toCall();
+      // The first call of `next` reports the rejection, and may never be made.
+      if (isThenable(query)) query.then(undefined, () => undefined);
+      const start = {
+        ...options,
+        name: `${name}.watch`,
+        feed,
+        query,
+        barrier: this.#barrierFor(since, feed),
+        open: (reply: unknown) => openReply(name, reply as MachineReply),
+        delayed: (error: Error) => this.#delayed(name, error, feed),
+      };
+      return new QueryWatch(() => start);
+    } catch (error) {
+      return new QueryWatch(() => {
+        throw error;
+      });
+    }
+  }
+
+  #barrierFor(since: number, { clock }: QueryFeed): ReadBarrier {
+    const read = async (signal: AbortSignal) => {
+      for (let endMs: number | undefined; ; await pause(clock, UPGRADE_PAUSE_MS, signal)) {
+        const reply = await this.#target.read(DESCRIBE, { signal });
+        const { version } = openReply('watch', reply) as MachineDescription;
+        endMs ??= clock.now() + UPGRADE_WAIT_MS;
+        // After that time, the query's own answer says which version is missing.
+        if (version >= since || clock.now() >= endMs) return;
+      }
+    };
+    const barrier = this.#barriers.get(since) ?? new ReadBarrier(clock, read);
+    this.#barriers.set(since, barrier);
+    return barrier;
+  }
+
+  #delayed(query: string, { message }: Error, { clock, logger }: QueryFeed): void {
+    const nowMs = clock.now();
+    if (this.#delay === undefined || nowMs - this.#delay.lastMs > 3 * PATIENCE_MS) {
+      this.#delay = { warnMs: nowMs + PATIENCE_MS, lastMs: nowMs };
+    }
+    this.#delay.lastMs = nowMs;
+    if (nowMs < this.#delay.warnMs) return;
+    this.#delay.warnMs = nowMs + REPEAT_MS;
+    logger?.warn({ query }, `live queries get no results, and go on waiting: ${message}`);
+  }
+}
+
+function cannotWatch(name: string): CoxswainError {
+  const message =
+    `${name}.watch: this proposer does not report changes; call it through openCluster, a ` +
+    'RaftNode, a part of one, or a client from connect';
+  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+}

@@ -1,0 +1,24 @@
+// Tells live queries when the state behind a proposer may have changed.
+import type { Cancel, Clock, Consistency } from '../contracts/index.ts';
+
+export interface StateChanges {
+  readonly clock: Clock;
+  /**
+   * Calls `changed` whenever a read may give another answer than before, or may fail. The call may
+   * come while an entry is being applied, so `changed` must not read at once.
+   */
+  subscribe(changed: () => void): Cancel;
+  /** The consistency with which a read includes all changes that were reported so far. */
+  consistency(): Consistency;
+}
+
+/** A fact about proposers, not state of the module: each goes with its proposer. */
+const CHANGES = new WeakMap<object, StateChanges>();
+
+export function offerStateChanges(proposer: object, changes: StateChanges | undefined): void {
+  if (changes !== undefined) CHANGES.set(proposer, changes);
+}
+
+export function stateChangesOf(proposer: object): StateChanges | undefined {
+  return CHANGES.get(proposer);
+}
