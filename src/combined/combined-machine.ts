@@ -6,6 +6,7 @@ import type {
   Quota,
   SnapshotMeta,
   SnapshotSource,
+  StartedMemberInfo,
   StateMachine,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
@@ -180,9 +181,9 @@ export class CombinedMachine<P extends Parts>
     }
   }
 
-  memberStarted(): void {
+  memberStarted(member?: StartedMemberInfo): void {
     this.#machineVersion = 1;
-    for (const part of this.#parts.values()) part.memberStarted?.();
+    for (const part of this.#parts.values()) part.memberStarted?.(member);
   }
 
   memberClosing(): Promise<void> | undefined {

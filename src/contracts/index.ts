@@ -45,6 +45,7 @@ export type {
   Quota,
   SnapshotMeta,
   SnapshotSource,
+  StartedMemberInfo,
   StateMachine,
 } from './state-machine.ts';
 export type { AskOptions, SyncAnswer, SyncCarrier } from './sync-carrier.ts';

@@ -17,13 +17,15 @@ import {
   QUERY,
   REFUSED,
 } from './envelopes.ts';
+import { type CallMethod, InputChecks, remaining } from './input-checks.ts';
 import { openReply } from './open-reply.ts';
 
 type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply> & {
+  /** The name of the machine in `openCluster`. */
+  readonly machineName?: string;
   status?(): { readonly machineUpgrade?: string };
   metrics?(): { readonly health: { readonly waitingVersions?: readonly WaitingVersion[] } };
 };
-type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
 
 const PROPOSER = withMethods('propose');
 /** How long a call waits for a version that may be about to be in force, as in a new cluster. */
@@ -39,11 +41,14 @@ export function createBinder({ commands, queries }: CheckedDefinition): (to: unk
     if (known !== undefined) return known;
     const caller = new MachineCaller(target as CallTarget);
     const methods: [string, CallMethod][] = [];
-    for (const [name, { since }] of commands) {
-      methods.push([name, (input, options) => caller.command(name, since, input, options)]);
+    const checks = new InputChecks((target as CallTarget).machineName);
+    for (const [name, { input: schema, since }] of commands) {
+      const send: CallMethod = (input, options) => caller.command(name, since, input, options);
+      methods.push([name, checks.command(name, schema, send)]);
     }
-    for (const [name, { since }] of queries) {
-      methods.push([name, (input, options) => caller.query(name, since, input, options)]);
+    for (const [name, { input: schema, since }] of queries) {
+      const send: CallMethod = (input, options) => caller.query(name, since, input, options);
+      methods.push([name, checks.query(name, schema, send)]);
     }
     const calls = Object.fromEntries(methods);
     callers.set(target as object, calls);
@@ -65,7 +70,7 @@ class MachineCaller {
   /** The usual call is no async function, which would add a tenth to its cost. */
   command(name: string, since: number, input: unknown, options?: WaitOptions): Promise<unknown> {
     try {
-      const call = callOf(name, since, input);
+      const call = callOf(name, since, input, this.#target.machineName);
       if (since > 1 || (this.#canRead && !this.#commands.has(name))) {
         return this.#carefulCommand(call, options);
       }
@@ -96,7 +101,7 @@ class MachineCaller {
       const message = `${name}: a session answers no queries; call it on the node`;
       throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
     }
-    const call = callOf(name, QUERY, input);
+    const call = callOf(name, QUERY, input, this.#target.machineName);
     const startMs = given === undefined ? 0 : systemClock.now();
     let reply = await this.#target.read(call, given);
     if (isEarly(reply) && (await this.#awaitVersion(name, since, remaining(given, startMs)))) {
@@ -157,11 +162,4 @@ class MachineCaller {
 /** True if the call was refused because its version is not in force. */
 function isEarly(reply: MachineReply | undefined): boolean {
   return reply?.[0] === REFUSED && reply[1] === 'version';
-}
-
-/** The same options, with what is left of their time. */
-function remaining<O extends WaitOptions>(options: O | undefined, startMs: number): O | undefined {
-  if (options?.timeoutMs === undefined) return options;
-  const timeoutMs = Math.max(1, Math.ceil(options.timeoutMs - (systemClock.now() - startMs)));
-  return Object.assign({}, options, { timeoutMs });
 }

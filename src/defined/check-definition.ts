@@ -1,6 +1,6 @@
 // Checks what `defineMachine` is given, and brings its functions into one form.
 import { isAsyncFunction, isGeneratorFunction } from 'node:util/types';
-import { checkText, invalidOption } from '../host/index.ts';
+import { checkText, invalidOption, SCHEMA, type StandardSchema } from '../host/index.ts';
 import {
   BOOLEAN,
   checkArgument,
@@ -15,6 +15,7 @@ import {
 export interface NamedFunction {
   readonly since: number;
   readonly whenFull?: boolean | undefined;
+  readonly input?: StandardSchema | undefined;
   readonly run: (state: unknown, input: unknown, context: unknown) => unknown;
 }
 
@@ -22,8 +23,9 @@ export interface CheckedDefinition {
   readonly state: () => unknown;
   readonly commands: ReadonlyMap<string, NamedFunction>;
   readonly queries: ReadonlyMap<string, NamedFunction>;
+  readonly timers: ReadonlyMap<string, NamedFunction>;
   readonly version: number;
-  readonly migrate: ((state: unknown, from: number) => unknown) | undefined;
+  readonly migrate: ((state: unknown, from: number, context: unknown) => unknown) | undefined;
 }
 
 const MAX_NAME_BYTES = 255;
@@ -35,7 +37,7 @@ const SYNCHRONOUS: Rule = {
     FUNCTION.accepts(value) && !isAsyncFunction(value) && !isGeneratorFunction(value),
 };
 
-const QUERY = { since: wholeNumber(1), run: SYNCHRONOUS };
+const QUERY = { since: wholeNumber(1), input: SCHEMA, run: SYNCHRONOUS };
 const COMMAND = { ...QUERY, whenFull: BOOLEAN };
 
 /** Throws ERR_INVALID_OPTION. */
@@ -44,6 +46,7 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     state: SYNCHRONOUS,
     commands: HANDLERS,
     queries: HANDLERS,
+    timers: HANDLERS,
     version: wholeNumber(1, MAX_VERSION),
     migrate: SYNCHRONOUS,
   });
@@ -64,7 +67,8 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     if (!commands.has(name)) continue;
     throw invalidOption('defineMachine: the name of a query', name, 'a name that no command has');
   }
-  return { state, commands, queries, version, migrate };
+  const timers = checkHandlers('timers', given.timers ?? {}, version);
+  return { state, commands, queries, timers, version, migrate };
 }
 
 function checkHandlers(kind: string, given: object, version: number): Map<string, NamedFunction> {
@@ -76,11 +80,11 @@ function checkHandlers(kind: string, given: object, version: number): Map<string
       throw invalidOption(`defineMachine: a name in ${kind}`, name, accepted);
     }
     const path = `defineMachine: ${kind}.${name}`;
-    const isVersioned = isObject(value);
+    const isVersioned = isObject(value) && kind !== 'timers';
     const long: NamedFunction = isVersioned ? (value as NamedFunction) : { run: value, since: 1 };
     if (isVersioned) checkOptions(path, value, kind === 'commands' ? COMMAND : QUERY);
-    const { run, whenFull } = long;
-    const since = long.since ?? (whenFull === undefined ? undefined : 1);
+    const { input, run, whenFull } = long;
+    const since = long.since ?? ((whenFull ?? input) === undefined ? undefined : 1);
     checkArgument(isVersioned ? `${path}.run` : path, run, SYNCHRONOUS);
     if (!(since <= version)) {
       throw invalidOption(
@@ -89,7 +93,7 @@ function checkHandlers(kind: string, given: object, version: number): Map<string
         `a whole number up to version, which is ${version}`,
       );
     }
-    handlers.set(name, { run, since, whenFull });
+    handlers.set(name, { input, run, since, whenFull });
   }
   return handlers;
 }

@@ -8,14 +8,19 @@ import type {
   DefinedMachine,
   MachineDefinition,
   QueryHandlers,
+  Synchronous,
 } from './definition.ts';
 import { callOf, QUERY } from './envelopes.ts';
 import { FunctionMachine } from './function-machine.ts';
+import type { InferredDefinition, Signature } from './inference.ts';
+import { checkAtOnce } from './input-checks.ts';
 import { findUnrepeatable } from './machine-code.ts';
 
 /**
  * Defines a state machine by a state and plain functions. Snapshots, digests and the types of the
  * calls follow from them. The state, inputs and results may hold whatever `msgpackr` encodes.
+ *
+ * Commands set `timers` with `context.after`, and an `input` schema checks the input of a call.
  *
  * An error that a command throws reaches its caller as a `MachineError`. Changes made before the
  * throw stay, so check first and change afterwards.
@@ -49,20 +54,43 @@ import { findUnrepeatable } from './machine-code.ts';
  */
 export function defineMachine<
   S extends object,
+  C,
+  Q = unknown,
+  T = unknown,
+  CNames extends string = never,
+  QNames extends string = never,
+  TNames extends string = never,
+  CSchemas = unknown,
+  QSchemas = unknown,
+  None extends [] = [],
+>(
+  definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None>,
+): DefinedMachine<{ [N in keyof C]: Signature<C[N]> }, { [N in keyof Q]: Signature<Q[N]> }, S>;
+/** The same with written type arguments. The names and inputs of timers are not checked. */
+export function defineMachine<
+  S extends object,
   C extends CommandHandlers<S>,
   Q extends QueryHandlers<S>,
+  T = unknown,
 >(
-  definition: MachineDefinition<S, C, Q>,
-): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S> {
+  definition: MachineDefinition<S, C, Q> & { readonly timers?: (T & Synchronous<T>) | undefined },
+): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S>;
+export function defineMachine(definition: unknown): unknown {
   const checked = checkDefinition(definition);
   const { commands, queries, version } = checked;
   const warning = findUnrepeatable(checked);
   if (warning !== undefined) new HostMistakes(silentLogger).warn('unrepeatable', warning);
   const call = (name: string, input?: unknown) => {
-    const since = queries.has(name) ? QUERY : commands.get(name)?.since;
-    if (since !== undefined) return callOf(name, since, input);
-    throw invalidOption('call: name', name, [...commands.keys(), ...queries.keys()].join(', '));
+    const handler = queries.get(name) ?? commands.get(name);
+    if (handler === undefined) {
+      throw invalidOption('call: name', name, [...commands.keys(), ...queries.keys()].join(', '));
+    }
+    return callOf(
+      name,
+      queries.has(name) ? QUERY : handler.since,
+      checkAtOnce(name, handler, input),
+    );
   };
   const create = () => new FunctionMachine(checked);
-  return { version, create, call, on: createBinder(checked) } as never;
+  return { version, create, call, on: createBinder(checked) };
 }

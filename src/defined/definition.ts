@@ -6,15 +6,19 @@ import type {
   StateMachine,
   WaitOptions,
 } from '../contracts/index.ts';
+import type { StandardSchema } from '../host/index.ts';
 import type { MachineCall, MachineReply } from './envelopes.ts';
 
 /**
- * A command or a query, alone or with the version of the machine that added it. Calls are refused
- * until version `since` is in force.
+ * A command or a query, alone or with settings. Calls are refused until version `since` of the
+ * machine is in force. The schema `input` checks each call in its caller; `run` gets its output.
  *
  * @category Defined machines
  */
-export type Versioned<F> = F | { readonly since: number; readonly run: F };
+export type Versioned<F> =
+  | F
+  | { readonly since: number; readonly input?: StandardSchema; readonly run: F }
+  | { readonly since?: number; readonly input: StandardSchema; readonly run: F };
 
 /**
  * The commands of a defined machine, by name. Each changes the state `S` in place.
@@ -22,8 +26,47 @@ export type Versioned<F> = F | { readonly since: number; readonly run: F };
  * @category Defined machines
  */
 export type CommandHandlers<S> = Readonly<
-  Record<string, CommandHandler<(state: S, input: never, context: ApplyContext) => unknown>>
+  Record<string, CommandHandler<(state: S, input: never, context: CommandContext) => unknown>>
 >;
+
+/**
+ * The timers of a defined machine, by name. Each changes the state `S` in place, as a command does.
+ *
+ * @category Defined machines
+ */
+export type TimerHandlers<S> = Readonly<
+  Record<string, (state: S, input: never, context: CommandContext) => unknown>
+>;
+
+/**
+ * What a command, a timer or a migration may depend on, and how it sets timers. `A` is the type
+ * of `after`, which `defineMachine` infers from `timers`.
+ *
+ * @category Defined machines
+ */
+export interface CommandContext<A = SetTimer> extends ApplyContext {
+  /**
+   * `after(delayMs, name, input)` runs the function `name` of `timers` once, with a copy of
+   * `input`, when `delayMs` of log time have passed. It returns the timer's id, a number from 1.
+   *
+   * Throws ERR_INVALID_OPTION for an unknown name and for a negative or endless delay, and
+   * ERR_COMMAND_ENCODING for an input that cannot be saved.
+   */
+  readonly after: A;
+  /** Cancels a timer. Returns false if it has fired or was cancelled, and for undefined. */
+  readonly cancel: (timer: number | undefined) => boolean;
+}
+
+/**
+ * The type of `context.after`, for the timers `T` with the names `N`.
+ *
+ * @category Defined machines
+ */
+export type SetTimer<N extends string = string, T = unknown> = <K extends N>(
+  delayMs: number,
+  name: K,
+  ...input: K extends keyof T ? InputOf<T[K]> : [input?: unknown]
+) => number;
 
 /**
  * A command. With `whenFull`, it is accepted even when the state has reached its quota, so mark
@@ -33,7 +76,12 @@ export type CommandHandlers<S> = Readonly<
  */
 export type CommandHandler<F> =
   | Versioned<F>
-  | { readonly since?: number; readonly whenFull: boolean; readonly run: F };
+  | {
+      readonly since?: number;
+      readonly input?: StandardSchema;
+      readonly whenFull: boolean;
+      readonly run: F;
+    };
 
 /**
  * The queries of a defined machine, by name. They must not change the state `S`.
@@ -69,6 +117,11 @@ export interface MachineDefinition<S, C, Q> {
   readonly commands: C & Synchronous<C>;
   /** The functions that read the state. They must be synchronous. */
   readonly queries?: (Q & Synchronous<Q>) | undefined;
+  /**
+   * The functions that `context.after` runs. Each timer fires once, in the order of due times and
+   * then of creation. One that throws is logged, and not repeated.
+   */
+  readonly timers?: TimerHandlers<NoInfer<S>> | undefined;
   /** The newest version that this code supports: a whole number from 1. Default 1. */
   readonly version?: number | undefined;
   /**
@@ -76,8 +129,9 @@ export interface MachineDefinition<S, C, Q> {
    * changes the state in place or returns a new one. If it throws, the machine is suspended; on a
    * `RaftNode`, the member stops.
    */
-  // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
-  readonly migrate?: ((state: NoInfer<S>, from: number) => NoInfer<S> | void) | undefined;
+  readonly migrate?:
+    | ((state: NoInfer<S>, from: number, context: CommandContext) => Migrated<S>)
+    | undefined;
 }
 
 /**
@@ -105,10 +159,7 @@ export interface DefinedMachine<C, Q, S = unknown> {
   /** Creates the state machine for one member. It needs no `codec`. */
   readonly create: () => MachineInstance<S>;
   /** Returns a command or a query as plain data, for `stateMachineSuite` and `simulate`. */
-  call<N extends keyof (C & Q) & string>(
-    name: N,
-    ...input: InputOf<RunOf<(C & Q)[N]>>
-  ): MachineCall;
+  call<N extends keyof (C & Q) & string>(name: N, ...input: ArgumentOf<(C & Q)[N]>): MachineCall;
   /** Returns the commands and queries as methods that call through a node or another proposer. */
   on(
     proposer: Proposer<MachineCall, MachineReply, MachineCall, MachineReply>,
@@ -137,16 +188,19 @@ export type CallsOf<M> =
  *
  * @category Defined machines
  */
-export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<RunOf<C[N]>, WaitOptions> };
+export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<C[N], WaitOptions> };
 
 /**
  * A method for each query. It takes the query's input and resolves to its answer.
  *
  * @category Defined machines
  */
-export type QueryCalls<Q> = { readonly [N in keyof Q]: CallOf<RunOf<Q[N]>, ReadOptions> };
+export type QueryCalls<Q> = { readonly [N in keyof Q]: CallOf<Q[N], ReadOptions> };
 
-type RunOf<H> = H extends { readonly run: infer F } ? F : H;
+// biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
+export type Migrated<S> = NoInfer<S> | void;
+
+export type RunOf<H> = H extends { readonly run: infer F } ? F : H;
 
 type InputOf<F> = F extends (state: never, ...rest: infer P) => unknown
   ? P extends []
@@ -158,11 +212,17 @@ type InputOf<F> = F extends (state: never, ...rest: infer P) => unknown
         : [input: P[0]]
   : never;
 
-type CallOf<F, O> = F extends (...args: never) => infer R
-  ? (...args: [...InputOf<F>, options?: O]) => Promise<R>
-  : never;
+/** A caller passes what the schema accepts, if there is one. */
+export type ArgumentOf<H> = H extends { readonly input: StandardSchema<infer In, unknown> }
+  ? InputOf<(state: never, input: In) => unknown>
+  : InputOf<RunOf<H>>;
 
-type Synchronous<H> = {
+type CallOf<H, O> =
+  RunOf<H> extends (...args: never) => infer R
+    ? (...args: [...ArgumentOf<H>, options?: O]) => Promise<R>
+    : never;
+
+export type Synchronous<H> = {
   readonly [N in keyof H]: RunOf<H[N]> extends (...args: never) => infer R
     ? 0 extends 1 & R
       ? unknown

@@ -56,13 +56,14 @@ export interface MachineDescription {
 }
 
 /** Throws ERR_COMMAND_ENCODING. */
-export function callOf(name: string, since: number, input: unknown): MachineCall {
+export function callOf(name: string, since: number, input: unknown, machine?: string): MachineCall {
   try {
     return [name, since, wrap(input, 'input')];
   } catch (error) {
     if (!(error instanceof UnsupportedValue)) throw error;
     const details = { outcome: 'not-applied', cause: error } as const;
-    throw new CoxswainError('ERR_COMMAND_ENCODING', `${name}: ${error.message}`, details);
+    const message = `${subjectOf(machine, name)}: ${error.message}`;
+    throw new CoxswainError('ERR_COMMAND_ENCODING', message, details);
   }
 }
 
@@ -108,4 +109,9 @@ function copyTree(value: unknown): unknown {
   const copy = { ...value };
   for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyTree(copy[key]);
   return copy;
+}
+
+/** How an error about a call begins. A machine has a name only in `openCluster`. */
+export function subjectOf(machine: string | undefined, call: string): string {
+  return machine === undefined ? call : `${machine}.${call}`;
 }

@@ -1,12 +1,13 @@
 // The state machine behind `defineMachine`: it runs the host's functions on one state.
-//
-// Snapshot: format u8 · the version of the state u32 · the state. Format 1 has it as `msgpackr()`
-// encodes it. Format 2 has it in slices, and is written by `openCluster` once all members read it.
 import { createHash } from 'node:crypto';
-import type { ApplyContext, OwnCommandContext, StateMachine } from '../contracts/index.ts';
+import type {
+  ApplyContext,
+  OwnCommandContext,
+  StartedMemberInfo,
+  StateMachine,
+} from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { invalidOption, isThenable } from '../host/index.ts';
-import { frameError } from '../lib/bytes.ts';
+import { HostMistakes, invalidOption, isThenable, silentLogger } from '../host/index.ts';
 import { isObject } from '../lib/check-arguments.ts';
 import { decodeValue, encodeValue, UnsupportedValue } from '../msgpackr/index.ts';
 import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
@@ -20,15 +21,38 @@ import {
   REFUSED,
   RETURNED,
   replyOf,
+  subjectOf,
   unwrap,
 } from './envelopes.ts';
 import { codeOf, type MachineCode } from './machine-code.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
+import {
+  headerOf,
+  readMachine,
+  SLICED_FORMAT,
+  timerChunks,
+  WHOLE_FORMAT,
+  withTimers,
+} from './machine-snapshot.ts';
 import { encodeSlices } from './slices/encode-slices.ts';
-import { SliceReader } from './slices/slice-reader.ts';
+import { Scheduler } from './timers/scheduler.ts';
+import type { PendingTimer } from './timers/timers.ts';
 
-const [WHOLE_FORMAT, SLICED_FORMAT] = [1, 2];
-const HEADER_BYTES = 5;
+export interface TimerFailure {
+  readonly error: unknown;
+}
+
+/** What `openCluster` gives a machine that it runs. */
+export interface MachineRunner {
+  readonly name: string;
+  fired(timer: string, index: number, failure: TimerFailure | undefined): void;
+}
+
+/**
+ * A leader logs a tick at most once in a heartbeat. Commands fire timers too, so that those keep
+ * up with any rate of commands that set a few each.
+ */
+const [TIMERS_PER_TICK, TIMERS_PER_COMMAND] = [1000, 4];
 const MALFORMED: MachineReply = [
   REFUSED,
   'malformed',
@@ -41,7 +65,10 @@ export class FunctionMachine
   readonly version: number;
   readonly returnsCopies = true;
   readonly ownCommand?: (context: OwnCommandContext) => MachineCall | undefined;
+  runner: MachineRunner | undefined;
   readonly #definition: CheckedDefinition;
+  readonly #scheduler: Scheduler;
+  #mistakes = new HostMistakes(silentLogger);
   readonly #first: Uint8Array;
   #state: unknown;
   /** The version to which the state has been migrated. */
@@ -50,6 +77,9 @@ export class FunctionMachine
   /** Throws ERR_INVALID_OPTION if the first state is no object, or cannot be saved. */
   constructor(definition: CheckedDefinition) {
     this.#definition = definition;
+    this.#scheduler = new Scheduler(definition.timers, (call) =>
+      subjectOf(this.runner?.name, call),
+    );
     this.version = definition.version;
     this.#first = encodeFirstState(definition);
     // A copy, so members in one process share nothing even if `state` returns a constant.
@@ -65,6 +95,10 @@ export class FunctionMachine
     return this.#state;
   }
 
+  get pendingTimers(): number {
+    return this.#scheduler.timers.size;
+  }
+
   get code(): MachineCode {
     return codeOf(this.#definition, this.#first);
   }
@@ -76,7 +110,7 @@ export class FunctionMachine
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
   apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
-    if (context.machineVersion > this.#stateVersion) this.#migrate(context.machineVersion);
+    if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
     const [name, since, input] = call;
     // The simulator sends some reads through the log.
@@ -92,7 +126,14 @@ export class FunctionMachine
         'and since, and an old one must not be removed';
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
     }
-    return this.#run(handler, input, context, context.session !== undefined && !keepsMessages);
+    this.#fireTimers(context, TIMERS_PER_COMMAND);
+    const { session } = context;
+    try {
+      const own = this.#scheduler.begin(name, context, session);
+      return this.#run(handler, input, own, session !== undefined && !keepsMessages);
+    } finally {
+      this.#scheduler.end();
+    }
   }
 
   query(call: MachineCall): MachineReply {
@@ -116,47 +157,89 @@ export class FunctionMachine
     return this.#run(handler, input, { machineVersion }, false);
   }
 
-  snapshot(): readonly Uint8Array[] {
-    return [this.#header(WHOLE_FORMAT), encodeValue(this.#state, 'state')];
+  nextDeadlineMs(): number | undefined {
+    return this.#scheduler.timers.first?.dueMs;
   }
 
-  /** A snapshot of format 2: the header, and the slices that follow it. */
-  slices(): readonly [header: Uint8Array, slices: ReturnType<typeof encodeSlices>] {
-    return [this.#header(SLICED_FORMAT), encodeSlices(this.#state)];
+  tick(context: ApplyContext): void {
+    if (context.machineVersion > this.#stateVersion) this.#migrate(context);
+    this.#fireTimers(context, TIMERS_PER_TICK);
+  }
+
+  memberStarted(member?: StartedMemberInfo): void {
+    if (member !== undefined) this.#mistakes = new HostMistakes(member.logger);
+  }
+
+  snapshot(): readonly Uint8Array[] {
+    return [...timerChunks(this.#scheduler.timers), ...this.#wholeState()];
+  }
+
+  /**
+   * A snapshot with the state in slices: what precedes the header, the header, and the slices.
+   * The summary includes the timers.
+   */
+  slices(): readonly [Iterable<Uint8Array>, Uint8Array, ReturnType<typeof encodeSlices>] {
+    const { timers } = this.#scheduler;
+    const header = headerOf(SLICED_FORMAT, this.#stateVersion);
+    return [timerChunks(timers), header, withTimers(encodeSlices(this.#state), timers)];
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const [all, slices] = [[] as Uint8Array[], new SliceReader()];
-    let header = Buffer.alloc(0);
-    for await (const chunk of chunks) {
-      const missing = HEADER_BYTES - header.length;
-      if (missing > 0) header = Buffer.concat([header, chunk.subarray(0, missing)]);
-      if (header[0] === SLICED_FORMAT) slices.add(chunk.subarray(missing));
-      else all.push(chunk.subarray(missing));
-    }
-    const [format] = header;
-    if (header.length < HEADER_BYTES || (format !== WHOLE_FORMAT && format !== SLICED_FORMAT)) {
-      throw frameError('the snapshot is not from a defined machine, or is from a newer release');
-    }
-    const version = header.readUInt32BE(1);
+    const { state, timers, version } = await readMachine(chunks);
     if (version > this.version) {
       const message = `the snapshot has version ${version}, but this code supports ${this.version}`;
       throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
     }
-    this.#state = format === SLICED_FORMAT ? slices.state : decodeValue(Buffer.concat(all));
+    this.#state = state;
     this.#stateVersion = version;
+    this.#scheduler.timers = timers;
   }
 
   digest(): string {
+    const { timers } = this.#scheduler;
     const hash = createHash('sha256');
-    for (const chunk of this.snapshot()) hash.update(chunk);
+    for (const chunk of this.#wholeState()) hash.update(chunk);
+    if (timers.lastId > 0) hash.update(timers.digest);
     return hash.digest('hex');
   }
 
-  #header(format: number): Uint8Array {
-    const header = Buffer.of(format, 0, 0, 0, 0);
-    header.writeUInt32BE(this.#stateVersion, 1);
-    return header;
+  #wholeState(): readonly Uint8Array[] {
+    return [headerOf(WHOLE_FORMAT, this.#stateVersion), encodeValue(this.#state, 'state')];
+  }
+
+  /** How many fire must not depend on the time that they take, which differs between members. */
+  #fireTimers(entry: ApplyContext, most: number): void {
+    const { timers } = this.#scheduler;
+    for (let left = most; left > 0; left--) {
+      const timer = timers.first;
+      if (timer === undefined || timer.dueMs > entry.timeMs) return;
+      const handler = this.#definition.timers.get(timer.name);
+      if (handler === undefined) throw lacksTimer(timer.name);
+      timers.delete(timer.id);
+      const failure = this.#fire(handler, timer, entry);
+      if (this.runner !== undefined) this.runner.fired(timer.name, entry.index, failure);
+      else if (failure !== undefined) {
+        const fields = { timer: timer.name };
+        this.#mistakes.tell('a timer threw, and is not repeated', failure.error, fields);
+      }
+    }
+  }
+
+  #fire(
+    { run }: NamedFunction,
+    timer: PendingTimer,
+    entry: ApplyContext,
+  ): TimerFailure | undefined {
+    try {
+      const context = this.#scheduler.begin(timer.name, entry, undefined);
+      if (!isPromised(run(this.#state, unwrap(timer.input), context))) return undefined;
+      return { error: new TypeError('it returned a promise; timers must be synchronous') };
+    } catch (error) {
+      if (isExhaustion(error)) throw error;
+      return { error };
+    } finally {
+      this.#scheduler.end();
+    }
   }
 
   #run(
@@ -179,9 +262,7 @@ export class FunctionMachine
       if (isExhaustion(error)) throw error;
       return replyToError(error, isStored);
     }
-    if (isThenable(result)) {
-      // An unhandled rejection would end the process of every member.
-      Promise.resolve(result).catch(() => undefined);
+    if (isPromised(result)) {
       return [REFUSED, 'result', 'it returned a promise; commands and queries must be synchronous'];
     }
     try {
@@ -192,13 +273,33 @@ export class FunctionMachine
     }
   }
 
-  #migrate(to: number): void {
+  #migrate(entry: ApplyContext): void {
     const { migrate } = this.#definition;
-    for (; this.#stateVersion < to; this.#stateVersion++) {
-      const next = migrate?.(this.#state, this.#stateVersion);
-      if (next !== undefined) this.#state = checkState('the result of migrate', next);
+    try {
+      const context = this.#scheduler.begin('migrate', entry, undefined);
+      for (; this.#stateVersion < entry.machineVersion; this.#stateVersion++) {
+        const next = migrate?.(this.#state, this.#stateVersion, context);
+        if (next !== undefined) this.#state = checkState('the result of migrate', next);
+      }
+    } finally {
+      this.#scheduler.end();
     }
   }
+}
+
+function isPromised(result: unknown): boolean {
+  if (!isThenable(result)) return false;
+  // An unhandled rejection would end the process of every member.
+  Promise.resolve(result).catch(() => undefined);
+  return true;
+}
+
+/** Other members may have the timer and run it, and dropping it would lose it. */
+function lacksTimer(name: string): CoxswainError {
+  const message =
+    `the timer '${name}' is due, but this code lacks it; start this member with code that has ` +
+    'it. A timer must not be removed or renamed while one is pending';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
 }
 
 function encodeFirstState({ state }: CheckedDefinition): Uint8Array {

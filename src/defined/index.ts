@@ -3,6 +3,7 @@ export type {
   AnyDefinedMachine,
   CallsOf,
   CommandCalls,
+  CommandContext,
   CommandHandler,
   CommandHandlers,
   DefinedMachine,
@@ -11,6 +12,8 @@ export type {
   QueryCalls,
   QueryContext,
   QueryHandlers,
+  SetTimer,
+  TimerHandlers,
   Versioned,
 } from './definition.ts';
 export {
@@ -26,6 +29,8 @@ export {
   THREW,
   withheld,
 } from './envelopes.ts';
-export { FunctionMachine } from './function-machine.ts';
-export { MachineError } from './machine-error.ts';
+export { foldValue, mix } from './fold-value.ts';
+export { FunctionMachine, type TimerFailure } from './function-machine.ts';
+export type { InferredDefinition } from './inference.ts';
+export { MachineError, replyToError } from './machine-error.ts';
 export type { StateSummary } from './slices/encode-slices.ts';

@@ -9,30 +9,34 @@ export interface MachineCode {
   /** The fingerprint of the first state. */
   readonly state: string;
   readonly commands: readonly (readonly [name: string, since: number, fingerprint: string])[];
+  readonly timers?: readonly (readonly [name: string, fingerprint: string])[];
 }
 
 const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/gm;
 const UNREPEATABLE = /\bDate\.now\(|\bnew Date\(\s*\)|\bMath\.random\(|\brandomUUID\)?\(/;
 
-export function codeOf({ commands, version }: CheckedDefinition, first: Uint8Array): MachineCode {
+export function codeOf(definition: CheckedDefinition, first: Uint8Array): MachineCode {
+  const { commands, timers, version } = definition;
+  const printOf = (run: unknown) => fingerprintOf(sourceOf(run).replace(/\s+/g, ' '));
   return {
     version,
     state: fingerprintOf(first),
-    commands: [...commands].map(([name, { run, since }]) => {
-      return [name, since, fingerprintOf(sourceOf(run).replace(/\s+/g, ' '))];
-    }),
+    commands: [...commands].map(([name, { run, since }]) => [name, since, printOf(run)]),
+    ...(timers.size > 0 && { timers: [...timers].map(([name, { run }]) => [name, printOf(run)]) }),
   };
 }
 
-/** Returns a warning if a command reads the clock or draws a random number by itself. */
-export function findUnrepeatable({ commands }: CheckedDefinition): string | undefined {
-  const found = [...commands].flatMap(([name, { run }]) => {
+/** Returns a warning if a command or a timer reads the clock or draws a random number by itself. */
+export function findUnrepeatable({ commands, timers }: CheckedDefinition): string | undefined {
+  const all = [...commands, ...timers];
+  const found = all.flatMap(([name, { run }], at) => {
     const [call] = UNREPEATABLE.exec(sourceOf(run)) ?? [];
-    return call === undefined ? [] : [`'${name}' calls ${call.replace(/\)?\(.*/s, '()')}`];
+    const what = `the ${at < commands.size ? 'command' : 'timer'} '${name}'`;
+    return call === undefined ? [] : [`${what} calls ${call.replace(/\)?\(.*/s, '()')}`];
   });
   if (found.length === 0) return undefined;
   return (
-    `defineMachine: the command ${found.join(', and ')}, which gives each member another value. ` +
+    `defineMachine: ${found.join(', and ')}, which gives each member another value. ` +
     'Use context.wallMs, context.timeMs or context.random(), or pass the value as the input'
   );
 }

@@ -3,14 +3,18 @@ import {
   type AnyDefinedMachine,
   type ApplyContext,
   type CallsOf,
+  type CommandContext,
   combineMachines,
   createMemoryCluster,
   defineMachine,
+  type MachineDefinition,
   partOf,
 } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { simulate } from 'coxswain/testkit';
+import * as v from 'valibot';
 import { describe, expectTypeOf, test } from 'vitest';
+import { z } from 'zod';
 
 const Bank = defineMachine({
   state: () => new Map<string, bigint>(),
@@ -21,7 +25,7 @@ const Bank = defineMachine({
   },
   commands: {
     pay(accounts, { to, cents }: { to: string; cents: bigint }, context) {
-      expectTypeOf(context).toEqualTypeOf<ApplyContext>();
+      expectTypeOf(context).toExtend<ApplyContext>();
       accounts.set(to, cents);
       return cents;
     },
@@ -106,6 +110,86 @@ describe('a defined machine', () => {
       workload: { next: () => Bank.call('clear') },
       invariant: ({ state }) => expectTypeOf(state).toEqualTypeOf<Map<string, bigint>>(),
     });
+  });
+});
+
+describe('timers and schemas', () => {
+  const Seats = defineMachine({
+    state: () => ({ held: new Map<string, number>() }),
+    version: 2,
+    migrate(_state, _from, context) {
+      // @ts-expect-error a seat is a string
+      context.after(1, 'release', 1);
+    },
+    commands: {
+      hold: {
+        input: z.object({ seat: z.string(), by: z.string().default('guest') }),
+        run({ held }, { seat, by }, context) {
+          expectTypeOf(by).toBeString();
+          held.set(seat, context.after(600_000, 'release', seat));
+          // @ts-expect-error a seat is a string
+          context.after(1, 'release', 5);
+          // @ts-expect-error the input is missing
+          context.after(1, 'release');
+          // @ts-expect-error no timer has this name
+          context.after(1, 'relase', seat);
+          return context.timeMs;
+        },
+      },
+      remind: (_state, seat: string, context) => context.after(1, 'release', seat),
+      // @ts-expect-error no timer has this name
+      forget: (_state, _input, context) => context.after(1, 'forget'),
+      annotated: (_state, _input: undefined, context: CommandContext) => context.cancel(1),
+      earlier: (_state, _input: undefined, context: ApplyContext) => context.index,
+    },
+    timers: {
+      release: ({ held }, seat: string) => held.delete(seat),
+      sweep(_state, _input, context) {
+        context.after(1000, 'sweep');
+        // @ts-expect-error a seat is a string
+        context.after(1000, 'release', 5);
+      },
+    },
+    queries: {
+      isHeld: {
+        input: v.pipe(v.number(), v.transform(String)),
+        run: ({ held }, seat) => held.has(seat),
+      },
+    },
+  });
+  const seats = {} as CallsOf<typeof Seats>;
+
+  test('a caller passes the input of a schema, and the function gets its output', () => {
+    expectTypeOf(seats.hold({ seat: 'a' })).resolves.toBeNumber();
+    expectTypeOf(seats.remind('a')).resolves.toBeNumber();
+    expectTypeOf(seats.isHeld(1)).resolves.toBeBoolean();
+    // @ts-expect-error the seat is missing
+    void seats.hold({ by: 'a' });
+    // @ts-expect-error the schema takes a number
+    void seats.isHeld('1');
+    // @ts-expect-error the schema takes a number
+    Seats.call('isHeld', '1');
+    expectTypeOf(seats).not.toHaveProperty('release');
+  });
+
+  test('a timer must be synchronous', () => {
+    // @ts-expect-error a timer must not be async
+    defineMachine({ state: () => ({ n: 0 }), commands: {}, timers: { up: async (s) => ++s.n } });
+  });
+
+  test('a definition may have a written type, and its state may be a method', () => {
+    type State = { n: number };
+    type Commands = { add: (state: State, n: number) => number };
+    type Written = MachineDefinition<State, Commands, Record<never, never>>;
+    expectTypeOf(defineMachine({} as Written).call).toBeCallableWith('add', 1);
+    defineMachine<State, Commands, Record<never, never>>({} as Written);
+    const Count = defineMachine({
+      state() {
+        return { n: 0 };
+      },
+      commands: { up: (state) => ++state.n },
+    });
+    expectTypeOf(({} as CallsOf<typeof Count>).up()).resolves.toBeNumber();
   });
 });
 

@@ -67,7 +67,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: ['node:crypto'],
   },
   defined: {
-    imports: ['live-queries', 'msgpackr', 'contracts', 'host', ...LEAVES],
+    imports: ['live-queries', 'msgpack', 'msgpackr', 'contracts', 'host', ...LEAVES],
     packages: ['node:crypto', 'node:util'],
   },
   host: { imports: LEAVES, types: ['contracts'], packages: ['eventemitter3', 'node:*'] },

@@ -9,7 +9,7 @@ import type { AnyDefinedMachine, FunctionMachine, StateSummary } from '../../def
  */
 export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
   Pick<FunctionMachine, 'apply'> &
-  Partial<Pick<FunctionMachine, 'code' | 'slices' | 'whenFull'>>;
+  Partial<Pick<FunctionMachine, 'code' | 'pendingTimers' | 'runner' | 'slices' | 'whenFull'>>;
 
 export interface CapturedState extends StateSummary {
   /** The bytes for `restore`. Empty unless they were asked for. */
@@ -29,8 +29,8 @@ export function captureState(
   { clock, progressed }: CaptureParts,
 ): CapturedState | Promise<CapturedState> {
   if (machine.slices === undefined) return captureWhole(machine);
-  const [header, slices] = machine.slices();
-  const chunks = keepsChunks ? [header] : [];
+  const [timers, header, slices] = machine.slices();
+  const chunks = keepsChunks ? [...timers, header] : [];
   const advance = (): CapturedState | undefined => {
     try {
       const next = slices.next();

@@ -159,10 +159,7 @@ export class ClusterMachine
 
   tick(context: ApplyContext): void {
     this.#keys.tick(context);
-    for (const own of this.#inForce) {
-      if (own.machine.tick === undefined) continue;
-      own.change((its) => own.machine.tick?.(its), contextOf(context, own.version));
-    }
+    for (const own of this.#inForce) own.tick(contextOf(context, own.version));
   }
 
   ownCommand(context: OwnCommandContext): ClusterCommand | undefined {

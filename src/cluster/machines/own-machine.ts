@@ -14,19 +14,22 @@ import {
   type MachineReply,
   REFUSED,
   RETURNED,
+  replyToError,
+  type TimerFailure,
   withheld,
 } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
-import { Outcomes } from './outcomes.ts';
+import { type CallKind, Outcomes } from './outcomes.ts';
 import { Turnstile } from './turnstile.ts';
 
 /** The methods are called while the node applies an entry, so they must not call the node. */
 export interface MachineObserver {
-  /** A command is about to run, or, without its name, a query. */
-  called(own: OwnMachine, command: string | undefined, index: number): void;
+  /** A command or a query is about to run, or a timer has fired. */
+  called(own: OwnMachine, kind: CallKind | 'query', name: string, index: number): void;
+  timerFailed(own: OwnMachine, timer: string, index: number, error: unknown): void;
   suspended(own: OwnMachine, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
   failureOf(own: OwnMachine): CoxswainError | undefined;
@@ -61,6 +64,7 @@ type LoggedStep = readonly [step: Step, context: ApplyContext];
 
 const MAX_ITEMS_CHECKED_EACH = 2000;
 const STEPS_PER_TURN = 1000;
+const FIRED: MachineReply = [RETURNED, undefined];
 
 export class OwnMachine {
   readonly name: string;
@@ -80,6 +84,8 @@ export class OwnMachine {
   #isOutvoted = false;
   /** The steps since the entry whose state this member is receiving. */
   #missed: LoggedStep[] | undefined;
+  /** True while it repeats those steps, whose outcomes were reported before. */
+  #isRepeating = false;
 
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
   constructor(name: string, machine: Instance, from: number, parts: OwnMachineParts) {
@@ -88,6 +94,8 @@ export class OwnMachine {
     this.version = 0;
     this.outcomes = new Outcomes(from);
     this.#parts = parts;
+    const fired = this.#fired.bind(this);
+    if ('runner' in machine) machine.runner = { name, fired };
   }
 
   get isBusy(): boolean {
@@ -120,13 +128,25 @@ export class OwnMachine {
     void this.#turns.run(() => this.#take((own) => void step(own), context));
   }
 
+  /** A tick for a lease or another machine is no change, unless the state is being replaced. */
+  tick(context: ApplyContext): void {
+    if (this.machine.tick === undefined) return;
+    void this.#turns.run(() => {
+      const dueMs = this.machine.nextDeadlineMs?.() ?? Number.POSITIVE_INFINITY;
+      const isIdle = dueMs > context.timeMs && this.machine.pendingTimers !== undefined;
+      if (isIdle && this.#missed === undefined) return;
+      this.#take((own) => void this.machine.tick?.(own), context);
+      this.#checkIfSmall();
+    });
+  }
+
   /** Throws ERR_DIVERGED or ERR_STATE_MACHINE unless the machine is trusted. */
   query(call: MachineCall): MachineReply | Promise<MachineReply> {
     if (call?.[0] === '') return this.#describe(call);
     return this.#turns.run(() => {
       if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
       this.queries++;
-      this.#parts.observer()?.called(this, undefined, 0);
+      this.#parts.observer()?.called(this, 'query', call?.[0], 0);
       return this.#explained(this.machine.query(call));
     });
   }
@@ -197,7 +217,9 @@ export class OwnMachine {
         this.#suspend(cause, context.index);
       }
       for (const [at, [step, logged]] of missed.entries()) {
+        this.#isRepeating = true;
         this.#take(step, withFreshRandom(logged));
+        this.#isRepeating = false;
         if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#turn();
       }
       this.isOutvoted = false;
@@ -209,14 +231,27 @@ export class OwnMachine {
 
   #apply(call: MachineCall, context: ApplyContext): MachineReply {
     const name = call?.[0];
-    this.#parts.observer()?.called(this, name, context.index);
+    this.#parts.observer()?.called(this, 'command', name, context.index);
     const reply = this.#take((own) => this.machine.apply(call, own, true), context);
     if (reply !== undefined) this.outcomes.add(name, context.index, reply);
-    const isSmall = (this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH;
-    if (this.#parts.checksEachCommand && isSmall) void this.capture('digest');
+    this.#checkIfSmall();
     if (reply !== undefined && !this.isOutvoted) return this.#explained(reply);
     this.withheld++;
     return withheld(this.distrust().message);
+  }
+
+  #fired(timer: string, index: number, failure: TimerFailure | undefined): void {
+    if (this.#isRepeating) return;
+    const observer = this.#parts.observer();
+    const reply = failure ? replyToError(failure.error, false) : FIRED;
+    this.outcomes.add(timer, index, reply, 'timer');
+    observer?.called(this, 'timer', timer, index);
+    if (failure !== undefined) observer?.timerFailed(this, timer, index, failure.error);
+  }
+
+  #checkIfSmall(): void {
+    const isSmall = (this.measured?.items ?? 0) <= MAX_ITEMS_CHECKED_EACH;
+    if (this.#parts.checksEachCommand && isSmall) void this.capture('digest');
   }
 
   /** Returns undefined if the machine is suspended, before the step or by it. */

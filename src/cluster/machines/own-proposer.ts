@@ -25,6 +25,10 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
     this.#clock = clock;
   }
 
+  get machineName(): string {
+    return this.#machine;
+  }
+
   propose(call: MachineCall, options?: WaitOptions): Promise<Proposed<MachineReply>> {
     if (!this.#isInForce)
       return this.#awaitMachine(options).then((left) => this.propose(call, left));

@@ -1,5 +1,11 @@
 export type { Announcement } from './announcement.ts';
-export { areCodePrints, type CodePrints, findCodeChanges, isOtherMachine } from './code-changes.ts';
+export {
+  areCodePrints,
+  type CodePrints,
+  callLabel,
+  findCodeChanges,
+  isOtherMachine,
+} from './code-changes.ts';
 export {
   compareStates,
   findFirstDifference,

@@ -3,6 +3,7 @@
 import type { CheckMachines, ReportMachines } from '../machines/commands.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
 import {
+  callLabel,
   compareStates,
   findFirstDifference,
   MAX_LISTED,
@@ -133,8 +134,8 @@ export class Comparisons {
       const own = round.own.find((each) => each.name === machine);
       const isAligned =
         at < 0 ? (own?.commands.length ?? 0) < MAX_LISTED : own?.from === report.from;
-      const [name, index] = (isAligned && own?.commands.at(at)) || [];
-      const command = name === undefined ? 'a command' : `the command '${name}'`;
+      const [name, index, kind = 'command'] = (isAligned && own?.commands.at(at)) || [];
+      const command = name === undefined ? 'a command' : `the ${callLabel(kind, name)}`;
       const where = index === undefined ? `before entry ${check}` : `at entry ${index}`;
       if (!this.#culprits.has(machine)) this.#culprits.set(machine, `${command} ${where}`);
       const message =
@@ -213,11 +214,12 @@ export class Comparisons {
       // Such a state was not the cluster's, so nothing is lost if it does not come back.
       if (then === undefined || then.isOutvoted || then.isUnsaved || report.isSuspended) continue;
       const at = findFirstDifference(then, report);
-      const [name, index] = (at !== undefined && commands.at(at)) || [];
+      const [name, index, kind = 'command'] = (at !== undefined && commands.at(at)) || [];
       const hasDigests = then.digest !== undefined && report.digest !== undefined;
       // Without digests, a result that is merely random cannot be told from a changed state.
       if (hasDigests ? then.digest === report.digest : at === undefined) continue;
-      const first = name === undefined ? '' : `, first for the command '${name}' at entry ${index}`;
+      const first =
+        name === undefined ? '' : `, first for the ${callLabel(kind, name)} at entry ${index}`;
       const what = hasDigests ? 'another state' : 'other results';
       this.#events.replayed(report.name, `has given ${what} than before the start${first}`);
     }

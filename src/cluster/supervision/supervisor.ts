@@ -2,6 +2,7 @@
 // unnoticed, and none stops the keys or another machine. It hears from the state machine what
 // happens, and takes its steps outside of `apply`, whenever one of its parts is due.
 import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
+import { replyToError } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   type GuardReason,
@@ -18,9 +19,11 @@ import {
   SUPERVISED_VERSION,
   type SupervisionCommand,
 } from '../machines/commands.ts';
+import type { CallKind } from '../machines/outcomes.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { Wakeup } from '../membership/wakeup.ts';
+import { callLabel } from '../rules/index.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
@@ -36,7 +39,7 @@ export interface SupervisorOptions {
   readonly machine: ClusterMachine;
   readonly transport: Pick<AnnouncingTransport, 'ask' | 'onHeard'>;
   readonly archive: MachineArchive | undefined;
-  /** By machine: the commands whose text has changed since the last start, without a version. */
+  /** By machine: the commands and timers edited since the last start, without a version. */
   readonly edited: ReadonlyMap<string, readonly string[]>;
   /** Is called when the versions in force may have changed. */
   readonly versionsChanged: () => void;
@@ -180,8 +183,8 @@ export class Supervisor implements ClusterObserver {
     return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied' });
   }
 
-  called(own: OwnMachine, command: string | undefined, index: number): void {
-    if (command === undefined) {
+  called(own: OwnMachine, kind: CallKind | 'query', name: string, index: number): void {
+    if (kind === 'query') {
       if (this.#lookMs !== NEVER) return;
       this.#lookMs = this.#parts.clock.now() + LOOK_MS;
       return this.#wakeup.wake();
@@ -189,8 +192,17 @@ export class Supervisor implements ClusterObserver {
     this.#checks.commanded(own.name);
     this.#snapshots.commanded(index);
     if (index > this.#parts.historyUpTo) return;
-    if (this.#options.edited.get(own.name)?.includes(command) !== true) return;
-    this.#snapshots.replayed(own.name, `has run the edited command '${command}' at entry ${index}`);
+    const label = callLabel(kind, name);
+    if (this.#options.edited.get(own.name)?.includes(label) !== true) return;
+    this.#snapshots.replayed(own.name, `has run the edited ${label} at entry ${index}`);
+  }
+
+  timerFailed({ name: machine }: OwnMachine, timer: string, index: number, err: unknown): void {
+    const message =
+      `the timer '${timer}' of the machine '${machine}' threw at entry ${index}, and is not ` +
+      `repeated: ${replyToError(err, false)[2]}`;
+    const fields = { err, machine, timer, index };
+    this.#parts.notices.tell('error', `timer ${machine} ${timer}`, fields, message);
   }
 
   suspended({ name }: OwnMachine, err: CoxswainError): void {

@@ -84,7 +84,7 @@ export class MachineHost<C, R, Q, A> {
   /** Tells the state machine that a member runs it from now on. Throws ERR_STATE_MACHINE. */
   start(): void {
     try {
-      this.#options.stateMachine.memberStarted?.();
+      this.#options.stateMachine.memberStarted?.({ logger: this.#options.logger });
     } catch (cause) {
       const message = `the state machine threw when its member started: ${String(cause)}`;
       throw new CoxswainError('ERR_STATE_MACHINE', message, { cause, outcome: 'unknown' });

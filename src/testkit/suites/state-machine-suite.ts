@@ -291,11 +291,15 @@ async function fallsDue({ last, start }: MachineFixture): Promise<void> {
       `nextDeadlineMs returns ${dueMs}, which is not a time in ms`,
     );
     const timeMs = Math.max(dueMs, first.timeMs);
-    await first.tick(timeMs);
-    await next.tick(timeMs);
-    const state = await first.state();
-    expectSame(await next.state(), state, 'two machines after a tick');
-    const isLater = state.dueMs === undefined || state.dueMs > timeMs;
+    let isLater = false;
+    // A machine may expire a fixed number of things at each tick.
+    for (let ticks = 0; ticks < 100 && !isLater; ticks++) {
+      await first.tick(timeMs);
+      await next.tick(timeMs);
+      const state = await first.state();
+      expectSame(await next.state(), state, 'two machines after a tick');
+      isLater = state.dueMs === undefined || state.dueMs > timeMs;
+    }
     expectTrue(isLater, 'after a tick, nextDeadlineMs still returns the deadline that has passed');
   }
 }

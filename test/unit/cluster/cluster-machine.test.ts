@@ -174,6 +174,7 @@ test('every optional method of a StateMachine reaches keys and own machines', as
   expect(ofKeys.filter((name) => name in own)).toEqual([]);
   for (const name of methods) for (const part of [keys, own]) part[name] = vi.fn();
   own.query.mockReturnValue([0, undefined]);
+  own.nextDeadlineMs.mockReturnValue(0);
   const full = [{ name: 'heap', usedBytes: 1, limitBytes: 1, advice: '' }];
   for (const part of [keys, own]) part.quotas.mockReturnValue(full);
   const machine = new ClusterMachine(keys, new Map([['bank', { ...Bank, create: () => own }]]));

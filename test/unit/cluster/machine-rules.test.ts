@@ -114,6 +114,6 @@ test('defineMachine warns once about commands that read the clock, but not about
   const messages = warn.mock.calls.map(([message]) => message);
   warn.mockRestore();
   expect(messages).toEqual([
-    expect.stringContaining("'visit' calls Date.now(), and 'draw' calls Math.random(), which"),
+    expect.stringContaining("'visit' calls Date.now(), and the command 'draw' calls Math.random()"),
   ]);
 });

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Codec } from '../../../contracts/index.ts';
 import { FunctionMachine, MIGRATE } from '../../../defined/index.ts';
 import { msgpack } from '../../../formats/index.ts';
-import { isThenable } from '../../../host/index.ts';
+import { isThenable, silentLogger } from '../../../host/index.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
 import { type SimulatedMachine, type Subject, SubjectError } from '../plan/subject.ts';
 import { show } from '../show.ts';
@@ -83,6 +83,7 @@ export class Replicas<C, R, M> {
     const machine = this.#machineAt(at);
     const where = `at index ${entry.index} on ${this.#names[at]}`;
     const command = ask('the codec', () => this.#codec.decode(entry.body.slice()));
+    this.#fireTimers(at, entry, command, wallMs);
     const answer = this.#run(at, wallMs, `apply ${where}`, () =>
       machine.apply(command, new EntryContext(entry, logOf(machine))),
     );
@@ -111,6 +112,16 @@ export class Replicas<C, R, M> {
     const where = `digest at index ${index} on ${this.#names[at]}`;
     const digest = this.#run(at, wallMs, where, () => machine.digest?.() ?? '');
     this.#compare(this.#digests, at, index, 'digest', refuseThenable('digest', digest));
+  }
+
+  /** The simulated log has no ticks, so one is assumed before each command of a defined machine. */
+  #fireTimers(at: number, entry: AppliedEntry, command: C, wallMs: number): void {
+    const machine: unknown = this.#machineAt(at);
+    if (!(machine instanceof FunctionMachine) || this.#subject.workload.isRead?.(command)) return;
+    if ((machine.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > entry.timeMs) return;
+    const where = `after the timers before index ${entry.index} on ${this.#names[at]}`;
+    this.#run(at, wallMs, 'a timer', () => machine.tick(new EntryContext(entry, logOf(machine))));
+    this.#checkInvariant(at, wallMs, where);
   }
 
   #checkInvariant(at: number, wallMs: number, where: string): void {
@@ -187,6 +198,8 @@ function logOf(machine: unknown): LogSays {
 /** Does what a node does by `ownCommand`, so that a first query sees the newest state. */
 export function migrated<M>(machine: M): M {
   if (machine instanceof FunctionMachine) {
+    // A timer may throw, as a command may, and every replay would log it again.
+    machine.memberStarted({ logger: { ...silentLogger } });
     machine.apply(MIGRATE, new EntryContext({ index: 0, term: 0, timeMs: 0 }, logOf(machine)));
   }
   return machine;

@@ -1,0 +1,26 @@
+// A quick hash of a wrapped input or result. It finds mistakes, not forgeries.
+
+const DOUBLE = new DataView(new ArrayBuffer(8));
+
+/** `value` is bytes, or a small tree of plain values. */
+export function foldValue(seed: number, value: unknown): number {
+  let hash = mix(seed, (typeof value).length);
+  if (typeof value === 'number') {
+    DOUBLE.setFloat64(0, Number.isNaN(value) ? 0.1 : value);
+    return mix(mix(hash, DOUBLE.getInt32(0)), DOUBLE.getInt32(4));
+  }
+  if (typeof value === 'string') {
+    for (let at = 0; at < value.length; at++) hash = mix(hash, value.charCodeAt(at));
+    return mix(hash, value.length);
+  }
+  if (typeof value !== 'object' || value === null) return mix(hash, value === true ? 1 : 0);
+  if (value instanceof Uint8Array) for (const byte of value) hash = mix(hash, byte);
+  else if (Array.isArray(value)) for (const item of value) hash = foldValue(hash, item);
+  else for (const key in value) hash = foldValue(foldValue(hash, key), Reflect.get(value, key));
+  return mix(hash, 2);
+}
+
+export function mix(hash: number, word: number): number {
+  const product = Math.imul(hash ^ word, 0x9e3779b1) + 0x5f356495;
+  return (product << 13) | (product >>> 19);
+}
