@@ -2,15 +2,17 @@
 import type { WaitOptions } from '../contracts/index.ts';
 import type { AnyDefinedMachine } from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { withDeadline } from '../host/index.ts';
+import { SCHEMA, withDeadline } from '../host/index.ts';
 import { KvClient } from '../kv/index.ts';
 import { ANYTHING, checkArgument, checkOptions, FUNCTION } from '../lib/check-arguments.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
-import type { Cluster, KeysOptions } from './cluster.ts';
+import type { Cluster, KeysSchemaOptions } from './cluster.ts';
 import { closingFeed } from './data/closing-feed.ts';
 import { type LiveContext, type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
+import { SchemaClient } from './data/schema-client.ts';
 import { watchableProposer } from './data/watchable-proposer.ts';
+import { WriteOrder } from './data/write-order.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, Jobs } from './jobs/jobs.ts';
 import { NAMESPACE } from './options/lists.ts';
@@ -43,6 +45,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly #feed: ChangeFeed;
   readonly #jobs: Jobs;
   readonly #live: LiveContext;
+  readonly #writeOrder: WriteOrder;
   readonly #closing = new AbortController();
   /** Aborts when the host has drained. */
   readonly #drained = new AbortController();
@@ -70,6 +73,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
       failing: new Set(),
       saving: new Set(),
     };
+    this.#writeOrder = new WriteOrder(clock);
     this.proposer = proposer;
     this.handler = extras.handler;
     this.sync = extras.sync;
@@ -92,16 +96,22 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     return this.#extras.node;
   }
 
-  readonly keys = <V>(namespace: string, options: KeysOptions<V> = {}): KvClient<V> => {
+  readonly keys = <In, Out>(
+    namespace: string,
+    options: Partial<KeysSchemaOptions<In, Out>> = {},
+  ): KvClient<Out, In> => {
     checkArgument('keys: namespace', namespace, NAMESPACE);
-    checkOptions('keys', options, { by: ANYTHING, codec: ANYTHING });
-    return new KvClient({ ...options, proposer: this.proposer, machine: this.#feed, namespace });
+    checkOptions('keys', options, { by: ANYTHING, codec: ANYTHING, schema: SCHEMA });
+    const { schema, ...given } = options;
+    const own = { ...given, proposer: this.proposer, machine: this.#feed, namespace };
+    if (schema === undefined) return new KvClient(own) as unknown as KvClient<Out, In>;
+    return new SchemaClient(own, { schema, order: this.#writeOrder, clock: this.#backend.clock });
   };
 
-  readonly live = async <V>(
+  readonly live = async <V, Out>(
     namespace: string,
     options: LiveOptions<V> = {},
-  ): Promise<LiveKeys<V>> => {
+  ): Promise<LiveKeys<Out>> => {
     checkArgument('live: namespace', namespace, NAMESPACE);
     return LiveMap.open(this.#live, namespace, options);
   };

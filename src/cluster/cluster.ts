@@ -2,6 +2,7 @@
 import type { NodeHandler } from '../carriers/index.ts';
 import type { WaitOptions } from '../contracts/index.ts';
 import type { CallsOf } from '../defined/index.ts';
+import type { StandardSchema } from '../host/index.ts';
 import type {
   KvAnswer,
   KvClient,
@@ -14,7 +15,7 @@ import type {
 import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';
-import type { LiveKeys, LiveOptions } from './data/live-keys.ts';
+import type { LiveKeys, LiveOptions, LiveSchemaOptions } from './data/live-keys.ts';
 import type { JobWork } from './jobs/job.ts';
 import type { EveryOptions } from './jobs/jobs.ts';
 import type { OwnMachines } from './options/options.ts';
@@ -22,11 +23,31 @@ import type { OwnMachines } from './options/options.ts';
 /** The options of `Cluster.keys`: the author of all writes, and a codec instead of JSON. */
 export type KeysOptions<V> = Pick<KvClientOptions<V>, 'by' | 'codec'>;
 
+/** The options of `Cluster.keys` with a schema, which takes `In` and returns `Out`. */
+export interface KeysSchemaOptions<In, Out = In> extends KeysOptions<NoInfer<In>> {
+  /**
+   * Any Standard Schema. A write that fails it rejects with ERR_INVALID_INPUT, and is not sent.
+   * Reads return its output. A stored value that fails it is treated like one that cannot be
+   * decoded.
+   */
+  readonly schema: StandardSchema<In, Out>;
+}
+
 /** A cluster as one process uses it. `openCluster` creates it, and `M` are its own machines. */
 export interface Cluster<M extends OwnMachines = Record<never, never>> extends AsyncDisposable {
+  /** Returns a client whose values are checked by a schema, which also gives their types. */
+  keys<In, Out = In>(namespace: string, options: KeysSchemaOptions<In, Out>): KvClient<Out, In>;
   /** Returns a client for the keys of a namespace. Its watches end when `signal` aborts. */
   keys<V = unknown>(namespace: string, options?: KeysOptions<V>): KvClient<V>;
 
+  /**
+   * Loads a namespace whose values are checked by a schema, which also gives their type. Rejects
+   * with ERR_INVALID_INPUT if a default fails it.
+   */
+  live<In, Out = In>(
+    namespace: string,
+    options: LiveSchemaOptions<In, Out>,
+  ): Promise<LiveKeys<Out>>;
   /**
    * Loads a namespace into memory, and follows its changes. Resolves when it has all keys. A member
    * that finds no majority within three seconds starts from its disk. A new member has nothing

@@ -15,8 +15,8 @@
  * @module coxswain/cluster
  */
 
-export type { Cluster, KeysOptions } from './cluster.ts';
-export type { LiveKeys, LiveOptions, LiveState } from './data/live-keys.ts';
+export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
+export type { LiveKeys, LiveOptions, LiveSchemaOptions, LiveState } from './data/live-keys.ts';
 export type { JobWork } from './jobs/job.ts';
 export type { EveryOptions } from './jobs/jobs.ts';
 export { openCluster } from './open-cluster.ts';

@@ -5,7 +5,13 @@
 // same history. This file decides what the values are while the cluster is down, or has lost them.
 import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, withWaitOptions } from '../../host/index.ts';
+import {
+  isThenable,
+  pause,
+  SCHEMA,
+  type StandardSchema,
+  withWaitOptions,
+} from '../../host/index.ts';
 import {
   FailureLog,
   isRefusal,
@@ -19,6 +25,8 @@ import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/ch
 import type { Backend } from '../backend.ts';
 import { type CachedKeys, CacheFile } from './cache-file.ts';
 import { CacheWriter } from './cache-writer.ts';
+import { LiveValues } from './live-values.ts';
+import { andThen, type MaybeAsync, ValueSchema } from './value-schema.ts';
 
 /** The options of `Cluster.live`. `signal` and `timeoutMs` limit only the wait for the keys. */
 export interface LiveOptions<V> extends WaitOptions {
@@ -28,6 +36,15 @@ export interface LiveOptions<V> extends WaitOptions {
   readonly cache?: string | undefined;
   /** The values for a start while the cluster is down, if neither a disk nor a cache has any. */
   readonly defaults?: Readonly<Record<string, V>> | undefined;
+}
+
+/** The options of `Cluster.live` with a schema, which takes `In` and returns `Out`. */
+export interface LiveSchemaOptions<In, Out = In> extends LiveOptions<NoInfer<In>> {
+  /**
+   * Any Standard Schema. Readers get its output. A key whose new value fails it keeps its last good
+   * value, and is listed in `state.ignored`. It also checks the cache and the defaults.
+   */
+  readonly schema: StandardSchema<In, Out>;
 }
 
 /** Says where the values of a `LiveKeys` are from, and how old they are. */
@@ -46,6 +63,11 @@ export interface LiveState {
    * or ERR_WRONG_CLUSTER for a cluster that has lost its keys. It is absent while all is well.
    */
   readonly error?: Error;
+  /**
+   * The keys whose present values fail the schema or cannot be decoded, each with its error. They
+   * keep their last good values. It is absent if there are none.
+   */
+  readonly ignored?: Readonly<Record<string, Error>>;
 }
 
 /**
@@ -87,11 +109,15 @@ const SOURCES = {
 const RULES: Rules = {
   ...WAIT,
   codec: withMethods('encode', 'decode'),
+  schema: SCHEMA,
   cache: TEXT,
   defaults: { accepted: 'an object with a value for each key', accepts: isPlainObject },
 };
 
-export class LiveMap<V> implements LiveKeys<V> {
+type AnyLiveOptions<V, Out> = LiveOptions<V> & Partial<LiveSchemaOptions<V, Out>>;
+
+/** `V` is a value as it is stored, and `Out` as readers get it. */
+export class LiveMap<V, Out> implements LiveKeys<Out> {
   readonly #context: LiveContext;
   readonly #subject: string;
   readonly #options: LiveOptions<V>;
@@ -100,7 +126,12 @@ export class LiveMap<V> implements LiveKeys<V> {
   readonly #writer: CacheWriter<V> | undefined;
   readonly #log: FailureLog;
   readonly #follower: KeyFollower<V>;
-  #values = new Map<string, V>();
+  readonly #schema: ValueSchema<V, Out> | undefined;
+  /** Settles when the defaults have passed the schema. */
+  readonly #defaults: Promise<LiveValues<V, Out> | undefined>;
+  /** The defaults, if they stand in for values that fail the schema. */
+  #lastResort: LiveValues<V, Out> | undefined;
+  #values: LiveValues<V, Out>;
   #revision = 0;
   /** Undefined until there are values. */
   #source: LiveState['source'] | undefined;
@@ -110,13 +141,13 @@ export class LiveMap<V> implements LiveKeys<V> {
   /** Ends the wait of `#start` for the next attempt. */
   #attempted: AbortController | undefined;
 
-  static async open<V>(
+  static async open<V, Out>(
     context: LiveContext,
     namespace: string,
-    options: LiveOptions<V>,
-  ): Promise<LiveKeys<V>> {
+    options: AnyLiveOptions<V, Out>,
+  ): Promise<LiveKeys<Out>> {
     const { backend, closing } = context;
-    let live: LiveMap<V> | undefined;
+    let live: LiveMap<V, Out> | undefined;
     const cause = () => (live === undefined ? undefined : live.#follower.failure);
     const limits = { clock: backend.clock, closing, rules: RULES, cause };
     try {
@@ -132,13 +163,16 @@ export class LiveMap<V> implements LiveKeys<V> {
     }
   }
 
-  private constructor(context: LiveContext, namespace: string, options: LiveOptions<V>) {
+  private constructor(context: LiveContext, namespace: string, options: AnyLiveOptions<V, Out>) {
     const { clock, feed: machine, logger, proposer } = context.backend;
     // The cache must not sort the fields of a value.
-    const { cache, codec = orderedJsonValues<V>() } = options;
+    const { cache, codec = orderedJsonValues<V>(), schema } = options;
     this.#context = context;
     this.#subject = `live('${namespace}')`;
     this.#options = options;
+    this.#schema = schema && new ValueSchema(schema, namespace, clock);
+    this.#values = new LiveValues(schema !== undefined);
+    this.#defaults = this.#checkDefaults();
     this.#keys = new KvClient({ proposer, machine, namespace, codec });
     this.#cache = cache === undefined ? undefined : new CacheFile(cache, namespace, codec);
     this.#writer = this.#cache && new CacheWriter(this.#cache, logger);
@@ -166,31 +200,33 @@ export class LiveMap<V> implements LiveKeys<V> {
     });
   }
 
-  get(key: string): V | undefined {
-    return this.#values.get(key);
+  get(key: string): Out | undefined {
+    return this.#values.shown.get(key);
   }
 
   has(key: string): boolean {
-    return this.#values.has(key);
+    return this.#values.shown.has(key);
   }
 
   get size(): number {
-    return this.#values.size;
+    return this.#values.shown.size;
   }
 
-  [Symbol.iterator](): Iterator<[string, V]> {
-    return this.#values[Symbol.iterator]();
+  [Symbol.iterator](): Iterator<[string, Out]> {
+    return this.#values.shown[Symbol.iterator]();
   }
 
-  toJSON(): Record<string, V> {
-    return Object.fromEntries(this.#values);
+  toJSON(): Record<string, Out> {
+    return Object.fromEntries(this.#values.shown);
   }
 
   get state(): LiveState {
     const ageMs = this.#context.backend.clock.now() - this.#confirmedMs;
     const { error } = this.#log;
     const source = this.#source ?? 'disk';
-    return { source, ageMs, revision: this.#revision, ...(error && { error }) };
+    const state = { source, ageMs, revision: this.#revision, ...(error && { error }) };
+    const errors = [...this.#values.ignored].map(([key, each]) => [key, each.error] as const);
+    return errors.length === 0 ? state : { ...state, ignored: Object.fromEntries(errors) };
   }
 
   close(): void {
@@ -201,6 +237,7 @@ export class LiveMap<V> implements LiveKeys<V> {
   async #start(): Promise<void> {
     const { backend, failing } = this.#context;
     const follower = this.#follower;
+    if (this.#schema !== undefined) await this.#defaults;
     let waitMs = failing.size > 0 ? KNOWN_OUTAGE_MS : HEARTBEAT_MS;
     for (; this.#source === undefined; waitMs = HEARTBEAT_MS) {
       follower.ended.throwIfAborted();
@@ -218,10 +255,10 @@ export class LiveMap<V> implements LiveKeys<V> {
   /** Takes the values from the first fallback that has any, unless the cluster answers first. */
   async #fallBack(failure: unknown): Promise<void> {
     const { clock, hasStoredState } = this.#context.backend;
-    const { defaults } = this.#options;
     const stored = hasStoredState && this.#loss === undefined ? await this.#readDisk() : undefined;
     const cached = stored === undefined ? await this.#readCache() : undefined;
-    const values = (stored ?? cached)?.values ?? (defaults && new Map(Object.entries(defaults)));
+    const values =
+      stored?.values ?? (cached && (await this.#checkCache(cached))) ?? (await this.#defaults);
     if (values === undefined || this.#source !== undefined || this.#follower.ended.aborted) return;
     const source = stored ? 'disk' : cached ? 'cache' : 'defaults';
     [this.#source, this.#values] = [source, values];
@@ -230,7 +267,28 @@ export class LiveMap<V> implements LiveKeys<V> {
     this.#log.report('fallback', `starts from ${SOURCES[source]}`, failure);
   }
 
-  async #readDisk(): Promise<Omit<CachedKeys<V>, 'confirmedAt'> | undefined> {
+  /** Rejects with ERR_INVALID_INPUT. */
+  async #checkDefaults(): Promise<LiveValues<V, Out> | undefined> {
+    const { defaults } = this.#options;
+    if (defaults === undefined) return undefined;
+    const subjectOf = (key: string) => `${this.#subject}: the default for '${key}'`;
+    const given = new Map(Object.entries(defaults));
+    const values = await LiveValues.checked(given, this.#schema, subjectOf, (error) => {
+      throw error;
+    });
+    if (this.#schema !== undefined) this.#lastResort = values;
+    return values;
+  }
+
+  /** The file may be from a release with another schema. */
+  #checkCache({ values }: CachedKeys<V>): Promise<LiveValues<V, Out>> {
+    const subjectOf = (key: string) => `${this.#subject}: the cached value of '${key}'`;
+    const { logger } = this.#context.backend;
+    const refused = (err: unknown) => logger.warn({ err }, 'live ignores a value in its cache');
+    return LiveValues.checked(values, this.#schema, subjectOf, refused);
+  }
+
+  async #readDisk(): Promise<{ revision: number; values: LiveValues<V, Out> } | undefined> {
     const list = this.#keys.list('', { consistency: 'local', signal: this.#follower.ended });
     try {
       const [revision, values] = [await list.revision(), await this.#collect(list)];
@@ -251,13 +309,13 @@ export class LiveMap<V> implements LiveKeys<V> {
 
   async #replace(versions: AsyncIterable<KvVersion<V>>, revision: number): Promise<void> {
     const values = await this.#collect(versions);
-    const former = await this.#lostKeys(values, revision);
+    const former = await this.#lostKeys(values.stored, revision);
     this.#follower.ended.throwIfAborted();
     if (former !== undefined) {
       const copy = this.#writer?.setAside(former);
       const message =
         `${this.#subject} now follows a cluster that was restored or recreated, and has ` +
-        `${values.size} keys in place of ${former.values.size}`;
+        `${values.stored.size} keys in place of ${former.values.size}`;
       this.#context.backend.logger.warn({ formerKeys: copy }, message);
     }
     [this.#values, this.#revision, this.#loss] = [values, revision, undefined];
@@ -299,34 +357,53 @@ export class LiveMap<V> implements LiveKeys<V> {
     }
   }
 
-  async #collect(versions: AsyncIterable<KvVersion<V>>): Promise<Map<string, V>> {
-    const values = new Map<string, V>();
+  async #collect(versions: AsyncIterable<KvVersion<V>>): Promise<LiveValues<V, Out>> {
+    const schema = this.#schema;
+    const values = new LiveValues<V, Out>(schema !== undefined);
+    if (schema !== undefined) await this.#defaults;
     for await (const version of versions) {
       const { content, key } = version;
       // Both maps exist for a while, so they share the values that have not changed.
-      const old = this.#options.codec === undefined ? this.#values.get(key) : undefined;
-      const isSame = this.#source !== 'defaults' && old && isSameJson(old, content);
-      if (isSame) values.set(key, old);
-      else this.#take(values, version);
+      const old = this.#options.codec === undefined ? this.#values.stored.get(key) : undefined;
+      if (this.#source !== 'defaults' && old && isSameJson(old, content)) {
+        values.keep(key, [this.#values]);
+        continue;
+      }
+      const checked = schema?.read(version) ?? (version as unknown as KvVersion<Out>);
+      this.#take(values, version, isThenable(checked) ? await checked : checked);
+    }
+    // A restart must not lose the last good values.
+    if (schema !== undefined && this.#source === undefined && values.ignored.size > 0) {
+      const cached = await this.#readCache();
+      const former = cached && (await this.#checkCache(cached));
+      for (const key of values.ignored.keys()) values.keep(key, [former]);
     }
     return values;
   }
 
-  #apply(versions: readonly KvVersion<V>[], revision: number): void {
-    for (const version of versions) this.#take(this.#values, version);
-    this.#revision = revision;
-    this.#writer?.changed(revision);
+  /** The values of a transaction appear together, when the schema has checked them all. */
+  #apply(versions: readonly KvVersion<V>[], revision: number): MaybeAsync<void> {
+    const reading = this.#schema?.readAll(versions) ?? (versions as unknown as KvVersion<Out>[]);
+    return andThen(reading, (checked) => {
+      if (this.#follower.ended.aborted) return;
+      for (const [at, version] of versions.entries()) {
+        this.#take(this.#values, version, checked[at] as KvVersion<Out>);
+      }
+      this.#revision = revision;
+      this.#writer?.changed(revision);
+    });
   }
 
-  /** A value that cannot be decoded does not look like a deletion: the key keeps its last value. */
-  #take(values: Map<string, V>, { content, deleted, error, key }: KvVersion<V>): void {
-    if (deleted) values.delete(key);
-    else if (error === undefined) values.set(key, content as V);
-    else {
-      if (this.#values.has(key)) values.set(key, this.#values.get(key) as V);
-      const { logger } = this.#context.backend;
-      logger.warn({ err: error }, 'live ignores a value that it cannot decode');
-    }
+  /** A value that cannot be used does not look like a deletion: the key keeps its last value. */
+  #take(values: LiveValues<V, Out>, version: KvVersion<V>, checked: KvVersion<Out>): void {
+    const { error, key, revision } = checked;
+    if (error === undefined) return values.take(version, checked);
+    const isLogged = this.#values.ignored.get(key)?.revision === revision;
+    values.keep(key, [this.#values, this.#lastResort]);
+    values.ignored.set(key, { revision, error });
+    if (isLogged) return;
+    const why = version.error === undefined ? 'fails its schema' : 'it cannot decode';
+    this.#context.backend.logger.warn({ err: error }, `live ignores a value that ${why}`);
   }
 
   #confirmed(revision: number, atMs: number): void {
@@ -353,7 +430,7 @@ export class LiveMap<V> implements LiveKeys<V> {
   #current(): CachedKeys<V> {
     const { clock } = this.#context.backend;
     const confirmedAt = Math.max(0, Math.floor(clock.wallMs() - (clock.now() - this.#confirmedMs)));
-    return { revision: this.#revision, confirmedAt, values: this.#values };
+    return { revision: this.#revision, confirmedAt, values: this.#values.stored };
   }
 }
 

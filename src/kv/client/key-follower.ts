@@ -6,7 +6,7 @@
 // the follower can ask the cluster for its revision at intervals: the heartbeat.
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { pause, whenAborted } from '../../host/index.ts';
+import { isThenable, pause, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Ended, WatchedNames } from '../machine/watchers.ts';
 import { isRefusal } from './failure-log.ts';
@@ -22,8 +22,8 @@ export interface KeyCopy<V> {
    * rejects, the keys are listed again later.
    */
   replace(versions: AsyncIterable<KvVersion<V>>, revision: number): Promise<void>;
-  /** Applies the versions of one transaction. */
-  apply(versions: readonly KvVersion<V>[], revision: number): void;
+  /** Applies the versions of one transaction. If it returns a promise, the next one waits. */
+  apply(versions: readonly KvVersion<V>[], revision: number): unknown;
   /** The copy was current at `atMs`, when the cluster was at this revision. */
   confirmed?(revision: number, atMs: number): void;
   /** An attempt that began at `sinceMs` has failed. Another one follows. */
@@ -162,7 +162,8 @@ export class KeyFollower<V> {
           continue;
         }
         const versions = change.versions.map((each) => decodeAmongOthers(each, this.#codec));
-        copy.apply(versions, change.revision);
+        const applying = copy.apply(versions, change.revision);
+        if (isThenable(applying)) await applying;
         [this.#revision, this.#failures] = [change.revision, 0];
       }
     } finally {

@@ -153,7 +153,8 @@ const OPTIONS: Rules = {
 };
 
 /**
- * Reads, writes and watches the keys of one namespace.
+ * Reads, writes and watches the keys of one namespace. Reads return `V`. Writes take `Input`, which
+ * differs only for a client from `Cluster.keys` with a schema.
  *
  * ```ts
  * import { createMemoryCluster } from 'coxswain';
@@ -166,7 +167,7 @@ const OPTIONS: Rules = {
  * await cluster.close();
  * ```
  */
-export class KvClient<V> {
+export class KvClient<V, Input = V> {
   readonly #options: KvClientOptions<V>;
   readonly #codec: ValueCodec<V>;
   readonly #changes: ChangeDecoder<V>;
@@ -190,8 +191,8 @@ export class KvClient<V> {
    *
    * @internal
    */
-  static partsOf<V>(
-    client: KvClient<V>,
+  static partsOf<V, Input>(
+    client: KvClient<V, Input>,
     call: string,
   ): { codec: ValueCodec<V>; machine: WatchedMachine; namespace: string } {
     const { machine, namespace } = client.#options;
@@ -222,12 +223,12 @@ export class KvClient<V> {
   }
 
   /** Writes the key. Rejects with ERR_CONDITION when the key is not at `ifRevision`. */
-  set(key: string, value: V, options?: WriteOptions): Promise<Written> {
+  set(key: string, value: Input, options?: WriteOptions): Promise<Written> {
     return this.#write('set', key, value, options);
   }
 
   /** Like `set`, but rejects with ERR_CONDITION when the key does not exist. */
-  update(key: string, value: V, options?: WriteOptions): Promise<Written> {
+  update(key: string, value: Input, options?: WriteOptions): Promise<Written> {
     return this.#write('update', key, value, options);
   }
 
