@@ -19,6 +19,7 @@ import {
 } from './envelopes.ts';
 import { type CallMethod, InputChecks, remaining } from './input-checks.ts';
 import { openReply } from './open-reply.ts';
+import { MachineWatches } from './watches.ts';
 
 type CallTarget = Proposer<MachineCall, MachineReply, MachineCall, MachineReply> & {
   /** The name of the machine in `openCluster`. */
@@ -46,9 +47,12 @@ export function createBinder({ commands, queries }: CheckedDefinition): (to: unk
       const send: CallMethod = (input, options) => caller.command(name, since, input, options);
       methods.push([name, checks.command(name, schema, send)]);
     }
+    const watches = new MachineWatches(target as CallTarget);
     for (const [name, { input: schema, since }] of queries) {
       const send: CallMethod = (input, options) => caller.query(name, since, input, options);
-      methods.push([name, checks.query(name, schema, send)]);
+      const watch = (input?: unknown, options?: WaitOptions) =>
+        watches.watch({ name, since, schema }, input, options);
+      methods.push([name, Object.assign(checks.query(name, schema, send), { watch })]);
     }
     const calls = Object.fromEntries(methods);
     callers.set(target as object, calls);

@@ -193,9 +193,16 @@ export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<C[N], WaitOption
 /**
  * A method for each query. It takes the query's input and resolves to its answer.
  *
+ * Its `watch(input, options)` yields the result now, and again whenever it differs. The first one
+ * is linearizable, and `timeoutMs` limits only the wait for that. A slow reader gets the latest
+ * result. The watch outlasts elections and outages, and ends with `signal`, `break` or the cluster.
+ * If the query throws, the watch fails with that error.
+ *
  * @category Defined machines
  */
-export type QueryCalls<Q> = { readonly [N in keyof Q]: CallOf<Q[N], ReadOptions> };
+export type QueryCalls<Q> = {
+  readonly [N in keyof Q]: CallOf<Q[N], ReadOptions> & { readonly watch: WatchOf<Q[N]> };
+};
 
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
 export type Migrated<S> = NoInfer<S> | void;
@@ -220,6 +227,11 @@ export type ArgumentOf<H> = H extends { readonly input: StandardSchema<infer In,
 type CallOf<H, O> =
   RunOf<H> extends (...args: never) => infer R
     ? (...args: [...ArgumentOf<H>, options?: O]) => Promise<R>
+    : never;
+
+type WatchOf<H> =
+  RunOf<H> extends (...args: never) => infer R
+    ? (...args: [...ArgumentOf<H>, options?: WaitOptions]) => AsyncGenerator<R, void, undefined>
     : never;
 
 export type Synchronous<H> = {

@@ -1,18 +1,29 @@
 // `query.watch()`: the live queries of a defined machine, through one proposer.
 import type { Proposer, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { isThenable, pause } from '../host/index.ts';
+import { checkBySchema, isThenable, pause, type StandardSchema } from '../host/index.ts';
 import { checkOptions, WAIT } from '../lib/check-arguments.ts';
 import { type QueryFeed, QueryWatch, queryFeedOf, ReadBarrier } from '../live-queries/index.ts';
 import {
+  callOf,
   DESCRIBE,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
+  QUERY,
+  subjectOf,
 } from './envelopes.ts';
 import { openReply } from './open-reply.ts';
 
-type WatchTarget = Pick<Proposer<MachineCall, MachineReply, MachineCall, MachineReply>, 'read'>;
+type WatchTarget = Pick<Proposer<MachineCall, MachineReply, MachineCall, MachineReply>, 'read'> & {
+  readonly machineName?: string;
+};
+
+export interface WatchedQuery {
+  readonly name: string;
+  readonly since: number;
+  readonly schema: StandardSchema | undefined;
+}
 
 /** How long a watch waits for a version that may be about to be in force, as in a new cluster. */
 const UPGRADE_WAIT_MS = 2000;
@@ -31,28 +42,29 @@ export class MachineWatches {
     this.#target = target;
   }
 
-  /** `toCall` checks the input. It is called at once, since the caller may change the input. */
-  watch(
-    name: string,
-    since: number,
-    toCall: () => MachineCall | Promise<MachineCall>,
-    options: WaitOptions = {},
-  ): QueryWatch<unknown> {
+  /** It never throws. The input is checked and copied at once, since the caller may change it. */
+  watch(watched: WatchedQuery, input: unknown, options: WaitOptions = {}): QueryWatch<unknown> {
+    const { name, schema, since } = watched;
+    const { machineName } = this.#target;
+    const subject = `${subjectOf(machineName, name)}.watch`;
     try {
-      checkOptions(`${name}.watch`, options, WAIT);
+      checkOptions(subject, options, WAIT);
       const feed = queryFeedOf(this.#target);
-      if (feed === undefined) throw cannotWatch(name);
-      const query = toCall();
+      if (feed === undefined) throw cannotWatch(subject);
+      const toCall = (checked: unknown) => callOf(name, QUERY, checked, machineName);
+      const checked = schema === undefined ? input : checkBySchema(schema, input, subject, 'input');
+      const isPending = schema !== undefined && isThenable(checked);
+      const query = isPending ? Promise.resolve(checked).then(toCall) : toCall(checked);
       // The first call of `next` reports the rejection, and may never be made.
       if (isThenable(query)) query.then(undefined, () => undefined);
       const start = {
         ...options,
-        name: `${name}.watch`,
+        name: subject,
         feed,
         query,
         barrier: this.#barrierFor(since, feed),
         open: (reply: unknown) => openReply(name, reply as MachineReply),
-        delayed: (error: Error) => this.#delayed(name, error, feed),
+        delayed: (error: Error) => this.#delayed(subject, error, feed),
       };
       return new QueryWatch(() => start);
     } catch (error) {
@@ -89,9 +101,9 @@ export class MachineWatches {
   }
 }
 
-function cannotWatch(name: string): CoxswainError {
+function cannotWatch(subject: string): CoxswainError {
   const message =
-    `${name}.watch: this proposer does not report changes; call it through openCluster, a ` +
+    `${subject}: this proposer does not report changes; call it through openCluster, a ` +
     'RaftNode, a part of one, or a client from connect';
   return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }
