@@ -411,6 +411,20 @@ export class CoxswainError extends Error {
     this.leader = details.leader;
     this.retryAfterMs = details.retryAfterMs;
   }
+
+  /**
+   * Also recognises the errors of another copy of this library, such as the one that the module in
+   * `serve --machines` imports.
+   *
+   * @internal
+   */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: subclasses inherit this method
+    const { prototype } = this;
+    if (Object.prototype.isPrototypeOf.call(prototype, value as object)) return true;
+    if (prototype !== CoxswainError.prototype || !(value instanceof Error)) return false;
+    return value.name === 'CoxswainError' && 'retryable' in value && 'outcome' in value;
+  }
 }
 
 /** C0 and C1 controls, the line and paragraph separators, and the overrides of text direction. */

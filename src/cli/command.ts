@@ -34,6 +34,10 @@ export interface CliCommand {
   readonly takes: string;
   readonly summary: string;
   readonly flags: Flags;
+  /** Follows the flags in the help. */
+  readonly notes?: string;
+  /** True if it may load code of the user, whose timers and sockets must not outlast it. */
+  readonly isFinal?: boolean;
   readonly run: (call: Invocation) => Promise<CommandExit | undefined>;
 }
 

@@ -1,7 +1,10 @@
 #!/usr/bin/env node
 // The program behind `npx coxswain`.
 import { once } from 'node:events';
-import { runCli } from './run.ts';
+import { COMMANDS, runCli } from './run.ts';
+
+/** The time that output gets before a process with leftover timers or sockets is ended. */
+const EXIT_MS = 500;
 
 let hasProgress = false;
 
@@ -43,3 +46,4 @@ process.exitCode = await runCli(process.argv.slice(2), {
   progress,
   catchSignals,
 });
+if (COMMANDS.get(process.argv[2] ?? '')?.isFinal) setTimeout(() => process.exit(), EXIT_MS).unref();

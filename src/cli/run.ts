@@ -167,7 +167,7 @@ To begin: npx coxswain serve --data ./data
 `;
 }
 
-function helpFor(name: string, { flags, summary, takes }: CliCommand): string {
+function helpFor(name: string, { flags, notes, summary, takes }: CliCommand): string {
   const rows = Object.entries({ ...flags, ...COMMON_FLAGS }).map(([flag, { help, value = '' }]) => {
     return ['', `--${flag} ${value}`, help];
   });
@@ -178,7 +178,7 @@ function helpFor(name: string, { flags, summary, takes }: CliCommand): string {
 ${summary.charAt(0).toUpperCase()}${summary.slice(1)}.${seeAlso}
 
 ${table(rows)}
-
+${notes === undefined ? '' : `\n${notes}\n`}
 Exit code: 0 if done, 1 if the key does not exist or a condition is not met, 2 if the
 command failed, 3 if it may have taken effect.
 `;

@@ -59,6 +59,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     backend: Backend,
     machines: ReadonlyMap<string, AnyDefinedMachine>,
     extras: MemberExtras,
+    handWritten: readonly (readonly [name: string, calls: object])[] = [],
   ) {
     const { clock, feed, logger, proposer } = backend;
     this.#backend = backend;
@@ -82,7 +83,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     const calls = [...machines].map(([name, machine]) => {
       return [name, machine.on(watchableProposer(name, backend, this.signal))] as const;
     });
-    this.machines = Object.fromEntries(calls) as Cluster<M>['machines'];
+    this.machines = Object.fromEntries([...calls, ...handWritten]) as Cluster<M>['machines'];
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#fault === undefined ? resolve() : reject(this.#fault));
     });

@@ -16,6 +16,7 @@ import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';
 import type { LiveKeys, LiveOptions, LiveSchemaOptions } from './data/live-keys.ts';
+import type { HandWrittenCalls } from './hand-written/machine-factory.ts';
 import type { JobWork } from './jobs/job.ts';
 import type { EveryOptions } from './jobs/jobs.ts';
 import type { OwnMachines } from './options/options.ts';
@@ -57,8 +58,15 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    */
   live<V = unknown>(namespace: string, options?: LiveOptions<V>): Promise<LiveKeys<V>>;
 
-  /** The commands and queries of each machine in the option `machines`. */
-  readonly machines: { readonly [N in keyof M]: CallsOf<M[N]> };
+  /**
+   * The commands and queries of each machine in the option `machines`. One that is written by hand
+   * has `propose` and `read`.
+   */
+  readonly machines: {
+    readonly [N in keyof M]: M[N] extends () => infer H
+      ? HandWrittenCalls<Awaited<H>>
+      : CallsOf<M[N]>;
+  };
 
   /** Locks with fencing tokens, leader election, and jobs that run once. */
   readonly locks: Locks;

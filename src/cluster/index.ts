@@ -17,6 +17,11 @@
 
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
 export type { LiveKeys, LiveOptions, LiveSchemaOptions, LiveState } from './data/live-keys.ts';
+export type {
+  HandWrittenCalls,
+  InputOfMachine,
+  MachineFactory,
+} from './hand-written/machine-factory.ts';
 export type { JobWork } from './jobs/job.ts';
 export type { EveryOptions } from './jobs/jobs.ts';
 export { openCluster } from './open-cluster.ts';

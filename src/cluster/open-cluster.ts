@@ -1,6 +1,7 @@
 // One call that opens a member with everything that a service needs.
 import { BackedCluster } from './backed-cluster.ts';
 import type { Cluster } from './cluster.ts';
+import { handWrittenCalls } from './hand-written/calls.ts';
 import { MemberBackend } from './member/member-backend.ts';
 import { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 import type { ClusterOptions, OwnMachines } from './options/options.ts';
@@ -33,15 +34,19 @@ export async function openCluster<M extends OwnMachines = Record<never, never>>(
   if (ofWorker !== undefined) {
     const worker = new WorkerBackend(ofWorker);
     const extras = { handler: worker.endpoints.handler, node: undefined, sync: undefined };
-    return new BackedCluster<M>(worker, ofWorker.machines, extras);
+    const calls = [...ofWorker.factories.keys()].map(
+      (name) => [name, handWrittenCalls(name, worker)] as const,
+    );
+    return new BackedCluster<M>(worker, ofWorker.machines, extras, calls);
   }
   const settings = checkClusterOptions(options, process.env);
   const member = await MemberBackend.open(settings);
-  return new BackedCluster<M>(member, settings.machines, {
+  const extras = {
     handler: member.endpoints.handler,
     sync: member.sites?.engine,
     get node() {
       return member.node as Cluster['node'];
     },
-  });
+  };
+  return new BackedCluster<M>(member, settings.machines, extras, member.handWritten);
 }

@@ -38,6 +38,7 @@ export type {
   SnapshotStore,
   StoredSnapshot,
 } from './snapshot-store.ts';
+export type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 export type {
   ApplyContext,
   Committed,

@@ -33,4 +33,5 @@ export { foldValue, mix } from './fold-value.ts';
 export { FunctionMachine, type TimerFailure } from './function-machine.ts';
 export type { InferredDefinition } from './inference.ts';
 export { MachineError, replyToError } from './machine-error.ts';
+export { openReply } from './open-reply.ts';
 export type { StateSummary } from './slices/encode-slices.ts';

@@ -1,3 +1,4 @@
+export type { SchemaIssue, SchemaResult, StandardSchema } from '../contracts/index.ts';
 export { type ApplyByKeyOptions, type ApplyKey, applyByKey } from './apply-by-key.ts';
 export { checkSecrets } from './check-secrets.ts';
 export { containerMemory, limitOf } from './container-memory.ts';
@@ -48,20 +49,15 @@ export {
   invalidOption,
 } from './option-checks.ts';
 export { claimMachine, markExclusive, markParts } from './running-machines.ts';
+export { SendOrder } from './send-order.ts';
 export { offerShortCommands, type Shorten, shortenerOf } from './short-commands.ts';
 export { silentLogger } from './silent-logger.ts';
 export { type Address, isLoopback, parseAddress } from './socket-address.ts';
-export {
-  checkBySchema,
-  SCHEMA,
-  type SchemaIssue,
-  type SchemaResult,
-  type StandardSchema,
-} from './standard-schema.ts';
+export { checkBySchema, SCHEMA } from './standard-schema.ts';
 export { offerStateChanges, type StateChanges, stateChangesOf } from './state-changes.ts';
 export { isOfStore, storeCall, storeError } from './store-call.ts';
 export { backgroundClock, systemClock } from './system-clock.ts';
-export { isThenable } from './thenable.ts';
+export { andThen, isThenable } from './thenable.ts';
 export { TimeWindow } from './time-window.ts';
 export { Waits } from './waits.ts';
 export { whenAborted } from './when-aborted.ts';

@@ -23,6 +23,8 @@ export interface MachineGuard {
   readonly progressMs: number;
   /** The reasons why the member is not healthy. */
   reasons(): readonly GuardReason[];
+  /** False while the digest may differ from that of an equal member, as in a rolling upgrade. */
+  isComparable(): boolean;
   waitingVersions(): readonly WaitingVersion[];
   /** Why no snapshot can be taken now. A retryable error ends without anybody's help. */
   snapshotObstacle(): CoxswainError | undefined;

@@ -1,12 +1,13 @@
 // The one way from a request to the node. Every command passes its checks here, and so does every
 // query of a defined machine. `key-reader.ts` does the same for the queries of keys.
-import type { Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
+import type { Clock, Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import {
   DESCRIBE,
   isCall,
   isWithheld,
   type MachineCall,
   type MachineDescription,
+  replyToError,
 } from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
@@ -22,30 +23,39 @@ import {
   setAuthor,
 } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
+import { CheckedCommands } from './checked-commands.ts';
 import type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
 import { badRequest } from './responses.ts';
+import { requireSchema, type ServedMachine, type ServedMachines } from './served-machines.ts';
 
 /** A query that costs nothing, for waiting until the state is current. */
 export const ANY_QUERY: KvQuery = { type: 'lock', lock: '' };
 
-/** A call of a defined machine. `machine` is its name in a cluster, if it has one. */
+/** A call of a custom machine. `machine` is its name in a cluster, if it has one. */
 interface DefinedCall {
   readonly machine: string | undefined;
   readonly call: MachineCall;
+  /** This member's code decides what kind a machine is, and never the request. */
+  readonly handWritten?: ServedMachine['handWritten'];
 }
 
 export class Gateway {
   readonly node: ServedNode;
   readonly lineage: Lineage | undefined;
+  readonly machines: ServedMachines;
   readonly #keys: KvMachine | undefined;
+  readonly #checked: CheckedCommands;
   /**
    * The commands in the code of each defined machine, which cannot change while it runs, with the
    * lowest `since` that a call may name. For a command that is in force, any will do.
    */
   readonly #commands = new Map<string | undefined, ReadonlyMap<string, number>>();
 
-  constructor({ lineage, machine, node }: ApiHandlerOptions) {
+  constructor(options: ApiHandlerOptions & { readonly clock: Clock }) {
+    const { clock, lineage, machine, machines = new Map(), node } = options;
     this.lineage = lineage;
+    this.machines = machines;
+    this.#checked = new CheckedCommands({ node, clock, catchUp: (wait) => this.catchUp(wait) });
     this.node = node;
     this.#keys = machine instanceof KvMachine ? machine : undefined;
   }
@@ -73,11 +83,16 @@ export class Gateway {
     name?: SequenceName,
   ): Promise<Proposed<unknown>> {
     const { node } = this;
+    const defined = this.#definedCall(principal, command);
+    if (defined?.handWritten !== undefined)
+      return this.#proposeChecked(principal, defined, wait, name);
     const send = () =>
       name === undefined
         ? node.propose(command as never, wait)
-        : node.relay.propose(name, command as never, wait).then(unlessWithheld);
-    const checking = this.#checkCommand(principal, command, wait);
+        : this.#checked.inTurn(name.session, () =>
+            node.relay.propose(name, command as never, wait).then(unlessWithheld),
+          );
+    const checking = this.#checkCommand(principal, command, defined, wait);
     const given = command as KvCommand;
     if (given.type === 'grant' && principal.namespaces !== undefined && name !== undefined) {
       return node.relay
@@ -94,8 +109,24 @@ export class Gateway {
     options: ReadOptions,
   ): Promise<unknown> | undefined {
     const isVersions = isPlainObject(query) && query['type'] === 'machine-versions';
-    const isDefined = isVersions || this.#definedCall(principal, query) !== undefined;
-    return isDefined ? this.node.read(query as never, options) : undefined;
+    const defined = this.#definedCall(principal, query);
+    if (!isVersions && defined === undefined) return undefined;
+    const answer = this.node.read(query as never, options);
+    return defined?.handWritten === undefined ? answer : answer.catch(asReply);
+  }
+
+  /** Only the output of the schema is logged, in an envelope that nothing else has touched. */
+  #proposeChecked(
+    principal: Principal,
+    { call: [what, , command], handWritten, machine = '' }: DefinedCall,
+    wait: WaitOptions,
+    name: SequenceName | undefined,
+  ): Promise<Proposed<unknown>> {
+    requireRight(principal, 'write');
+    if (what !== 'propose' || name === undefined || handWritten === undefined) {
+      throw badRequest(`the machine '${machine}' is written by hand: its only command is propose`);
+    }
+    return this.#checked.propose(name, machine, () => handWritten.check(command), wait);
   }
 
   /** Throws unless this is a query of a defined machine that the token may read. */
@@ -117,9 +148,9 @@ export class Gateway {
   #checkCommand(
     principal: Principal,
     command: unknown,
+    defined: DefinedCall | undefined,
     wait: WaitOptions,
   ): Promise<void> | undefined {
-    const defined = this.#definedCall(principal, command);
     if (defined !== undefined) {
       requireRight(principal, 'write');
       return this.#isSafe(defined) ? undefined : this.#checkDefined(defined, wait);
@@ -170,8 +201,16 @@ export class Gateway {
     const { call, machine } = value;
     if (typeof machine !== 'string' || !isCall(call)) throw badRequest('the call is malformed');
     requireNamespace(principal, machine);
-    return { machine, call };
+    const served = this.machines.get(machine);
+    if (served !== undefined) requireSchema(machine, served);
+    return { machine, call, handWritten: served?.handWritten };
   }
+}
+
+/** A query that is written by hand throws its error, which a client would take for a fault. */
+function asReply(error: unknown): unknown {
+  if (error instanceof CoxswainError) throw error;
+  return replyToError(error, false);
 }
 
 /** The client sends the command again, and gets its result from a leader that has it. */

@@ -24,6 +24,7 @@ import { KeyReader } from './key-reader.ts';
 import { LongEvents } from './long-events.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
+import { callMachine, getMachines } from './paths/machines.ts';
 import {
   changeMembers,
   evictHolders,
@@ -64,7 +65,8 @@ type PathMethod = (exchange: ApiExchange) => Promise<OutgoingResponse | undefine
 type PathTable = ReadonlyMap<string, Readonly<Record<string, PathMethod>>>;
 
 const UNREADY = 'this member is not ready yet';
-const PATHS = /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup)\b/;
+const PATHS =
+  /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup|machines)\b/;
 
 /**
  * Creates the handler for the paths under `/v1/`. Requests for other paths go to `next`, if the
@@ -76,7 +78,7 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
   const closing = new AbortController();
   const mistakes = new HostMistakes(logger === undefined ? silentLogger : guardLogger(logger));
   const parts: ApiParts = {
-    gateway: new Gateway(options),
+    gateway: new Gateway({ ...options, clock }),
     authenticator: new Authenticator(options, clock, mistakes),
     watchers: new WatcherLimit(maxWatchers),
     longEvents: new LongEvents(clock),
@@ -134,6 +136,7 @@ class ApiRouter {
       ['history', { GET: getHistory }],
       ['rollback', { POST: rollBack }],
       ['watch', { GET: watchKeys }],
+      ['machines', { GET: getMachines, POST: callMachine }],
       ['status', { GET: getStatus }],
       ['members', { GET: getMembers, POST: changeMembers }],
       ['leader', { GET: getLeader, POST: transferLeadership }],

@@ -23,3 +23,4 @@ export { UpgradableRequest } from './calls/upgradable-request.ts';
 export { type ApiHandler, createHandler, refuseUnready, refuseUnreadyUpgrade } from './handler.ts';
 export type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
 export { versionJson } from './paths/contents.ts';
+export type { ServedMachine, ServedMachines } from './served-machines.ts';

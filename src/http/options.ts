@@ -14,6 +14,7 @@ import {
 } from '../lib/check-arguments.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { AccessToken } from './access/tokens.ts';
+import type { ServedMachines } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */
 export type ServedNode = Pick<
@@ -69,6 +70,8 @@ export interface ApiHandlerOptions {
   readonly clock?: Clock | undefined;
   /** @internal */
   readonly lineage?: Lineage | undefined;
+  /** @internal */
+  readonly machines?: ServedMachines | undefined;
 }
 
 const NODE = withMethods('propose', 'read', 'status', 'members');
@@ -85,6 +88,7 @@ const RULES: Rules = {
   logger: LOGGER,
   clock: CLOCK,
   lineage: ANYTHING,
+  machines: ANYTHING,
 };
 
 /** Throws ERR_INVALID_OPTION. */

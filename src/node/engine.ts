@@ -98,7 +98,7 @@ export class Engine<C, R, Q, A> {
     upkeep.connect({ reads, snapshotter });
     this.requests = requests;
     this.reads = reads;
-    this.sessions = new SessionRequests({ requests, options, state });
+    this.sessions = new SessionRequests({ requests, options, state, sessions });
     this.operations = new Operations({ ...basics, requests });
     this.leaderships = new Leaderships(state);
 

@@ -1,5 +1,7 @@
+export { AnswerCopier } from './machine/answer-copier.ts';
 export type { BackupTarget } from './machine/backing-up.ts';
 export { EntryContext, type LogSays } from './machine/entry-context.ts';
+export { type HostMachine, hostMachine } from './machine/host-machine.ts';
 export type { PlainCounters, ReadBasis, ReadKind } from './metrics/counters.ts';
 export type { ClusterHealth, Health, HealthReason, NodeHealth } from './metrics/health.ts';
 export type { HistogramBucket, HistogramSnapshot } from './metrics/histogram.ts';
@@ -42,6 +44,7 @@ export {
   type TraceMessageName,
   traceMessage,
 } from './observe/trace-messages.ts';
+export { checkMachine } from './options/check-machine.ts';
 export type { OptionChanges } from './options/configuring.ts';
 export {
   checkOptions as checkNodeOptions,

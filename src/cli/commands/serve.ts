@@ -1,9 +1,10 @@
 // The command `serve`: `openCluster` and a signal handler.
-import { type ClusterBackups, openCluster } from '../../cluster/index.ts';
+import { type ClusterBackups, type OwnMachines, openCluster } from '../../cluster/index.ts';
 import { printable } from '../../errors.ts';
 import { isLoopback, parseAddress } from '../../host/index.ts';
 import { type CliCommand, CommandUsageError, type Flags, type Invocation } from '../command.ts';
 import { DEFAULT_HTTP } from '../connection.ts';
+import { loadMachines } from '../load-machines.ts';
 import { shellWord } from '../output.ts';
 
 /** Each is the option of `openCluster` with the same name, in camel case. */
@@ -22,6 +23,17 @@ const OPTIONS: Flags = {
   insecure: { help: 'allows plain text to and from other machines' },
 };
 
+const MACHINES: Flags = {
+  machines: { value: 'FILE', help: 'a module, ESM or CommonJS, with your own state machines' },
+};
+
+const NOTES = `The module in --machines names its machines as the option of openCluster does:
+
+  export const machines = { bank: Bank, total: () => new Total() };
+
+Without that export, its default export or module.exports is taken as such an object.
+Without either, each export from defineMachine is served under its exported name.`;
+
 const BACKUPS: Flags = {
   'backup-folder': { value: 'FOLDER', help: 'backs up this member there, on a schedule' },
   'backup-every-ms': { value: 'MS', help: 'the time between two backups; 86400000 is a day' },
@@ -39,7 +51,9 @@ const CERTIFICATES: Flags = {
 export const serve: CliCommand = {
   takes: '',
   summary: 'runs a member until SIGINT or SIGTERM; it also reads the variables of openCluster',
-  flags: { ...OPTIONS, ...BACKUPS, ...CERTIFICATES },
+  flags: { ...OPTIONS, ...MACHINES, ...BACKUPS, ...CERTIFICATES },
+  notes: NOTES,
+  isFinal: true,
   async run(call) {
     const { catchSignals, env } = call.terminal;
     // With `data` as an option, COXSWAIN_URLS may be set for the other commands.
@@ -52,15 +66,18 @@ export const serve: CliCommand = {
     const https = pemFiles(call, '', ['cert', 'key']);
     const tls = pemFiles(call, 'member-', ['cert', 'key', 'ca']);
     const backups = backupsOf(call);
+    const machines = await machinesOf(call);
     const stop = catchSignals();
-    const cluster = await openCluster({ ...optionsOf(call), data, http, https, tls, backups });
+    const options = { ...optionsOf(call), data, http, https, tls, backups, machines };
+    const cluster = await openCluster(options);
     // A fault also rejects `closed`, which is awaited below.
     const close = () => void cluster.close().catch(() => undefined);
     if (stop.aborted) close();
     else stop.addEventListener('abort', close);
     const address = http.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:');
     const url = `${https === undefined ? 'http' : 'https'}://${address}`;
-    await Promise.all([call.report({ url }, welcome(call, url, address)), cluster.closed]);
+    const text = welcome(call, url, address, Object.keys(machines ?? {}));
+    await Promise.all([call.report({ url }, text), cluster.closed]);
   },
 };
 
@@ -70,6 +87,19 @@ function optionsOf(call: Invocation): object {
   return Object.fromEntries(
     given.map((flag) => [nameOf(flag), OPTIONS[flag]?.value === undefined || call.text(flag)]),
   );
+}
+
+async function machinesOf(call: Invocation): Promise<OwnMachines | undefined> {
+  const file = call.text('machines');
+  if (file === undefined) return undefined;
+  const { machines, skipped } = await loadMachines(file);
+  if (skipped.length > 0) {
+    const names = printable(skipped.join(', '));
+    await call.terminal.complain(
+      `Not served: ${names}. List factories in the export 'machines'.\n`,
+    );
+  }
+  return machines;
 }
 
 /** `openCluster` takes the missing fields from their variables. */
@@ -97,7 +127,12 @@ function pemFiles<Name extends string>(
   return read;
 }
 
-function welcome(call: Invocation, url: string, address: string): string {
+function welcome(
+  call: Invocation,
+  url: string,
+  address: string,
+  machines: readonly string[],
+): string {
   const { env } = call.terminal;
   const isSecure = call.has('cert');
   const isRemote = !isLoopback(parseAddress('--http', address).host);
@@ -112,6 +147,9 @@ function welcome(call: Invocation, url: string, address: string): string {
   const notes = [
     hasTokens ? 'Set COXSWAIN_TOKEN there first.\n' : '',
     isSecure ? 'Use a host name from the certificate, and --ca for a private authority.\n' : '',
+    machines.length > 0
+      ? `${printable(`The machines are at ${url}/v1/machines: ${machines.join(', ')}`)}.\n`
+      : '',
   ].join('');
   return `coxswain is listening at ${printable(url)}. In another terminal, try:
 

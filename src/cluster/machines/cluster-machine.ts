@@ -9,15 +9,18 @@
 // command once every member has announced that its code has those versions.
 //
 // The digest leaves out the states of own machines, because a node stops if it differs too often.
-// `../supervision` compares and repairs them one by one.
+// `../supervision` compares and repairs them one by one. Machines that are written by hand are the
+// exception: see `../hand-written`.
 import { contextOf } from '../../combined/index.ts';
 import type {
   ApplyContext,
   Clock,
+  Committed,
   OwnCommandContext,
   Quota,
   SnapshotMeta,
   SnapshotSource,
+  StartedMemberInfo,
   StateMachine,
 } from '../../contracts/index.ts';
 import type { AnyDefinedMachine, MachineCall } from '../../defined/index.ts';
@@ -30,6 +33,7 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import type { KvCommand, KvMachine } from '../../kv/index.ts';
+import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import type { CodePrints } from '../rules/index.ts';
 import type { Instance } from './capture-state.ts';
@@ -47,6 +51,7 @@ import { MachineChanges } from './machine-changes.ts';
 import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
 import { type MachineObserver, OwnMachine, type OwnMachineParts } from './own-machine.ts';
 import { processGauge } from './process-gauge.ts';
+import { lacksVersion, requireMachines } from './require-machine.ts';
 
 export interface ClusterObserver extends MachineObserver {
   /** Machines have come into force, were raised, or were restored from a snapshot. */
@@ -59,6 +64,7 @@ export interface ClusterObserver extends MachineObserver {
 export interface ClusterMachineOptions {
   readonly clock?: Clock | undefined;
   readonly gauge?: MemoryGauge | undefined;
+  readonly handWritten?: HandWrittenMachines | undefined;
   readonly checksEachCommand?: boolean | undefined;
 }
 
@@ -72,6 +78,11 @@ export class ClusterMachine
   readonly supported: MachineVersions;
   readonly code: readonly (readonly [name: string, prints: CodePrints])[];
   readonly changes: MachineChanges = new MachineChanges();
+  readonly handWritten: HandWrittenMachines;
+  /** Exists only if a machine that is written by hand has it, since batches cost the keys time. */
+  readonly applyBatch?: (
+    entries: readonly Committed<ClusterCommand>[],
+  ) => readonly unknown[] | PromiseLike<readonly unknown[]>;
   observer: ClusterObserver | undefined;
   /** When a state that is being encoded or decoded last made progress. */
   progressMs: number = Number.NEGATIVE_INFINITY;
@@ -90,11 +101,17 @@ export class ClusterMachine
     defined: ReadonlyMap<string, AnyDefinedMachine>,
     options: ClusterMachineOptions = {},
   ) {
-    const { checksEachCommand = false, clock = systemClock } = options;
+    const {
+      checksEachCommand = false,
+      clock = systemClock,
+      handWritten = new HandWrittenMachines(),
+    } = options;
     this.#keys = keys;
     this.#defined = defined;
     this.version = keys.version;
-    this.supported = [...defined].map(([name, { version }]) => [name, version]);
+    this.handWritten = handWritten;
+    const versions = [...defined].map(([name, { version }]) => [name, version] as const);
+    this.supported = [...versions, ...handWritten.supported];
     const samples = [...defined].map(([name, { create }]) => [name, create() as Instance] as const);
     this.code = samples.flatMap(([name, { code }]) => (code ? [[name, code] as const] : []));
     this.returnsCopies = samples.every(([, { returnsCopies }]) => returnsCopies === true);
@@ -104,13 +121,21 @@ export class ClusterMachine
     const changed = this.changes.report;
     this.#parts = { clock, checksEachCommand, progressed, changed, observer: () => this.observer };
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
-    markParts(this, [keys]);
+    if (handWritten.all.some(({ machine }) => machine.applyBatch !== undefined)) {
+      this.applyBatch = (entries) =>
+        handWritten.applyBatch(entries, ({ command, context }) => {
+          progressed();
+          return this.apply(command, context);
+        });
+    }
+    markParts(this, [keys, ...handWritten.all.map(({ machine }) => machine)]);
     offerShortCommands(this, shortenerOf(keys));
   }
 
   /** The versions in force at the last entry that was applied on this member. */
   get versions(): MachineVersions {
-    return this.#inForce.map(({ name, version }) => [name, version]);
+    const defined = this.#inForce.map(({ name, version }) => [name, version] as const);
+    return [...defined, ...this.handWritten.versions];
   }
 
   get inForce(): readonly OwnMachine[] {
@@ -126,8 +151,16 @@ export class ClusterMachine
     if (command?.type === 'machine') {
       const own = this.find(command.machine);
       if (own) return own.apply(command.call, contextOf(context, own.version));
+      const handWritten = this.handWritten.find(command.machine);
+      if (handWritten) {
+        this.handWritten.onChange(context.index);
+        return handWritten.apply(command.call, context);
+      }
     } else if (command?.type === 'raise-machines' && areVersions(command.versions)) {
-      for (const [name, version] of command.versions) this.#raise(name, version, context);
+      requireMachines(this.supported, command.versions);
+      for (const [name, version] of definedIn(command.versions))
+        this.#raise(name, version, context);
+      this.handWritten.raise(command.versions);
       this.observer?.changed('raised', context.index);
       return this.versions;
     } else if (isSupervision(command) && context.machineVersion >= SUPERVISED_VERSION) {
@@ -140,7 +173,7 @@ export class ClusterMachine
   query(query: ClusterQuery): unknown {
     if (query?.type === 'machine-versions') return this.versions;
     if (query?.type !== 'machine') return this.#keys.query(query);
-    const own = this.find(query.machine);
+    const own = this.find(query.machine) ?? this.handWritten.find(query.machine);
     if (own !== undefined) return own.query(query.call);
     const who = this.observer?.whoLacks(query.machine, 1) ?? '';
     const message = `the machine '${query.machine}' is not in force yet${who}`;
@@ -154,12 +187,13 @@ export class ClusterMachine
       const ms = suspension === undefined ? machine.nextDeadlineMs?.() : undefined;
       if (ms !== undefined && (first === undefined || ms < first)) first = ms;
     }
-    return first;
+    return this.handWritten.nextDeadlineMs(first);
   }
 
-  tick(context: ApplyContext): void {
+  tick(context: ApplyContext): void | PromiseLike<void> {
     this.#keys.tick(context);
     for (const own of this.#inForce) own.tick(contextOf(context, own.version));
+    return this.handWritten.tick(context);
   }
 
   ownCommand(context: OwnCommandContext): ClusterCommand | undefined {
@@ -170,12 +204,13 @@ export class ClusterMachine
       const call = machine.ownCommand?.({ ...context, machineVersion: version });
       if (call !== undefined) return { type: 'machine', machine: name, call: call as MachineCall };
     }
-    return undefined;
+    return this.handWritten.ownCommand(context.members);
   }
 
   quotas(): readonly Quota[] {
-    if (this.#inForce.length === 0) return this.#keys.quotas();
-    return this.#keys.quotas().concat(...this.#inForce.map((own) => this.#quotasOf(own)));
+    if (this.supported.length === 0) return this.#keys.quotas();
+    const defined = this.#inForce.map((own) => this.#quotasOf(own));
+    return this.#keys.quotas().concat(...defined, this.handWritten.quotas());
   }
 
   /** A full machine does not stop the others, and none stops the repair of the cluster. */
@@ -185,6 +220,10 @@ export class ClusterMachine
     }
     if (command.type !== 'machine') {
       return !this.reachedQuota(undefined) || this.#keys.isAllowedOverQuota(command);
+    }
+    const handWritten = this.handWritten.find(command.machine);
+    if (handWritten) {
+      return !this.reachedQuota(handWritten.name) || handWritten.isAllowedOverQuota(command.call);
     }
     const own = this.find(command.machine);
     if (own === undefined || this.reachedQuota(own.name) === undefined) return true;
@@ -196,7 +235,9 @@ export class ClusterMachine
   /** A quota that this machine has reached or, without a name, that the keys have reached. */
   reachedQuota(name: string | undefined): Quota | undefined {
     const own = name === undefined ? undefined : this.find(name);
-    return (own === undefined ? this.#keys.quotas() : this.#quotasOf(own)).find(isReached);
+    if (own !== undefined) return this.#quotasOf(own).find(isReached);
+    const handWritten = name === undefined ? undefined : this.handWritten.find(name);
+    return (handWritten ?? this.#keys).quotas().find(isReached);
   }
 
   /** How many calls of this machine may be in the log, and not applied yet. */
@@ -204,9 +245,9 @@ export class ClusterMachine
     return this.#quota.maxUnapplied(own, this.#inForce);
   }
 
-  digest(): string {
-    const own = this.#inForce.map(({ name, version }) => `${name} ${version}`);
-    return [this.#keys.digest(), ...own].join(', ');
+  digest(): string | PromiseLike<string> {
+    const own = this.versions.map(([name, version]) => `${name} ${version}`);
+    return this.handWritten.digest([this.#keys.digest(), ...own].join(', '));
   }
 
   /** A state that is not trusted must neither replace the log, nor reach another member. */
@@ -222,16 +263,16 @@ export class ClusterMachine
     return this.observer?.snapshotHold;
   }
 
-  snapshot(): SnapshotSource {
+  snapshot(): SnapshotSource | Promise<SnapshotSource> {
     this.#deferIfObstructed();
-    return this.#withOwn(this.#keys.snapshot());
+    return this.#withOwn(this.#keys.snapshot(), undefined);
   }
 
-  /** Only the keys are incremental. Each part has the whole state of the own machines. */
-  changesSince(index: number): SnapshotSource | undefined {
+  /** Each part has the whole state of the own machines that cannot tell their changes. */
+  changesSince(index: number): SnapshotSource | Promise<SnapshotSource> | undefined {
     this.#deferIfObstructed();
     const keys = this.#keys.changesSince(index);
-    return keys && this.#withOwn(keys);
+    return keys && this.#withOwn(keys, index);
   }
 
   restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
@@ -242,19 +283,22 @@ export class ClusterMachine
     return this.#restore(chunks, meta, (bytes) => this.#keys.restoreChanges(bytes, meta));
   }
 
-  memberStarted(): void {
+  memberStarted(member?: StartedMemberInfo): void {
     this.#inForce = [];
     this.#keys.memberStarted();
+    this.handWritten.memberStarted(member);
   }
 
   memberClosing(): Promise<void> | undefined {
     const cleanups = this.#all.flatMap((machine) => machine.memberClosing?.() ?? []);
+    cleanups.push(...this.handWritten.memberClosing());
     return cleanups.length === 0 ? undefined : Promise.all(cleanups).then(() => undefined);
   }
 
   memberEnded(fault?: Error): void {
     for (const machine of this.#all) machine.memberEnded?.(fault);
     this.changes.reportAll();
+    this.handWritten.memberEnded(fault);
   }
 
   get #all(): readonly Pick<Instance, 'memberClosing' | 'memberEnded'>[] {
@@ -271,11 +315,18 @@ export class ClusterMachine
     if (obstacle !== undefined) throw new SnapshotDeferred(obstacle.message);
   }
 
-  #withOwn(keys: SnapshotSource): SnapshotSource {
-    if (this.#inForce.length === 0) return keys;
+  #withOwn(
+    keys: SnapshotSource,
+    since: number | undefined,
+  ): SnapshotSource | Promise<SnapshotSource> {
+    const { handWritten, versions } = this;
+    if (versions.length === 0) return keys;
     const format = this.#logVersion >= SUPERVISED_VERSION ? 'slices' : 'whole';
     const own = this.#inForce.map((each) => [each.name, chunksOf(each.capture(format))] as const);
-    return writeSnapshot(this.versions, keys, own);
+    if (handWritten.inForce.length === 0) return writeSnapshot(versions, keys, own);
+    return handWritten
+      .capture(since)
+      .then((parts) => writeSnapshot(versions, keys, [...own, ...parts]));
   }
 
   async #restore(
@@ -288,10 +339,16 @@ export class ClusterMachine
     await readSnapshot(this.#progressing(chunks), {
       // The old states are dropped first, so that they need not fit beside the new ones.
       versions: (versions) => {
-        this.#inForce = versions.map(([name, version]) => this.#create(name, version, 0));
+        requireMachines(this.supported, versions);
+        this.handWritten.replace(versions);
+        this.#inForce = definedIn(versions).map(([name, version]) =>
+          this.#create(name, version, 0),
+        );
       },
       keys,
-      machine: (name, bytes) => {
+      machine: (name, bytes, isChanges) => {
+        const handWritten = this.handWritten.find(name);
+        if (handWritten) return handWritten.restore(bytes, meta, isChanges);
         const own = meta.hasMore ? undefined : this.find(name);
         return own?.machine.restore(bytes, { ...meta, machineVersion: own.version });
       },
@@ -337,22 +394,14 @@ export class ClusterMachine
   }
 }
 
-export function lacksVersion(
-  name: string,
-  version: number,
-  own: number | undefined,
-): CoxswainError {
-  const has = own === undefined ? 'lacks it' : `has version ${own}`;
-  const message =
-    `the cluster uses version ${version} of the machine '${name}', but the option machines ` +
-    `${has}. Start this member with the code that the others run`;
-  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
-}
-
 async function* chunksOf(capture: ReturnType<OwnMachine['capture']>): AsyncIterable<Uint8Array> {
   const captured = await capture;
   if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
   yield* captured.chunks;
+}
+
+function definedIn(versions: MachineVersions): MachineVersions {
+  return versions.filter(([, , handWritten]) => handWritten === undefined);
 }
 
 function isBookkeeping(command: ClusterCommand): boolean {

@@ -1,5 +1,6 @@
 // The snapshot of a cluster in which own machines are in force: a prefix, and then named parts in
 // the format of combined machines. The parts are `versions` as JSON, `keys`, and `machine/NAME`.
+// An incremental snapshot may have `changes/NAME` in place of the whole state of a machine.
 //
 // The prefix is the first block of a key snapshot whose format is 100. No `KvMachine` writes that
 // format, and each one refuses it with ERR_STORE_FORMAT instead of misreading the rest.
@@ -9,24 +10,32 @@ import type { MachineVersions } from './commands.ts';
 
 /** The length 9, and `{ format: 100 }` in MessagePack. */
 const PREFIX = Buffer.from('\x00\x00\x00\x09\x81\xa6format\x64', 'latin1');
-const MACHINE = 'machine/';
+const [MACHINE, CHANGES] = ['machine/', 'changes/'];
 
 export interface SnapshotReaders {
   readonly versions: (versions: MachineVersions) => void;
   readonly keys: (chunks: AsyncIterable<Uint8Array>) => unknown;
-  readonly machine: (name: string, chunks: AsyncIterable<Uint8Array>) => unknown;
+  readonly machine: (
+    name: string,
+    chunks: AsyncIterable<Uint8Array>,
+    isChanges: boolean,
+  ) => unknown;
 }
+
+export type MachinePart = readonly [name: string, source: SnapshotSource, isChanges?: boolean];
 
 export async function* writeSnapshot(
   versions: MachineVersions,
   keys: SnapshotSource,
-  machines: readonly (readonly [name: string, source: SnapshotSource])[],
+  machines: readonly MachinePart[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield Uint8Array.from(PREFIX);
   yield* packParts(1, [
     ['versions', Buffer.from(JSON.stringify(versions))],
     ['keys', keys],
-    ...machines.map(([name, source]) => [MACHINE + name, source] as const),
+    ...machines.map(
+      ([name, source, isChanges]) => [(isChanges ? CHANGES : MACHINE) + name, source] as const,
+    ),
   ]);
 }
 
@@ -49,7 +58,12 @@ export async function readSnapshot(
     if (name === 'versions') {
       readers.versions(JSON.parse((await readAtLeast(own, Number.POSITIVE_INFINITY)).toString()));
     } else if (name === 'keys') await readers.keys(joined(undefined, own));
-    else await readers.machine(name.slice(MACHINE.length), joined(undefined, own));
+    else
+      await readers.machine(
+        name.slice(MACHINE.length),
+        joined(undefined, own),
+        name.startsWith(CHANGES),
+      );
     // A machine need not read to the end.
     for await (const _ of own);
   }

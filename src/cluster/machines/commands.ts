@@ -3,7 +3,7 @@
 import type { Proposer } from '../../contracts/index.ts';
 import { isCall, type MachineCall } from '../../defined/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
-import type { MachineReport } from '../rules/index.ts';
+import type { MachineReport, MachineVersion } from '../rules/index.ts';
 
 /**
  * From this version of the keys on, every member compares and repairs own machines one by one, and
@@ -12,7 +12,7 @@ import type { MachineReport } from '../rules/index.ts';
 export const SUPERVISED_VERSION = 9;
 
 /** The versions of own machines, by name. A list, because a name may be `__proto__`. */
-export type MachineVersions = readonly (readonly [name: string, version: number])[];
+export type MachineVersions = readonly MachineVersion[];
 
 /** A command or a query for one of the host's own machines. */
 export interface OwnCall {
@@ -77,7 +77,10 @@ export type ClusterProposer = Proposer<ClusterCommand, unknown, ClusterQuery, un
 
 export function areVersions(given: unknown): given is MachineVersions {
   const isPair = (pair: unknown) =>
-    Array.isArray(pair) && typeof pair[0] === 'string' && Number.isSafeInteger(pair[1]);
+    Array.isArray(pair) &&
+    typeof pair[0] === 'string' &&
+    Number.isSafeInteger(pair[1]) &&
+    (pair.length === 2 || typeof pair[2]?.hasDigest === 'boolean');
   return Array.isArray(given) && given.every(isPair);
 }
 

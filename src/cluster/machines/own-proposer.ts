@@ -6,6 +6,7 @@ import { DESCRIBE, type MachineCall, type MachineReply } from '../../defined/ind
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { ClusterProposer, MachineVersions } from './commands.ts';
+import { otherKind } from './require-machine.ts';
 
 /** A call waits at most this long for its machine, or its repair. An upgrade may take hours. */
 const MACHINE_WAIT_MS = 2000;
@@ -16,10 +17,12 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
   readonly #machine: string;
   readonly #proposer: ClusterProposer;
   readonly #clock: Clock;
+  readonly #isHandWritten: boolean;
   /** A machine that is in force stays in force. */
   #isInForce = false;
 
-  constructor(machine: string, proposer: ClusterProposer, clock: Clock) {
+  constructor(machine: string, proposer: ClusterProposer, clock: Clock, isHandWritten = false) {
+    this.#isHandWritten = isHandWritten;
     this.#machine = machine;
     this.#proposer = proposer;
     this.#clock = clock;
@@ -29,15 +32,19 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
     return this.#machine;
   }
 
+  get isInForce(): boolean {
+    return this.#isInForce;
+  }
+
   propose(call: MachineCall, options?: WaitOptions): Promise<Proposed<MachineReply>> {
     if (!this.#isInForce)
-      return this.#awaitMachine(options).then((left) => this.propose(call, left));
+      return this.awaitMachine(options).then((left) => this.propose(call, left));
     const command = { type: 'machine', machine: this.#machine, call } as const;
     return this.#proposer.propose(command, options) as Promise<Proposed<MachineReply>>;
   }
 
   read(call: MachineCall, options?: ReadOptions): Promise<MachineReply> {
-    if (!this.#isInForce) return this.#awaitMachine(options).then((left) => this.read(call, left));
+    if (!this.#isInForce) return this.awaitMachine(options).then((left) => this.read(call, left));
     const query = { type: 'machine', machine: this.#machine, call } as const;
     const startMs = this.#clock.now();
     const attempt = (): Promise<unknown> => this.#proposer.read(query, options).catch(awaitRepair);
@@ -52,7 +59,7 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
   }
 
   /** Resolves with the options for the call itself, less the time that has passed. */
-  async #awaitMachine(options: ReadOptions | undefined): Promise<ReadOptions | undefined> {
+  async awaitMachine(options: ReadOptions | undefined): Promise<ReadOptions | undefined> {
     const clock = this.#clock;
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options ?? {};
     const dueMs = clock.now() + timeoutMs;
@@ -74,9 +81,12 @@ export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineC
 
   async #look(options: ReadOptions): Promise<boolean> {
     const versions = await this.#proposer.read({ type: 'machine-versions' }, options);
-    const isListed = (versions as MachineVersions).some(([name]) => name === this.#machine);
-    if (isListed) this.#isInForce = true;
-    return this.#isInForce;
+    const listed = (versions as MachineVersions).find(([name]) => name === this.#machine);
+    if (listed === undefined) return this.#isInForce;
+    const isHandWritten = listed[2] !== undefined;
+    if (isHandWritten !== this.#isHandWritten) throw otherKind(this.#machine, isHandWritten);
+    this.#isInForce = true;
+    return true;
   }
 
   /** A member's own refusal names the members that lack the machine. */

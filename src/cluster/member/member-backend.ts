@@ -14,6 +14,10 @@ import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
 import { compressed, TcpTransport } from '../../tcp/index.ts';
 import type { Backend } from '../backend.ts';
+import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
+import { createMachines } from '../hand-written/create-machines.ts';
+import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
+import { SelfCallGuard } from '../hand-written/self-calls.ts';
 import { ClusterMachine } from '../machines/cluster-machine.ts';
 import { processGauge } from '../machines/process-gauge.ts';
 import type { ListedNode } from '../membership/reconciler.ts';
@@ -27,6 +31,7 @@ import { Endpoints } from './endpoints.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
 import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { prepare } from './prepare.ts';
+import { serveMachines } from './serve-machines.ts';
 import { Sites } from './sites.ts';
 
 const POLL_MS = 100;
@@ -45,12 +50,15 @@ export class MemberBackend implements Backend {
   readonly fault: Promise<Error>;
   readonly sites: Sites | undefined;
   readonly endpoints: Endpoints;
+  /** The calls of the machines that are written by hand. */
+  readonly handWritten: readonly (readonly [name: string, calls: UntypedCalls])[];
   hasStoredState = false;
   node: MemberNode | undefined;
   readonly #settings: ClusterSettings;
   readonly #machine: ClusterMachine;
   readonly #files: MachineFiles | undefined;
   readonly #gate: MemberProposer;
+  readonly #callers: CallerParts;
   readonly #queries: QueryFeed;
   readonly #stopping = new AbortController();
   #started: StartedMember<unknown> | undefined;
@@ -75,7 +83,8 @@ export class MemberBackend implements Backend {
       { ...kv, ...(isNamed && { site: `${site}@1` }) },
       { memoryBytes },
     );
-    const backend = new MemberBackend(settings, keys);
+    const handWritten = new HandWrittenMachines(await createMachines(settings.factories));
+    const backend = new MemberBackend(settings, keys, handWritten);
     try {
       await backend.#start();
       return backend;
@@ -85,23 +94,35 @@ export class MemberBackend implements Backend {
     }
   }
 
-  private constructor(settings: ClusterSettings, keys: KvMachine) {
+  private constructor(
+    settings: ClusterSettings,
+    keys: KvMachine,
+    handWritten: HandWrittenMachines,
+  ) {
     const { api, clock, folder, logger, machines, sites } = settings;
     const hasTokens = api.token !== undefined || api.tokens !== undefined;
     this.#settings = settings;
     this.#machine = new ClusterMachine(keys, machines, {
       clock,
       gauge: processGauge(settings.memoryBytes),
+      handWritten,
       checksEachCommand: folder === undefined,
     });
-    if (machines.size > 0) guardMachine(this.#machine);
+    if (this.#machine.supported.length > 0) guardMachine(this.#machine);
     this.#files =
       folder === undefined ? undefined : new MachineFiles(folder, this.#machine, logger);
     this.#gate = new MemberProposer(clock, () => this.#explain(), settings.node.requestTimeoutMs);
     this.#queries = this.#machine.changes.feed(machines.keys(), this.#gate, clock);
-    offerQueryFeed(this.#gate, this.#queries);
+    const { all } = handWritten;
+    const proposer = all.length === 0 ? this.#gate : new SelfCallGuard(this.#gate, all);
+    offerQueryFeed(proposer, this.#queries);
+    this.#callers = { proposer, clock, defaultMs: settings.node.requestTimeoutMs };
+    this.handWritten = all.map((each) => [
+      each.name,
+      handWrittenCalls(each.name, this.#callers, each),
+    ]);
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
-    this.proposer = this.#gate as unknown as Backend['proposer'];
+    this.proposer = proposer as unknown as Backend['proposer'];
     this.feed = keys;
     this.clock = clock;
     this.logger = logger;
@@ -143,7 +164,10 @@ export class MemberBackend implements Backend {
     await this.#started?.node.catch(() => undefined);
     await this.#backingUp;
     await this.sites?.engine.close().catch(logged);
-    if (this.node === undefined) this.#machine.memberEnded();
+    if (this.node === undefined)
+      await Promise.resolve()
+        .then(() => this.#machine.memberEnded())
+        .catch(logged);
     else {
       await closeNode(this.node, this.#machine, this.clock, {
         beforeHandover: () => this.#gate.closeSession(),
@@ -235,7 +259,7 @@ export class MemberBackend implements Backend {
   }
 
   #supervise(node: MemberNode, { id, transport }: ListedOptions, caughtUp: Promise<void>): void {
-    if (this.#settings.machines.size === 0) return;
+    if (this.#machine.supported.length === 0) return;
     const files = this.#files;
     this.#supervisor = new Supervisor({
       self: id,
@@ -269,7 +293,9 @@ export class MemberBackend implements Backend {
   #serveClients(node: MemberNode): void {
     const { feed: machine, logger } = this;
     try {
-      const own = { node, machine, logger, lineage: this.#lineage };
+      const { all } = this.#machine.handWritten;
+      const machines = serveMachines(this.#settings.machines, all, this.#callers);
+      const own = { node, machine, machines, logger, lineage: this.#lineage };
       this.endpoints.serveClients(createHandler({ ...this.#settings.api, ...own }));
     } catch (error) {
       // The file of tokens has become unreadable since the options were checked.

@@ -4,7 +4,6 @@
 import type { ConnectOptions } from '../../client/index.ts';
 import { type ConflictResolver, checkResolver } from '../../conflicts/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
-import type { AnyDefinedMachine } from '../../defined/index.ts';
 import {
   checkBoolean,
   checkInteger,
@@ -27,7 +26,6 @@ import {
   LOGGER,
   MAX_TIMER_MS,
   type Rules,
-  withMethods,
 } from '../../lib/check-arguments.ts';
 import { PausingClock } from '../../memory/index.ts';
 import { MAX_PARTS } from '../../node/index.ts';
@@ -36,6 +34,7 @@ import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
 import { type BackupSettings, checkBackups } from './check-backups.ts';
 import { checkHttps } from './check-https.ts';
+import { checkMachines, type MachineSettings } from './check-machines.ts';
 import { checkNode } from './check-node.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterNodeOptions, ClusterOptions } from './options.ts';
@@ -48,7 +47,7 @@ import {
   variableOf,
 } from './variables.ts';
 
-export interface ClusterSettings {
+export interface ClusterSettings extends MachineSettings {
   /** Undefined for `:memory:`. */
   readonly folder: string | undefined;
   readonly name: string;
@@ -60,7 +59,6 @@ export interface ClusterSettings {
   readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
   readonly https: ReturnType<typeof checkHttps>;
   readonly showValues: boolean;
-  readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly kv: NonNullable<ClusterOptions['settings']>;
   readonly memoryBytes: number | undefined;
   readonly sites: SiteSettings;
@@ -73,7 +71,7 @@ export interface ClusterSettings {
   readonly clock: Clock;
 }
 
-export interface WorkerSettings extends Pick<ClusterSettings, 'clock' | 'logger' | 'machines'> {
+export interface WorkerSettings extends MachineSettings, Pick<ClusterSettings, 'clock' | 'logger'> {
   readonly connect: ConnectOptions;
   readonly site: string;
   readonly peers: readonly string[];
@@ -108,7 +106,6 @@ const OF_WORKERS = [
   'logger',
   'clock',
 ];
-const MAX_MACHINE_NAME_BYTES = 200;
 const RULES: Rules = {
   ...Object.fromEntries(VARIABLE_OPTIONS.map((option) => [option, ANYTHING])),
   tls: ANYTHING,
@@ -174,7 +171,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     api: apiOf(options, nameOf),
     https: checkHttps(options),
     showValues,
-    machines: machinesOf(options),
+    ...checkMachines(options.machines),
     kv: options.settings ?? {},
     memoryBytes: memoryOf(options, nameOf),
     sites: sitesOf(options, nameOf),
@@ -209,7 +206,7 @@ export function checkWorkerOptions(
   checkText('site', site, 255);
   return {
     connect: { urls, token, ca: options.ca, insecure },
-    machines: machinesOf(options),
+    ...checkMachines(options.machines),
     site,
     peers: parsePeers('peers', options.peers ?? []).map((peer) => peer.site),
     logger: guardLogger(options.logger ?? stderrLogger),
@@ -268,15 +265,6 @@ function membersOf(
   const ids = `one of the ids in ${nameOf('members')}: ${listed.map((one) => one.id).join(', ')}`;
   if (id !== undefined) throw invalidOption(nameOf('id'), id, ids);
   throw invalid(`this member has no id: set the option id or COXSWAIN_ID to ${ids}`);
-}
-
-function machinesOf({ machines = {} }: ClusterOptions): ClusterSettings['machines'] {
-  for (const [name, machine] of Object.entries(machines)) {
-    checkText('a name in machines', name, MAX_MACHINE_NAME_BYTES);
-    if (withMethods('create', 'on').accepts(machine)) continue;
-    throw invalidOption(`machines.${name}`, machine, 'the result of defineMachine');
-  }
-  return new Map(Object.entries(machines));
 }
 
 function sitesOf(options: ClusterOptions, nameOf: NameOf): SiteSettings {

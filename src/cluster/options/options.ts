@@ -8,9 +8,10 @@ import type { KvSettings } from '../../kv/index.ts';
 import type { RaftNodeOptions } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { CertificateSource, Certificates } from '../../tcp/index.ts';
+import type { MachineFactory } from '../hand-written/machine-factory.ts';
 
-/** Machines from `defineMachine`, by name. */
-export type OwnMachines = Readonly<Record<string, AnyDefinedMachine>>;
+/** Machines from `defineMachine`, and factories for machines that are written by hand, by name. */
+export type OwnMachines = Readonly<Record<string, AnyDefinedMachine | MachineFactory>>;
 
 /** The options of `RaftNode.open` that `openCluster` leaves to the host. */
 export type ClusterNodeOptions = Omit<
@@ -110,7 +111,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly tokens?: readonly AccessToken[] | string | undefined;
   /** The HTTP URLs of all members, in the same forms as `urls`. Clients learn them from any one. */
   readonly httpUrls?: string | readonly string[] | undefined;
-  /** The host's own machines. A later release may add some, but must not remove or rename any. */
+  /**
+   * The host's own machines: results of `defineMachine`, and factories such as `() => new Total()`
+   * for a `StateMachine` that is written by hand. A later release may add some, but must not remove
+   * or rename any.
+   */
   readonly machines?: M | undefined;
   /**
    * The settings of the keys, such as `keepVersions`, as for `KvMachine.create`. A cluster begins

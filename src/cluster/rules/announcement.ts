@@ -7,6 +7,13 @@ export interface ListedMember {
   readonly address: string;
 }
 
+/** One of the host's own machines. Only one that is written by hand has the third item. */
+export type MachineVersion = readonly [
+  name: string,
+  version: number,
+  handWritten?: { readonly hasDigest: boolean },
+];
+
 export interface Announcement {
   /**
    * - `empty`: its store is empty, and it has not decided whether to found a cluster or join one.
@@ -23,7 +30,7 @@ export interface Announcement {
   /** True if its store was created to join a cluster, and not together with one. */
   readonly isJoiner: boolean;
   /** The versions of the host's own machines that its code has. */
-  readonly machines?: readonly (readonly [name: string, version: number])[];
+  readonly machines?: readonly MachineVersion[];
   /** The code of those machines. Earlier releases do not announce it. */
   readonly code?: readonly (readonly [name: string, prints: CodePrints])[];
 }

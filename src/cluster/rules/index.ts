@@ -1,4 +1,4 @@
-export type { Announcement } from './announcement.ts';
+export type { Announcement, MachineVersion } from './announcement.ts';
 export {
   areCodePrints,
   type CodePrints,
@@ -15,4 +15,4 @@ export {
 } from './comparison.ts';
 export { decideFounding } from './founding.ts';
 export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
-export { planVersions } from './machine-versions.ts';
+export { planVersions, versionIn } from './machine-versions.ts';

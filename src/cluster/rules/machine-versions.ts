@@ -1,8 +1,11 @@
 // Decides which versions of the host's own machines come into force: the highest ones that the code
 // of every member has. A member that is silent may run older code, so it defers the upgrade.
-import type { Announcement } from './announcement.ts';
+//
+// The digest of a machine that is written by hand counts while the code of every member has one. A
+// release that adds or removes it would otherwise make equal members seem to differ.
+import type { Announcement, MachineVersion } from './announcement.ts';
 
-type VersionPairs = readonly (readonly [name: string, version: number])[];
+type VersionPairs = readonly MachineVersion[];
 
 export interface VersionsView {
   /** The versions that the leader's code has. */
@@ -16,15 +19,29 @@ export interface VersionsView {
 /** Undefined if the leader's code has nothing newer. Empty if others have not announced it. */
 export function planVersions(view: VersionsView): VersionPairs | undefined {
   const { heard, inForce, others, supported } = view;
-  const newer = supported.filter(([name, version]) => version > versionIn(inForce, name));
+  const newer = supported.filter((own) => isNews(own, inForce));
   if (newer.length === 0) return undefined;
-  return newer.flatMap(([name, version]) => {
-    const theirs = others.map((id) => versionIn(heard.get(id)?.machines ?? [], name));
-    const common = Math.min(version, ...theirs);
-    return common > versionIn(inForce, name) ? [[name, common] as const] : [];
+  return newer.flatMap((own): VersionPairs => {
+    const all = [own, ...others.map((id) => find(heard.get(id)?.machines ?? [], own))];
+    const version = Math.min(...all.map((each) => each?.[1] ?? 0));
+    const hasDigest = all.every((each) => each?.[2]?.hasDigest === true);
+    const common: MachineVersion = own[2] ? [own[0], version, { hasDigest }] : [own[0], version];
+    return version > 0 && isNews(common, inForce) ? [common] : [];
   });
 }
 
-function versionIn(versions: VersionPairs, name: string): number {
-  return versions.find(([own]) => own === name)?.[1] ?? 0;
+/** The version of this machine in a list, or 0. Another kind of machine with its name is not it. */
+export function versionIn(versions: VersionPairs, machine: MachineVersion): number {
+  return find(versions, machine)?.[1] ?? 0;
+}
+
+function isNews(machine: MachineVersion, inForce: VersionPairs): boolean {
+  const [, version = 0, handWritten] = find(inForce, machine) ?? [];
+  return machine[1] > version || machine[2]?.hasDigest !== handWritten?.hasDigest;
+}
+
+function find(versions: VersionPairs, [name, , kind]: MachineVersion): MachineVersion | undefined {
+  return versions.find(
+    (each) => each[0] === name && (each[2] === undefined) === (kind === undefined),
+  );
 }

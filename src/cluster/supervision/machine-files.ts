@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import type { Logger } from '../../contracts/index.ts';
 import { readJsonFile, replaceFile } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type ClusterMachine, lacksVersion } from '../machines/cluster-machine.ts';
+import type { ClusterMachine } from '../machines/cluster-machine.ts';
+import { requireMachines } from '../machines/require-machine.ts';
 import { Turnstile } from '../machines/turnstile.ts';
 import { areCodePrints, type CodePrints, findCodeChanges, isOtherMachine } from '../rules/index.ts';
 import type { MachineArchive } from './parts.ts';
@@ -18,6 +19,7 @@ import type { MachineArchive } from './parts.ts';
 interface MachineRecord {
   readonly name: string;
   readonly inForce: number;
+  readonly isHandWritten?: true | undefined;
   readonly code?: CodePrints | undefined;
 }
 
@@ -55,9 +57,10 @@ export class MachineFiles implements MachineArchive {
     const hasStore = existsSync(join(this.#folder, 'vote'));
     this.#records = (hasStore && (await readJsonFile(path, FORMAT, isRecordFile))?.machines) || [];
     const edited = new Map<string, readonly string[]>();
-    for (const { code: earlier, inForce, name } of this.#records) {
-      const [, version] = this.#machine.supported.find(([own]) => own === name) ?? [];
-      if ((version ?? 0) < inForce) throw lacksVersion(name, inForce, version);
+    for (const { code: earlier, inForce, isHandWritten, name } of this.#records) {
+      requireMachines(this.#machine.supported, [
+        isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
+      ]);
       const later = this.#codeOf(name);
       if (earlier === undefined || later === undefined) continue;
       if (isOtherMachine(earlier, later)) throw otherMachine(name, earlier, path);
@@ -80,8 +83,13 @@ export class MachineFiles implements MachineArchive {
     ];
     const records = [...new Set(names)].sort().map((name) => {
       const recorded = this.#records.find((each) => each.name === name)?.inForce ?? 0;
-      const inForce = Math.max(recorded, this.#machine.find(name)?.version ?? 0);
-      return { name, inForce, code: this.#codeOf(name) };
+      const inForce = Math.max(
+        recorded,
+        this.#machine.versions.find(([n]) => n === name)?.[1] ?? 0,
+      );
+      const isHandWritten =
+        this.#machine.handWritten.all.some((each) => each.name === name) || undefined;
+      return { name, inForce, isHandWritten, code: this.#codeOf(name) };
     });
     if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
     this.#records = records;

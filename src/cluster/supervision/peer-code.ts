@@ -5,7 +5,7 @@ import type { WaitingVersion } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { OwnCall } from '../machines/commands.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
-import { type Announcement, findCodeChanges } from '../rules/index.ts';
+import { type Announcement, findCodeChanges, versionIn } from '../rules/index.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
 
 const ASK_MS = 1000;
@@ -32,8 +32,9 @@ export class PeerCode {
   /** The versions of this member's code that are not in force, with the members that lack them. */
   waiting(): readonly WaitingVersion[] {
     const { machine } = this.#parts;
-    return machine.supported.flatMap(([name, version]) => {
-      if (version <= (machine.find(name)?.version ?? 0)) return [];
+    return machine.supported.flatMap((own) => {
+      const [name, version] = own;
+      if (version <= versionIn(machine.versions, own)) return [];
       return [{ machine: name, version, lacking: this.#lacking(name, version) }];
     });
   }
@@ -101,8 +102,8 @@ export class PeerCode {
   #lacking(machine: string, version: number): readonly string[] {
     const { machine: own, node, self } = this.#parts;
     const status = node.status();
-    const has = (versions: Announcement['machines'] = []) =>
-      versions.some(([name, its]) => name === machine && its >= version);
+    const wanted = own.supported.find(([name]) => name === machine) ?? [machine, version];
+    const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
     const isDown = (id: string) =>
       status.followers.some(
         (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],

@@ -64,6 +64,7 @@ export function guardMachine(machine: ClusterMachine): void {
       return machine.progressMs;
     },
     reasons: () => supervisor()?.reasons() ?? [],
+    isComparable: () => machine.handWritten.isComparable,
     waitingVersions: () => supervisor()?.waiting() ?? [],
     snapshotObstacle: () => machine.snapshotObstacle(),
     isGuarded: beginsOwnCall,
@@ -104,7 +105,8 @@ export class Supervisor implements ClusterObserver {
     this.#parts = parts;
     this.#checks = new MachineChecks(parts);
     this.#peers = new PeerCode(parts, transport);
-    this.#snapshots = new EarlySnapshots(parts, () => keyBytesOf(keys));
+    this.#snapshots = new EarlySnapshots(parts, () => keyBytesOf(keys) + machine.handWritten.bytes);
+    machine.handWritten.onChange = (index) => this.#snapshots.commanded(index);
     this.#repairs = new Repairs({
       ...parts,
       chunkBytes: Math.min(MAX_CHUNK_BYTES, Math.ceil(options.maxCommandBytes / 2)),

@@ -5,6 +5,11 @@ import type { Version } from '../../versions/index.ts';
 import { mediaTypeOf } from '../exchange.ts';
 import { badRequest } from '../responses.ts';
 
+export interface ParsedJson {
+  readonly text: string;
+  readonly value: unknown;
+}
+
 const JSON_TYPE = 'application/json';
 /** Curl and Python's urllib send the type of a form unless they are told another one. */
 const MEANS_JSON: readonly string[] = [JSON_TYPE, '', 'application/x-www-form-urlencoded'];
@@ -19,13 +24,22 @@ export function contentOf(
     return { content: body, contentType: JSON_TYPE };
   }
   if (!MEANS_JSON.includes(mediaTypeOf(type))) return { content: body, contentType: type ?? '' };
-  const hasByteOrderMark = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
-  const content = hasByteOrderMark ? body.subarray(3) : body;
+  const content = withoutByteOrderMark(body);
   if (jsonTextOf(content) !== undefined) return { content, contentType: JSON_TYPE };
   throw badRequest(
     'the body is not JSON in UTF-8; put a string in double quotes, or send another type, ' +
       "such as 'content-type: text/plain'",
   );
+}
+
+/** True for the types with which clients send JSON. */
+export function isJsonType(type: string | undefined): boolean {
+  return type === MAY_BE_JSON || MEANS_JSON.includes(mediaTypeOf(type));
+}
+
+/** Returns the value with its text, or undefined if the body is not JSON in UTF-8. */
+export function parseJson(body: Uint8Array): ParsedJson | undefined {
+  return parse(withoutByteOrderMark(body));
 }
 
 /**
@@ -69,12 +83,19 @@ function contentField(content: Uint8Array, contentType: string | undefined): str
   return `"base64":"${bytes.toString('base64')}"`;
 }
 
+function withoutByteOrderMark(body: Uint8Array): Uint8Array {
+  return body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf ? body.subarray(3) : body;
+}
+
 function jsonTextOf(content: Uint8Array): string | undefined {
+  return parse(content)?.text;
+}
+
+function parse(content: Uint8Array): ParsedJson | undefined {
   if (!isUtf8(content)) return undefined;
   const text = bufferOf(content).toString();
   try {
-    JSON.parse(text);
-    return text;
+    return { text, value: JSON.parse(text) };
   } catch {
     return undefined;
   }

@@ -8,7 +8,7 @@ import type {
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { encodeSessions, readTable, type SnapshotContent } from '../../formats/index.ts';
-import { isOfStore, isThenable } from '../../host/index.ts';
+import { andThen, isOfStore, isThenable } from '../../host/index.ts';
 import type { Sessions } from '../../raft/index.ts';
 import { checkPosition } from '../startup/restore-plan.ts';
 import { type AppliedAt, checkVersion } from './applied-point.ts';
@@ -181,14 +181,6 @@ function canFollow(previous: AppliedAt, at: AppliedAt): boolean {
 
 function metaOf({ index, machineVersion, term, timeMs }: AppliedAt): SnapshotMeta {
   return { index, term, timeMs, machineVersion };
-}
-
-/** Waits only for a promise, so that a synchronous machine delays no entry. */
-function andThen<T, U>(
-  value: T | PromiseLike<T>,
-  next: (value: T) => U | PromiseLike<U>,
-): U | PromiseLike<U> {
-  return isThenable(value) ? value.then(next) : next(value);
 }
 
 async function opened(

@@ -6,7 +6,7 @@ import {
   encodeSessionCommand,
   type SessionAnswer,
 } from '../../formats/index.ts';
-import type { SequenceName } from '../../raft/index.ts';
+import type { SequenceName, Sessions } from '../../raft/index.ts';
 import type { NodeStatus } from '../observe/status.ts';
 import type { NodeSessionParts } from './node-session.ts';
 
@@ -16,6 +16,8 @@ export interface SessionRelay<C, R> {
   open(options: WaitOptions): Promise<number>;
   /** The outcome of an error is that of this call alone, not of others with the same name. */
   propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
+  /** The result of the command with this name, if this member has applied it and still has that. */
+  recall(name: SequenceName): Proposed<R> | undefined;
   close(session: number, options: WaitOptions): Promise<void>;
   /** Throws ERR_COMMAND_TOO_LARGE if `propose` would. */
   checkLength(command: C): void;
@@ -29,6 +31,7 @@ const NO_RESULT = new Uint8Array(0);
 export function createRelay<C, R>(
   { calls, checkWait, requests, results }: NodeSessionParts<C, R>,
   { open, standing }: Pick<SessionRelay<C, R>, 'open' | 'standing'>,
+  sessions: { readonly table: Sessions },
 ): SessionRelay<C, R> {
   const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer, results);
   return {
@@ -43,6 +46,10 @@ export function createRelay<C, R>(
         { entry, sequence: undefined, read, onEnd: nothing, isRelayed: true },
         wait,
       );
+    },
+    recall: ({ sequence, session }) => {
+      const kept = sessions.table.open.get(session)?.kept.get(sequence);
+      return kept?.result && proposedOf({ ...kept, applied: true }, results);
     },
     close: (session, options) => {
       const entry = { kind: 'session-close', body: encodeSessionClose(session) } as const;

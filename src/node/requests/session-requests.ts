@@ -2,7 +2,7 @@
 import type { Proposed, Session, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { encodeSessionOpen } from '../../formats/index.ts';
-import type { RaftState } from '../../raft/index.ts';
+import type { RaftState, Sessions } from '../../raft/index.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
 import type { Requests, Wait } from './requests.ts';
@@ -13,6 +13,7 @@ export interface SessionRequestsParts<C, R> {
   readonly requests: Requests<C, R>;
   readonly options: Pick<CheckedOptions<C, R, never, unknown>, 'codec' | 'sessions'>;
   readonly state: Pick<RaftState, 'options'>;
+  readonly sessions: { readonly table: Sessions };
 }
 
 type CheckWait = (call: string, options: WaitOptions | undefined) => Wait;
@@ -39,7 +40,7 @@ export class SessionRequests<C, R> {
     const parts = { checkWait, requests, results: options.codec.result, calls: this };
     const open = async (wait: WaitOptions) =>
       this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', wait));
-    return createRelay(parts, { open, standing });
+    return createRelay(parts, { open, standing }, this.#parts.sessions);
   }
 
   /** Its answer is the id of the new session. */

@@ -15,7 +15,7 @@
 import type { Clock, Logger, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type DigestAt, type DigestComparison, MAX_DIGESTS } from '../../formats/index.ts';
-import { isThenable } from '../../host/index.ts';
+import { isThenable, type MachineGuard } from '../../host/index.ts';
 import { membersOf, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { AppliedAt } from '../machine/applied-point.ts';
@@ -33,7 +33,9 @@ export interface DivergenceParts {
     readonly clock: Pick<Clock, 'after' | 'now'>;
     readonly electionMinMs: number;
     readonly logger: Logger;
-    readonly stateMachine: Pick<StateMachine<never, unknown>, 'digest' | 'version'>;
+    readonly stateMachine: Pick<StateMachine<never, unknown>, 'digest' | 'version'> & {
+      readonly guard?: Pick<MachineGuard, 'isComparable'> | undefined;
+    };
   };
   /** The library's own part of the state, which belongs into the digest as well. */
   readonly sessions: Pick<SessionApplier<never, unknown>, 'table'>;
@@ -113,6 +115,7 @@ export class Divergence {
     if (at === undefined || this.isDiverged || machine.digest === undefined) return undefined;
     // Until all members run the newer code, it may represent the same state in another way.
     if ((machine.version ?? 1) !== at.machineVersion) return undefined;
+    if (machine.guard?.isComparable() === false) return undefined;
     const startMs = clock.now();
     const digest = machine.digest();
     if (!isThenable(digest)) {

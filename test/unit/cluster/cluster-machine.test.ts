@@ -162,7 +162,7 @@ test('every optional method of a StateMachine reaches keys and own machines', as
   const [body] = /export interface StateMachine<.*?\n}/s.exec(contract);
   const optional = [...body.matchAll(/^ {2}(?:readonly )?(\w+)\?/gm)].map(([, name]) => name);
   // Neither kind of machine has the first two, which cannot be passed on for one part of a log.
-  const absent = ['applyBatch', 'lastApplied'];
+  const absent = ['applyBatch', 'lastApplied', 'input'];
   const fields = ['version', 'returnsCopies'];
   // Defined machines lack these. The tests of `snapshotParts` show that they reach the keys.
   const ofKeys = ['changesSince', 'restoreChanges'];

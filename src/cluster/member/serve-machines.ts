@@ -1,0 +1,50 @@
+// Describes the machines of a member for its HTTP handler.
+import type { ReadOptions } from '../../contracts/index.ts';
+import { type AnyDefinedMachine, DESCRIBE, type MachineDescription } from '../../defined/index.ts';
+import type { ServedMachine, ServedMachines } from '../../http/index.ts';
+import { type CallerParts, handWrittenCalls } from '../hand-written/calls.ts';
+import { PROPOSE, READ } from '../hand-written/envelopes.ts';
+import type { HandWrittenMachine } from '../hand-written/hand-written-machine.ts';
+import { OwnProposer } from '../machines/own-proposer.ts';
+
+type ServedCall = (input: unknown, options: ReadOptions) => Promise<unknown>;
+
+export function serveMachines(
+  defined: ReadonlyMap<string, AnyDefinedMachine>,
+  handWritten: readonly HandWrittenMachine[],
+  parts: CallerParts,
+): ServedMachines {
+  return new Map([
+    ...[...defined].map(([name, machine]) => [name, serveDefined(name, machine, parts)] as const),
+    ...handWritten.map((machine) => [machine.name, serveHandWritten(machine, parts)] as const),
+  ]);
+}
+
+/** It uses only the public methods, since the machine may be from another copy of this library. */
+function serveDefined(
+  name: string,
+  machine: AnyDefinedMachine,
+  { clock, proposer }: CallerParts,
+): ServedMachine {
+  const calls = machine.on(new OwnProposer(name, proposer, clock)) as Record<string, ServedCall>;
+  const { commands } = machine.create().query(DESCRIBE)[1] as MachineDescription;
+  const names = Object.keys(calls);
+  return {
+    commands: names.filter((each) => commands.includes(each)),
+    queries: names.filter((each) => !commands.includes(each)),
+    call: (call, input, options) => (calls[call] as ServedCall)(input, options),
+  };
+}
+
+function serveHandWritten(local: HandWrittenMachine, parts: CallerParts): ServedMachine {
+  const { propose, read } = handWrittenCalls(local.name, parts, local);
+  return {
+    commands: [PROPOSE],
+    queries: local.machine.query === undefined ? [] : [READ],
+    call: (call, input, options) => (call === PROPOSE ? propose : read)(input, options),
+    handWritten: {
+      hasSchema: local.machine.input !== undefined,
+      check: (command) => local.check([PROPOSE, 1, command]),
+    },
+  };
+}

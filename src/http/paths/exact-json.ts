@@ -1,0 +1,116 @@
+// JSON that stands for exactly one value. `JSON.stringify` turns NaN into null and a Map into {},
+// and `JSON.parse` rounds long numbers. Both say nothing, so the functions here refuse instead.
+import { isPlainObject } from '../../lib/check-arguments.ts';
+
+/** Its message names the path of the value, and what is wrong with it. */
+export class NotJson extends Error {}
+
+const MAX_DEPTH = 1000;
+/** A small result can hold one object many times, and each would be written out. */
+const MAX_LENGTH = 64 * 1024 * 1024;
+const MAX_SHOWN = 200;
+/** Every number with at most 15 digits and a short exponent keeps its value. */
+const MAY_BE_INEXACT = /\d{16}|\d[eE][+-]?\d{3}/;
+const NUMBER = /-?\d[\d.eE+-]*/y;
+
+/** Leaves out undefined properties, since a missing one reads the same. Throws `NotJson`. */
+export function exactJson(value: unknown, root: string): string {
+  return new ExactWriter(root).write(value);
+}
+
+/** Returns the first number in valid JSON that `JSON.parse` would change, beyond a fraction. */
+export function findInexactNumber(json: string): string | undefined {
+  if (!MAY_BE_INEXACT.test(json)) return undefined;
+  for (let at = 0, isInText = false; at < json.length; at++) {
+    if (json[at] === '"') isInText = !isInText;
+    else if (json[at] === '\\') at++;
+    else if (!isInText) {
+      NUMBER.lastIndex = at;
+      const [number] = NUMBER.exec(json) ?? [];
+      if (number === undefined) continue;
+      if (!isExact(number)) return clip(number);
+      at += number.length - 1;
+    }
+  }
+  return undefined;
+}
+
+function isExact(text: string): boolean {
+  const value = Number(text);
+  if (!Number.isFinite(value)) return false;
+  if (value === 0) return !/^[^eE]*[1-9]/.test(text);
+  return /[.eE]/.test(text) || String(value) === text || BigInt(text) === BigInt(value);
+}
+
+class ExactWriter {
+  readonly #root: string;
+  readonly #path: (string | number)[] = [];
+  readonly #ancestors = new Set<object>();
+  #length = 0;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  write(value: unknown): string {
+    if (typeof value === 'string') return this.#counted(JSON.stringify(value));
+    if (Object.is(value, -0)) return this.#counted('-0');
+    if (value === null || typeof value === 'boolean' || Number.isFinite(value)) {
+      return this.#counted(String(value));
+    }
+    if (!Array.isArray(value) && !isPlainObject(value)) throw this.#refusal(`is ${kindOf(value)}`);
+    if (this.#ancestors.has(value)) throw this.#refusal('contains itself');
+    if (this.#path.length === MAX_DEPTH) throw this.#refusal(`is nested deeper than ${MAX_DEPTH}`);
+    if (Object.getOwnPropertySymbols(value).length > 0)
+      throw this.#refusal('has a symbol as a key');
+    this.#ancestors.add(value);
+    const json = Array.isArray(value) ? this.#list(value) : this.#object(value);
+    this.#ancestors.delete(value);
+    return json;
+  }
+
+  #list(list: readonly unknown[]): string {
+    const items: string[] = [];
+    for (let at = 0; at < list.length; at++) items.push(this.#child(at, list[at]));
+    if (Object.keys(list).length > list.length) throw this.#refusal('is an array with properties');
+    return `${this.#counted('[')}${items.join(',')}]`;
+  }
+
+  #object(object: object): string {
+    const fields = Object.entries(object).flatMap(([key, value]) => {
+      return value === undefined ? [] : `${this.write(key)}:${this.#child(key, value)}`;
+    });
+    return `${this.#counted('{')}${fields.join(',')}}`;
+  }
+
+  #child(step: string | number, value: unknown): string {
+    this.#path.push(step);
+    const json = this.write(value);
+    this.#path.pop();
+    return json;
+  }
+
+  #counted(json: string): string {
+    this.#length += json.length + 1;
+    if (this.#length <= MAX_LENGTH) return json;
+    throw new NotJson(`${this.#root} is longer than ${MAX_LENGTH} characters`);
+  }
+
+  #refusal(what: string): NotJson {
+    const steps = this.#path.map((step) => {
+      const isName = typeof step === 'string' && /^[A-Za-z_$][\w$]*$/.test(step);
+      return isName ? `.${step}` : `[${JSON.stringify(step)}]`;
+    });
+    return new NotJson(`${clip(this.#root + steps.join(''))} ${what}`);
+  }
+}
+
+function kindOf(value: unknown): string {
+  if (value === undefined || typeof value === 'number') return String(value);
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  return `an instance of ${value?.constructor?.name || 'a class'}`;
+}
+
+function clip(text: string): string {
+  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text;
+}

@@ -1,0 +1,144 @@
+// The paths for the named machines of `openCluster`. A call is made through the member's own
+// methods, which check its input, wait for its version, and apply it exactly once.
+import type { Consistency, Proposed } from '../../contracts/index.ts';
+import { replyToError } from '../../defined/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { OutgoingResponse } from '../../host/index.ts';
+import { requireNamespace, requireRight } from '../access/rights.ts';
+import { type ApiExchange, readBody } from '../exchange.ts';
+import { badRequest, jsonResponse, StatusError } from '../responses.ts';
+import { requireSchema, type ServedMachine } from '../served-machines.ts';
+import { isJsonType, parseJson } from './contents.ts';
+import { exactJson, findInexactNumber, NotJson } from './exact-json.ts';
+import { nameIn, QueryParameters } from './request-parts.ts';
+
+const MAX_INPUT_BYTES = 4 * 1024 * 1024;
+const CONSISTENCIES: readonly string[] = ['linearizable', 'lease', 'local'];
+/** Neither is a 5xx, because proxies and HTTP libraries would send the command again. */
+const [THREW_STATUS, NOT_JSON_STATUS] = [422, 406];
+const MAX_SHOWN = 200;
+
+interface NamedCall {
+  readonly machine: ServedMachine;
+  readonly call: string;
+  /** `MACHINE.CALL`, for messages. */
+  readonly subject: string;
+  readonly isCommand: boolean;
+}
+
+export async function getMachines(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const [name = '', ...rest] = exchange.segments;
+  if (rest.join('') !== '') {
+    throw new StatusError(405, 'ERR_INVALID_OPTION', 'a call needs POST', { allow: 'POST' });
+  }
+  new QueryParameters(exchange, []);
+  if (name !== '') return jsonResponse(JSON.stringify(describe(machineOf(exchange))));
+  return jsonResponse(JSON.stringify({ machines: visibleMachines(exchange).map(describe) }));
+}
+
+export async function callMachine(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const named = callOf(exchange);
+  const { call, isCommand, machine } = named;
+  const consistency = consistencyOf(exchange, isCommand);
+  const input = await readInput(exchange);
+  let value: unknown;
+  try {
+    value = await machine.call(call, input, consistency === undefined ? {} : { consistency });
+  } catch (error) {
+    if (!(error instanceof CoxswainError)) return thrownResponse(named, error);
+    if (error.code !== 'ERR_COMMAND_ENCODING' || error.outcome !== 'unknown') throw error;
+    return notJsonResponse(named, error.message);
+  }
+  const isProposed = isCommand && machine.handWritten !== undefined;
+  const { result, ...position } = isProposed ? (value as Proposed<unknown>) : { result: value };
+  try {
+    const fields = Object.entries(position).map(([name, number]) => `"${name}":${number}`);
+    if (result !== undefined) fields.unshift(`"result":${exactJson(result, 'result')}`);
+    return jsonResponse(`{${fields.join(',')}}`);
+  } catch (error) {
+    if (!(error instanceof NotJson)) throw error;
+    return notJsonResponse(named, error.message);
+  }
+}
+
+function describe([name, { commands, handWritten, queries }]: readonly [string, ServedMachine]) {
+  const kind = handWritten === undefined ? 'defined' : 'hand-written';
+  const isOpen = handWritten?.hasSchema !== false;
+  return { name, kind, commands: isOpen ? commands : [], queries: isOpen ? queries : [] };
+}
+
+function visibleMachines({ parts, principal }: ApiExchange): (readonly [string, ServedMachine])[] {
+  return [...parts.gateway.machines].filter(([name]) => principal.namespaces?.has(name) !== false);
+}
+
+function machineOf(exchange: ApiExchange): readonly [string, ServedMachine] {
+  const name = nameIn(exchange.segments.slice(0, 1));
+  const machine = exchange.parts.gateway.machines.get(name);
+  if (machine === undefined) {
+    const names = visibleMachines(exchange).map(([each]) => each);
+    throw notFound(`this member has no machine ${quoted(name)}`, 'its machines', names);
+  }
+  requireNamespace(exchange.principal, name);
+  return [name, machine];
+}
+
+/** Refuses a request before its body is read. */
+function callOf(exchange: ApiExchange): NamedCall {
+  const [name, machine] = machineOf(exchange);
+  requireSchema(name, machine);
+  const call = nameIn(exchange.segments.slice(1));
+  const calls = [...machine.commands, ...machine.queries];
+  if (!calls.includes(call)) {
+    throw notFound(`the machine '${name}' has no call ${quoted(call)}`, 'its calls', calls);
+  }
+  const isCommand = machine.commands.includes(call);
+  if (isCommand) requireRight(exchange.principal, 'write');
+  return { machine, call, subject: `${name}.${call}`, isCommand };
+}
+
+function consistencyOf(exchange: ApiExchange, isCommand: boolean): Consistency | undefined {
+  const given = new QueryParameters(exchange, isCommand ? [] : ['consistency']).text('consistency');
+  if (given === undefined || CONSISTENCIES.includes(given)) return given as Consistency | undefined;
+  throw badRequest(`the parameter consistency must be one of ${CONSISTENCIES.join(', ')}`);
+}
+
+async function readInput(exchange: ApiExchange): Promise<unknown> {
+  const body = await readBody(exchange, MAX_INPUT_BYTES);
+  if (body.length === 0) return undefined;
+  if (!isJsonType(exchange.request.headers['content-type'])) {
+    const message = "the input of a call is JSON; send it with 'content-type: application/json'";
+    throw new StatusError(415, 'ERR_INVALID_OPTION', message);
+  }
+  const json = parseJson(body);
+  if (json === undefined) {
+    throw badRequest('the body is not JSON in UTF-8; put a string in double quotes');
+  }
+  const inexact = findInexactNumber(json.text);
+  if (inexact === undefined) return json.value;
+  throw badRequest(`JavaScript cannot hold the number ${inexact} exactly; send it as a string`);
+}
+
+function thrownResponse({ isCommand }: NamedCall, thrown: unknown): OutgoingResponse {
+  const [, name, message, code] = replyToError(thrown, false) as readonly unknown[];
+  return errorOf(THREW_STATUS, { name, code, message }, isCommand);
+}
+
+function notJsonResponse({ isCommand, subject }: NamedCall, why: string): OutgoingResponse {
+  const what = isCommand ? 'the command was applied, but its result' : 'the answer';
+  const message = `${subject}: ${what} is not JSON: ${why}`;
+  return errorOf(NOT_JSON_STATUS, { code: 'ERR_COMMAND_ENCODING', message }, isCommand);
+}
+
+function errorOf(status: number, fields: object, isApplied: boolean): OutgoingResponse {
+  const error = { ...fields, retryable: false, outcome: isApplied ? 'applied' : 'not-applied' };
+  return jsonResponse(JSON.stringify({ error }), status);
+}
+
+function notFound(what: string, which: string, names: readonly string[]): StatusError {
+  const list = names.length === 0 ? 'none' : names.join(', ');
+  return new StatusError(404, 'ERR_INVALID_OPTION', `${what}; ${which}: ${list}`);
+}
+
+function quoted(name: string): string {
+  return `'${name.length > MAX_SHOWN ? `${name.slice(0, MAX_SHOWN)}…` : name}'`;
+}
