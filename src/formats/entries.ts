@@ -4,7 +4,7 @@ import type { EntryKind, LogEntry } from '../contracts/index.ts';
 import { type ByteReader, ByteWriter, frameError, type SlabAllocator } from '../lib/bytes.ts';
 import { Block, LENGTH_BYTES } from '../msgpack/index.ts';
 import { decodeMembers } from './members-entry.ts';
-import { checkSessionEntry } from './session-entries.ts';
+import { checkSessionEntry, nameOfCommand } from './session-entries.ts';
 import { type EntryRun, isSameRun, PlacedEntry } from './sized-entry.ts';
 import { decodeVerify } from './verify-entry.ts';
 import { decodeVersion } from './version-entry.ts';
@@ -118,7 +118,8 @@ export function decodeEntries(
     for (let last = index + count; index < last; index++) {
       const size = reader.u32();
       const entry = new PlacedEntry(index, run, frame, reader.skip(size), size);
-      if (kind !== 'command') checkBody(kind, entry.body);
+      if (kind === 'session-command') nameOfCommand(entry);
+      else if (kind !== 'command') checkBody(kind, entry.body);
       entries.push(entry);
     }
   }

@@ -17,9 +17,13 @@ export { ContentReader } from './content-blocks.ts';
 export {
   CopyRoom,
   decodeBody,
+  decodeCopy,
+  decodePlaced,
   decodeSessionBody,
+  encodeAlone,
   encodeAnew,
   encodeCommand,
+  placeSessionCommand,
 } from './encode-anew.ts';
 export { type Section, sectionOf } from './entries.ts';
 export {
@@ -60,6 +64,7 @@ export {
   type ResultWindow,
 } from './report-fields.ts';
 export {
+  checksumOfCommand,
   decodeAnswer,
   decodeFence,
   decodeSessionClose,
@@ -70,12 +75,13 @@ export {
   encodeSessionClose,
   encodeSessionCommand,
   encodeSessionOpen,
+  nameOfCommand,
   SESSION_COMMAND_BYTES,
   type SessionAnswer,
   type SessionCommand,
 } from './session-entries.ts';
 export { encodeSessions, readTable } from './sessions-table.ts';
-export { type EntryRun, placeEntry, type SizedEntry } from './sized-entry.ts';
+export { type EntryRun, PlacedEntry, placeEntry, type SizedEntry } from './sized-entry.ts';
 export { chainOf, readPart, withPrevious } from './snapshot-chain.ts';
 export type { ReceivedChunk } from './snapshot-chunk.ts';
 export { decodeContent, encodeContent, type SnapshotContent } from './snapshot-content.ts';

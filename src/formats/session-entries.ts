@@ -2,7 +2,9 @@
 // floor are part of the body, so that log stores need no fields that few entries have.
 import type { EntryKind } from '../contracts/index.ts';
 import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
+import { fingerprint } from '../lib/fingerprint.ts';
 import type { SequenceName } from '../raft/index.ts';
+import type { PlacedEntry } from './sized-entry.ts';
 
 /** Bytes before the command of a `session-command`: session, sequence and floor, u53 each. */
 export const SESSION_COMMAND_BYTES: number = 8 + 8 + 8;
@@ -80,6 +82,18 @@ export function decodeSessionCommand(body: Uint8Array): SessionCommand {
   return { session, sequence, floor, command: reader.bytes(reader.remaining) };
 }
 
+/** Reads the name in a `session-command`, and makes no view of its body. */
+export function nameOfCommand({ at, block, size }: PlacedEntry): SequenceName {
+  if (size < SESSION_COMMAND_BYTES)
+    throw frameError(`${SESSION_COMMAND_BYTES - size} bytes missing`);
+  return readName(new ByteReader(block.bytes, at));
+}
+
+/** The checksum by which a session knows the command in a `session-command` again. */
+export function checksumOfCommand({ at, block, size }: PlacedEntry): number {
+  return fingerprint(block.bytes, at + SESSION_COMMAND_BYTES, at + size);
+}
+
 export function encodeFence(name: SequenceName): Uint8Array {
   return encodeSessionCommand(name, new Uint8Array(0));
 }
@@ -116,13 +130,15 @@ const WITH_RESULT = 2;
 
 /** what u8 · index u53 · term u53 · result. */
 export function encodeAnswer({ applied, index, result, term }: SessionAnswer): Uint8Array {
-  const writer = new ByteWriter(new Uint8Array(1 + 8 + 8 + (result?.length ?? 0)));
+  const bytes = new Uint8Array(1 + 8 + 8 + (result?.length ?? 0));
+  const writer = new ByteWriter(bytes);
   if (applied) writer.u8(result === undefined ? WITHOUT_RESULT : WITH_RESULT);
   else writer.u8(CLOSED);
   writer.u53(index);
   writer.u53(term);
   if (result !== undefined) writer.bytes(result);
-  return writer.block();
+  // A view of a short array would make V8 move it out of the heap, which costs more than a command.
+  return bytes;
 }
 
 export function decodeAnswer(bytes: Uint8Array): SessionAnswer {
@@ -135,7 +151,7 @@ export function decodeAnswer(bytes: Uint8Array): SessionAnswer {
   return { applied: what !== CLOSED, index, term, result };
 }
 
-function writeName(writer: ByteWriter, { floor, sequence, session }: SequenceName): void {
+export function writeName(writer: ByteWriter, { floor, sequence, session }: SequenceName): void {
   writer.u53(session);
   writer.u53(sequence);
   writer.u53(floor);

@@ -35,10 +35,11 @@ export class SlabAllocator {
 /** Writes big-endian fields, one after another, into a block of known size. */
 export class ByteWriter {
   readonly #target: Uint8Array;
-  #at = 0;
+  #at: number;
 
-  constructor(target: Uint8Array) {
+  constructor(target: Uint8Array, at = 0) {
     this.#target = target;
+    this.#at = at;
   }
 
   /** What has been written so far. */

@@ -1,10 +1,10 @@
 // A hash that tells bytes apart. It protects against mistakes, not against an attacker.
 
 /** Two lanes of 32 bits, of which 53 are kept: as many as a number holds exactly. */
-export function fingerprint(bytes: Uint8Array): number {
-  let high = 0xdeadbeef ^ bytes.length;
+export function fingerprint(bytes: Uint8Array, from = 0, until: number = bytes.length): number {
+  let high = 0xdeadbeef ^ (until - from);
   let low = 0x41c6ce57;
-  for (let at = 0; at < bytes.length; at++) {
+  for (let at = from; at < until; at++) {
     const byte = bytes[at] ?? 0;
     high = Math.imul(high ^ byte, 0x9e3779b1);
     low = Math.imul(low ^ byte, 0x5f356495);

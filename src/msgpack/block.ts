@@ -4,6 +4,9 @@
 /** Length of the number that is in front of each body, if the block has such numbers. */
 export const LENGTH_BYTES = 4;
 
+/** Up to this length, a loop copies a body faster than a view of it is made. */
+const LOOPED_BYTES = 96;
+
 /** What a view of a part of the block is. */
 export type ViewKind = 'buffer' | 'bytes';
 
@@ -77,5 +80,11 @@ export class Body {
   /** A view, not a copy. */
   get bytes(): Uint8Array {
     return this.block.view(this.at, this.length);
+  }
+
+  copyTo(target: Uint8Array, to: number): void {
+    const { at, block, length } = this;
+    if (length > LOOPED_BYTES) return target.set(this.bytes, to);
+    for (let done = 0; done < length; done++) target[to + done] = block.bytes[at + done] as number;
   }
 }

@@ -6,7 +6,6 @@
 // it asks about was applied before it, or never will be. A command counts as applied as soon as
 // `judgeCommand` says `apply`, before the state machine has answered, so its result can be lost,
 // but never the fact that it was applied.
-import { fingerprint } from '../lib/fingerprint.ts';
 
 /**
  * The number of sequences above its floor that a session can have in the table.
@@ -138,19 +137,19 @@ export function openSession(sessions: Sessions, { idleMs, index, max, timeMs }: 
 }
 
 /**
- * Decides what to do with a command, just before it would be applied.
+ * Decides what to do with a command, just before it would be applied. `checksum` is the
+ * `fingerprint` of its bytes.
  *
  * @internal
  */
 export function judgeCommand(
   sessions: Sessions,
   name: SequenceName,
-  body: Uint8Array,
+  checksum: number,
   { index, term, timeMs }: LoggedAt,
 ): Verdict {
   const found = find(sessions, name, timeMs);
   if ('type' in found) return found;
-  const checksum = fingerprint(body);
   const kept = found.kept.get(name.sequence);
   if (kept === undefined) {
     found.kept.set(name.sequence, { index, term, checksum, result: undefined });

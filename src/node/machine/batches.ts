@@ -1,8 +1,9 @@
 // Gives a state machine with `applyBatch` several commands at once. The result of each entry is the
 // same as if it were applied alone, wherever a batch begins and ends.
 import type { Codec, Committed, LogEntry } from '../../contracts/index.ts';
-import { decodeBody, type SessionCommand } from '../../formats/index.ts';
+import { decodeBody, decodeSessionBody } from '../../formats/index.ts';
 import { isThenable } from '../../host/index.ts';
+import type { SequenceName } from '../../raft/index.ts';
 import { EntryContext, type LogSays } from './entry-context.ts';
 import type { SessionApplier, Settled } from './session-applier.ts';
 
@@ -23,7 +24,7 @@ interface BatchSlot {
   /** The result of an entry that is ready. */
   readonly settled: Settled;
   /** The command of a session, if it is one and not ready. */
-  readonly command: SessionCommand | undefined;
+  readonly command: SequenceName | undefined;
 }
 
 /** Settles the entries of a batch, once the state machine has answered. */
@@ -82,7 +83,7 @@ export class Batches<C, R> {
     try {
       const { codec } = this.#parts;
       const isOfSession = command !== undefined;
-      const value = isOfSession ? codec.decode(command.command) : decodeBody(codec, entry);
+      const value = isOfSession ? decodeSessionBody(codec, entry) : decodeBody(codec, entry);
       return { command: value, context };
     } catch (cause) {
       throw new UndecodedError(entry.index, cause);

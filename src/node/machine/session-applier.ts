@@ -3,16 +3,17 @@
 import type { Codec, LogEntry, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorDetails } from '../../errors.ts';
 import {
+  checksumOfCommand,
   decodeFence,
   decodeSessionBody,
   decodeSessionClose,
-  decodeSessionCommand,
   decodeSessionOpen,
+  encodeAlone,
+  nameOfCommand,
+  PlacedEntry,
   readStored,
   type SessionAnswer,
-  type SessionCommand,
 } from '../../formats/index.ts';
-import { isThenable } from '../../host/index.ts';
 import {
   closeSession,
   createSessions,
@@ -20,9 +21,11 @@ import {
   judgeCommand,
   openSession,
   recordResult,
+  type SequenceName,
   type Sessions,
 } from '../../raft/index.ts';
 import { EntryContext, type LogSays } from './entry-context.ts';
+import { isPending } from './is-pending.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import { Refusal } from './refusal.ts';
 
@@ -38,7 +41,7 @@ export type Settled = SessionAnswer | Refusal | undefined;
 
 /** A command that is to be applied, or the result of an entry that is not. */
 export type Judged =
-  | { readonly command: SessionCommand }
+  | { readonly command: SequenceName }
   | { readonly command: undefined; readonly settled: Settled };
 
 export class SessionApplier<C, R> {
@@ -72,8 +75,8 @@ export class SessionApplier<C, R> {
     const { machine, command: codec } = this.#parts;
     const { command } = judged;
     const context = new EntryContext(entry, log, command.session);
-    const result = machine.apply(decodeSessionBody(codec, entry, command.command), context);
-    if (!isThenable(result)) return this.keep(entry, command, result);
+    const result = machine.apply(decodeSessionBody(codec, entry), context);
+    if (!isPending(result)) return this.keep(entry, command, result);
     return result.then((value) => this.keep(entry, command, value));
   }
 
@@ -91,9 +94,10 @@ export class SessionApplier<C, R> {
    * result is not known yet: call this again once it is.
    */
   judge(entry: LogEntry, pendingFrom: number): Judged | undefined {
-    const { body, index: at } = entry;
-    const command = readStored('session', at, () => decodeSessionCommand(body));
-    const verdict = judgeCommand(this.#sessions, command, command.command, entry);
+    const { index: at } = entry;
+    const placed = PlacedEntry.of(entry);
+    const command = readStored('session', at, () => nameOfCommand(placed));
+    const verdict = judgeCommand(this.#sessions, command, checksumOfCommand(placed), entry);
     if (verdict.type === 'apply') return { command };
     if (verdict.type !== 'repeat') return settledAs(refusals[verdict.type](at));
     const { index, result, term } = verdict.kept;
@@ -102,13 +106,12 @@ export class SessionApplier<C, R> {
   }
 
   /** Keeps the result of a command that was applied, for repeats. */
-  keep(entry: LogEntry, command: SessionCommand, value: R): Settled {
+  keep(entry: LogEntry, command: SequenceName, value: R): Settled {
     const { index, term } = entry;
     this.#parts.outcomes?.add(entry, value);
     let result: Uint8Array;
     try {
-      // Copied, because the codec may use its bytes again.
-      result = new Uint8Array(this.#parts.result.encode(value));
+      result = encodeAlone(this.#parts.result, value);
     } catch (cause) {
       return unencodable(index, cause);
     }

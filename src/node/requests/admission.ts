@@ -14,7 +14,7 @@
 // - A machine with a guard may refuse some commands at any time, and limit their number.
 import type { Codec, Logger, MemberId, Quota, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { decodeSessionCommand, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
+import { decodePlaced, SESSION_COMMAND_BYTES } from '../../formats/index.ts';
 import type { MachineGuard } from '../../host/index.ts';
 import { bytesOf, type RaftState } from '../../raft/index.ts';
 import type { AppliedPoint } from '../machine/applied-point.ts';
@@ -124,7 +124,7 @@ export class Admission<C> {
   #isGuarded(guard: MachineGuard, ticket: Ticket): boolean {
     if (!isHostCommand(ticket)) return false;
     const { body, kind } = ticket;
-    return guard.isGuarded(body.bytes, kind === 'command' ? 0 : SESSION_COMMAND_BYTES);
+    return guard.isGuarded(body.block.bytes, body.at + headerOf(kind));
   }
 
   #isAllowed(ticket: Ticket): boolean {
@@ -141,8 +141,8 @@ export class Admission<C> {
 
   #commandOf({ body, kind }: Ticket): C | typeof MALFORMED {
     try {
-      const bytes = kind === 'command' ? body.bytes : decodeSessionCommand(body.bytes).command;
-      return this.#parts.options.codec.command.decode(bytes);
+      const [codec, header] = [this.#parts.options.codec.command, headerOf(kind)];
+      return decodePlaced(codec, body.block, body.at + header, body.length - header);
     } catch {
       return MALFORMED;
     }
@@ -167,6 +167,10 @@ function isRefused(refusal: CoxswainError | undefined, ticket: Ticket): boolean 
   const retryable = refusal.retryable && (ticket.kind === 'command' || code === 'ERR_DIVERGED');
   ticket.fail(new CoxswainError(code, message, { outcome: 'not-applied', retryable }));
   return true;
+}
+
+function headerOf(kind: Ticket['kind']): number {
+  return kind === 'command' ? 0 : SESSION_COMMAND_BYTES;
 }
 
 function isHostCommand(ticket: Ticket): boolean {

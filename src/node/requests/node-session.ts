@@ -7,12 +7,7 @@ import type {
   WaitOptions,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import {
-  encodeFence,
-  encodeSessionClose,
-  encodeSessionCommand,
-  type SessionAnswer,
-} from '../../formats/index.ts';
+import { Body, encodeFence, encodeSessionClose, type SessionAnswer } from '../../formats/index.ts';
 import type { Requests, Wait } from './requests.ts';
 import { Sequences } from './sequences.ts';
 import type { SessionCaller, SessionQuestion } from './session-call.ts';
@@ -20,7 +15,7 @@ import type { SessionCaller, SessionQuestion } from './session-call.ts';
 export interface NodeSessionParts<C, R> {
   /** Checks the options of a call. Throws when they are invalid or the node has ended. */
   readonly checkWait: (call: string, options: WaitOptions | undefined) => Wait;
-  readonly requests: Pick<Requests<C, R>, 'encode' | 'waitFor'>;
+  readonly requests: Pick<Requests<C, R>, 'encode' | 'inSession' | 'waitFor'>;
   readonly results: Pick<Codec<R>, 'decode'>;
   readonly calls: SessionCaller;
 }
@@ -40,9 +35,10 @@ export class NodeSession<C, R> implements Session<C, R> {
   propose(command: C, options?: WaitOptions): Promise<Proposed<R>> {
     try {
       const wait = this.#check('propose', options);
-      const { bytes } = this.#parts.requests.encode(command);
+      const { requests } = this.#parts;
+      const encoded = requests.encode(command);
       const sequence = this.#sequences.take();
-      const body = encodeSessionCommand(this.#name(sequence), bytes);
+      const body = requests.inSession(this.#name(sequence), encoded);
       const read = ({ result }: Proposed<unknown>) => this.#proposed(result as SessionAnswer);
       const entry = { kind: 'session-command', body } as const;
       return this.#call({ entry, sequence, read }, wait);
@@ -55,7 +51,7 @@ export class NodeSession<C, R> implements Session<C, R> {
     try {
       const wait = this.#check('outcome', options);
       this.#sequences.ask(sequence);
-      const body = encodeFence(this.#name(sequence));
+      const body = Body.of(encodeFence(this.#name(sequence)));
       const read = ({ result }: Proposed<unknown>) => this.#outcome(result as SessionAnswer);
       return this.#call({ entry: { kind: 'fence', body }, sequence, read }, wait);
     } catch (error) {
@@ -81,7 +77,7 @@ export class NodeSession<C, R> implements Session<C, R> {
   async #end(wait: Wait): Promise<void> {
     const { calls, requests } = this.#parts;
     await requests.waitFor(() => (this.#sequences.hasOpen ? undefined : true), wait);
-    const entry = { kind: 'session-close', body: encodeSessionClose(this.id) } as const;
+    const entry = { kind: 'session-close', body: Body.of(encodeSessionClose(this.id)) } as const;
     const nothing = () => undefined;
     await calls.call({ entry, sequence: undefined, read: nothing, onEnd: nothing }, wait);
   }

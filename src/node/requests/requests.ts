@@ -2,8 +2,13 @@
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Body } from '../../formats/index.ts';
-import { CopyRoom, encodeCommand, type ForwardedKind } from '../../formats/index.ts';
-import type { RaftState } from '../../raft/index.ts';
+import {
+  CopyRoom,
+  encodeCommand,
+  type ForwardedKind,
+  placeSessionCommand,
+} from '../../formats/index.ts';
+import type { RaftState, SequenceName } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Reach } from '../observe/reach.ts';
@@ -149,6 +154,11 @@ export class Requests<C, R> implements TicketOwner {
     }
     if (body.length <= maxCommandBytes) return body;
     throw this.#refused(commandTooLarge(body.length, maxCommandBytes));
+  }
+
+  /** The body of a `session-command`. `command` is from `encode`. */
+  inSession(name: SequenceName, command: Body): Body {
+    return placeSessionCommand(name, command, this.#copies);
   }
 
   /** Counts a proposal that never entered the queue. */

@@ -2,8 +2,7 @@
 // or an error is final. The session table makes sure that repeats are not applied again.
 import type { Proposed } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode, type Outcome } from '../../errors.ts';
-import type { ForwardedKind } from '../../formats/index.ts';
-import { Body } from '../../formats/index.ts';
+import type { Body, ForwardedKind } from '../../formats/index.ts';
 import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import { endingOf } from '../observe/endings.ts';
@@ -23,7 +22,7 @@ export interface SessionCallParts {
 
 export interface SessionEntry {
   readonly kind: ForwardedKind;
-  readonly body: Uint8Array;
+  readonly body: Body;
 }
 
 /** The entry that a call needs in the log, and what to do with the answer. */
@@ -51,7 +50,6 @@ export type SessionCallInit<T> = CallInit<T> & SessionQuestion<T>;
 export class SessionCall<T> extends PendingCall<T> {
   readonly #init: SessionCallInit<T>;
   readonly #parts: SessionCallParts;
-  readonly #entry: { readonly kind: ForwardedKind; readonly body: Body };
   #ticket: LocalTicket<unknown> | undefined;
   #attemptMs: number;
   /** True while no attempt can have left an entry that may still be applied. */
@@ -66,7 +64,6 @@ export class SessionCall<T> extends PendingCall<T> {
     super(init);
     this.#init = init;
     this.#parts = parts;
-    this.#entry = { kind: init.entry.kind, body: Body.of(init.entry.body) };
     this.#attemptMs = parts.state.options.electionMaxMs;
     // A fence asks about a command that was sent before.
     this.#isSure = init.entry.kind !== 'fence';
@@ -80,7 +77,7 @@ export class SessionCall<T> extends PendingCall<T> {
       signal: undefined,
     };
     try {
-      this.#ticket = this.#parts.requests.enqueue(this.#entry, init, this.#attemptMs);
+      this.#ticket = this.#parts.requests.enqueue(this.#init.entry, init, this.#attemptMs);
     } catch (error) {
       this.#refused(error);
     }

@@ -1,9 +1,11 @@
 // Sessions of clients in other processes. Such a client numbers its commands itself, and may send
 // the same one through any member, so a member keeps nothing about the session but the log's table.
-import type { Codec, Proposed, WaitOptions } from '../../contracts/index.ts';
+import type { Proposed, WaitOptions } from '../../contracts/index.ts';
 import {
+  Body,
+  CopyRoom,
+  decodeCopy,
   encodeSessionClose,
-  encodeSessionCommand,
   type SessionAnswer,
 } from '../../formats/index.ts';
 import type { SequenceName, Sessions } from '../../raft/index.ts';
@@ -33,14 +35,19 @@ export function createRelay<C, R>(
   { open, standing }: Pick<SessionRelay<C, R>, 'open' | 'standing'>,
   sessions: { readonly table: Sessions },
 ): SessionRelay<C, R> {
-  const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer, results);
+  const room = new CopyRoom();
+  // The bytes belong to the session table.
+  const proposedOf = ({ index, result = NO_RESULT, term }: Omit<SessionAnswer, 'applied'>) => {
+    return { result: decodeCopy(results, result, room), index, term };
+  };
+  const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer);
   return {
     open,
     standing,
     checkLength: (command) => void requests.encode(command),
     propose: (name, command, options) => {
       const wait = checkWait('propose', options);
-      const body = encodeSessionCommand(name, requests.encode(command).bytes);
+      const body = requests.inSession(name, requests.encode(command));
       const entry = { kind: 'session-command', body } as const;
       return calls.call(
         { entry, sequence: undefined, read, onEnd: nothing, isRelayed: true },
@@ -49,23 +56,14 @@ export function createRelay<C, R>(
     },
     recall: ({ sequence, session }) => {
       const kept = sessions.table.open.get(session)?.kept.get(sequence);
-      return kept?.result && proposedOf({ ...kept, applied: true }, results);
+      return kept?.result && proposedOf(kept);
     },
     close: (session, options) => {
-      const entry = { kind: 'session-close', body: encodeSessionClose(session) } as const;
+      const entry = { kind: 'session-close', body: Body.of(encodeSessionClose(session)) } as const;
       const wait = checkWait('close', options);
       return calls.call({ entry, sequence: undefined, read: nothing, onEnd: nothing }, wait);
     },
   };
-}
-
-/**
- * Decodes a copy: a codec may return views of the bytes, which belong to the session table. A short
- * Buffer comes from a pool, and the result is kept only until it has been sent.
- */
-function proposedOf<R>(answer: SessionAnswer, results: Pick<Codec<R>, 'decode'>): Proposed<R> {
-  const { index, result = NO_RESULT, term } = answer;
-  return { result: results.decode(Buffer.from(result)), index, term };
 }
 
 function nothing(): undefined {

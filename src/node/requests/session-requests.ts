@@ -1,7 +1,7 @@
 // Opens sessions, and keeps track of the calls that are made in them.
 import type { Proposed, Session, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import { encodeSessionOpen } from '../../formats/index.ts';
+import { Body, encodeSessionOpen } from '../../formats/index.ts';
 import type { RaftState, Sessions } from '../../raft/index.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
@@ -46,7 +46,7 @@ export class SessionRequests<C, R> {
   /** Its answer is the id of the new session. */
   #opening(): SessionQuestion<number> {
     // Another member than the leader sends this as well: the leader puts in limits of its own.
-    const body = encodeSessionOpen(this.#parts.options.sessions);
+    const body = Body.of(encodeSessionOpen(this.#parts.options.sessions));
     const read = ({ index }: Proposed<unknown>) => index;
     return {
       entry: { kind: 'session-open', body },

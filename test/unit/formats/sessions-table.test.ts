@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
 import { decodeSessions, encodeSessions } from '../../../src/formats/sessions-table.ts';
 import { joinBytes } from '../../../src/lib/bytes.ts';
+import { fingerprint } from '../../../src/lib/fingerprint.ts';
 import {
   createSessions,
   fenceSequence,
@@ -70,7 +71,7 @@ function small(): Sessions {
   openSession(sessions, { index: 9, timeMs: 110, idleMs: 60, max: 3 });
   const at = { index: 11, term: 2, timeMs: 120 };
   for (const sequence of [3, 4]) {
-    judgeCommand(sessions, { session: 5, sequence, floor: 1 }, Uint8Array.of(1), at);
+    judgeCommand(sessions, { session: 5, sequence, floor: 1 }, fingerprint(Uint8Array.of(1)), at);
   }
   recordResult(sessions, { session: 5, sequence: 3 }, Uint8Array.of(7, 8));
   fenceSequence(sessions, { session: 5, sequence: 5, floor: 2 }, 121);
@@ -95,7 +96,7 @@ describe('the table of sessions as bytes', () => {
       for (const session of [5, 9, 7]) {
         const name = { session, sequence, floor: 0 };
         const [one, other] = [before, after].map((each) =>
-          judgeCommand(each, name, Uint8Array.of(1), at),
+          judgeCommand(each, name, fingerprint(Uint8Array.of(1)), at),
         );
         expect(other).toEqual(one);
       }
@@ -118,7 +119,11 @@ describe('the table of sessions as bytes', () => {
     openSession(sessions, { index: 5, timeMs: 100, idleMs: 50, max: 3 });
     for (let sequence = 1; sequence <= 500; sequence++) {
       const name = { session: 5, sequence, floor: 0 };
-      judgeCommand(sessions, name, Uint8Array.of(1), { index: sequence, term: 1, timeMs: 101 });
+      judgeCommand(sessions, name, fingerprint(Uint8Array.of(1)), {
+        index: sequence,
+        term: 1,
+        timeMs: 101,
+      });
       recordResult(sessions, name, new Uint8Array(sequence % 100 === 0 ? 200_000 : 1000));
     }
     const chunks = encodeSessions(sessions);

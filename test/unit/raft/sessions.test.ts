@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { fingerprint } from '../../../src/lib/fingerprint.ts';
 import {
   closeSession,
   createSessions,
@@ -29,7 +30,11 @@ class Table {
   command(session: number, sequence: number, floor = 0, text = `#${sequence}`): string {
     const [index, timeMs] = this.#next();
     const name = { session, sequence, floor };
-    const verdict = judgeCommand(this.sessions, name, bytes(text), { index, term: 2, timeMs });
+    const verdict = judgeCommand(this.sessions, name, fingerprint(bytes(text)), {
+      index,
+      term: 2,
+      timeMs,
+    });
     if (verdict.type === 'apply') recordResult(this.sessions, name, bytes(`${text}@${index}`));
     return shown(verdict);
   }
@@ -72,8 +77,10 @@ describe('a command of a session', () => {
     const session = table.open() ?? 0;
     const name = { session, sequence: 1, floor: 0 };
     const at = { index: 9, term: 3, timeMs: 1002 };
-    expect(judgeCommand(table.sessions, name, bytes('x'), at).type).toBe('apply');
-    expect(shown(judgeCommand(table.sessions, name, bytes('x'), at))).toBe('9@3 nothing');
+    expect(judgeCommand(table.sessions, name, fingerprint(bytes('x')), at).type).toBe('apply');
+    expect(shown(judgeCommand(table.sessions, name, fingerprint(bytes('x')), at))).toBe(
+      '9@3 nothing',
+    );
     expect(table.fence(session, 1)).toBe('9@3 nothing');
   });
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { decodeSessions, encodeSessions } from '../../../../src/formats/sessions-table.ts';
+import { fingerprint } from '../../../../src/lib/fingerprint.ts';
 import { BEGINNING } from '../../../../src/node/machine/applied-point.ts';
 import { stateDigest } from '../../../../src/node/machine/state-digest.ts';
 import {
@@ -16,7 +17,7 @@ function table(body = 'x', result?: string): Sessions {
   const sessions = createSessions();
   openSession(sessions, { index: 3, timeMs: 50, idleMs: 1000, max: 5 });
   const name = { session: 3, sequence: 1, floor: 0 };
-  judgeCommand(sessions, name, Buffer.from(body), { index: 4, term: 1, timeMs: 60 });
+  judgeCommand(sessions, name, fingerprint(Buffer.from(body)), { index: 4, term: 1, timeMs: 60 });
   if (result !== undefined) recordResult(sessions, name, Buffer.from(result));
   return sessions;
 }
