@@ -103,6 +103,7 @@ export {
   type DefinedMachine,
   defineMachine,
   type InferredDefinition,
+  LargeMap,
   type MachineCall,
   type MachineDefinition,
   MachineError,

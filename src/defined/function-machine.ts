@@ -1,15 +1,15 @@
 // The state machine behind `defineMachine`: it runs the host's functions on one state.
-import { createHash } from 'node:crypto';
 import type {
   ApplyContext,
   OwnCommandContext,
+  SnapshotMeta,
   StartedMemberInfo,
   StateMachine,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { HostMistakes, invalidOption, isThenable, silentLogger } from '../host/index.ts';
 import { isObject } from '../lib/check-arguments.ts';
-import { decodeValue, encodeValue, UnsupportedValue } from '../msgpackr/index.ts';
+import { UnsupportedValue } from '../msgpackr/index.ts';
 import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
 import {
   isCall,
@@ -24,17 +24,18 @@ import {
   subjectOf,
   unwrap,
 } from './envelopes.ts';
+import { copyFirstState } from './first-state.ts';
+import type { EntryStore } from './large-map/entry-store.ts';
 import { codeOf, type MachineCode } from './machine-code.ts';
 import { isExhaustion, replyToError } from './machine-error.ts';
 import {
-  headerOf,
-  readMachine,
-  SLICED_FORMAT,
-  timerChunks,
-  WHOLE_FORMAT,
-  withTimers,
+  type CapturePurpose,
+  type CaptureSteps,
+  type MachineContents,
+  MachineSnapshots,
+  storesIn,
 } from './machine-snapshot.ts';
-import { encodeSlices } from './slices/encode-slices.ts';
+import { SnapshotLoader } from './snapshot-loader.ts';
 import { Scheduler } from './timers/scheduler.ts';
 import type { PendingTimer } from './timers/timers.ts';
 
@@ -70,9 +71,14 @@ export class FunctionMachine
   readonly #scheduler: Scheduler;
   #mistakes = new HostMistakes(silentLogger);
   readonly #first: Uint8Array;
+  readonly #snapshots = new MachineSnapshots();
+  /** Between two parts of a snapshot that is being restored: the maps of the first. */
+  #restoring: readonly EntryStore[] | undefined;
   #state: unknown;
   /** The version to which the state has been migrated. */
   #stateVersion = 1;
+  /** The last entry that was applied. */
+  #index = 0;
 
   /** Throws ERR_INVALID_OPTION if the first state is no object, or cannot be saved. */
   constructor(definition: CheckedDefinition) {
@@ -81,9 +87,10 @@ export class FunctionMachine
       subjectOf(this.runner?.name, call),
     );
     this.version = definition.version;
-    this.#first = encodeFirstState(definition);
-    // A copy, so members in one process share nothing even if `state` returns a constant.
-    this.#state = decodeValue(this.#first);
+    const { state } = definition;
+    const first = copyFirstState(checkState('the result of state', state()));
+    this.#first = first.print;
+    this.#state = first.state;
     // Queries would otherwise see the old state until somebody happens to send a command.
     if (this.version > 1) {
       this.ownCommand = ({ machineVersion }) =>
@@ -110,6 +117,7 @@ export class FunctionMachine
 
   /** With `keepsMessages`, a session also stores the message of a built-in error. */
   apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
+    this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
     const [name, since, input] = call;
@@ -162,6 +170,7 @@ export class FunctionMachine
   }
 
   tick(context: ApplyContext): void {
+    this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     this.#fireTimers(context, TIMERS_PER_TICK);
   }
@@ -170,41 +179,49 @@ export class FunctionMachine
     if (member !== undefined) this.#mistakes = new HostMistakes(member.logger);
   }
 
-  snapshot(): readonly Uint8Array[] {
-    return [...timerChunks(this.#scheduler.timers), ...this.#wholeState()];
+  snapshot(): Iterable<Uint8Array> {
+    return this.#snapshots.whole({ ...this.#contents, index: this.#index }, 'snapshot');
   }
 
-  /**
-   * A snapshot with the state in slices: what precedes the header, the header, and the slices.
-   * The summary includes the timers.
-   */
-  slices(): readonly [Iterable<Uint8Array>, Uint8Array, ReturnType<typeof encodeSlices>] {
-    const { timers } = this.#scheduler;
-    const header = headerOf(SLICED_FORMAT, this.#stateVersion);
-    return [timerChunks(timers), header, withTimers(encodeSlices(this.#state), timers)];
+  changesSince(index: number): Iterable<Uint8Array> | undefined {
+    return this.#snapshots.changes({ ...this.#contents, index: this.#index }, index);
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { state, timers, version } = await readMachine(chunks);
-    if (version > this.version) {
-      const message = `the snapshot has version ${version}, but this code supports ${this.version}`;
-      throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
-    }
-    this.#state = state;
-    this.#stateVersion = version;
-    this.#scheduler.timers = timers;
+  /** Encodes the state in slices, and never in format 1. */
+  capture(purpose: CapturePurpose): CaptureSteps {
+    return this.#snapshots.capture(this.#contents, purpose);
+  }
+
+  restore(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
+    return this.load(this.loader(meta?.hasMore), chunks);
+  }
+
+  restoreChanges(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
+    return this.load(this.loader(meta?.hasMore, this.#restoring ?? storesIn(this.#state)), chunks);
+  }
+
+  loader(hasMore: boolean = false, earlier: readonly EntryStore[] = []): SnapshotLoader {
+    return new SnapshotLoader({ supported: this.version, hasMore, earlier });
+  }
+
+  /** Replaces the state by what the loader has, after these last chunks. */
+  async load(loader: SnapshotLoader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const chunk of chunks) loader.add(chunk);
+    const contents = loader.finish();
+    this.#restoring = contents === undefined ? loader.stores : undefined;
+    if (contents === undefined) return;
+    this.#index = 0;
+    this.#state = contents.state;
+    this.#stateVersion = contents.version;
+    this.#scheduler.timers = contents.timers;
   }
 
   digest(): string {
-    const { timers } = this.#scheduler;
-    const hash = createHash('sha256');
-    for (const chunk of this.#wholeState()) hash.update(chunk);
-    if (timers.lastId > 0) hash.update(timers.digest);
-    return hash.digest('hex');
+    return this.#snapshots.digest(this.#contents);
   }
 
-  #wholeState(): readonly Uint8Array[] {
-    return [headerOf(WHOLE_FORMAT, this.#stateVersion), encodeValue(this.#state, 'state')];
+  get #contents(): MachineContents {
+    return { version: this.#stateVersion, state: this.#state, timers: this.#scheduler.timers };
   }
 
   /** How many fire must not depend on the time that they take, which differs between members. */
@@ -300,18 +317,6 @@ function lacksTimer(name: string): CoxswainError {
     `the timer '${name}' is due, but this code lacks it; start this member with code that has ` +
     'it. A timer must not be removed or renamed while one is pending';
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
-}
-
-function encodeFirstState({ state }: CheckedDefinition): Uint8Array {
-  const first = checkState('the result of state', state());
-  try {
-    // The bytes may be a view of a buffer that is much longer.
-    return new Uint8Array(encodeValue(first, 'state'));
-  } catch (error) {
-    if (!(error instanceof UnsupportedValue)) throw error;
-    const details = { outcome: 'not-applied', cause: error } as const;
-    throw new CoxswainError('ERR_INVALID_OPTION', `defineMachine: ${error.message}`, details);
-  }
 }
 
 function checkState(name: string, state: unknown): object {

@@ -32,6 +32,8 @@ export {
 export { foldValue, mix } from './fold-value.ts';
 export { FunctionMachine, type TimerFailure } from './function-machine.ts';
 export type { InferredDefinition } from './inference.ts';
+export { LargeMap } from './large-map/large-map.ts';
 export { MachineError, replyToError } from './machine-error.ts';
+export type { CapturedState, CapturePurpose } from './machine-snapshot.ts';
 export { openReply } from './open-reply.ts';
-export type { StateSummary } from './slices/encode-slices.ts';
+export type { SnapshotLoader } from './snapshot-loader.ts';

@@ -1,114 +1,192 @@
-// The snapshot of a defined machine.
+// Writes the snapshots of a defined machine, and computes its digest. `snapshot-loader.ts` reads
+// them.
 //
-// Formats 1 and 2: format u8 · the version of the state u32 · the state. Format 1 has it as
-// `msgpackr()` encodes it. Format 2 has it in slices, and is written by `openCluster` once all
-// members read it.
+// A snapshot is: format u8 · the version of the state u32 · the rest.
 //
-// Format 3 is written once a timer was set: format u8 · blocks of timers, each behind its length as
-// u32 · 0 as u32 · a snapshot of format 1 or 2.
-import { frameError } from '../lib/bytes.ts';
-import { decodeValue } from '../msgpackr/index.ts';
-import type { encodeSlices } from './slices/encode-slices.ts';
-import { SliceReader } from './slices/slice-reader.ts';
-import { PendingTimers } from './timers/timers.ts';
+//   1  the state as `msgpackr()` encodes it. A `RaftNode` writes it whenever it can hold the state.
+//   2  the state in slices. `openCluster` writes it once all members read it.
+//   3  frames with the timers and with each `LargeMap`, and then the state in slices.
+//
+// Only the plain part of a state is encoded while commands wait. The frames come from views, and
+// are encoded when they are read. In a part of an incremental snapshot, a map may have only its
+// changes.
+import { createHash } from 'node:crypto';
+import { encodeValue, UnsupportedValue } from '../msgpackr/index.ts';
+import type { EntryStore } from './large-map/entry-store.ts';
+import { LargeMap } from './large-map/large-map.ts';
+import { MapView } from './large-map/map-view.ts';
+import { ChunkPacker } from './slices/chunk-packer.ts';
+import { encodeSlices, type StateSummary } from './slices/encode-slices.ts';
+import { LENGTH_BYTES, SLICES_BEGIN, TIMERS } from './slices/tags.ts';
+import type { PendingTimers } from './timers/timers.ts';
 
 export const WHOLE_FORMAT = 1;
 export const SLICED_FORMAT = 2;
-const TIMERS_FORMAT = 3;
+export const FRAMED_FORMAT = 3;
+export const HEADER_BYTES = 5;
 
-export interface RestoredMachine {
+export interface MachineContents {
   readonly version: number;
   readonly state: unknown;
   readonly timers: PendingTimers;
+  /** The last entry that has changed it. Only `whole` and `changes` need it. */
+  readonly index?: number | undefined;
 }
 
-export function headerOf(format: number, version: number): Uint8Array {
-  return Buffer.concat([Uint8Array.of(format), u32(version)]);
+/**
+ * `digest` gives no bytes. `copy` gives the whole state, and `snapshot` also makes it the base of
+ * the next `changes`.
+ */
+export type CapturePurpose = 'digest' | 'copy' | 'snapshot' | 'changes';
+
+export interface CapturedState extends StateSummary {
+  /** The bytes for `restore`. They can be read once, at any later time. */
+  readonly chunks: Iterable<Uint8Array>;
 }
 
-/** What precedes the header. The view is taken at once, and encoded when it is read. */
-export function timerChunks(timers: PendingTimers): Iterable<Uint8Array> {
-  return timers.lastId === 0 ? [] : framed(timers.view());
-}
+/** Yields between slices. The state must not change until it returns. */
+export type CaptureSteps = Generator<undefined, CapturedState & { isFramed: boolean }, undefined>;
 
-export function* withTimers(
-  slices: ReturnType<typeof encodeSlices>,
-  { digest, heapBytes, lastId }: PendingTimers,
-): ReturnType<typeof encodeSlices> {
-  const [last, summary] = yield* slices;
-  if (lastId === 0) return [last, summary];
-  const both = { digest: `${summary.digest} ${digest}`, heapBytes: summary.heapBytes + heapBytes };
-  return [last, { ...summary, ...both }];
-}
+export class MachineSnapshots {
+  /** Stands for the last snapshot, if that had a `LargeMap`. */
+  #last: Pick<MachineContents, 'index'> | undefined;
+  /** True if format 1 could not hold the state at the last attempt. It only saves time. */
+  #wasFramed = false;
 
-/** Throws ERR_FRAME. */
-export async function readMachine(chunks: AsyncIterable<Uint8Array>): Promise<RestoredMachine> {
-  const source = new ChunkSource(chunks);
-  const timers = new PendingTimers();
-  let [format] = await source.take(1);
-  if (format === TIMERS_FORMAT) {
-    for (let length = await source.u32(); length > 0; length = await source.u32()) {
-      timers.load(await source.take(length));
+  *capture(contents: MachineContents, purpose: CapturePurpose): CaptureSteps {
+    const { index, state, timers, version } = contents;
+    // The host may have called `snapshot` itself since the last capture of `openCluster`.
+    const isSameCaller = (index === undefined) === (this.#last?.index === undefined);
+    const since = purpose === 'changes' && isSameCaller ? this.#last : undefined;
+    const next = purpose === 'changes' || purpose === 'snapshot' ? { index } : undefined;
+    const [views, slices] = [[] as MapView[], [] as Uint8Array[]];
+    let maps = 0;
+    const embed = (value: object) => {
+      const store = LargeMap.storeOf(value);
+      if (store === undefined) return undefined;
+      if (purpose !== 'digest') views.push(new MapView(store, since));
+      if (next !== undefined) store.rebase(next, maps);
+      maps++;
+      return store;
+    };
+    const steps = encodeSlices(state, { embed });
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
+      if (purpose !== 'digest') slices.push(step.value);
+      yield;
     }
-    [format] = await source.take(1);
-  }
-  if (format !== WHOLE_FORMAT && format !== SLICED_FORMAT) throw foreign();
-  const version = await source.u32();
-  const all: Uint8Array[] = [];
-  const slices = new SliceReader();
-  for (let chunk = await source.next(); chunk !== undefined; chunk = await source.next()) {
-    if (format === SLICED_FORMAT) slices.add(chunk);
-    else all.push(chunk);
-  }
-  const state = format === SLICED_FORMAT ? slices.state : decodeValue(Buffer.concat(all));
-  return { version, state, timers };
-}
-
-function* framed(blocks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
-  yield Uint8Array.of(TIMERS_FORMAT);
-  for (const block of blocks) yield Buffer.concat([u32(block.length), block]);
-  yield u32(0);
-}
-
-class ChunkSource {
-  readonly #chunks: AsyncIterator<Uint8Array>;
-  #rest: Uint8Array | undefined;
-
-  constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.#chunks = (async function* () {
-      yield* chunks;
-    })();
+    const [last, walked] = step.value;
+    if (next !== undefined) this.#last = maps > 0 ? next : undefined;
+    const hasTimers = timers.lastId > 0;
+    const isFramed = maps > 0 || hasTimers || walked.hasReadOnly === true;
+    const header = headerOf(isFramed ? FRAMED_FORMAT : SLICED_FORMAT, version);
+    const summary = {
+      ...walked,
+      digest: `${header.join('.')} ${walked.digest}${hasTimers ? ` ${timers.digest}` : ''}`,
+      heapBytes: walked.heapBytes + timers.heapBytes,
+      skippedBytes: (walked.skippedBytes ?? 0) + timers.heapBytes,
+      isFramed,
+    };
+    if (purpose === 'digest') return { ...summary, chunks: [] };
+    slices.push(last);
+    if (!isFramed) return { ...summary, chunks: [header, ...slices] };
+    return { ...summary, chunks: framed(header, hasTimers ? timers.view() : [], views, slices) };
   }
 
-  async next(): Promise<Uint8Array | undefined> {
-    const rest = this.#rest;
-    this.#rest = undefined;
-    return rest ?? (await this.#chunks.next()).value;
+  /** In one go, and in format 1 if possible. Throws `UnsupportedValue`. */
+  whole(contents: MachineContents, purpose: 'copy' | 'snapshot'): Iterable<Uint8Array> {
+    return this.#inOneGo(contents, purpose).chunks;
   }
 
-  async take(count: number): Promise<Buffer> {
-    const parts: Uint8Array[] = [];
-    for (let left = count; left > 0; ) {
-      const chunk = await this.next();
-      if (chunk === undefined) throw foreign();
-      parts.push(chunk.subarray(0, left));
-      if (chunk.length > left) this.#rest = chunk.subarray(left);
-      left -= chunk.length;
+  /**
+   * Undefined if the last snapshot had no `LargeMap`, or if the host has taken one itself since the
+   * entry `since`. Throws `UnsupportedValue`.
+   */
+  changes(contents: MachineContents, since: number): Iterable<Uint8Array> | undefined {
+    if (this.#last?.index === undefined || this.#last.index > since) return undefined;
+    return finish(this.capture(contents, 'changes')).chunks;
+  }
+
+  /** Throws `UnsupportedValue`. */
+  digest(contents: MachineContents): string {
+    const { chunks, digest } = this.#inOneGo(contents, 'digest');
+    const hash = createHash('sha256').update(digest ?? '');
+    for (const chunk of chunks) hash.update(chunk);
+    return hash.digest('hex');
+  }
+
+  #inOneGo(
+    contents: MachineContents,
+    purpose: CapturePurpose,
+  ): { readonly chunks: Iterable<Uint8Array>; readonly digest?: string } {
+    const inFormat1 = () => {
+      const bytes = encodeValue(contents.state, 'state', true);
+      if (purpose === 'snapshot') this.#last = undefined;
+      return { chunks: [headerOf(WHOLE_FORMAT, contents.version), bytes] };
+    };
+    let refusal: UnsupportedValue | undefined;
+    try {
+      if (!this.#wasFramed && contents.timers.lastId === 0) return inFormat1();
+    } catch (error) {
+      if (!(error instanceof UnsupportedValue)) throw error;
+      refusal = error;
     }
-    return Buffer.concat(parts);
-  }
-
-  async u32(): Promise<number> {
-    return (await this.take(4)).readUInt32BE();
+    const captured = finish(this.capture(contents, purpose));
+    this.#wasFramed = captured.isFramed;
+    if (captured.isFramed) return captured;
+    if (refusal !== undefined) throw refusal;
+    return inFormat1();
   }
 }
 
-function foreign(): Error {
-  return frameError('the snapshot is not from a defined machine, or is from a newer release');
+/** The maps of a state, in the order in which a snapshot has them. */
+export function storesIn(state: unknown): readonly EntryStore[] {
+  const stores: EntryStore[] = [];
+  const embed = (value: object) => {
+    const store = LargeMap.storeOf(value);
+    if (store !== undefined) stores.push(store);
+    return store;
+  };
+  for (const _ of encodeSlices(state, { embed }));
+  return stores;
 }
 
-function u32(value: number): Uint8Array {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(value);
-  return bytes;
+function finish(steps: CaptureSteps): CapturedState & { isFramed: boolean } {
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done !== true) continue;
+    if (value.fault !== undefined) throw new UnsupportedValue(value.fault);
+    return value;
+  }
+}
+
+function* framed(
+  header: Uint8Array,
+  timers: Iterable<Uint8Array>,
+  views: readonly MapView[],
+  slices: readonly Uint8Array[],
+): Generator<Uint8Array, void, undefined> {
+  const writer = new ChunkPacker();
+  writer.add(header);
+  for (const block of timers) {
+    writer.add(frameHead(TIMERS, block.length));
+    writer.add(block);
+    yield* writer.full();
+  }
+  for (const view of views) yield* view.write(writer);
+  writer.add(frameHead(SLICES_BEGIN, 0));
+  yield* writer.end();
+  yield* slices;
+}
+
+function frameHead(kind: number, length: number): Uint8Array {
+  const head = Buffer.alloc(LENGTH_BYTES + 1, kind);
+  head.writeUInt32BE(1 + length);
+  return head;
+}
+
+function headerOf(format: number, version: number): Uint8Array {
+  const header = Buffer.alloc(HEADER_BYTES, format);
+  header.writeUInt32BE(version, 1);
+  return header;
 }

@@ -4,6 +4,7 @@ import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { ExtensibleClass } from './check-extensions.ts';
 import { type Escape, MARK } from './escapes.ts';
+import { isReadOnly, strayKeyOf } from './read-only.ts';
 import { propertyStep, refusalText, shownKey } from './value-paths.ts';
 
 /** Far below the depth at which the stack overflows, which differs between members. */
@@ -41,8 +42,9 @@ export interface Escaped {
 }
 
 /** Throws `UnsupportedValue`, with a path that begins with `root`. */
-export function escapeValue(value: unknown, root: string): Escaped {
+export function escapeValue(value: unknown, root: string, refusesReadOnly = false): Escaped {
   const escaper = new Escaper();
+  escaper.refusesReadOnly = refusesReadOnly;
   try {
     escaper.value = escaper.copy(value, 0);
     return escaper;
@@ -59,6 +61,7 @@ export function isSafeText(text: string): boolean {
 
 class Escaper implements Escaped {
   value: unknown;
+  refusesReadOnly = false;
   hasEscapes = false;
   hasReferences = false;
   extensible: Set<ExtensibleClass> | undefined;
@@ -91,6 +94,7 @@ class Escaper implements Escaped {
       return known;
     }
     if (depth > MAX_DEPTH) throw new RefusedPart(`is nested more than ${MAX_DEPTH} levels deep`);
+    if (this.refusesReadOnly && isReadOnly(value)) throw new RefusedPart('is read-only');
     if (isPlainObject(value) && !Array.isArray(value)) return this.#record(value, depth);
     // Names are compared, since each realm has classes of its own. A test runner is such a realm.
     const name: unknown = Object.getPrototypeOf(value)?.constructor?.name;
@@ -219,7 +223,7 @@ export function isDense(array: readonly unknown[]): boolean {
 
 /** Refuses a map, a set or a date on which somebody has set a property. */
 function bare<T extends object>(value: T): T {
-  const [key] = Reflect.ownKeys(value);
+  const key = strayKeyOf(value);
   if (key !== undefined)
     throw new RefusedPart(`has the property ${shownKey(key)} besides its contents`);
   return value;

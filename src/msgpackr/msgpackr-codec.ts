@@ -25,10 +25,11 @@ const graphs: Packer = /* @__PURE__ */ new Packr({ ...OPTIONS, structuredClone: 
 
 /**
  * Returns bytes that never change. Equal values with the same order of keys get the same bytes.
- * Throws `UnsupportedValue`, with a path that begins with `root`.
+ * Throws `UnsupportedValue`, with a path that begins with `root`. A read-only value is decoded as
+ * an ordinary one, unless it is refused.
  */
-export function encodeValue(value: unknown, root: string): Uint8Array {
-  const escaped = escapeValue(value, root);
+export function encodeValue(value: unknown, root: string, refusesReadOnly = false): Uint8Array {
+  const escaped = escapeValue(value, root, refusesReadOnly);
   for (const name of escaped.extensible ?? []) {
     if (survives(trees, name)) continue;
     throw new UnsupportedValue(

@@ -7,11 +7,15 @@ const IDENTIFIER = /^[A-Za-z_$][\w$]*$/;
 
 /** Says that the part at the end of `steps` cannot be encoded, because it is or has `what`. */
 export function refusalText(root: string, steps: readonly string[], what: string): string {
+  return `${pathText(root, steps)} ${what}, which cannot be encoded`;
+}
+
+export function pathText(root: string, steps: readonly string[]): string {
   const isLong = steps.length > 2 * SHOWN_STEPS;
   const shown = isLong
     ? [...steps.slice(0, SHOWN_STEPS), '…', ...steps.slice(-SHOWN_STEPS)]
     : steps;
-  return `${root}${shown.join('')} ${what}, which cannot be encoded`;
+  return root + shown.join('');
 }
 
 export function propertyStep(key: string | symbol): string {

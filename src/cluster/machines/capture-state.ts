@@ -1,7 +1,12 @@
 // Encodes the state of one of the host's own machines, and lets the event loop run between slices.
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../contracts/index.ts';
-import type { AnyDefinedMachine, FunctionMachine, StateSummary } from '../../defined/index.ts';
+import type {
+  AnyDefinedMachine,
+  CapturedState,
+  CapturePurpose,
+  FunctionMachine,
+} from '../../defined/index.ts';
 
 /**
  * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it,
@@ -9,12 +14,14 @@ import type { AnyDefinedMachine, FunctionMachine, StateSummary } from '../../def
  */
 export type Instance = Omit<ReturnType<AnyDefinedMachine['create']>, 'apply'> &
   Pick<FunctionMachine, 'apply'> &
-  Partial<Pick<FunctionMachine, 'code' | 'pendingTimers' | 'runner' | 'slices' | 'whenFull'>>;
+  Partial<
+    Pick<
+      FunctionMachine,
+      'capture' | 'code' | 'load' | 'loader' | 'pendingTimers' | 'runner' | 'whenFull'
+    >
+  >;
 
-export interface CapturedState extends StateSummary {
-  /** The bytes for `restore`. Empty unless they were asked for. */
-  readonly chunks: readonly Uint8Array[];
-}
+export type { CapturedState };
 
 export interface CaptureParts {
   readonly clock: Pick<Clock, 'soon'>;
@@ -25,20 +32,14 @@ export interface CaptureParts {
 /** A state of one slice needs no promise. It never rejects, because `fault` says what is wrong. */
 export function captureState(
   machine: Instance,
-  keepsChunks: boolean,
+  purpose: CapturePurpose,
   { clock, progressed }: CaptureParts,
 ): CapturedState | Promise<CapturedState> {
-  if (machine.slices === undefined) return captureWhole(machine);
-  const [timers, header, slices] = machine.slices();
-  const chunks = keepsChunks ? [...timers, header] : [];
+  if (machine.capture === undefined) return captureWhole(machine);
+  const steps = machine.capture(purpose);
   const advance = (): CapturedState | undefined => {
     try {
-      const next = slices.next();
-      const slice = next.done === true ? next.value[0] : next.value;
-      if (keepsChunks) chunks.push(slice);
-      if (next.done !== true) return undefined;
-      const [, summary] = next.value;
-      return { ...summary, digest: `${header.join('.')} ${summary.digest}`, chunks };
+      return steps.next().value;
     } catch (error) {
       return failed(error);
     }

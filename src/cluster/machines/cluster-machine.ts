@@ -37,7 +37,7 @@ import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import type { CodePrints } from '../rules/index.ts';
 import type { Instance } from './capture-state.ts';
-import { readSnapshot, type SnapshotReaders, writeSnapshot } from './cluster-snapshot.ts';
+import { readSnapshot, writeSnapshot } from './cluster-snapshot.ts';
 import {
   areVersions,
   type ClusterCommand,
@@ -276,11 +276,11 @@ export class ClusterMachine
   }
 
   restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
-    return this.#restore(chunks, meta, (bytes) => this.#keys.restore(bytes, meta));
+    return this.#restore(chunks, meta, 'restore');
   }
 
   restoreChanges(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
-    return this.#restore(chunks, meta, (bytes) => this.#keys.restoreChanges(bytes, meta));
+    return this.#restore(chunks, meta, 'restoreChanges');
   }
 
   memberStarted(member?: StartedMemberInfo): void {
@@ -321,7 +321,8 @@ export class ClusterMachine
   ): SnapshotSource | Promise<SnapshotSource> {
     const { handWritten, versions } = this;
     if (versions.length === 0) return keys;
-    const format = this.#logVersion >= SUPERVISED_VERSION ? 'slices' : 'whole';
+    const purpose = since === undefined ? 'snapshot' : 'changes';
+    const format = this.#logVersion >= SUPERVISED_VERSION ? purpose : 'whole';
     const own = this.#inForce.map((each) => [each.name, chunksOf(each.capture(format))] as const);
     if (handWritten.inForce.length === 0) return writeSnapshot(versions, keys, own);
     return handWritten
@@ -332,7 +333,7 @@ export class ClusterMachine
   async #restore(
     chunks: AsyncIterable<Uint8Array>,
     meta: SnapshotMeta,
-    keys: SnapshotReaders['keys'],
+    method: 'restore' | 'restoreChanges',
   ): Promise<void> {
     this.#logVersion = meta.machineVersion;
     this.changes.reportAll();
@@ -341,16 +342,22 @@ export class ClusterMachine
       versions: (versions) => {
         requireMachines(this.supported, versions);
         this.handWritten.replace(versions);
-        this.#inForce = definedIn(versions).map(([name, version]) =>
-          this.#create(name, version, 0),
-        );
+        this.#inForce = definedIn(versions).map(([name, version]) => {
+          const earlier = method === 'restore' ? undefined : this.find(name);
+          if (earlier?.machine.capture === undefined) return this.#create(name, version, 0);
+          return Object.assign(earlier, { version });
+        });
       },
-      keys,
+      keys: (bytes) => this.#keys[method](bytes, meta),
       machine: (name, bytes, isChanges) => {
         const handWritten = this.handWritten.find(name);
         if (handWritten) return handWritten.restore(bytes, meta, isChanges);
-        const own = meta.hasMore ? undefined : this.find(name);
-        return own?.machine.restore(bytes, { ...meta, machineVersion: own.version });
+        const own = this.find(name);
+        if (own === undefined) return undefined;
+        const its = { ...meta, machineVersion: own.version };
+        if (own.machine.capture !== undefined) return own.machine[method]?.(bytes, its);
+        // Each part has the whole state of any other machine.
+        return meta.hasMore ? undefined : own.machine.restore(bytes, its);
       },
     });
     for (const own of this.#inForce) own.restored();

@@ -9,6 +9,7 @@
 // rest take turns. Only those for this machine wait, until the log brings one of them.
 import type { ApplyContext, Clock } from '../../contracts/index.ts';
 import {
+  type CapturePurpose,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
@@ -23,6 +24,7 @@ import { isThenable } from '../../host/index.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
 import { type CallKind, Outcomes } from './outcomes.ts';
+import type { ReceivedState } from './received-state.ts';
 import { Turnstile } from './turnstile.ts';
 
 /** The methods are called while the node applies an entry, so they must not call the node. */
@@ -164,7 +166,7 @@ export class OwnMachine {
    * then. `whole` is the format of earlier releases.
    */
   capture(
-    what: 'digest' | 'slices' | 'whole',
+    what: CapturePurpose | 'whole',
   ): CapturedState | undefined | Promise<CapturedState | undefined> {
     return this.#turns.run(() => {
       if (this.suspension !== undefined) return undefined;
@@ -173,7 +175,7 @@ export class OwnMachine {
       if (what === 'digest' && isCurrent) return { ...measured, chunks: [] };
       const whole = what === 'whole' ? captureWhole(this.machine) : undefined;
       if (whole !== undefined && whole.fault === undefined) return whole;
-      return this.#measure(what === 'slices', whole?.fault);
+      return this.#measure(what === 'whole' ? 'digest' : what, whole?.fault);
     });
   }
 
@@ -201,18 +203,18 @@ export class OwnMachine {
    * `lost` is given the state that is replaced.
    */
   replace(
-    chunks: readonly Uint8Array[],
+    received: ReceivedState,
     context: ApplyContext,
     lost: (state: CapturedState) => void,
   ): Promise<void> {
     const task = async () => {
       const missed = this.#missed ?? [];
       this.#missed = undefined;
-      lost(await captureState(this.machine, true, this.#parts));
+      lost(await captureState(this.machine, 'copy', this.#parts));
       this.suspension = undefined;
       this.commands++;
       try {
-        await this.machine.restore(this.#paced(chunks), context);
+        await received.restore(context, () => this.#turn());
       } catch (cause) {
         this.#suspend(cause, context.index);
       }
@@ -273,7 +275,7 @@ export class OwnMachine {
     this.#parts.observer()?.suspended(this, this.suspension);
   }
 
-  #measure(keepsChunks: boolean, known?: string): CapturedState | Promise<CapturedState> {
+  #measure(purpose: CapturePurpose, known?: string): CapturedState | Promise<CapturedState> {
     const { clock, observer } = this.#parts;
     const { commands, queries } = this;
     const startMs = clock.now();
@@ -284,7 +286,7 @@ export class OwnMachine {
       observer()?.measured(this);
       return { ...summary, chunks };
     };
-    const captured = captureState(this.machine, keepsChunks, this.#parts);
+    const captured = captureState(this.machine, purpose, this.#parts);
     return isThenable(captured) ? captured.then(record) : record(captured);
   }
 
@@ -299,13 +301,6 @@ export class OwnMachine {
     if (reply[0] !== REFUSED || reply[1] !== 'version') return reply;
     const who = this.#parts.observer()?.whoLacks(this.name, this.version + 1) ?? '';
     return [REFUSED, 'version', reply[2] + who];
-  }
-
-  async *#paced(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, undefined> {
-    for (const [at, chunk] of chunks.entries()) {
-      if (at > 0) await this.#turn();
-      yield chunk;
-    }
   }
 
   #turn(): Promise<void> {

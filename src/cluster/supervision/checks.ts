@@ -156,7 +156,8 @@ export function isWorthALook({ commands, isTrusted, measured, queries }: OwnMach
 }
 
 function isSmall(measured: Measurement | undefined): boolean {
-  return (measured?.items ?? 0) <= SMALL_ITEMS && sizeOf(measured).totalBytes <= SMALL_BYTES;
+  const walkedBytes = sizeOf(measured).totalBytes - (measured?.skippedBytes ?? 0);
+  return (measured?.items ?? 0) <= SMALL_ITEMS && walkedBytes <= SMALL_BYTES;
 }
 
 /** When the next digest of this machine keeps all of them within their share of the time. */

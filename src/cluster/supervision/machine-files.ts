@@ -101,7 +101,7 @@ export class MachineFiles implements MachineArchive {
     );
   }
 
-  async keepLostState(machine: string, chunks: readonly Uint8Array[]): Promise<string> {
+  async keepLostState(machine: string, chunks: Iterable<Uint8Array>): Promise<string> {
     return this.#writes.run(async () => {
       const path = await this.#firstOrLast('lost', `${fileNameOf(machine)}.`);
       await replaceFile(path, chunks);

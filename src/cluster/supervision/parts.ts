@@ -13,7 +13,7 @@ export type SupervisedNode = Pick<
 /** The files that the supervision keeps in a member's folder. Each method resolves with a path. */
 export interface MachineArchive {
   /** Keeps the first and the last state that a machine has lost. */
-  keepLostState(machine: string, chunks: readonly Uint8Array[]): Promise<string>;
+  keepLostState(machine: string, chunks: Iterable<Uint8Array>): Promise<string>;
   /** Keeps a copy of the store, as it was at the first and at the last such call. */
   keepStore(): Promise<string>;
 }

@@ -9,6 +9,7 @@ import { pause } from '../../host/index.ts';
 import type { CapturedState } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
+import { ReceivedState } from '../machines/received-state.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
 export interface RepairParts extends SupervisionParts {
@@ -21,7 +22,7 @@ interface StateTransfer {
   readonly index: number;
   readonly source: string;
   /** Undefined unless this member is a target. */
-  readonly chunks: Uint8Array[] | undefined;
+  readonly received: ReceivedState | undefined;
   parts: number;
   readonly begunMs: number;
   heardMs: number;
@@ -94,11 +95,18 @@ export class Repairs {
     const own = machine.find(name);
     if (own === undefined) return;
     this.#abandon(name);
-    const chunks = targets.includes(self) ? [] : undefined;
+    const received = targets.includes(self) ? new ReceivedState(own.machine, clock) : undefined;
     const nowMs = clock.now();
-    this.#transfers.set(name, { index, source, chunks, parts: 0, begunMs: nowMs, heardMs: nowMs });
-    if (chunks !== undefined) own.expectState();
-    if (source === self && index > historyUpTo) void this.#send(name, index, own.capture('slices'));
+    this.#transfers.set(name, {
+      index,
+      source,
+      received,
+      parts: 0,
+      begunMs: nowMs,
+      heardMs: nowMs,
+    });
+    if (received !== undefined) own.expectState();
+    if (source === self && index > historyUpTo) void this.#send(name, index, own.capture('copy'));
     wake();
   }
 
@@ -108,18 +116,18 @@ export class Repairs {
     if (own === undefined || transfer?.index !== repair || transfer.parts !== part) return;
     transfer.parts++;
     transfer.heardMs = clock.now();
-    transfer.chunks?.push(bytes);
+    transfer.received?.add(bytes);
     if (!isLast) return;
     this.#transfers.delete(name);
     this.#wanted.delete(name);
     const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
     if (repair > historyUpTo) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
-    if (transfer.chunks !== undefined) void this.#replace(own, transfer, context);
+    if (transfer.received) void this.#replace(own, transfer.received, transfer.source, context);
     ended(name, context.index, transfer.source === self);
   }
 
   #abandon(name: string): void {
-    if (this.#transfers.get(name)?.chunks) this.#parts.machine.find(name)?.stopExpecting();
+    if (this.#transfers.get(name)?.received) this.#parts.machine.find(name)?.stopExpecting();
     this.#transfers.delete(name);
   }
 
@@ -133,16 +141,15 @@ export class Repairs {
     try {
       const captured = await capture;
       if (captured === undefined || captured.fault !== undefined) return;
-      const pieces = captured.chunks.flatMap((chunk) => split(chunk, chunkBytes));
+      const pieces = piecesOf(captured.chunks, chunkBytes);
       const isWanted = () => this.#transfers.get(machine)?.index === repair && !signal.aborted;
-      for (let part = 0; part < pieces.length && isWanted(); ) {
-        const piece = { bytes: pieces[part] as Uint8Array, isLast: part === pieces.length - 1 };
+      for (let [part, piece] = [0, pieces.next().value]; piece !== undefined && isWanted(); ) {
         try {
           await node.propose(
             { type: 'machine-chunk', machine, repair, part, ...piece },
             { signal },
           );
-          part++;
+          [part, piece] = [part + 1, pieces.next().value];
         } catch (error) {
           if (!(error instanceof CoxswainError && error.retryable)) throw error;
           await pause(clock, RESEND_MS, signal);
@@ -156,7 +163,12 @@ export class Repairs {
     }
   }
 
-  async #replace(own: OwnMachine, transfer: StateTransfer, context: ApplyContext): Promise<void> {
+  async #replace(
+    own: OwnMachine,
+    received: ReceivedState,
+    source: string,
+    context: ApplyContext,
+  ): Promise<void> {
     const { historyUpTo, archive, notices, wake } = this.#parts;
     const { name: machine } = own;
     const isHistory = context.index <= historyUpTo;
@@ -165,19 +177,30 @@ export class Repairs {
       if (!isHistory) kept = archive?.keepLostState(machine, chunks);
       kept?.catch(() => undefined);
     };
-    await own.replace(transfer.chunks ?? [], context, keep);
+    await own.replace(received, context, keep);
     wake();
     if (isHistory) return;
     const where = await kept?.then(
       (file) => `. The state that it had is in ${file}`,
       (error: Error) => `. The state that it had could not be kept: ${error.message}`,
     );
-    const message = `the machine '${machine}' has taken the state of ${transfer.source}`;
+    const message = `the machine '${machine}' has taken the state of ${source}`;
     notices.tell('warn', `repaired ${machine}`, { machine }, message + (where ?? ''));
   }
 }
 
-function split(bytes: Uint8Array, most: number): readonly Uint8Array[] {
-  const length = Math.ceil(bytes.length / most);
-  return Array.from({ length }, (_, at) => bytes.subarray(at * most, (at + 1) * most));
+/** Reads one chunk ahead, to know the last piece. */
+function* piecesOf(
+  chunks: Iterable<Uint8Array>,
+  most: number,
+): Generator<Pick<MachineChunk, 'bytes' | 'isLast'>, undefined> {
+  let bytes: Uint8Array | undefined;
+  for (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; at += most) {
+      if (bytes !== undefined) yield { bytes, isLast: false };
+      bytes = chunk.subarray(at, at + most);
+    }
+  }
+  if (bytes !== undefined) yield { bytes, isLast: true };
+  return undefined;
 }

@@ -232,6 +232,12 @@ export class Supervisor implements ClusterObserver {
       const message = `the state of the machine '${machine}' can be saved again`;
       notices.tell('info', message, { machine }, message);
     }
+    if (measured?.hugeObject !== undefined) {
+      const message =
+        `${measured.hugeObject} in the machine '${machine}' has more than 100,000 keys. Listing ` +
+        'them blocks the event loop at each snapshot and comparison; use a Map or a LargeMap';
+      notices.once('warn', { machine }, message, `huge ${machine}`);
+    }
     if (before?.commands !== measured?.commands || before?.digest === measured?.digest) return;
     const message =
       `the state of the machine '${machine}' has changed without a command. A query must not ` +

@@ -1,5 +1,6 @@
-// Decodes a state from its slices, however their bytes are cut into chunks.
+// Decodes a state from its slices, or a value of a `LargeMap`.
 import { frameError } from '../../lib/bytes.ts';
+import { guardMethods, readOnlyView } from '../../msgpackr/index.ts';
 import * as TAG from './tags.ts';
 
 /** An object that is being filled. */
@@ -13,51 +14,51 @@ interface Unfilled {
 }
 
 const CONSTANTS = [undefined, null, false, true] as const;
+const NO_BYTES = Buffer.alloc(0);
+
+export interface ReaderOptions {
+  /** True if all objects are read-only, and not only those that are marked so. */
+  readonly isReadOnly?: boolean;
+  /** Returns the next `LargeMap` of the state. */
+  readonly nextMap?: () => object | undefined;
+}
 
 export class SliceReader {
+  readonly #options: ReaderOptions | undefined;
   readonly #objects: unknown[] = [];
   readonly #names: string[] = [];
   readonly #stack: Unfilled[] = [];
-  /** The chunks that do not make a whole slice yet, and how many bytes that slice needs. */
-  #chunks: Uint8Array[] = [];
-  #length = 0;
-  #needed: number = TAG.LENGTH_BYTES;
-  #bytes: Buffer = Buffer.alloc(0);
+  #root: unknown;
+  #bytes: Buffer = NO_BYTES;
   #at = 0;
 
-  /** Throws ERR_FRAME if slices are missing. */
-  get state(): unknown {
-    const isWhole = this.#objects.length > 0 && this.#stack.length + this.#length === 0;
-    if (!isWhole) throw frameError('the state of a defined machine ends too soon');
-    return this.#objects[0];
+  constructor(options?: ReaderOptions) {
+    this.#options = options;
   }
 
-  /** Decodes the slices that this chunk completes. Throws ERR_FRAME. */
-  add(chunk: Uint8Array): void {
-    this.#chunks.push(chunk);
-    this.#length += chunk.length;
-    if (this.#length < this.#needed) return;
-    let rest = Buffer.concat(this.#chunks);
-    for (;;) {
-      const hasLength = rest.length >= TAG.LENGTH_BYTES;
-      this.#needed = TAG.LENGTH_BYTES + (hasLength ? rest.readUInt32BE(0) : 0);
-      if (rest.length < this.#needed) break;
-      this.#bytes = rest.subarray(TAG.LENGTH_BYTES, this.#needed);
-      for (this.#at = 0; this.#at < this.#bytes.length; ) this.#item();
-      rest = rest.subarray(this.#needed);
-    }
-    this.#chunks = [rest];
-    this.#length = rest.length;
+  /** True if an object has been read to its end. */
+  get isWhole(): boolean {
+    return this.#objects.length > 0 && this.#stack.length === 0;
+  }
+
+  /** Decodes whole items, and returns the outermost value so far. Throws ERR_FRAME. */
+  read(bytes: Buffer, start: number, end: number): unknown {
+    this.#bytes = bytes;
+    for (this.#at = start; this.#at < end; ) this.#item();
+    return this.#root;
   }
 
   #item(): void {
+    const isMarked = this.#bytes[this.#at] === TAG.READ_ONLY;
+    if (isMarked) this.#at++;
     const tag = this.#bytes[this.#at++] as number;
     if (tag < TAG.ARRAY) return this.#put(this.#primitive(tag));
     const length = tag === TAG.SPARSE ? this.#count() : 0;
     const count = tag <= TAG.SPARSE ? this.#count() : 0;
     const owner = this.#create(tag, tag === TAG.ARRAY ? count : length);
-    this.#objects.push(owner);
-    this.#put(owner);
+    const shown = isMarked || this.#options?.isReadOnly === true ? guarded(tag, owner) : owner;
+    this.#objects.push(shown);
+    this.#put(shown);
     if (count > 0) this.#stack.push({ tag, owner, count, at: 0, hasKey: false, key: undefined });
   }
 
@@ -103,6 +104,11 @@ export class SliceReader {
         return new Date(this.#double());
       case TAG.BINARY:
         return this.#binary(TAG.BINARIES[this.#count()] as string);
+      case TAG.LARGE_MAP: {
+        const map = this.#options?.nextMap?.();
+        if (map === undefined) throw frameError('the state of a defined machine lacks a LargeMap');
+        return map;
+      }
       default:
         throw frameError(`the state of a defined machine has the unknown tag ${tag}`);
     }
@@ -110,15 +116,18 @@ export class SliceReader {
 
   #put(value: unknown): void {
     const frame = this.#stack[this.#stack.length - 1];
-    if (frame === undefined) return;
+    if (frame === undefined) {
+      this.#root = value;
+      return;
+    }
     const { key, owner, tag } = frame;
     if (tag === TAG.ARRAY) (owner as unknown[])[frame.at] = value;
-    else if (tag === TAG.SET) (owner as Set<unknown>).add(value);
+    else if (tag === TAG.SET) Set.prototype.add.call(owner, value);
     else if (!frame.hasKey) {
       frame.key = value;
       frame.hasKey = true;
       return;
-    } else if (tag === TAG.MAP) (owner as Map<unknown, unknown>).set(key, value);
+    } else if (tag === TAG.MAP) Map.prototype.set.call(owner, key, value);
     else if (key === '__proto__') {
       // An assignment would set the prototype.
       const property = { value, writable: true, enumerable: true, configurable: true };
@@ -155,4 +164,9 @@ export class SliceReader {
     if (name === 'ArrayBuffer') return buffer;
     return name === 'Buffer' ? Buffer.from(buffer) : new (Reflect.get(globalThis, name))(buffer);
   }
+}
+
+function guarded(tag: number, owner: object): object {
+  if (tag === TAG.MAP || tag === TAG.SET || tag === TAG.DATE) return guardMethods(owner);
+  return tag === TAG.BINARY ? owner : readOnlyView(owner);
 }

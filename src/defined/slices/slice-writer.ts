@@ -11,8 +11,12 @@ const HALF_PAIR = /\p{Surrogate}/u;
 const NAN = Buffer.from('7ff8000000000000', 'hex');
 
 export class SliceWriter {
-  #bytes = Buffer.allocUnsafe(FIRST_BYTES);
+  #bytes: Buffer;
   #at = LENGTH_BYTES;
+
+  constructor(firstBytes: number = FIRST_BYTES) {
+    this.#bytes = Buffer.allocUnsafe(LENGTH_BYTES + firstBytes);
+  }
 
   get length(): number {
     return this.#at;
@@ -24,6 +28,21 @@ export class SliceWriter {
     const slice = new Uint8Array(this.#bytes.subarray(0, this.#at));
     this.#at = LENGTH_BYTES;
     return slice;
+  }
+
+  /** Returns a buffer that begins with the slice, and that later writes change. */
+  peek(): Buffer {
+    this.#bytes.writeUInt32BE(this.#at - LENGTH_BYTES);
+    return this.#bytes;
+  }
+
+  reset(): void {
+    this.#at = LENGTH_BYTES;
+  }
+
+  words(first: number, second: number): void {
+    this.#reserve(HEAD_BYTES);
+    this.#at = this.#bytes.writeInt32BE(second, this.#bytes.writeInt32BE(first, this.#at));
   }
 
   tag(tag: number): void {
@@ -67,6 +86,10 @@ export class SliceWriter {
 
   bytes(value: Uint8Array): void {
     this.count(value.length);
+    this.raw(value);
+  }
+
+  raw(value: Uint8Array): void {
     this.#reserve(value.length);
     this.#bytes.set(value, this.#at);
     this.#at += value.length;

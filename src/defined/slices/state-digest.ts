@@ -23,6 +23,20 @@ export class StateDigest {
   readonly #outer: number[] = [];
   readonly #double = new DataView(new ArrayBuffer(8));
 
+  get low(): number {
+    return this.#low;
+  }
+
+  get high(): number {
+    return this.#high;
+  }
+
+  reset(): void {
+    this.#low = 0;
+    this.#high = 0;
+    if (this.#outer.length > 0) this.#outer.length = 0;
+  }
+
   toString(): string {
     return [this.#high, this.#low].map((word) => (word >>> 0).toString(16)).join('-');
   }

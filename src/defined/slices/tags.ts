@@ -33,6 +33,17 @@ export const SPARSE = 17;
 export const DATE = 18;
 /** The number of its class in `BINARIES` follows, a count of bytes, and the bytes. */
 export const BINARY = 19;
+/** Stands for the next one of the maps that precede the slices. */
+export const LARGE_MAP = 20;
+/** The object that follows is a read-only value from a `LargeMap`. */
+export const READ_ONLY = 21;
+
+// The first bytes of the frames that precede the slices (../machine-snapshot.ts). The frame of an
+// entry begins with its key instead.
+export const MAP_BEGINS = 128;
+export const DELETIONS = 129;
+export const TIMERS = 130;
+export const SLICES_BEGIN = 131;
 
 export const BINARIES: readonly string[] = [
   'ArrayBuffer',

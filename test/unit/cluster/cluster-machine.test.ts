@@ -5,6 +5,7 @@ import { KvMachine } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, test, vi } from 'vitest';
 import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
+import { ReceivedState } from '../../../src/cluster/machines/received-state.ts';
 import { EntryContext } from '../../../src/node/machine/entry-context.ts';
 import { Bank, NewBank } from '../../support/front-door/members.ts';
 
@@ -127,13 +128,15 @@ test('a command that is repeated after a repair draws the same random numbers', 
   });
   const [source, target] = [await create({ bank: Dice }), await create({ bank: Dice })];
   for (const machine of [source, target]) machine.apply(raise(1), context);
-  const { chunks } = await source.find('bank').capture('slices');
+  const { chunks } = await source.find('bank').capture('copy');
   target.find('bank').expectState();
   for (const machine of [source, target]) {
     const entry = new EntryContext({ ...context, index: 2 }, { ...context, wallMsOf: () => 0 });
     machine.apply({ type: 'machine', machine: 'bank', call: Dice.call('roll') }, entry);
   }
-  await target.find('bank').replace(chunks, context, () => undefined);
+  const received = new ReceivedState(target.find('bank').machine, new ManualClock());
+  for (const chunk of chunks) received.add(chunk);
+  await target.find('bank').replace(received, context, () => undefined);
   expect(source.find('bank').machine.state).toHaveLength(1);
   expect(target.find('bank').machine.state).toEqual(source.find('bank').machine.state);
 });
@@ -164,14 +167,13 @@ test('every optional method of a StateMachine reaches keys and own machines', as
   // Neither kind of machine has the first two, which cannot be passed on for one part of a log.
   const absent = ['applyBatch', 'lastApplied', 'input'];
   const fields = ['version', 'returnsCopies'];
-  // Defined machines lack these. The tests of `snapshotParts` show that they reach the keys.
-  const ofKeys = ['changesSince', 'restoreChanges'];
-  const methods = optional.filter((name) => ![...absent, ...fields, ...ofKeys].includes(name));
+  // The tests of `snapshotParts` and of `LargeMap` cover these.
+  const incremental = ['changesSince', 'restoreChanges'];
+  const methods = optional.filter((name) => ![...absent, ...fields, ...incremental].includes(name));
   expect(methods).toContain('memberEnded');
 
   const [keys, own] = [await KvMachine.create(), Bank.create()];
   expect(absent.filter((name) => name in keys || name in own)).toEqual([]);
-  expect(ofKeys.filter((name) => name in own)).toEqual([]);
   for (const name of methods) for (const part of [keys, own]) part[name] = vi.fn();
   own.query.mockReturnValue([0, undefined]);
   own.nextDeadlineMs.mockReturnValue(0);

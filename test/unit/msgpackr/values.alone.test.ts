@@ -8,7 +8,7 @@ import * as packing from 'msgpackr/pack';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { unwrap, wrap } from '../../../src/defined/envelopes.ts';
 import { encodeSlices } from '../../../src/defined/slices/encode-slices.ts';
-import { SliceReader } from '../../../src/defined/slices/slice-reader.ts';
+import { SnapshotLoader } from '../../../src/defined/snapshot-loader.ts';
 import { msgpack } from '../../../src/formats/index.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
 import { howMany } from '../../support/how-many.ts';
@@ -247,11 +247,12 @@ describe('the encoding of a state in slices', () => {
   }
 
   function read(bytes, chunkBytes = 7) {
-    const reader = new SliceReader();
+    const reader = new SnapshotLoader({ supported: 1 });
+    reader.add(Uint8Array.of(2, 0, 0, 0, 1));
     for (let at = 0; at < bytes.length; at += chunkBytes) {
       reader.add(bytes.subarray(at, at + chunkBytes));
     }
-    return reader.state;
+    return reader.finish().state;
   }
 
   test('has the same digest whether an object is shared or copied', () => {

@@ -125,8 +125,8 @@ const ROWS: readonly Row[] = [
   [
     'unsavable-state-is-saved',
     'a snapshot stores a state without the values that it cannot hold',
-    'src/defined/slices/encode-slices.ts',
-    'this.fault ??= ',
+    'src/defined/slices/state-walk.ts',
+    'this.#fault ??= ',
     'void ',
   ],
   [
@@ -140,8 +140,8 @@ const ROWS: readonly Row[] = [
     'slices-before-all-can-read-them',
     'a member of the last release is sent a snapshot that it cannot read',
     'src/cluster/machines/cluster-machine.ts',
-    "this.#logVersion >= SUPERVISED_VERSION ? 'slices' : 'whole'",
-    "'slices'",
+    "this.#logVersion >= SUPERVISED_VERSION ? purpose : 'whole'",
+    'purpose',
   ],
   [
     'burst-passes-the-quota-of-a-machine',
@@ -160,7 +160,7 @@ const ROWS: readonly Row[] = [
   [
     'digest-covers-identity',
     'a restarted member differs for ever, because it holds a copy of a constant',
-    'src/defined/slices/encode-slices.ts',
+    'src/defined/slices/state-walk.ts',
     'this.digest.known(known);',
     'this.digest.word(known);',
   ],

@@ -1,0 +1,55 @@
+// The state that a repair brings, chunk by chunk. Timers and each `LargeMap` are decoded as they
+// arrive, so the commands after the last chunk wait only for the plain part of the state.
+import type { ApplyContext, Clock } from '../../contracts/index.ts';
+import type { SnapshotLoader } from '../../defined/index.ts';
+import type { Instance } from './capture-state.ts';
+
+export class ReceivedState {
+  readonly #machine: Instance;
+  readonly #clock: Pick<Clock, 'soon'>;
+  readonly #loader: SnapshotLoader | undefined;
+  /** The chunks that are not decoded yet. */
+  #queued: Uint8Array[] = [];
+  #failure: { readonly cause: unknown } | undefined;
+
+  constructor(machine: Instance, clock: Pick<Clock, 'soon'>) {
+    this.#machine = machine;
+    this.#clock = clock;
+    this.#loader = machine.loader?.();
+  }
+
+  add(chunk: Uint8Array): void {
+    if (this.#queued.push(chunk) === 1) this.#clock.soon(() => this.#decodeNext());
+  }
+
+  /** Replaces the machine's state. `turn` is awaited between chunks. */
+  async restore(context: ApplyContext, turn: () => Promise<void>): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure.cause;
+    const chunks = paced(this.#queued, turn);
+    this.#queued = [];
+    if (this.#loader === undefined) await this.#machine.restore(chunks, context);
+    else await this.#machine.load?.(this.#loader, chunks);
+  }
+
+  /** One chunk in a turn, because a member that catches up applies many at once. */
+  #decodeNext(): void {
+    const chunk = this.#loader?.isAtSlices === false ? this.#queued.shift() : undefined;
+    if (chunk === undefined) return;
+    try {
+      this.#loader?.add(chunk);
+    } catch (cause) {
+      this.#failure ??= { cause };
+    }
+    if (this.#queued.length > 0) this.#clock.soon(() => this.#decodeNext());
+  }
+}
+
+async function* paced(
+  chunks: readonly Uint8Array[],
+  turn: () => Promise<void>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  for (const [at, chunk] of chunks.entries()) {
+    if (at > 0) await turn();
+    yield chunk;
+  }
+}
