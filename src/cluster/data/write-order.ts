@@ -1,7 +1,7 @@
 // Sends the writes of a namespace in the order in which they were called, although an asynchronous
 // schema may finish its checks in any order.
 import type { Clock, WaitOptions } from '../../contracts/index.ts';
-import { isThenable, withWaitOptions } from '../../host/index.ts';
+import { isThenable, SendOrder, withWaitOptions } from '../../host/index.ts';
 import type { MaybeAsync } from './value-schema.ts';
 
 export interface OrderedWrite<T, O, R> {
@@ -18,8 +18,8 @@ const DEFAULT_MS = 10_000;
 
 export class WriteOrder {
   readonly #clock: Clock;
-  /** By namespace: resolves when all its writes so far were sent or refused. */
-  readonly #queues = new Map<string, Promise<unknown>>();
+  /** By namespace, while one of its writes has not been sent yet. */
+  readonly #orders = new Map<string, SendOrder>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -27,25 +27,26 @@ export class WriteOrder {
 
   send<T, O extends WaitOptions, R>(write: OrderedWrite<T, O, R>): Promise<R> {
     const { call, checked, namespace, options, send } = write;
-    const before = this.#queues.get(namespace);
-    if (before === undefined && !isThenable(checked)) return send(checked, options);
+    const order = this.#orders.get(namespace) ?? new SendOrder();
+    if (!order.isBusy && !isThenable(checked)) return send(checked, options);
     const clock = this.#clock;
     const { signal, timeoutMs = DEFAULT_MS } = options ?? {};
     const dueMs = clock.now() + timeoutMs;
-    const ready = Promise.all([checked, before]);
-    // A call that is aborted already does not look at it.
-    ready.catch(() => undefined);
-    const cause = () => new Error('the schema is checking this value, or an earlier one');
-    const limits = { clock, cause, outcome: 'not-applied' } as const;
-    const sent = withWaitOptions(call, { signal, timeoutMs }, limits, () => ready).then(([own]) => {
+    const prepare = async (earlier: Promise<unknown>) => {
+      const ready = Promise.all([checked, earlier]);
+      // A call that is aborted already does not look at it.
+      ready.catch(() => undefined);
+      const cause = () => new Error('the schema is checking this value, or an earlier one');
+      const limits = { clock, cause, outcome: 'not-applied' } as const;
+      return (await withWaitOptions(call, { signal, timeoutMs }, limits, () => ready))[0];
+    };
+    const sendInTime = (own: T) => {
       const leftMs = Math.max(1, Math.ceil(dueMs - clock.now()));
-      const left = options?.timeoutMs === undefined ? options : { ...options, timeoutMs: leftMs };
-      return { result: send(own, left) };
+      return send(own, options?.timeoutMs ? { ...options, timeoutMs: leftMs } : options);
+    };
+    this.#orders.set(namespace, order);
+    return order.send(prepare, sendInTime).finally(() => {
+      if (this.#orders.get(namespace)?.isBusy === false) this.#orders.delete(namespace);
     });
-    const queue = Promise.allSettled([before, sent]).then(() => {
-      if (this.#queues.get(namespace) === queue) this.#queues.delete(namespace);
-    });
-    this.#queues.set(namespace, queue);
-    return sent.then(({ result }) => result);
   }
 }
