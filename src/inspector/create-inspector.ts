@@ -53,13 +53,14 @@ export interface Inspector extends AsyncDisposable {
 export function createInspector(options: InspectorOptions): Inspector {
   checkInspectorOptions(options);
   const { access, actions = [], clock = backgroundClock, members = {}, nodes } = options;
-  const { alerts, conflicts, keys, namespaces, showValues, sync } = options;
+  const { alerts, conflicts, keys, machines, namespaces, showValues, sync } = options;
   const streams = new Streams(clock);
   const find = typeof nodes === 'function' ? nodes : () => nodes;
   const observer = new Observer(find, clock, (event, message) => streams.send(event, message));
   const reporter = new Reporter({
     alerts,
     conflicts,
+    machines,
     showValues,
     sync,
     clock,

@@ -11,7 +11,7 @@ export interface Messages {
   readonly hello: InspectorHello;
   readonly sample: MemberSample;
   readonly happened: Happened;
-  /** Once a second, if the inspector was given a monitor, conflicts or alerts. */
+  /** Once a second, if the inspector was given a monitor, conflicts, alerts or machines. */
   readonly report: ProcessReport;
 }
 
@@ -169,7 +169,7 @@ export type Occurrence =
   | { readonly what: 'closed' }
   | { readonly what: 'action'; readonly name: string; readonly isDone: boolean };
 
-/** A process's report on replication, conflicts and alerts. Every list and string is bounded. */
+/** A process's report on machines, replication and alerts. Every list and string is bounded. */
 export interface ProcessReport {
   /** Those that need attention come first. Undefined if there are none. */
   readonly sites?: TruncatedList<StreamSample> | undefined;
@@ -179,6 +179,32 @@ export interface ProcessReport {
   /** The open ones, the latest first. */
   readonly conflicts?: TruncatedList<ConflictSample> | undefined;
   readonly alerts?: AlertsSample | undefined;
+  /** The host's own machines. Earlier releases neither send nor read them. */
+  readonly machines?: TruncatedList<MachineSample> | undefined;
+}
+
+/** One of the host's own machines on one member. Unknown values are undefined. */
+export interface MachineSample extends Pick<CardSample, 'level' | 'text' | 'todo'> {
+  readonly name: string;
+  readonly member: string;
+  /** The version in force, or 0. */
+  readonly version: number;
+  readonly bytes?: number | undefined;
+  readonly pendingTimers?: number | undefined;
+  /** The outcome of the last comparison, in words, and the time since then. */
+  readonly compared: string;
+  readonly comparedAgeMs?: number | undefined;
+  /** Those with errors come first. */
+  readonly calls: TruncatedList<CallSample>;
+}
+
+export interface CallSample {
+  readonly kind: string;
+  readonly name: string;
+  readonly calls: number;
+  readonly errors?: number | undefined;
+  readonly lastError?: string | undefined;
+  readonly errorAgeMs?: number | undefined;
 }
 
 /** A list that may be truncated. */

@@ -13,7 +13,7 @@ import {
   invalidOption,
 } from '../host/index.ts';
 import type { KvMachine } from '../kv/index.ts';
-import type { AlertManager, SyncMonitor } from '../monitor/index.ts';
+import type { AlertManager, MachineStats, SyncMonitor } from '../monitor/index.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
 import type { ConflictStore } from '../sync/index.ts';
 
@@ -103,6 +103,8 @@ export interface InspectorOptions {
   readonly namespaces?: ((request: IncomingMessage) => Iterable<string> | undefined) | undefined;
   /** An alert manager. The page then has a tab for alerts and their rules. */
   readonly alerts?: InspectedAlerts | undefined;
+  /** @internal */
+  readonly machines?: { readonly member: string; read(): readonly MachineStats[] } | undefined;
   /** Buttons for the chosen member. Default: none, and the page changes nothing. */
   readonly actions?: readonly InspectorAction[];
   /** Replaces the system clock in tests. */
@@ -119,6 +121,7 @@ const NAMES: readonly string[] = [
   'showValues',
   'namespaces',
   'alerts',
+  'machines',
   'actions',
   'clock',
 ];

@@ -1,8 +1,10 @@
-// Reports on sites, databases and alerts to the open pages. While no page is open, nothing is read.
+// Reports on machines, sites, databases and alerts to the open pages. While no page is open,
+// nothing is read.
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { alertSamples } from './alert-sample.ts';
 import { cardSamples } from './card-sample.ts';
 import { ConflictReader } from './conflict-reader.ts';
+import { machineSamples } from './machine-sample.ts';
 import type { ProcessReport } from './messages.ts';
 import type { InspectedSync, InspectorOptions } from './options.ts';
 import { messageOf } from './part.ts';
@@ -12,7 +14,7 @@ const REPORT_MS = 1000;
 const NOTHING = { shown: [], more: 0 };
 
 export interface ReporterParts
-  extends Pick<InspectorOptions, 'alerts' | 'conflicts' | 'showValues' | 'sync'> {
+  extends Pick<InspectorOptions, 'alerts' | 'conflicts' | 'machines' | 'showValues' | 'sync'> {
   readonly clock: Clock;
   readonly isWatched: () => boolean;
   readonly publish: (report: ProcessReport) => void;
@@ -25,15 +27,16 @@ export class Reporter {
 
   constructor(parts: ReporterParts) {
     this.#parts = parts;
-    const { alerts, clock, conflicts, showValues = true, sync } = parts;
+    const { alerts, clock, conflicts, machines, showValues = true, sync } = parts;
     this.#conflicts = conflicts && new ConflictReader([conflicts].flat(), clock, showValues);
-    if ([alerts, conflicts, sync].some((source) => source !== undefined)) this.#repeat();
+    if ([alerts, conflicts, machines, sync].some((source) => source !== undefined)) this.#repeat();
   }
 
   /** Sends a report now, so that a newly opened page does not wait for its first one. */
   send(): void {
-    const { alerts, clock, conflicts, isWatched, publish, sync } = this.#parts;
-    if ([alerts, conflicts, sync].every((source) => source === undefined)) return;
+    const { alerts, clock, conflicts, isWatched, machines, publish, showValues, sync } =
+      this.#parts;
+    if ([alerts, conflicts, machines, sync].every((source) => source === undefined)) return;
     if (!isWatched()) {
       this.#conflicts?.rest();
       return;
@@ -44,6 +47,12 @@ export class Reporter {
           () => read(sync, clock.wallMs()),
           (error) => ({ sites: failed(error) }),
         )),
+      machines:
+        machines &&
+        attempt(
+          () => machineSamples(machines.read(), machines.member, showValues === true),
+          failed,
+        ),
       conflicts: this.#conflicts?.read(),
       alerts:
         alerts &&

@@ -41,9 +41,16 @@ export type { Alert, RuleReading, RuleReport } from './alerts/rule-watch.ts';
 
 // The dashboard, and the data model of metrics
 export { grafanaDashboard } from './dashboard.ts';
+// Exporters
+/** @internal */
+export {
+  type CallStats,
+  type ComparisonStats,
+  type MachineStats,
+  machineMetrics,
+} from './machine-metrics.ts';
 export type { MonitoredNode } from './member-labels.ts';
 export type { Metric, MetricSource, Sample } from './metric.ts';
-
 // Monitors for replication, requests and system resources
 export {
   type BusinessMetrics,
@@ -70,8 +77,6 @@ export {
   SystemMonitor,
   type SystemMonitorOptions,
 } from './monitors/system-monitor.ts';
-
-// Exporters
 export { nodeMetrics } from './node-metrics.ts';
 export {
   type CollectedMetrics,

@@ -36,6 +36,7 @@ import type { KvCommand, KvMachine } from '../../kv/index.ts';
 import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import type { CodePrints } from '../rules/index.ts';
+import { CallCounts } from './call-counts.ts';
 import type { Instance } from './capture-state.ts';
 import { readSnapshot, writeSnapshot } from './cluster-snapshot.ts';
 import {
@@ -119,7 +120,10 @@ export class ClusterMachine
       this.progressMs = clock.now();
     };
     const changed = this.changes.report;
-    this.#parts = { clock, checksEachCommand, progressed, changed, observer: () => this.observer };
+    const counts = new Map([...defined.keys()].map((name) => [name, new CallCounts(clock)]));
+    const countsOf = (name: string) => counts.get(name) as CallCounts;
+    const observer = () => this.observer;
+    this.#parts = { clock, checksEachCommand, progressed, changed, countsOf, observer };
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
     if (handWritten.all.some(({ machine }) => machine.applyBatch !== undefined)) {
       this.applyBatch = (entries) =>

@@ -22,6 +22,7 @@ import {
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
+import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
 import { type CallKind, Outcomes } from './outcomes.ts';
 import type { ReceivedState } from './received-state.ts';
@@ -47,6 +48,8 @@ export interface OwnMachineParts {
   readonly progressed: () => void;
   /** Is called when a query of this machine may give another result, or none. */
   readonly changed: (machine: string) => void;
+  /** The counts of a machine outlast its `OwnMachine`, which a snapshot replaces. */
+  readonly countsOf: (machine: string) => CallCounts;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
 }
@@ -72,6 +75,7 @@ export class OwnMachine {
   readonly name: string;
   readonly machine: Instance;
   readonly outcomes: Outcomes;
+  readonly counts: CallCounts;
   /** The version in force. */
   version: number;
   suspension: CoxswainError | undefined;
@@ -95,6 +99,7 @@ export class OwnMachine {
     this.machine = machine;
     this.version = 0;
     this.outcomes = new Outcomes(from);
+    this.counts = parts.countsOf(name);
     this.#parts = parts;
     const fired = this.#fired.bind(this);
     if ('runner' in machine) machine.runner = { name, fired };
@@ -133,10 +138,13 @@ export class OwnMachine {
   /** A tick for a lease or another machine is no change, unless the state is being replaced. */
   tick(context: ApplyContext): void {
     if (this.machine.tick === undefined) return;
+    // The entry counts as applied before its turn comes, so no earlier result may be used again.
+    if (this.#turns.isBusy) this.#parts.changed(this.name);
     void this.#turns.run(() => {
       const dueMs = this.machine.nextDeadlineMs?.() ?? Number.POSITIVE_INFINITY;
       const isIdle = dueMs > context.timeMs && this.machine.pendingTimers !== undefined;
       if (isIdle && this.#missed === undefined) return;
+      this.#parts.changed(this.name);
       this.#take((own) => void this.machine.tick?.(own), context);
       this.#checkIfSmall();
     });
@@ -149,7 +157,9 @@ export class OwnMachine {
       if (!this.isTrusted) throw this.#parts.observer()?.failureOf(this) ?? this.distrust();
       this.queries++;
       this.#parts.observer()?.called(this, 'query', call?.[0], 0);
-      return this.#explained(this.machine.query(call));
+      const reply = this.machine.query(call);
+      this.counts.add('query', call?.[0], reply);
+      return this.#explained(reply);
     });
   }
 
@@ -235,7 +245,10 @@ export class OwnMachine {
     const name = call?.[0];
     this.#parts.observer()?.called(this, 'command', name, context.index);
     const reply = this.#take((own) => this.machine.apply(call, own, true), context);
-    if (reply !== undefined) this.outcomes.add(name, context.index, reply);
+    if (reply !== undefined) {
+      this.outcomes.add(name, context.index, reply);
+      this.counts.add('command', name, reply);
+    }
     this.#checkIfSmall();
     if (reply !== undefined && !this.isOutvoted) return this.#explained(reply);
     this.withheld++;
@@ -247,6 +260,7 @@ export class OwnMachine {
     const observer = this.#parts.observer();
     const reply = failure ? replyToError(failure.error, false) : FIRED;
     this.outcomes.add(timer, index, reply, 'timer');
+    this.counts.add('timer', timer, reply);
     observer?.called(this, 'timer', timer, index);
     if (failure !== undefined) observer?.timerFailed(this, timer, index, failure.error);
   }

@@ -16,6 +16,7 @@ import {
 } from '../../inspector/index.ts';
 import {
   type MetricSource,
+  machineMetrics,
   nodeMetrics,
   prometheusText,
   prometheusType,
@@ -34,6 +35,7 @@ export interface EndpointsParts {
   readonly tokens: Authenticator | undefined;
   readonly isMember: boolean;
   readonly inspected?: Pick<InspectorOptions, 'keys' | 'showValues'>;
+  readonly machines?: InspectorOptions['machines'];
 }
 
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
@@ -64,6 +66,7 @@ export class Endpoints {
       access: tokens === undefined ? 'loopback' : isAdmin,
       sync: sites?.monitor,
       conflicts: sites?.conflicts,
+      machines: parts.machines,
       ...parts.inspected,
     });
   }
@@ -103,7 +106,7 @@ export class Endpoints {
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { backups, isLive, node, obstacle, sites, tokens } = this.#parts;
+    const { backups, isLive, machines, node, obstacle, sites, tokens } = this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -115,7 +118,9 @@ export class Endpoints {
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
     } else if (this.#isAllowed(request)) {
       const monitors = [sites?.monitor ?? [], backups?.() ?? []].flat();
-      const sources = [...[node() ?? []].flat().map(nodeMetrics), ...monitors];
+      const ofNode = (own: MemberNode) =>
+        machines ? [nodeMetrics(own), machineMetrics(own, machines.read)] : nodeMetrics(own);
+      const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];
       response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
     } else if (tokens === undefined) say(response, 403, ELSEWHERE);
     else say(response, 401, NO_TOKEN, { 'www-authenticate': 'Bearer' });

@@ -28,6 +28,7 @@ import { MachineFiles } from '../supervision/machine-files.ts';
 import { guardMachine, Supervisor } from '../supervision/supervisor.ts';
 import { closeNode } from './close-node.ts';
 import { Endpoints } from './endpoints.ts';
+import { machineStats } from './machine-stats.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
 import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { prepare } from './prepare.ts';
@@ -143,6 +144,10 @@ export class MemberBackend implements Backend {
         : undefined,
       isMember: true,
       inspected: { keys, showValues: settings.showValues },
+      machines:
+        this.#machine.supported.length === 0
+          ? undefined
+          : { member: settings.self.id, read: () => machineStats(this.#machine, this.#supervisor) },
     });
   }
 

@@ -1,5 +1,6 @@
 // Collects the reports of each check, and acts on what `rules/comparison.ts` makes of them. Every
 // member does that by itself, with the same entries.
+import type { ComparisonStats } from '../../monitor/index.ts';
 import type { CheckMachines, ReportMachines } from '../machines/commands.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
 import {
@@ -32,6 +33,7 @@ interface OpenRound {
 /** The latest comparison of one machine. */
 interface LatestVerdict {
   readonly index: number;
+  readonly atMs: number;
   readonly verdict: StateVerdict;
   /** The members whose reports show no trouble. */
   readonly sound: readonly string[];
@@ -65,6 +67,15 @@ export class Comparisons {
   /** True from a difference until a comparison finds none. */
   isUnequal(machine: string): boolean {
     return this.#findings.get(machine)?.verdict.isUnequal === true;
+  }
+
+  latest(machine: string): ComparisonStats | undefined {
+    const finding = this.#findings.get(machine);
+    if (finding === undefined) return undefined;
+    const { atMs, index, verdict } = finding;
+    const differing = verdict.winners.length === 0 ? [] : verdict.losers;
+    const ageMs = this.#parts.clock.now() - atMs;
+    return { index, ageMs, isUnequal: verdict.isUnequal, differing };
   }
 
   /** True for a while after a difference, so that an alert sees one that was repaired at once. */
@@ -160,7 +171,7 @@ export class Comparisons {
     const isSound = ([id, { isSuspended }]: readonly [string, MachineReport]) =>
       isSuspended !== true && !losers.includes(id);
     const sound = [...reports].filter(isSound).map(([id]) => id);
-    this.#findings.set(name, { index, verdict, sound });
+    this.#findings.set(name, { index, atMs: this.#parts.clock.now(), verdict, sound });
     if (winners.includes(self)) own.isOutvoted = false;
     else if (isMajority && source !== undefined && losers.includes(self)) own.isOutvoted = true;
     if (index <= historyUpTo) return;

@@ -11,6 +11,7 @@ import {
   type WaitingVersion,
 } from '../../host/index.ts';
 import type { KvMachine } from '../../kv/index.ts';
+import type { ComparisonStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
 import {
@@ -127,6 +128,10 @@ export class Supervisor implements ClusterObserver {
 
   get snapshotHold(): CoxswainError | undefined {
     return this.#snapshots.hold;
+  }
+
+  lastComparison(machine: string): ComparisonStats | undefined {
+    return this.#comparisons.latest(machine);
   }
 
   /** The versions that are not in force yet, with the members for which they wait. */

@@ -9,6 +9,12 @@ export function amount(value: number, one: string, several: string): string {
   return `${count(value)} ${value === 1 ? one : several}`;
 }
 
+export function size(bytes: number): string {
+  if (bytes < 1024) return `${count(bytes)} bytes`;
+  const [unit, name] = bytes < 2 ** 20 ? [1024, 'KiB'] : [2 ** 20, 'MiB'];
+  return `${(bytes / unit).toFixed(1)} ${name}`;
+}
+
 /** Formats a measured duration, with as many digits as matter. */
 export function duration(ms: number | undefined): string {
   if (ms === undefined) return '–';

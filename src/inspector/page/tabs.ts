@@ -4,6 +4,7 @@ import type { TruncatedList } from '../messages.ts';
 import { alertsPage } from './alerts-page.ts';
 import { banner } from './banner.ts';
 import { span } from './format.ts';
+import { machineCard } from './machines-page.ts';
 import { OLD_MS, type ReceivedReport, streamsOf, witnesses } from './reports.ts';
 import { card, conflictTable, datedCard, streamCard } from './streams-page.ts';
 import { rest } from './table.ts';
@@ -20,10 +21,20 @@ export function tabsOf(all: readonly ReceivedReport[]): readonly Tab[] {
   const watching = witnesses(all, 'alerts');
   const alerts = watching.flatMap(({ report }) => report.alerts ?? []);
   return [
+    ...machinesTab(all),
     ...streamTab(all, 'sites', 'Sites'),
     ...streamTab(all, 'databases', 'Databases'),
     ...tab(watching, 'Alerts', sizeOf(alerts.map(({ active }) => active)), alertsPage(alerts)),
   ];
+}
+
+function machinesTab(all: readonly ReceivedReport[]): readonly Tab[] {
+  const watching = witnesses(all, 'machines');
+  const parts = watching.flatMap(({ report }) => report.machines ?? []);
+  const machines = parts.flatMap(({ shown }) => shown);
+  const body = html`<section class="cards wide">${machines.map(machineCard)}</section>
+    ${rest(parts)}`;
+  return tab(watching, 'Machines', machines.filter(({ level }) => level !== 'good').length, body);
 }
 
 function streamTab(

@@ -142,7 +142,7 @@ export const ALERTS: readonly MonitorRow[] = [
   ),
 ];
 
-function row(key: string, name: string, type: Metric['type'], help: string): MonitorRow {
+export function row(key: string, name: string, type: Metric['type'], help: string): MonitorRow {
   return { key, name: `coxswain_${name}`, type, help };
 }
 

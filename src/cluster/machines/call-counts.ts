@@ -1,0 +1,56 @@
+// Counts the calls of one of the host's machines on this member, for the inspector and metrics.
+import type { Clock } from '../../contracts/index.ts';
+import { type MachineReply, REFUSED, THREW } from '../../defined/index.ts';
+import type { CallStats } from '../../monitor/index.ts';
+
+type CountedKind = CallStats['kind'];
+
+interface CallCount {
+  calls: number;
+  errors: number;
+  lastError: { readonly name: string; readonly message: string; readonly atMs: number } | undefined;
+}
+
+export class CallCounts {
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #counts: Readonly<Record<CountedKind, Map<string, CallCount>>> = {
+    command: new Map(),
+    query: new Map(),
+    timer: new Map(),
+  };
+
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock;
+  }
+
+  /** Counts only functions that have run, so a client cannot add names. */
+  add(kind: CountedKind, name: string, reply: MachineReply): void {
+    if (name === '' || (reply[0] === REFUSED && reply[1] !== 'result')) return;
+    let count = this.#counts[kind].get(name);
+    if (count === undefined) {
+      count = { calls: 0, errors: 0, lastError: undefined };
+      this.#counts[kind].set(name, count);
+    }
+    count.calls++;
+    if (reply[0] !== THREW && reply[0] !== REFUSED) return;
+    count.errors++;
+    const error = reply[0] === THREW ? reply[1] : 'ERR_COMMAND_ENCODING';
+    count.lastError = { name: error, message: reply[2], atMs: this.#clock.now() };
+  }
+
+  read(): readonly CallStats[] {
+    const nowMs = this.#clock.now();
+    return (['command', 'query', 'timer'] as const).flatMap((kind) =>
+      [...this.#counts[kind]]
+        .sort(([one], [other]) => (one < other ? -1 : 1))
+        .map(([name, { calls, errors, lastError: last }]) => {
+          const lastError = last && {
+            name: last.name,
+            message: last.message,
+            ageMs: nowMs - last.atMs,
+          };
+          return { kind, name, calls, errors, lastError };
+        }),
+    );
+  }
+}

@@ -1,0 +1,100 @@
+// The metrics of the host's own machines in `openCluster`, as a source for the exporters.
+import { type MetricLabels, type MonitoredNode, memberLabels } from './member-labels.ts';
+import type { MetricSource } from './metric.ts';
+import { type MonitorPart, type MonitorRow, metricsOf, row } from './monitors/monitor-table.ts';
+
+/**
+ * One machine on one member. Unknown values are undefined.
+ *
+ * @internal
+ */
+export interface MachineStats {
+  readonly name: string;
+  readonly isHandWritten: boolean;
+  /** True if it is written by hand, and the members compare its digest with that of the keys. */
+  readonly isInDigest?: boolean;
+  /** `waiting` until it is in force. */
+  readonly state: (typeof STATES)[number];
+  /** Why it is suspended, or cannot be saved. */
+  readonly fault?: string | undefined;
+  /** The version in force, or 0, and the newest one that this member's code supports. */
+  readonly version: number;
+  readonly codeVersion: number;
+  /** Its memory when it was last measured or, if it is written by hand, its last snapshot. */
+  readonly bytes: number | undefined;
+  readonly pendingTimers?: number | undefined;
+  readonly calls: readonly CallStats[];
+  readonly comparison?: ComparisonStats | undefined;
+}
+
+/** @internal */
+export interface CallStats {
+  readonly kind: 'command' | 'query' | 'timer';
+  readonly name: string;
+  readonly calls: number;
+  readonly errors?: number;
+  readonly lastError?:
+    | { readonly name: string; readonly message: string; readonly ageMs: number }
+    | undefined;
+}
+
+/** @internal */
+export interface ComparisonStats {
+  /** The entry at which the states were compared. */
+  readonly index: number;
+  readonly ageMs: number;
+  readonly isUnequal: boolean;
+  /** The members whose states differ from the one that holds. Empty while that is not decided. */
+  readonly differing: readonly string[];
+}
+
+const STATES = ['ok', 'waiting', 'unsaved', 'outvoted', 'suspended'] as const;
+
+const MACHINES: readonly MonitorRow[] = [
+  row('state', 'custom_machine_state', 'gauge', '1 for the state of the machine, 0 for the others'),
+  row('version', 'custom_machine_version', 'gauge', 'Version in force, or 0'),
+  row('codeVersion', 'custom_machine_code_version', 'gauge', 'Newest version in this code'),
+  row('bytes', 'custom_machine_size_bytes', 'gauge', 'Size of the state when it was last measured'),
+  row('calls', 'custom_machine_calls_total', 'counter', 'Commands, queries and timers that ran'),
+  row('errors', 'custom_machine_errors_total', 'counter', 'Calls that threw'),
+  row('pendingTimers', 'custom_machine_pending_timers', 'gauge', 'Timers that have not fired yet'),
+  row('differs', 'custom_machine_differs', 'gauge', '1 if the last comparison found a difference'),
+  row('comparedIndex', 'custom_machine_comparison_index', 'gauge', 'Entry of the last comparison'),
+  {
+    ...row('ageMs', 'custom_machine_comparison_age_seconds', 'gauge', 'Age of the last comparison'),
+    divisor: 1000,
+  },
+];
+
+/** @internal */
+export function machineMetrics(
+  node: MonitoredNode,
+  read: () => readonly MachineStats[],
+): MetricSource {
+  const collect = () => {
+    const all = read();
+    const labels = all.length === 0 ? {} : memberLabels(node);
+    const parts = all.flatMap((stats) => partsOf(stats, { ...labels, machine: stats.name }));
+    return metricsOf(MACHINES, parts);
+  };
+  return { collect };
+}
+
+function partsOf(stats: MachineStats, labels: MetricLabels): readonly MonitorPart[] {
+  const { bytes, codeVersion, comparison, pendingTimers, version } = stats;
+  const part = (more: MetricLabels, values: MonitorPart['values']): MonitorPart => {
+    return { of: stats.name, labels: { ...labels, ...more }, values };
+  };
+  const compared = comparison && {
+    differs: Number(comparison.isUnequal),
+    comparedIndex: comparison.index,
+    ageMs: comparison.ageMs,
+  };
+  return [
+    part({}, { version, codeVersion, bytes, pendingTimers, ...compared }),
+    ...STATES.map((state) => part({ state }, { state: Number(state === stats.state) })),
+    ...stats.calls.map(({ calls, errors, kind, name }) =>
+      part({ kind, call: name }, { calls, errors }),
+    ),
+  ];
+}

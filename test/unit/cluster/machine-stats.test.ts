@@ -1,0 +1,86 @@
+// What the inspector and `/metrics` of `openCluster` say about the host's own machines.
+import { defineMachine } from 'coxswain';
+import { expect, test } from 'vitest';
+import { onManualClock } from '../../support/front-door/members.ts';
+import { ask, listen, stream, until } from '../../support/http/served.ts';
+
+const Shop = defineMachine({
+  state: () => ({ items: [] as unknown[] }),
+  commands: {
+    order({ items }, item: string, context) {
+      if (item === 'secret') throw new RangeError('no secret is sold');
+      items.push(item);
+      context.after(item === 'milk' ? 100 : 1e9, 'spoil', item);
+    },
+    hoard: ({ items }) => void items.push(() => undefined),
+  },
+  timers: {
+    spoil() {
+      throw new Error('it has spoilt');
+    },
+  },
+  queries: { count: ({ items }) => items.length },
+});
+const total = () => ({
+  apply: () => 1,
+  snapshot: () => Uint8Array.of(1),
+  restore: async () => undefined,
+});
+
+async function busyShop(options = {}) {
+  const machines = { 'a "shop"': Shop, total };
+  const world = await onManualClock(0, { machines, ...options });
+  const { clock, cluster, settled } = world;
+  const shop = cluster.machines['a "shop"'];
+  await settled(Promise.allSettled(['milk', 'salt', 'secret'].map((item) => shop.order(item))));
+  await settled(Promise.all([shop.count(), cluster.machines.total.propose(1)]));
+  const unknown = { type: 'machine', machine: 'a "shop"', call: ['unknown', 0, undefined] };
+  await settled(cluster.node.read(unknown));
+  await clock.advance(5000);
+  const { url } = await listen(cluster.handler);
+  const report = async () => {
+    const events = await stream(url, '/inspector/events');
+    const sent = () => /event: report\ndata: (.*)\n/.exec(events.text)[1];
+    return JSON.parse(await until(sent)).machines.shown;
+  };
+  return { ...world, report, shop, url };
+}
+
+test('/metrics has the size, calls, errors, timers and comparison of each machine', async () => {
+  const { url } = await busyShop();
+  const { text } = await ask(url, 'GET /metrics');
+  const lines = [...text.matchAll(/^coxswain_custom_machine_(\w+)\{.*?,machine=(.*)\} (.*)/gm)];
+  const values = Object.fromEntries(
+    lines.map(([, name, labels, value]) => [`${name} ${labels}`, Number(value)]),
+  );
+  const shop = '"a \\"shop\\""';
+  expect(values).toMatchObject({
+    [`state ${shop},state="ok"`]: 1,
+    [`version ${shop}`]: 1,
+    [`calls_total ${shop},kind="command",call="order"`]: 3,
+    [`errors_total ${shop},kind="command",call="order"`]: 1,
+    [`calls_total ${shop},kind="query",call="count"`]: 1,
+    [`errors_total ${shop},kind="timer",call="spoil"`]: 1,
+    [`pending_timers ${shop}`]: 1,
+    [`differs ${shop}`]: 0,
+    'calls_total "total",kind="command",call="propose"': 1,
+  });
+  expect(values[`size_bytes ${shop}`]).toBeGreaterThan(0);
+  expect(Object.keys(values).filter((name) => /unknown|timers "total/.test(name))).toEqual([]);
+});
+
+test('the inspector shows machines, and their error messages only with showValues', async () => {
+  const [shop, byHand] = await (await busyShop()).report();
+  expect(shop).toMatchObject({ level: 'good', version: 1, pendingTimers: 1, compared: 'equal' });
+  expect(shop.calls.shown[0]).toMatchObject({ name: 'order', errors: 1, lastError: 'RangeError' });
+  expect(byHand).toMatchObject({ name: 'total', text: 'It is written by hand.' });
+  const [shown] = await (await busyShop({ showValues: true })).report();
+  expect(shown.calls.shown[0].lastError).toBe('RangeError: no secret is sold');
+});
+
+test('the inspector marks a machine whose state cannot be saved', async () => {
+  const { report, settled, shop } = await busyShop();
+  await settled(shop.hoard());
+  const [first] = await report();
+  expect(first).toMatchObject({ level: 'bad', text: expect.stringContaining('cannot be saved') });
+});
