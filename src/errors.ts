@@ -289,7 +289,7 @@ export type ErrorCode =
    * A member refuses a request over HTTP: the token is missing or unknown, or lacks the right.
    *
    * - `not-applied`: The message names the right or the namespace. Use another token, or change the
-   *   option `tokens` on every member.
+   *   option `tokens` on every member. A machine that is written by hand needs an `input` schema.
    * - `unknown`: The token lost its rights while the client was repeating a command. Read the state
    *   to see whether the command was applied.
    */

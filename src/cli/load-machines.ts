@@ -1,6 +1,6 @@
 // Loads the module in `serve --machines`, and finds the machines among its exports. The module may
 // import another copy of this library, so a machine is recognised by its methods.
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { OwnMachines } from '../cluster/index.ts';
@@ -55,7 +55,7 @@ function isList(value: unknown): boolean {
 
 async function load(file: string): Promise<Exports> {
   const path = resolve(file);
-  const found = statSync(path, { throwIfNoEntry: false });
+  const found = existsSync(path) ? statSync(path) : undefined;
   if (found?.isFile() !== true) {
     const what = found === undefined ? 'does not exist' : 'is not a file';
     throw new CommandUsageError(`the module in --machines ${what}: ${path}`);

@@ -48,6 +48,7 @@ export {
   checkText,
   invalidOption,
 } from './option-checks.ts';
+export { pathStep } from './path-step.ts';
 export { claimMachine, markExclusive, markParts } from './running-machines.ts';
 export { SendOrder } from './send-order.ts';
 export { offerShortCommands, type Shorten, shortenerOf } from './short-commands.ts';

@@ -2,6 +2,7 @@
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isObject, type Rule } from '../lib/check-arguments.ts';
+import { pathStep } from './path-step.ts';
 import { isThenable } from './thenable.ts';
 
 export const SCHEMA: Rule = {
@@ -49,8 +50,7 @@ export function checkBySchema<Out>(
 function textOf({ message, path = [] }: SchemaIssue, root: string): string {
   const steps = Array.from(path, (step) => {
     const key = typeof step === 'object' ? step.key : step;
-    if (typeof key !== 'string') return `[${String(key)}]`;
-    return /^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
+    return typeof key === 'string' ? pathStep(key) : `[${String(key)}]`;
   });
   return `${clip(root + steps.join(''))}: ${clip(String(message))}`;
 }

@@ -3,7 +3,10 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
+import { CheckedTotal, served as servedWith } from '../support/front-door/hand-written.ts';
 import { served } from '../support/http/served.ts';
 
 const read = (name) => readFile(new URL(`../../docs/guide/${name}`, import.meta.url), 'utf8');
@@ -17,17 +20,34 @@ function run(program, args, url, cwd) {
   );
 }
 
+const Stock = defineMachine({
+  state: () => new Map(),
+  commands: {
+    add: {
+      input: z.object({ item: z.string(), count: z.number() }),
+      run(counts, { count, item }) {
+        const next = (counts.get(item) ?? 0) + count;
+        if (next < 0) throw new Error('not in stock');
+        return counts.set(item, next).get(item);
+      },
+    },
+  },
+  queries: { count: (counts, item) => counts.get(item) ?? 0 },
+});
+
 const isMissing = (program) => spawnSync(program, ['--version']).status !== 0;
 
 test('every curl line in the guide to HTTP prints what its comment says', async ({ skip }) => {
   skip(isMissing('curl'), 'curl is not installed');
   const { url } = await served();
+  const withMachines = await servedWith({ stock: Stock, total: CheckedTotal });
   const folder = await mkdtemp(join(tmpdir(), 'curl-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const lines = guide.match(/^curl .*/gm);
+  const lines = (guide + (await read('http-machines.md'))).match(/^curl .*/gm);
   expect(lines.length).toBeGreaterThan(15);
   for (const line of lines) {
-    expect(await run('sh', ['-c', line], url, folder), line).toContain(line.split(' # ')[1]);
+    const own = line.includes('/v1/machines') ? withMachines.url : url;
+    expect(await run('sh', ['-c', line], own, folder), line).toContain(line.split(' # ')[1]);
   }
   expect((await stat(join(folder, 'backup.bin'))).size).toBeGreaterThan(100);
 });

@@ -6,9 +6,12 @@
 import { type MachineCall, type MachineReply, REFUSED, RETURNED } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { msgpack } from '../../formats/index.ts';
+import { pathStep } from '../../host/index.ts';
+import { isPlainObject } from '../../lib/check-arguments.ts';
 
 export const PROPOSE = 'propose';
 export const READ = 'read';
+const [MAX_STEPS, MAX_PATH_LENGTH] = [16, 200];
 
 export class Envelopes {
   readonly #machine: string;
@@ -25,7 +28,8 @@ export class Envelopes {
       const bytes = this.#codec.encode([[PROPOSE, 1, command]]);
       return (this.#codec.decode(bytes) as [MachineCall])[0];
     } catch (cause) {
-      const message = `${this.#machine}.${PROPOSE}: ${what} cannot be encoded: ${textOf(cause)}`;
+      const why = this.#explain(command, 'command', cause);
+      const message = `${this.#machine}.${PROPOSE}: ${what} cannot be encoded: ${why}`;
       throw new CoxswainError('ERR_COMMAND_ENCODING', message, { outcome: 'not-applied', cause });
     }
   }
@@ -35,7 +39,7 @@ export class Envelopes {
     try {
       return [RETURNED, this.#codec.encode(result)];
     } catch (cause) {
-      const why = textOf(cause);
+      const why = this.#explain(result, 'result', cause);
       return [
         REFUSED,
         'result',
@@ -46,6 +50,39 @@ export class Envelopes {
 
   result(bytes: unknown): unknown {
     return this.#codec.decode(bytes as Uint8Array);
+  }
+
+  /** The codec does not say where it has failed, so this follows the parts that it refuses. */
+  #explain(value: unknown, root: string, cause: unknown): string {
+    const ancestors = new Set<unknown>();
+    let path = root;
+    for (let part = value; ancestors.size < MAX_STEPS; ) {
+      if (ancestors.has(part)) return `${path} contains itself`;
+      ancestors.add(part);
+      const step = this.#refusedIn(part);
+      if (step === undefined) break;
+      path += step[0];
+      part = step[1];
+    }
+    return `${path.slice(0, MAX_PATH_LENGTH).replace(/\p{Surrogate}/gu, '')}: ${textOf(cause)}`;
+  }
+
+  #refusedIn(value: unknown): readonly [step: string, part: unknown] | undefined {
+    let step: readonly [string, unknown] | undefined;
+    try {
+      const entries = Array.isArray(value)
+        ? value.entries()
+        : isPlainObject(value)
+          ? Object.entries(value)
+          : [];
+      for (const [key, part] of entries) {
+        step = [pathStep(key), part];
+        this.#codec.encode(part);
+      }
+      return undefined;
+    } catch {
+      return step;
+    }
   }
 }
 

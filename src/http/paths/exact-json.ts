@@ -1,5 +1,6 @@
 // JSON that stands for exactly one value. `JSON.stringify` turns NaN into null and a Map into {},
 // and `JSON.parse` rounds long numbers. Both say nothing, so the functions here refuse instead.
+import { pathStep } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 
 /** Its message names the path of the value, and what is wrong with it. */
@@ -11,6 +12,7 @@ const MAX_LENGTH = 64 * 1024 * 1024;
 const MAX_SHOWN = 200;
 /** Every number with at most 15 digits and a short exponent keeps its value. */
 const MAY_BE_INEXACT = /\d{16}|\d[eE][+-]?\d{3}/;
+const [QUOTE, BRACKET, BACKSLASH, BRACE] = [0x22, 0x5b, 0x5c, 0x7b];
 const NUMBER = /-?\d[\d.eE+-]*/y;
 
 /** Leaves out undefined properties, since a missing one reads the same. Throws `NotJson`. */
@@ -33,6 +35,18 @@ export function findInexactNumber(json: string): string | undefined {
     }
   }
   return undefined;
+}
+
+/** Counts the objects and arrays in JSON. Parsing and encoding them takes most of the time. */
+export function countObjects(json: Uint8Array): number {
+  let count = 0;
+  for (let at = 0, isInText = false; at < json.length; at++) {
+    const byte = json[at];
+    if (byte === QUOTE) isInText = !isInText;
+    else if (byte === BACKSLASH) at++;
+    else if (!isInText && (byte === BRACE || byte === BRACKET)) count++;
+  }
+  return count;
 }
 
 function isExact(text: string): boolean {
@@ -97,10 +111,7 @@ class ExactWriter {
   }
 
   #refusal(what: string): NotJson {
-    const steps = this.#path.map((step) => {
-      const isName = typeof step === 'string' && /^[A-Za-z_$][\w$]*$/.test(step);
-      return isName ? `.${step}` : `[${JSON.stringify(step)}]`;
-    });
+    const steps = this.#path.map(pathStep);
     return new NotJson(`${clip(this.#root + steps.join(''))} ${what}`);
   }
 }

@@ -9,14 +9,18 @@ import { type ApiExchange, readBody } from '../exchange.ts';
 import { badRequest, jsonResponse, StatusError } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
 import { isJsonType, parseJson } from './contents.ts';
-import { exactJson, findInexactNumber, NotJson } from './exact-json.ts';
+import { countObjects, exactJson, findInexactNumber, NotJson } from './exact-json.ts';
 import { nameIn, QueryParameters } from './request-parts.ts';
 
 const MAX_INPUT_BYTES = 4 * 1024 * 1024;
+/** A million empty objects fit into a body, and would block the member for seconds. */
+const MAX_OBJECTS = 2 ** 18;
 const CONSISTENCIES: readonly string[] = ['linearizable', 'lease', 'local'];
 /** Neither is a 5xx, because proxies and HTTP libraries would send the command again. */
 const [THREW_STATUS, NOT_JSON_STATUS] = [422, 406];
 const MAX_SHOWN = 200;
+/** Precedes the path in the error for a result that the machine could not encode. */
+const REASON_START = /^.*?: (?=result\b)/;
 
 interface NamedCall {
   readonly machine: ServedMachine;
@@ -47,7 +51,7 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   } catch (error) {
     if (!(error instanceof CoxswainError)) return thrownResponse(named, error);
     if (error.code !== 'ERR_COMMAND_ENCODING' || error.outcome !== 'unknown') throw error;
-    return notJsonResponse(named, error.message);
+    return notJsonResponse(named, error.message.replace(REASON_START, ''));
   }
   const isProposed = isCommand && machine.handWritten !== undefined;
   const { result, ...position } = isProposed ? (value as Proposed<unknown>) : { result: value };
@@ -109,6 +113,10 @@ async function readInput(exchange: ApiExchange): Promise<unknown> {
     const message = "the input of a call is JSON; send it with 'content-type: application/json'";
     throw new StatusError(415, 'ERR_INVALID_OPTION', message);
   }
+  if (countObjects(body) > MAX_OBJECTS) {
+    const message = `the input has more than ${MAX_OBJECTS} objects and arrays`;
+    throw new StatusError(413, 'ERR_COMMAND_TOO_LARGE', message);
+  }
   const json = parseJson(body);
   if (json === undefined) {
     throw badRequest('the body is not JSON in UTF-8; put a string in double quotes');
@@ -119,6 +127,9 @@ async function readInput(exchange: ApiExchange): Promise<unknown> {
 }
 
 function thrownResponse({ isCommand }: NamedCall, thrown: unknown): OutgoingResponse {
+  // A command has run only if this is a `MachineError`, perhaps from another copy of this library.
+  const isMachineError = ['name', 'code'].every((field) => Object.hasOwn(Object(thrown), field));
+  if (isCommand && !isMachineError) throw thrown;
   const [, name, message, code] = replyToError(thrown, false) as readonly unknown[];
   return errorOf(THREW_STATUS, { name, code, message }, isCommand);
 }

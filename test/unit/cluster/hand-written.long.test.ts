@@ -100,16 +100,16 @@ test(
       for (; isOn; sent++) await machines.total.propose(1);
     });
     for (let count = 0; count < 6; count++) {
-      const [before, follower] = [
+      const [before, leader] = [
         sent,
-        Object.values(members).find(({ node }) => node.status().role === 'follower'),
+        Object.values(members).find(({ node }) => node.status().role === 'leader'),
       ];
-      follower.node.campaign();
+      await leader.node.transferLeadership();
       await expect.poll(() => sent, PATIENTLY).toBeGreaterThan(before + 30);
     }
     isOn = false;
     await Promise.all(writers);
-    expect(members.a.node.status().term).toBeGreaterThan(2);
+    expect(members.a.node.status().term).toBeGreaterThan(6);
     expect(await totalsOf(members)).toEqual([sent, sent, sent]);
   },
   LONG_MS,

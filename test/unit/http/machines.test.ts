@@ -65,6 +65,7 @@ test('a refused call over HTTP names its cause, and changes nothing', async () =
     [post('/shop/order', '1', { 'content-type': 'text/csv' }), 415, /application\/json/],
     [post('/shop/order', '1', { origin: 'https://example.org' }), 403, /web pages/],
     [post('/shop/order', `"${'x'.repeat(3_000_000)}"`), 413, /bytes/],
+    [post('/shop/order', `[${'{},'.repeat(300_000)}0]`), 413, /objects and arrays/],
     [post('/shop/order?consistency=local'), 400, /accepted: none/],
     [post('/shop/counted', '{"count":"1"}'), 400, /shop.counted: input.count/],
     [post('/total/propose', '"1"'), 400, /total.propose: command/],
@@ -80,7 +81,8 @@ test('a refused call over HTTP names its cause, and changes nothing', async () =
 });
 
 test('an error of a command, and a result that is not JSON, say that it was applied', async () => {
-  const { post } = await start();
+  const total = totalWith({ input: z.number(), apply: () => ({ sums: [1n] }) });
+  const { post } = await start({ machines: { shop: Shop, total } });
   const error = { name: 'RangeError', message: 'sold out', code: 'ERR_CLOSED', retryable: false };
   expect(await post('/shop/refuse')).toEqual({
     status: 422,
@@ -88,6 +90,8 @@ test('an error of a command, and a result that is not JSON, say that it was appl
   });
   const pattern = /shop.stamp: the command was applied.*result.at\[0\] is an instance of Date/;
   expect(await post('/shop/stamp')).toMatchObject(refusal(406, pattern, 'applied'));
+  const unencoded = /applied, but its result is not JSON: result.sums\[0\]: a/;
+  expect(await post('/total/propose', '0')).toMatchObject(refusal(406, unencoded, 'applied'));
   expect(await post('/shop/large')).toMatchObject(refusal(406, /result is a bigint/));
   expect((await post('/shop/orders')).result).toEqual(['stamp']);
 });

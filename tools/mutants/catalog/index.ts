@@ -6,6 +6,7 @@ import { DRIVER } from './driver.ts';
 import { DURABILITY } from './durability.ts';
 import { ELECTION } from './election.ts';
 import { FILES } from './files.ts';
+import { HAND_WRITTEN } from './hand-written.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
 import { LISTED } from './listed.ts';
@@ -36,6 +37,7 @@ export const CATALOG: readonly Mutant[] = [
   ...IDENTITY,
   ...LISTED,
   ...MACHINES,
+  ...HAND_WRITTEN,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,
