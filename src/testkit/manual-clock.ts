@@ -85,6 +85,17 @@ export class ManualClock implements Clock {
     }
   }
 
+  /** Moves the clock on until `promise` settles, and settles like it. Throws as `until` does. */
+  async run<T>(promise: PromiseLike<T>, limitMs?: number): Promise<T> {
+    let isSettled = false;
+    const end = () => {
+      isSettled = true;
+    };
+    promise.then(end, end);
+    await this.until(() => isSettled, limitMs);
+    return promise;
+  }
+
   async #settle(): Promise<void> {
     await promisesSettled();
     for (let round = 0; this.#soon.length > 0; round++) {

@@ -72,13 +72,7 @@ export async function onManualClock(epochMs?: number, options: ClusterOptions = 
   const clock = new ManualClock(epochMs);
   const { lines, logger } = recordingLogger();
   const cluster = await openCluster({ data: ':memory:', clock, logger, ...options });
-  const settled = async <T>(promise: Promise<T>): Promise<T> => {
-    let isDone = false;
-    const done = () => (isDone = true);
-    promise.then(done, done);
-    await clock.until(() => isDone);
-    return promise;
-  };
+  const settled = <T>(promise: Promise<T>) => clock.run(promise);
   onTestFinished(() => settled(cluster.close()));
   await settled(cluster.ready());
   return { clock, cluster, lines, logger, settled };

@@ -165,12 +165,7 @@ describe('timers on nodes', () => {
     const clock = new ManualClock();
     const { lines, logger } = recordingLogger();
     const cluster: Untyped = await createMemoryCluster({ stateMachine, clock, logger });
-    const settled = async (promise) => {
-      let isDone = false;
-      promise.finally(() => (isDone = true)).catch(() => undefined);
-      await clock.until(() => isDone);
-      return promise;
-    };
+    const settled = (promise) => clock.run<Untyped>(promise);
     onTestFinished(() => settled(cluster.close()));
     return { clock, cluster, lines, settled, leader: await settled(cluster.leader()) };
   }
