@@ -80,6 +80,7 @@ const LISTED_SEEDS = 150;
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
 const OF_MACHINES =
   /^src\/(defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
+const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
 /**
@@ -90,6 +91,7 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   const isIn = (folder: string) => edits.every(({ file }) => file.startsWith(folder));
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
+  if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/tcp/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
@@ -106,6 +108,7 @@ const TESTS = {
   machines: [
     'test/unit/cluster/machine-',
     'test/unit/cluster/cluster-machine',
+    'test/unit/cluster/hand-written.test',
     'test/unit/msgpackr/values',
     'test/sim/authors',
   ],
