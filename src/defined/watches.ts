@@ -75,9 +75,9 @@ export class MachineWatches {
   }
 
   #barrierFor(since: number, { clock }: QueryFeed): ReadBarrier {
-    const read = async (signal: AbortSignal) => {
-      for (let endMs: number | undefined; ; await pause(clock, UPGRADE_PAUSE_MS, signal)) {
-        const reply = await this.#target.read(DESCRIBE, { signal });
+    const read = async (wait: WaitOptions) => {
+      for (let endMs: number | undefined; ; await pause(clock, UPGRADE_PAUSE_MS, wait.signal)) {
+        const reply = await this.#target.read(DESCRIBE, wait);
         const { version } = openReply('watch', reply) as MachineDescription;
         endMs ??= clock.now() + UPGRADE_WAIT_MS;
         // After that time, the query's own answer says which version is missing.

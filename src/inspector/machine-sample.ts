@@ -49,7 +49,7 @@ export function machineSamples(
     const failedFirst = [...calls].sort((one, other) => +!one.errors - +!other.errors);
     return {
       ...words,
-      ...(showValues && fault !== undefined && { text: `${words.text} ${short(fault)}` }),
+      ...(showValues && fault !== undefined && { text: `${words.text} Cause: ${short(fault)}.` }),
       name: shortName(stats.name),
       member,
       version,

@@ -1,6 +1,6 @@
 // Waits until a proposer has caught up with the cluster, for as long as that takes. Watches that
 // begin together share one linearizable read.
-import type { Cancel, Clock } from '../contracts/index.ts';
+import type { Cancel, Clock, WaitOptions } from '../contracts/index.ts';
 import { pause } from '../host/index.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { isTransient, type QueryWaiter } from './query-feed.ts';
@@ -14,14 +14,16 @@ interface BarrierGroup {
 }
 
 const RETRY_DELAYS = { firstMs: 10, maxMs: 250 };
+/** The first read is short, so that the waiters soon learn what is wrong. */
+const TIMEOUTS = { firstMs: 2500, maxMs: 10_000 };
 
 export class ReadBarrier {
   readonly #clock: Clock;
-  readonly #read: (signal: AbortSignal) => Promise<unknown>;
+  readonly #read: (wait: WaitOptions) => Promise<unknown>;
   #gathering: BarrierGroup | undefined;
 
   /** `read` makes a linearizable read. */
-  constructor(clock: Clock, read: (signal: AbortSignal) => Promise<unknown>) {
+  constructor(clock: Clock, read: (wait: WaitOptions) => Promise<unknown>) {
     this.#clock = clock;
     this.#read = read;
   }
@@ -49,7 +51,7 @@ export class ReadBarrier {
   async #pass({ abandoned: { signal }, waiters }: BarrierGroup): Promise<void> {
     for (let failures = 1; !signal.aborted; failures++) {
       try {
-        await this.#read(signal);
+        await this.#read({ signal, timeoutMs: retryDelayMs(failures, TIMEOUTS, 1) });
         break;
       } catch (error) {
         for (const waiter of waiters) {

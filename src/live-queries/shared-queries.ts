@@ -28,10 +28,17 @@ interface OpenWait {
   readonly waiter: QueryWaiter;
 }
 
+interface RoundResult {
+  /** The transient error that has ended the round, if one has. */
+  readonly obstacle: Error | undefined;
+  /** It leaves out the other work between the slices. */
+  readonly tookMs: number;
+}
+
 /** Under steady changes, rounds take a fifth of the time, and are at least 5 ms apart. */
 const [COST_FACTOR, MIN_COST_MS, MAX_COST_MS] = [5, 5, 2000];
 /** A round lets other work run after this time. It looks at the clock after each group of reads. */
-const [SLICE_MS, GROUP_SIZE] = [5, 16];
+const [SLICE_MS, GROUP_SIZE] = [10, 16];
 /** An answer is kept at least this long for a watcher that is between two waits. */
 const KEEP_MS = 1000;
 const RETRY_DELAYS = { firstMs: 10, maxMs: 250 };
@@ -86,7 +93,6 @@ export class SharedQueries implements QueryFeed {
   }
 
   async #round(): Promise<void> {
-    const { clock } = this;
     const due: SharedQuery[] = [];
     for (const [hash, shared] of this.#queries) {
       if (shared.generation === this.#generation) continue;
@@ -95,31 +101,30 @@ export class SharedQueries implements QueryFeed {
     }
     if (due.length === 0) return this.#stopIfUnused();
     [this.#isEvaluating, this.#isBehind] = [true, false];
-    const startMs = clock.now();
-    const obstacle = await this.#evaluateAll(due);
+    const { obstacle, tookMs } = await this.#evaluateAll(due);
     this.#isEvaluating = false;
     if (obstacle !== undefined) return this.#retry(obstacle);
     this.#failures = 0;
-    const costMs = (clock.now() - startMs) * COST_FACTOR;
-    this.#pacer.charge(Math.min(Math.max(costMs, MIN_COST_MS), MAX_COST_MS));
+    this.#pacer.charge(Math.min(Math.max(tookMs * COST_FACTOR, MIN_COST_MS), MAX_COST_MS));
     if (this.#isBehind) this.#pacer.request();
     this.#stopIfUnused();
   }
 
-  /** Resolves with the transient error that has ended the round, if one has. */
-  async #evaluateAll(due: readonly SharedQuery[]): Promise<Error | undefined> {
+  async #evaluateAll(due: readonly SharedQuery[]): Promise<RoundResult> {
     const { clock } = this;
-    for (let at = 0, sliceMs = clock.now(); at < due.length; at += GROUP_SIZE) {
+    let [tookMs, sliceMs] = [0, clock.now()];
+    let obstacle: Error | undefined;
+    for (let at = 0; at < due.length && obstacle === undefined; at += GROUP_SIZE) {
       if (clock.now() - sliceMs > SLICE_MS) {
+        tookMs += clock.now() - sliceMs;
         await new Promise<void>((resolve) => clock.soon(resolve));
         sliceMs = clock.now();
       }
       const options = { consistency: this.#changes.consistency() };
       const group = due.slice(at, at + GROUP_SIZE).map((each) => this.#evaluate(each, options));
-      const obstacle = (await Promise.all(group)).find((error) => error !== undefined);
-      if (obstacle !== undefined) return obstacle;
+      obstacle = (await Promise.all(group)).find((error) => error !== undefined);
     }
-    return undefined;
+    return { obstacle, tookMs: tookMs + clock.now() - sliceMs };
   }
 
   async #evaluate(shared: SharedQuery, options: ReadOptions): Promise<Error | undefined> {

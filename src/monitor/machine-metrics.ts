@@ -50,7 +50,7 @@ export interface ComparisonStats {
 
 const STATES = ['ok', 'waiting', 'unsaved', 'outvoted', 'suspended'] as const;
 
-const MACHINES: readonly MonitorRow[] = [
+export const MACHINES: readonly MonitorRow[] = [
   row('state', 'custom_machine_state', 'gauge', '1 for the state of the machine, 0 for the others'),
   row('version', 'custom_machine_version', 'gauge', 'Version in force, or 0'),
   row('codeVersion', 'custom_machine_code_version', 'gauge', 'Newest version in this code'),

@@ -37,6 +37,9 @@ interface QueryNews {
 /** The news of a poll, by the place of the item. */
 type PollNews = Map<number, QueryNews>;
 
+/** While each turn brings more answers, the first one waits at most this long for the others. */
+const GATHER_MS = 200;
+
 export class QueryPolls {
   readonly #parts: ApiParts;
   readonly #unsent: UnsentAnswers;
@@ -88,8 +91,7 @@ export class QueryPolls {
       };
       const supersede = () => finish(false);
       const note = (at: number, item: QueryNews) => {
-        // The answers that are found in the same turn are sent together.
-        if (news.size === 0) clock.soon(supersede);
+        if (news.size === 0) this.#afterNews(news, supersede);
         news.set(at, item);
       };
       for (const [at, [bytes, known]] of items.entries()) {
@@ -113,6 +115,15 @@ export class QueryPolls {
       this.#waiting.set(client, supersede);
       void exchange.ended.then(supersede);
     });
+  }
+
+  /** Many queries are evaluated over several turns, and each further poll would repeat them all. */
+  #afterNews(news: PollNews, done: () => void): void {
+    const { clock } = this.#parts;
+    const endMs = clock.now() + GATHER_MS;
+    const look = (before: number) =>
+      clock.soon(() => (news.size > before && clock.now() < endMs ? look(news.size) : done()));
+    look(1);
   }
 
   /** The answers count against the budget until `ended`. Those without room are asked for again. */
