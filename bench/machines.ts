@@ -2,6 +2,7 @@
 // second table has such calls through `openCluster`, in three processes.
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { clusterCallsTable, measureClusterCalls } from './machines/cluster-calls.ts';
+import { liveQueriesTable, measureLiveQueries } from './machines/live-queries.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
 import type { MachineResult, MachineSpec } from './rows/row-types.ts';
@@ -47,6 +48,8 @@ export const machines: Bench = {
       ],
     };
     const calls = await measureClusterCalls(context);
-    return { tables: [table, clusterCallsTable(calls)], records: [...records, ...calls] };
+    const watchers = await measureLiveQueries(context);
+    const tables = [table, clusterCallsTable(calls), liveQueriesTable(watchers)];
+    return { tables, records: [...records, ...calls, ...watchers] };
   },
 };

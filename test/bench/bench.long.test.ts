@@ -229,6 +229,11 @@ describe('npm run bench -- --smoke', () => {
     expect(table && column(table, 'in flight')).toEqual(['64', '1', '64', '1']);
   });
 
+  it('has the time until the last watcher of a query has a change', () => {
+    const table = tablesOf('machines').find(({ title }) => title.includes('last watcher'));
+    expect(table && column(table, 'at most')).toEqual(['250']);
+  });
+
   it('has a busy cluster with monitoring and without', () => {
     const [table] = tablesOf('monitor');
     expect(table && column(table, 'monitoring')).toEqual(['off', 'on']);
