@@ -10,6 +10,7 @@ import { HAND_WRITTEN } from './hand-written.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
 import { LISTED } from './listed.ts';
+import { LIVE_QUERIES } from './live-queries.ts';
 import { LIVENESS } from './liveness.ts';
 import { LOCKS } from './locks.ts';
 import { LOG } from './log.ts';
@@ -38,6 +39,7 @@ export const CATALOG: readonly Mutant[] = [
   ...LISTED,
   ...MACHINES,
   ...HAND_WRITTEN,
+  ...LIVE_QUERIES,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

@@ -1,0 +1,43 @@
+// Bugs in live queries, and in the schemas of keys.
+import type { Mutant } from '../mutant.ts';
+
+const GUIDE = 'docs/guide/live-queries.md';
+
+export const LIVE_QUERIES: readonly Mutant[] = [
+  {
+    name: 'first-result-is-local',
+    bug: 'a watch on a member that is cut off begins with an old result',
+    source: GUIDE,
+    edits: [
+      {
+        file: 'src/defined/watches.ts',
+        find: 'read(DESCRIBE, wait)',
+        replace: "read(DESCRIBE, { ...wait, consistency: 'local' })",
+      },
+    ],
+  },
+  {
+    name: 'watch-outlives-its-rights',
+    bug: 'a poll that began before a token lost its rights is still answered',
+    source: GUIDE,
+    edits: [
+      {
+        file: 'src/http/calls/query-polls.ts',
+        find: 'this.#replies(current, news, ended)',
+        replace: 'this.#replies(principal, news, ended)',
+      },
+    ],
+  },
+  {
+    name: 'schema-transforms-twice',
+    bug: 'a write stores the output of its schema, which readers transform again',
+    source: 'docs/guide/key-schemas.md',
+    edits: [
+      {
+        file: 'src/cluster/data/value-schema.ts',
+        find: 'isDeepStrictEqual(own, output)',
+        replace: 'own !== undefined',
+      },
+    ],
+  },
+];
