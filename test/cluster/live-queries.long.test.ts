@@ -1,8 +1,17 @@
 // Live queries on three members of `openCluster`, with real folders and ports.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { valuesOf } from '../support/defined/seats.ts';
-import { allReady, freeAddress, listOf, open, PATIENTLY } from '../support/front-door/members.ts';
+import {
+  allReady,
+  freeAddress,
+  listOf,
+  open,
+  PATIENTLY,
+  tempFolder,
+} from '../support/front-door/members.ts';
 
 const counterOf = (step: () => number, more = {}) =>
   defineMachine({
@@ -75,4 +84,18 @@ test('a machine that is suspended on all members fails its watches with the caus
   for (const watch of watches) await lastOf(watch, 0);
   await counter.add(undefined, { timeoutMs: 500 }).catch(() => undefined);
   for (const { ended } of watches) expect(await ended).toMatchObject({ code: 'ERR_STATE_MACHINE' });
+});
+
+test('a withdrawn token ends a watch whose result does not change', async () => {
+  const [tokens, token] = [join(tempFolder(), 'tokens.json'), 'app-0123456789abcdef'];
+  const grant = (own: string) =>
+    writeFileSync(tokens, JSON.stringify([{ name: 'app', token: own, may: 'read' }]));
+  grant(token);
+  const [http, machines] = [await freeAddress(), { counter: Counter }];
+  await open({ ...(await listOf('a'))('a'), http, machines, tokens });
+  const worker = await open({ urls: `http://${http}`, token, machines });
+  const watch = valuesOf(worker.machines.counter.total.watch());
+  await lastOf(watch, 0);
+  grant('other-0123456789abcdef');
+  expect(await watch.ended).toMatchObject({ code: 'ERR_ACCESS_DENIED' });
 });

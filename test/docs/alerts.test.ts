@@ -9,6 +9,7 @@ import {
 } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { MACHINES } from '../../src/monitor/machine-metrics.ts';
 import {
   ALERTS,
   BUSINESS,
@@ -66,7 +67,7 @@ test('the table of readings has all of them', async () => {
 
 test('the table of exported numbers has those of the monitors', () => {
   const rows = [...metrics.matchAll(/^\| `(coxswain_\w+)` +\| (\w+) +\| (.+?) +\|$/gm)];
-  const known = [...SYNC, ...SYSTEM, ...REQUESTS, ...BUSINESS, ...ALERTS];
+  const known = [...SYNC, ...SYSTEM, ...REQUESTS, ...BUSINESS, ...ALERTS, ...MACHINES];
   expect(rows.map(([, ...row]) => row)).toEqual(
     known.map(({ help, name, type }) => [name, type, help]),
   );
