@@ -76,7 +76,7 @@ export class StateWalk {
   hugeObject: string | undefined;
   readonly #options: WalkOptions;
   readonly #stack: OpenObject[] = [];
-  readonly #names = new Map<string, number>();
+  #names = new Map<string, number>();
   readonly #fullNumbers: Map<object, number>[] = [];
   #numbers = new Map<object, number>();
   #objects = 0;
@@ -120,8 +120,9 @@ export class StateWalk {
     this.digest.reset();
     this.#fault = undefined;
     if (this.#objects === 0) return;
-    this.#names.clear();
-    this.#numbers.clear();
+    // `clear` would allocate the new tables in V8's old space, where garbage stays for long.
+    this.#names = new Map();
+    this.#numbers = new Map();
     if (this.#stack.length > 0) this.#stack.length = 0;
     this.#objects = 0;
     this.#listed = undefined;
