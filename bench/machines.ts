@@ -2,6 +2,7 @@
 // second table has such calls through `openCluster`, in three processes.
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { clusterCallsTable, measureClusterCalls } from './machines/cluster-calls.ts';
+import { largeStateTable, measureLargeStates } from './machines/large-state.ts';
 import { liveQueriesTable, measureLiveQueries } from './machines/live-queries.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
@@ -49,7 +50,13 @@ export const machines: Bench = {
     };
     const calls = await measureClusterCalls(context);
     const watchers = await measureLiveQueries(context);
-    const tables = [table, clusterCallsTable(calls), liveQueriesTable(watchers)];
-    return { tables, records: [...records, ...calls, ...watchers] };
+    const large = await measureLargeStates(context);
+    const tables = [
+      table,
+      clusterCallsTable(calls),
+      liveQueriesTable(watchers),
+      largeStateTable(large),
+    ];
+    return { tables, records: [...records, ...calls, ...watchers, ...large] };
   },
 };

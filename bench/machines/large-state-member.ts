@@ -53,6 +53,7 @@ const cluster = await openCluster({
 const { bank } = cluster.machines;
 const delays = monitorEventLoopDelay({ resolution: 5 });
 const seen = { startMs: 0, term: 0, answered: 0, maxMs: 0, isOver: false };
+const emptyMb = process.memoryUsage.rss() / 2 ** 20;
 let clients: Promise<void>[] = [];
 
 async function settle() {
@@ -102,6 +103,7 @@ const steps = {
 await serveMeasurements(settle(), async (load: LargeStateLoad): Promise<LargeStateResult> => {
   await steps[load.step](load);
   const { answered, maxMs, startMs, term } = seen;
+  const peakMb = process.resourceUsage().maxRSS / 1024;
   return {
     perSecond: (1000 * answered) / (performance.now() - startMs),
     p50Ms: 0,
@@ -110,6 +112,7 @@ await serveMeasurements(settle(), async (load: LargeStateLoad): Promise<LargeSta
     answered,
     blockMs: delays.max / 1e6,
     elections: (cluster.node?.status().term ?? 0) - term,
-    peakMb: process.resourceUsage().maxRSS / 1024,
+    peakMb,
+    addedMb: peakMb - emptyMb,
   };
 });

@@ -28,6 +28,8 @@ export interface LargeStateResult extends ProcessResult {
   readonly elections: number;
   /** The peak of the resident memory since the process started. */
   readonly peakMb: number;
+  /** The same, less what the process took with an empty state. */
+  readonly addedMb: number;
 }
 
 interface LargeStateRow {
@@ -39,7 +41,7 @@ interface LargeStateRow {
 
 const MEMBER = new URL('./large-state-member.ts', import.meta.url);
 const CONTAINERS = ['LargeMap', 'Map', 'object'] as const;
-const FIGURES = ['perSecond', 'blockMs', 'maxMs', 'elections', 'peakMb'] as const;
+const FIGURES = ['perSecond', 'blockMs', 'maxMs', 'elections', 'peakMb', 'addedMb'] as const;
 const [CLIENTS, SNAPSHOTS] = [64, 2];
 
 export async function measureLargeStates(context: BenchContext): Promise<readonly LargeStateRow[]> {
@@ -103,24 +105,38 @@ export function largeStateTable(rows: readonly LargeStateRow[]): Table {
       : ({ text, tone: value <= most ? 'good' : 'bad' } as const);
   return {
     title: `machines: ${formatNumber(rows[0]?.objects ?? 0)} objects, through snapshots`,
-    columns: ['in a', 'calls/s', 'block ms', 'call ms', 'elections', 'peak MB', 'against Map'],
+    columns: [
+      'in a',
+      'calls/s',
+      'block ms',
+      'call ms',
+      'elections',
+      'peak MB',
+      'share',
+      'added MB',
+      'share',
+    ],
     rows: rows.map((row) => {
       const isLarge = row.container === 'LargeMap';
-      const share = plain && figureOf(row, 'peakMb') / figureOf(plain, 'peakMb');
       const unless = (most: number) => (isLarge ? most : Number.POSITIVE_INFINITY);
+      const memory = (['peakMb', 'addedMb'] as const).flatMap((name) => {
+        const share = plain && figureOf(row, name) / figureOf(plain, name);
+        const shown = share === undefined ? '' : judged(share, unless(1 / 3), share.toFixed(2));
+        return [formatNumber(figureOf(row, name)), shown];
+      });
       return [
         row.container,
         formatNumber(figureOf(row, 'perSecond')),
         judged(figureOf(row, 'blockMs'), isLarge ? 150 : 500),
         judged(figureOf(row, 'maxMs'), unless(250)),
         judged(figureOf(row, 'elections'), 0, String(figureOf(row, 'elections'))),
-        formatNumber(figureOf(row, 'peakMb')),
-        share === undefined ? '' : judged(share, unless(1 / 3), share.toFixed(2)),
+        ...memory,
       ];
     }),
     notes: [
       `three processes take ${SNAPSHOTS} snapshots each, with ${CLIENTS} calls at the leader`,
       'block: the longest of an event loop; call: the longest; peak: of the largest process',
+      'added: the peak less the memory of an empty member; share: against the row of the Map',
       'targets for a LargeMap: 150 ms, 250 ms, no election, a third; otherwise blocks of 500 ms',
     ],
   };

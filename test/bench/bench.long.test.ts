@@ -234,6 +234,11 @@ describe('npm run bench -- --smoke', () => {
     expect(table && column(table, 'at most')).toEqual(['250']);
   });
 
+  it('has a LargeMap that three processes save under load', () => {
+    const table = tablesOf('machines').find(({ columns }) => columns.includes('peak MB'));
+    expect(table && column(table, 'in a')).toEqual(['LargeMap']);
+  });
+
   it('has a busy cluster with monitoring and without', () => {
     const [table] = tablesOf('monitor');
     expect(table && column(table, 'monitoring')).toEqual(['off', 'on']);

@@ -109,6 +109,7 @@ const TESTS = {
     'test/unit/cluster/machine-',
     'test/unit/cluster/cluster-machine',
     'test/unit/cluster/hand-written.test',
+    'test/unit/defined/large-map',
     'test/unit/msgpackr/values',
     'test/sim/authors',
   ],

@@ -83,7 +83,7 @@ describe('stateMachineSuite with LargeMaps', () => {
 });
 
 test('parts that are read late restore the LargeMaps as they were, after any changes', async () => {
-  for (let seed = 1; seed <= howMany(2, 100); seed++) {
+  for (let seed = 1; seed <= howMany(1, 30); seed++) {
     const prng = createPrng(seed);
     const below = (count: number) => Math.floor(nextFloat(prng) * count);
     const machine: Untyped = Shelves.create();

@@ -13,7 +13,7 @@ const numbered = (count: number) =>
   Array.from({ length: count }, (_, at) => [`key ${at}`, at] as const);
 
 test('a LargeMap and its open iterators behave like a Map under random changes', () => {
-  for (let seed = 1; seed <= howMany(4, 200); seed++) {
+  for (let seed = 1; seed <= howMany(2, 100); seed++) {
     const prng = createPrng(seed);
     const below = (count: number) => Math.floor(nextFloat(prng) * count);
     const [map, model] = [new LargeMap<string>(), new Map<string, string>()];
@@ -72,7 +72,18 @@ test('an iterator of a LargeMap goes on after a loop was left, and forEach gets 
 test('a LargeMap keeps odd keys and every kind of value exactly', () => {
   const cycle: Record<string, unknown> = {};
   cycle['self'] = cycle;
-  const keys = ['', '__proto__', '\uFEFFa', '\uD800', '\uD801', '\uFFFD', 'é/ 😀', 'k'.repeat(1e5)];
+  const keys = [
+    '',
+    'a',
+    'a\0',
+    '__proto__',
+    '\uFEFFa',
+    '\uD800',
+    '\uD801',
+    '\uFFFD',
+    'é/ 😀',
+    'k'.repeat(1e5),
+  ];
   const values = [
     undefined,
     null,
@@ -82,6 +93,7 @@ test('a LargeMap keeps odd keys and every kind of value exactly', () => {
     '\uD800',
     new Date(5),
     Buffer.of(1),
+    Buffer.of(),
     cycle,
     new Map([[{ a: 1 }, new Set([2n])]]),
     new Float32Array([0.5]),

@@ -9,6 +9,7 @@ import { FILES } from './files.ts';
 import { HAND_WRITTEN } from './hand-written.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
+import { LARGE_MAP } from './large-map.ts';
 import { LISTED } from './listed.ts';
 import { LIVE_QUERIES } from './live-queries.ts';
 import { LIVENESS } from './liveness.ts';
@@ -38,6 +39,7 @@ export const CATALOG: readonly Mutant[] = [
   ...IDENTITY,
   ...LISTED,
   ...MACHINES,
+  ...LARGE_MAP,
   ...HAND_WRITTEN,
   ...LIVE_QUERIES,
   ...DRIVER,

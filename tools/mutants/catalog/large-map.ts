@@ -1,0 +1,34 @@
+// Bugs in `LargeMap`, and in the snapshots that hold one.
+import type { Mutant } from '../mutant.ts';
+
+const GUIDE = 'docs/guide/large-map.md';
+
+type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
+
+const ROWS: readonly Row[] = [
+  [
+    'borrowed-page-is-overwritten',
+    'a snapshot of a LargeMap shows changes from after its entry',
+    'src/defined/large-map/page.ts',
+    'length <= before && this.#buffer.readers === 0',
+    'length <= before',
+  ],
+  [
+    'repair-forgets-the-changes-of-a-map',
+    'the part after a repair lacks the changes before that repair',
+    'src/defined/machine-snapshot.ts',
+    "purpose === 'changes' || purpose === 'snapshot'",
+    "purpose !== 'digest'",
+  ],
+  [
+    'restored-value-is-writable',
+    'a restored member changes a value from a LargeMap, where the others throw',
+    'src/defined/slices/slice-reader.ts',
+    'isMarked || this.#options',
+    'this.#options',
+  ],
+];
+
+export const LARGE_MAP: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
+  return { name, bug, source: GUIDE, edits: [{ file, find, replace }] };
+});
