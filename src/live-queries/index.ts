@@ -1,4 +1,4 @@
-export { answerOf, type EncodedQuery, encodeQuery, type HashedAnswer, NO_HASH } from './answer.ts';
+export { answerOf, type EncodedQuery, encodeQuery, type HashedAnswer } from './answer.ts';
 export { offerQueryFeed, queryFeedOf } from './offered-feeds.ts';
 export { Pacer } from './pacer.ts';
 export { isTransient, type QueryFeed, type QueryWait, type QueryWaiter } from './query-feed.ts';

@@ -1,5 +1,6 @@
 import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
+import { KeyIndex } from 'coxswain/kv';
 import * as v from 'valibot';
 import { expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
@@ -52,4 +53,11 @@ test('a schema gives keys and live their types', async () => {
   expectTypeOf(flags.get('beta')).toEqualTypeOf<boolean | undefined>();
   // @ts-expect-error: a default is an input of the schema
   await cluster.live('flags', { schema: v.boolean(), defaults: { beta: 'yes' } });
+});
+
+test('an index takes a client whose schema has defaults', async () => {
+  const users = cluster.keys('users', { schema: z.object({ team: z.string().default('none') }) });
+  await KeyIndex.open(users, { terms: ({ team }) => team.trim() });
+  const sizes = cluster.keys('sizes', { schema: z.string().transform(Number) });
+  await KeyIndex.open(sizes, { terms: (size) => size.toFixed() });
 });

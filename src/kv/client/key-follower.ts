@@ -32,7 +32,7 @@ export interface KeyCopy<V> {
 
 export interface FollowerOptions<V> {
   /** It needs its option `machine`. */
-  readonly client: KvClient<V>;
+  readonly client: KvClient<V, never>;
   readonly prefix: string;
   readonly copy: KeyCopy<V>;
   readonly clock: Pick<Clock, 'after' | 'now'>;

@@ -96,7 +96,7 @@ const RANGE: Rules = { ...FIND, after: ENTRY, prefix: TEXT, from: TEXT, before: 
  * ```
  */
 export class KeyIndex<V> implements Disposable {
-  readonly #client: KvClient<V>;
+  readonly #client: KvClient<V, never>;
   readonly #namespace: string;
   readonly #terms: KeyIndexOptions<V>['terms'];
   readonly #clock: Pick<Clock, 'after'>;
@@ -108,7 +108,10 @@ export class KeyIndex<V> implements Disposable {
    * Indexes the present keys, and follows their changes until it is closed. The client needs its
    * option `machine`. Rejects with ERR_INVALID_OPTION, or with ERR_TIMEOUT, by default after 30 s.
    */
-  static async open<V>(client: KvClient<V>, options: KeyIndexOptions<V>): Promise<KeyIndex<V>> {
+  static async open<V>(
+    client: KvClient<V, never>,
+    options: KeyIndexOptions<V>,
+  ): Promise<KeyIndex<V>> {
     checkArgument('KeyIndex.open: client', client, CLIENT);
     checkOptions('KeyIndex.open', options, OPEN);
     checkArgument('KeyIndex.open: terms', options.terms, FUNCTION);
@@ -122,7 +125,7 @@ export class KeyIndex<V> implements Disposable {
     }
   }
 
-  private constructor(client: KvClient<V>, options: KeyIndexOptions<V>) {
+  private constructor(client: KvClient<V, never>, options: KeyIndexOptions<V>) {
     const { clock = systemClock, prefix = '', terms } = options;
     const { namespace } = KvClient.partsOf(client, 'KeyIndex');
     this.#client = client;
