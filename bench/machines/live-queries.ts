@@ -66,8 +66,8 @@ export async function measureLiveQueries(context: BenchContext): Promise<readonl
 
 async function startWatched(group: ProcessGroup, root: string) {
   const folders = foldersIn(root);
-  const addresses = await findAddresses(2 * folders.length);
-  const https = addresses.splice(folders.length);
+  const free = await findAddresses(2 * folders.length);
+  const [addresses, https] = [free.slice(0, folders.length), free.slice(folders.length)];
   const members = folders.map((folder, at) =>
     startScript(group, MEMBER, [folder, addresses[at] ?? '', https[at] ?? '', ...addresses]),
   );

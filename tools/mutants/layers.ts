@@ -81,6 +81,7 @@ const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'
 const OF_MACHINES =
   /^src\/(defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
+const OF_LIVE_QUERIES = /^src\/(live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
 /**
@@ -92,6 +93,7 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   if (STORE_FOLDERS.some(isIn)) return ['stores', 'disks'];
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
+  if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/tcp/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
@@ -108,6 +110,9 @@ const TESTS = {
   machines: [
     'test/unit/cluster/machine-',
     'test/unit/cluster/cluster-machine',
+    'test/unit/cluster/key-schemas',
+    'test/unit/cluster/live-queries',
+    'test/unit/http/live-queries',
     'test/unit/cluster/hand-written.test',
     'test/unit/defined/large-map',
     'test/unit/msgpackr/values',
