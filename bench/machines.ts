@@ -4,6 +4,7 @@ import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { clusterCallsTable, measureClusterCalls } from './machines/cluster-calls.ts';
 import { largeStateTable, measureLargeStates } from './machines/large-state.ts';
 import { liveQueriesTable, measureLiveQueries } from './machines/live-queries.ts';
+import { measureTimers, timersTable } from './machines/timers.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
 import type { MachineResult, MachineSpec } from './rows/row-types.ts';
@@ -51,12 +52,14 @@ export const machines: Bench = {
     const calls = await measureClusterCalls(context);
     const watchers = await measureLiveQueries(context);
     const large = await measureLargeStates(context);
+    const timers = await measureTimers(context);
     const tables = [
       table,
       clusterCallsTable(calls),
       liveQueriesTable(watchers),
       largeStateTable(large),
+      timersTable(timers),
     ];
-    return { tables, records: [...records, ...calls, ...watchers, ...large] };
+    return { tables, records: [...records, ...calls, ...watchers, ...large, timers] };
   },
 };

@@ -239,6 +239,11 @@ describe('npm run bench -- --smoke', () => {
     expect(table && column(table, 'in a')).toEqual(['LargeMap']);
   });
 
+  it('has timers that are pending, and timers that are due at once', () => {
+    const table = tablesOf('machines').find(({ columns }) => columns.includes('timers'));
+    expect(table && column(table, 'at most')).toEqual(['1.5', '100']);
+  });
+
   it('has a busy cluster with monitoring and without', () => {
     const [table] = tablesOf('monitor');
     expect(table && column(table, 'monitoring')).toEqual(['off', 'on']);

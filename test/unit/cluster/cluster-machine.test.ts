@@ -141,6 +141,25 @@ test('a command that is repeated after a repair draws the same random numbers', 
   expect(target.find('bank').machine.state).toEqual(source.find('bank').machine.state);
 });
 
+test('a repair repeats a tick at which only the received state had a timer due', async () => {
+  const Alarm = defineMachine({
+    state: () => [],
+    commands: { set: (_, __, { after }) => after(5, 'ring') },
+    timers: { ring: (rung, _, { timeMs }) => rung.push(timeMs) },
+  });
+  const [source, target] = [await create({ bank: Alarm }), await create({ bank: Alarm })];
+  for (const machine of [source, target]) machine.apply(raise(1), context);
+  source.apply({ type: 'machine', machine: 'bank', call: Alarm.call('set') }, context);
+  const { chunks } = await source.find('bank').capture('copy');
+  target.find('bank').expectState();
+  const timeMs = context.timeMs + 7;
+  for (const machine of [source, target]) await machine.tick({ ...context, timeMs });
+  const received = new ReceivedState(target.find('bank').machine, new ManualClock());
+  for (const chunk of chunks) received.add(chunk);
+  await target.find('bank').replace(received, context, () => undefined);
+  expect(target.find('bank').machine.state).toEqual([timeMs]);
+});
+
 test('a raise migrates at its own entry, and a late one never lowers the version', async () => {
   const machine = await create({ bank: NewBank });
   for (const version of [1, 2, 1]) machine.apply(raise(version), context);

@@ -28,6 +28,7 @@ import { STALLS_MUTANTS } from './stalls.ts';
 import { STORAGE } from './storage.ts';
 import { SYNC } from './sync.ts';
 import { TCP } from './tcp.ts';
+import { TIMERS_AND_INPUTS } from './timers.ts';
 
 export const CATALOG: readonly Mutant[] = [
   ...ELECTION,
@@ -42,6 +43,7 @@ export const CATALOG: readonly Mutant[] = [
   ...LARGE_MAP,
   ...HAND_WRITTEN,
   ...LIVE_QUERIES,
+  ...TIMERS_AND_INPUTS,
   ...DRIVER,
   ...READS_MUTANTS,
   ...REQUESTS_MUTANTS,

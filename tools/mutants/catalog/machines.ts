@@ -35,7 +35,7 @@ const ROWS: readonly Row[] = [
     'edited-command-is-not-named',
     'a command whose text has changed without a version gives no warning',
     'src/cluster/rules/code-changes.ts',
-    'others.has(name) && others.get(name) !== ones.get(name)',
+    'others.has(label) && others.get(label) !== ones.get(label)',
     'false',
   ],
   [

@@ -54,13 +54,14 @@ export class AuthorsJudge {
     const views = running.map((process) => ({ id: process.id, ...viewOf(process) }));
     const silent = views.find(({ answers, isBusy }) => !answers || isBusy);
     if (silent !== undefined) return `${silent.id} gives no results`;
+    if (views.some(({ timers }) => timers !== 0)) return 'timers are still pending';
     if (new Set(views.map(({ applied, text }) => `${applied} ${text}`)).size > 1) {
       return 'the members differ';
     }
     return running.map(({ machine }) => machine?.snapshotObstacle()?.message).find(Boolean);
   }
 
-  /** Every confirmed call is applied once, and no refused one at all. */
+  /** Every confirmed call is applied once, as its timer is, and no refused one at all. */
   checkCalls({ confirmed, refused }: Callers): void {
     for (const process of this.#site.running) {
       const fail = (what: string) => this.#site.fail(`${what} on ${process.id}`);
@@ -74,6 +75,9 @@ export class AuthorsJudge {
         if (lost !== undefined) fail(`the confirmed call ${lost} of the ${name} is lost`);
         if (applied.size !== ids?.length) fail(`a call of the ${name} was applied twice`);
       }
+      const delivered = process.stateOf('shop')?.delivered;
+      const odd = orders.find((id) => delivered?.get(`${id}`) !== 1);
+      if (odd !== undefined) fail(`the timer of order ${odd} has not fired exactly once`);
       if (refused.some((id) => orders.includes(id))) fail('a refused order was applied');
       const lacks = (id: number) =>
         process.keys?.query({ type: 'get', namespace: 'app', key: `${id}` }).versions.length !== 1;
@@ -105,12 +109,20 @@ export class AuthorsJudge {
 function viewOf(process: MemberProcess) {
   const own = process.machine?.find('shop');
   const { applied, leader } = process.node?.status() ?? {};
-  const { extras = [], orders, padding, ...rest } = process.stateOf('shop') ?? {};
-  const shown = [rest, orders, padding?.length, extras.length, `${extras[0]}`.slice(0, 20)];
+  const { delivered = [], extras = [], orders, padding, ...rest } = process.stateOf('shop') ?? {};
+  const shown = [
+    rest,
+    orders,
+    [...delivered],
+    padding?.length,
+    extras.length,
+    `${extras[0]}`.slice(0, 20),
+  ];
   return {
     applied,
     hasLeader: leader !== undefined,
     isBusy: own?.isBusy === true,
+    timers: own?.machine.pendingTimers,
     answers: own?.isTrusted === true,
     text: JSON.stringify(shown),
   };

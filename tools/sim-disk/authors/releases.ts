@@ -1,6 +1,10 @@
 // The three releases of a run's machines: the first, the faulty one, and the corrected one.
-import type { ApplyContext } from '../../../src/contracts/index.ts';
-import { type AnyDefinedMachine, defineMachine } from '../../../src/defined/index.ts';
+import {
+  type AnyDefinedMachine,
+  type CommandContext,
+  defineMachine,
+  LargeMap,
+} from '../../../src/defined/index.ts';
 import type { AuthorsPlan } from './plan.ts';
 
 export type Release = 'first' | 'faulty' | 'corrected';
@@ -8,6 +12,8 @@ export type Release = 'first' | 'faulty' | 'corrected';
 export interface ShopState {
   /** The number of each order that was applied. No mistake leaves one out. */
   readonly orders: number[];
+  /** By order: how often its timer has fired. */
+  readonly delivered: LargeMap<number>;
   readonly padding: number[];
   points: number;
   lottery: number;
@@ -22,7 +28,7 @@ export interface Environment {
   readonly own: () => number;
 }
 
-type Command = (state: ShopState, order: number, context: ApplyContext) => unknown;
+type Command = (state: ShopState, order: number, context: CommandContext) => unknown;
 
 class Receipt {
   readonly isPaid = true;
@@ -39,6 +45,7 @@ export function shopOf(plan: AuthorsPlan, release: Release, env: Environment): A
   const has = (name: typeof mistake) => release === 'faulty' && mistake === name;
   const order: Command = (state, id, context) => {
     state.orders.push(id);
+    context.after((37 * id) % 400, 'deliver', `${id}`);
     if (has('throws on one member') && env.isOdd) throw new TypeError('no such setting');
     state.lottery = context.random();
     state.points += has('edits a command') ? 10 : (state.rate ?? 1);
@@ -52,6 +59,7 @@ export function shopOf(plan: AuthorsPlan, release: Release, env: Environment): A
   return defineMachine({
     state: (): ShopState => ({
       orders: [],
+      delivered: new LargeMap(),
       padding: Array.from({ length: padding }, (_, at) => at),
       points: 0,
       lottery: 0,
@@ -63,6 +71,9 @@ export function shopOf(plan: AuthorsPlan, release: Release, env: Environment): A
       order,
       ...(hasBonus && { bonus: order }),
       clear: { whenFull: true, run: (state: ShopState) => state.extras.splice(0).length },
+    },
+    timers: {
+      deliver: ({ delivered }, id: string) => delivered.set(id, (delivered.get(id) ?? 0) + 1),
     },
     queries: {
       points: (state) => {

@@ -1,0 +1,49 @@
+// Bugs in the timers and the checked inputs of defined machines.
+import type { Mutant } from '../mutant.ts';
+
+const MACHINE = 'src/defined/function-machine.ts';
+const TIMERS = 'src/defined/timers/timers.ts';
+
+type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
+
+const ROWS: readonly Row[] = [
+  [
+    'timers-fire-in-any-order',
+    'timers with the same due time do not fire in the order of their creation',
+    TIMERS,
+    ' || (one.dueMs === other.dueMs && one.id < other.id)',
+    '',
+  ],
+  [
+    'timer-ids-begin-anew',
+    'after a restore, a new timer gets the id of one that has fired',
+    TIMERS,
+    'this.#lastId = list[0];',
+    'this.#lastId = list.at(-FIELDS) ?? 0;',
+  ],
+  [
+    'all-due-timers-at-once',
+    'one tick fires every due timer, and blocks the event loop',
+    MACHINE,
+    'this.#fireTimers(context, TIMERS_PER_TICK);',
+    'this.#fireTimers(context, 1e9);',
+  ],
+  [
+    'repair-misses-a-tick',
+    'a member that is being repaired leaves out a tick at which its own timers were not due',
+    'src/cluster/machines/own-machine.ts',
+    'isIdle && this.#missed === undefined',
+    'isIdle',
+  ],
+  [
+    'command-overtakes-a-schema',
+    'a command is sent before an earlier one whose asynchronous schema still runs',
+    'src/defined/input-checks.ts',
+    'isReady && this.#queue === undefined',
+    'isReady',
+  ],
+];
+
+export const TIMERS_AND_INPUTS: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
+  return { name, bug, source: 'docs/guide/timers.md', edits: [{ file, find, replace }] };
+});
