@@ -70,8 +70,8 @@ const ROWS: readonly Row[] = [
     'outcomes-cover-messages',
     'members with different versions of Node.js are said to have different outcomes',
     'src/cluster/machines/outcomes.ts',
-    'fold(fold(THREW, reply[1]), reply[3])',
-    'fold(THREW, reply)',
+    'foldValue(foldValue(THREW, reply[1]), reply[3])',
+    'foldValue(THREW, reply)',
   ],
   [
     'outvoted-member-answers',

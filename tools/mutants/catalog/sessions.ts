@@ -148,7 +148,7 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: APPLIER,
-        find: 'result = new Uint8Array(this.#parts.result.encode(value));',
+        find: 'result = encodeAlone(this.#parts.result, value);',
         replace: 'result = this.#parts.result.encode(value);',
       },
     ],
