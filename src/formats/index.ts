@@ -73,12 +73,10 @@ export {
   encodeAnswer,
   encodeFence,
   encodeSessionClose,
-  encodeSessionCommand,
   encodeSessionOpen,
   nameOfCommand,
   SESSION_COMMAND_BYTES,
   type SessionAnswer,
-  type SessionCommand,
 } from './session-entries.ts';
 export { encodeSessions, readTable } from './sessions-table.ts';
 export { type EntryRun, PlacedEntry, placeEntry, type SizedEntry } from './sized-entry.ts';
