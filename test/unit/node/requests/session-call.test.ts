@@ -29,7 +29,7 @@ class Bench {
           this.fate = error;
         },
         signal,
-        entry: { kind, body },
+        entry: { kind, body: Body.of(body) },
         sequence: 9,
         read: ({ result }: Proposed<unknown>) => {
           if (result === 'odd') throw new Error('it does not decode');
