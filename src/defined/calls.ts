@@ -43,9 +43,8 @@ export function createBinder({ commands, queries }: CheckedDefinition): (to: unk
     const caller = new MachineCaller(target as CallTarget);
     const methods: [string, CallMethod][] = [];
     const checks = new InputChecks((target as CallTarget).machineName);
-    for (const [name, { input: schema, since }] of commands) {
-      const send: CallMethod = (input, options) => caller.command(name, since, input, options);
-      methods.push([name, checks.command(name, schema, send)]);
+    for (const [name, handler] of commands) {
+      methods.push([name, checks.command(name, handler, caller.command)]);
     }
     const watches = new MachineWatches(target as CallTarget);
     for (const [name, { input: schema, since }] of queries) {
@@ -72,18 +71,14 @@ class MachineCaller {
   }
 
   /** The usual call is no async function, which would add a tenth to its cost. */
-  command(name: string, since: number, input: unknown, options?: WaitOptions): Promise<unknown> {
-    try {
-      const call = callOf(name, since, input, this.#target.machineName);
-      if (since > 1 || (this.#canRead && !this.#commands.has(name))) {
-        return this.#carefulCommand(call, options);
-      }
-      const proposed = this.#target.propose(call, options);
-      return proposed.then(({ index, result }) => openReply(name, result, index));
-    } catch (error) {
-      return Promise.reject(error);
+  readonly command = (call: MachineCall, options?: WaitOptions): Promise<unknown> => {
+    const [name, since] = call;
+    if (since > 1 || (this.#canRead && !this.#commands.has(name))) {
+      return this.#carefulCommand(call, options);
     }
-  }
+    const proposed = this.#target.propose(call, options);
+    return proposed.then(({ index, result }) => openReply(name, result, index));
+  };
 
   async #carefulCommand(call: MachineCall, given: WaitOptions | undefined): Promise<unknown> {
     const [name, since] = call;

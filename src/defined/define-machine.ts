@@ -66,7 +66,7 @@ export function defineMachine<
 >(
   definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None>,
 ): DefinedMachine<{ [N in keyof C]: Signature<C[N]> }, { [N in keyof Q]: Signature<Q[N]> }, S>;
-/** The same with written type arguments. The names and inputs of timers are not checked. */
+/** This signature takes explicit type arguments. It checks neither names nor inputs of timers. */
 export function defineMachine<
   S extends object,
   C extends CommandHandlers<S>,

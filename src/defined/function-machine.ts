@@ -50,8 +50,8 @@ export interface MachineRunner {
 }
 
 /**
- * A leader logs a tick at most once in a heartbeat. Commands fire timers too, so that those keep
- * up with any rate of commands that set a few each.
+ * A leader logs at most one tick in a heartbeat. Each command fires some due timers too, so timers
+ * do not fall behind when commands set them faster than ticks fire them.
  */
 const [TIMERS_PER_TICK, TIMERS_PER_COMMAND] = [1000, 4];
 const MALFORMED: MachineReply = [
@@ -170,6 +170,8 @@ export class FunctionMachine
   }
 
   tick(context: ApplyContext): void {
+    // Earlier releases ignore ticks, so one for another part of a combined machine changes nothing.
+    if ((this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > context.timeMs) return;
     this.#index = context.index;
     if (context.machineVersion > this.#stateVersion) this.#migrate(context);
     this.#fireTimers(context, TIMERS_PER_TICK);
@@ -224,7 +226,7 @@ export class FunctionMachine
     return { version: this.#stateVersion, state: this.#state, timers: this.#scheduler.timers };
   }
 
-  /** How many fire must not depend on the time that they take, which differs between members. */
+  /** A portion is a number of timers, because a time limit would differ between members. */
   #fireTimers(entry: ApplyContext, most: number): void {
     const { timers } = this.#scheduler;
     for (let left = most; left > 0; left--) {
@@ -311,7 +313,7 @@ function isPromised(result: unknown): boolean {
   return true;
 }
 
-/** Other members may have the timer and run it, and dropping it would lose it. */
+/** The timer stays pending, because other members may have its function and run it. */
 function lacksTimer(name: string): CoxswainError {
   const message =
     `the timer '${name}' is due, but this code lacks it; start this member with code that has ` +

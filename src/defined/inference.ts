@@ -8,8 +8,8 @@
 // - `after` has the type of a type parameter, whose constraint is resolved only when it is used.
 // - A function with a rest parameter of a generic type settles nothing. `None` is that type.
 // - Names are inferred from keys, and schemas from `input`, before any function is looked at.
-// - Until `C`, `Q` and `T` are known, `Once` hides them. Before version 5.7, TypeScript finds no
-//   types for parameters in an intersection with a mapped type.
+// - Until `C`, `Q` and `T` are known, `Once` hides them. TypeScript 5.2 finds no types for
+//   parameters in an intersection with a mapped type.
 //
 // One gap remains: a function whose result comes from `after` is checked at once. There the name of
 // a timer is checked, but not its input.

@@ -6,17 +6,20 @@
 import type { ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import {
+  andThen,
   checkBySchema,
   isThenable,
+  SendOrder,
   type StandardSchema,
   systemClock,
   withWaitOptions,
 } from '../host/index.ts';
 import { ANYTHING, WAIT } from '../lib/check-arguments.ts';
 import type { NamedFunction } from './check-definition.ts';
-import { subjectOf } from './envelopes.ts';
+import { callOf, type MachineCall, subjectOf } from './envelopes.ts';
 
 export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
+type SendCall = (call: MachineCall, options?: WaitOptions) => Promise<unknown>;
 
 /** As long as a request of a node may take by default. */
 const CHECK_MS = 10_000;
@@ -24,24 +27,28 @@ const READ = { ...WAIT, consistency: ANYTHING };
 
 export class InputChecks {
   readonly #machine: string | undefined;
-  /** Resolves when all commands so far were sent or refused. Undefined if they were. */
-  #queue: Promise<unknown> | undefined;
+  readonly #order = new SendOrder();
 
   constructor(machine: string | undefined) {
     this.#machine = machine;
   }
 
-  command(name: string, schema: StandardSchema | undefined, send: CallMethod): CallMethod {
+  command(name: string, { input: schema, since }: NamedFunction, send: SendCall): CallMethod {
     const subject = subjectOf(this.#machine, name);
+    const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
     return (input, options) => {
       try {
-        const checked =
-          schema === undefined ? input : checkBySchema(schema, input, subject, 'input');
-        const isReady = schema === undefined || !isThenable(checked);
-        if (isReady && this.#queue === undefined) return send(checked, options);
-        // A promise that a caller has passed as the input is refused, and not awaited.
-        const checking = isReady ? [checked] : (checked as Promise<unknown>).then((own) => [own]);
-        return this.#sendInTurn(subject, checking, options, send);
+        // The call has a copy of the input, so the caller may change its own while this waits.
+        const call =
+          schema === undefined
+            ? toCall(input)
+            : andThen(checkBySchema(schema, input, subject, 'input'), toCall);
+        if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
+        const startMs = systemClock.now();
+        return this.#order.send(
+          (earlier) => inTime(subject, Promise.all([call, earlier]), options),
+          ([checked]) => send(checked, remaining(options, startMs)),
+        );
       } catch (error) {
         return Promise.reject(error);
       }
@@ -57,23 +64,6 @@ export class InputChecks {
       const startMs = systemClock.now();
       return send(await inTime(subject, checked, options), remaining(options, startMs));
     };
-  }
-
-  #sendInTurn(
-    subject: string,
-    checking: unknown[] | Promise<unknown[]>,
-    options: ReadOptions | undefined,
-    send: CallMethod,
-  ): Promise<unknown> {
-    const [before, startMs] = [this.#queue, systemClock.now()];
-    const sent = inTime(subject, Promise.all([checking, before]), options).then(([[input]]) => {
-      return [send(input, remaining(options, startMs))];
-    });
-    const queue = Promise.allSettled([before, sent]).then(() => {
-      if (this.#queue === queue) this.#queue = undefined;
-    });
-    this.#queue = queue;
-    return sent.then(([result]) => result);
   }
 }
 
@@ -92,7 +82,7 @@ export function checkAtOnce(
 }
 
 function inTime<T>(subject: string, checking: PromiseLike<T>, given: ReadOptions = {}): Promise<T> {
-  // A call that is aborted already does not look at it.
+  // If the signal is aborted already, nothing else handles a rejection of this promise.
   checking.then(undefined, () => undefined);
   const options = { ...given, timeoutMs: given?.timeoutMs ?? CHECK_MS };
   const cause = () => new Error('the input of this call or of an earlier one is being checked');

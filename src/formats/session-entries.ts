@@ -67,9 +67,7 @@ export function decodeSessionClose(body: Uint8Array): number {
 }
 
 export function encodeSessionCommand(name: SequenceName, command: Uint8Array): Uint8Array {
-  // Node.js takes a short buffer from a pool, which is several times as fast as allocating one.
-  const { buffer, byteOffset, length } = Buffer.allocUnsafe(SESSION_COMMAND_BYTES + command.length);
-  const body = new Uint8Array(buffer, byteOffset, length);
+  const body = new Uint8Array(SESSION_COMMAND_BYTES + command.length);
   const writer = new ByteWriter(body);
   writeName(writer, name);
   writer.bytes(command);

@@ -2,9 +2,9 @@
 // accepted them.
 //
 // The problem: a client repeats a command until it has the result, and each attempt is checked
-// anew. A schema may fill in the time, so that the session takes the repeat for another command. Or
-// it may refuse the repeat because of what the first attempt did. And a schema that is asynchronous
-// would let later commands pass.
+// again. If the schema fills in the time, the session takes the repeat for another command. A
+// schema may also refuse the repeat because of what the first attempt did. And later commands could
+// overtake one whose schema is asynchronous.
 //
 // The rules:
 // - Before such a refusal is passed on, the member catches up and looks into the session. If an

@@ -34,7 +34,7 @@ export class WriteOrder {
     const dueMs = clock.now() + timeoutMs;
     const prepare = async (earlier: Promise<unknown>) => {
       const ready = Promise.all([checked, earlier]);
-      // A call that is aborted already does not look at it.
+      // If the signal is aborted already, nothing else handles a rejection of this promise.
       ready.catch(() => undefined);
       const cause = () => new Error('the schema is checking this value, or an earlier one');
       const limits = { clock, cause, outcome: 'not-applied' } as const;

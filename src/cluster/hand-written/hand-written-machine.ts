@@ -19,6 +19,7 @@ import {
 } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { andThen, checkBySchema, isThenable } from '../../host/index.ts';
+import { isObject } from '../../lib/check-arguments.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
 import { Envelopes, PROPOSE, READ, textOf } from './envelopes.ts';
@@ -193,7 +194,8 @@ export class HandWrittenMachine {
   async *#read(source: SnapshotSource, isChanges: boolean): AsyncIterable<Uint8Array> {
     let bytes = 0;
     try {
-      for await (const chunk of source instanceof Uint8Array ? [source] : source) {
+      const isWhole = source instanceof Uint8Array || !isObject(source);
+      for await (const chunk of isWhole ? [source] : source) {
         if (!(chunk instanceof Uint8Array))
           throw new TypeError(`it gave ${typeof chunk}, not bytes`);
         bytes += chunk.length;

@@ -84,6 +84,15 @@ test('commands keep their order while an asynchronous schema checks an earlier o
   expect(await list.all()).toEqual(['first', 'a', 'b', 'c']);
 });
 
+test('a command that waits behind a schema keeps the input that it was called with', async () => {
+  const list = await start(schemaOf(async (value) => ({ value })));
+  const item = { count: 1 };
+  const calls = [list.add('a'), list.addAny(item)];
+  item.count = 2;
+  await Promise.all(calls);
+  expect(await list.all()).toEqual(['a', { count: 1 }]);
+});
+
 test('a schema that never answers ends with the timeout, and later commands go on', async () => {
   const list = await start(schemaOf(() => new Promise(() => undefined)));
   const [late, next] = [list.add(1, { timeoutMs: 5 }), list.addAny(2)];

@@ -129,6 +129,16 @@ describe('the timers of a machine', () => {
     expect(copy.pendingTimers).toBe(1);
   });
 
+  test('do not make an idle tick migrate the state, which earlier releases would not do', () => {
+    const machine = alarmOf({}, { version: 2, migrate: (rung) => void rung.push(2) }).create();
+    const digest = machine.digest();
+    machine.tick({ ...at(5), machineVersion: 2 });
+    expect(machine.digest()).toBe(digest);
+    set(machine, 5, 1, 'due');
+    machine.tick({ ...at(6), machineVersion: 2 });
+    expect(machine.state).toEqual([2, 'due']);
+  });
+
   test('cannot be set through a context that was kept', () => {
     let kept: Untyped;
     const machine = alarmOf({ keep: (_, __, context) => (kept = context) }).create();

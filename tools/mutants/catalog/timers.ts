@@ -15,7 +15,7 @@ const ROWS: readonly Row[] = [
     '',
   ],
   [
-    'timer-ids-begin-anew',
+    'timer-ids-are-reused',
     'after a restore, a new timer gets the id of one that has fired',
     TIMERS,
     'this.#lastId = list[0];',
@@ -39,8 +39,8 @@ const ROWS: readonly Row[] = [
     'command-overtakes-a-schema',
     'a command is sent before an earlier one whose asynchronous schema still runs',
     'src/defined/input-checks.ts',
-    'isReady && this.#queue === undefined',
-    'isReady',
+    '!isThenable(call) && !this.#order.isBusy',
+    '!isThenable(call)',
   ],
 ];
 
