@@ -8,7 +8,6 @@ import type {
   DefinedMachine,
   MachineDefinition,
   QueryHandlers,
-  Synchronous,
 } from './definition.ts';
 import { callOf, QUERY } from './envelopes.ts';
 import { FunctionMachine } from './function-machine.ts';
@@ -67,13 +66,13 @@ export function defineMachine<
   definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None>,
 ): DefinedMachine<{ [N in keyof C]: Signature<C[N]> }, { [N in keyof Q]: Signature<Q[N]> }, S>;
 /** This signature takes explicit type arguments. It checks neither names nor inputs of timers. */
+// With a default for any type parameter, TypeScript 5 would not infer `S` from a method `state`.
 export function defineMachine<
   S extends object,
   C extends CommandHandlers<S>,
   Q extends QueryHandlers<S>,
-  T = unknown,
 >(
-  definition: MachineDefinition<S, C, Q> & { readonly timers?: (T & Synchronous<T>) | undefined },
+  definition: MachineDefinition<S, C, Q>,
 ): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S>;
 export function defineMachine(definition: unknown): unknown {
   const checked = checkDefinition(definition);

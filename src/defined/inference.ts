@@ -47,15 +47,16 @@ export interface InferredDefinition<
   /** TypeScript 5 learns nothing from a method here, and then tries the other signature. */
   readonly state: (() => S) & (object extends S ? never : unknown);
   readonly timers?:
-    | (Once<T, T & Synchronous<T>> & Record<TNames, CommandRun<S, never, TNames, T, None>>)
+    | (Once<T, T & Synchronous<NotInferred<T>>> &
+        Record<TNames, CommandRun<S, never, TNames, T, None>>)
     | undefined;
   readonly commands: {
     readonly [N in CNames]: CommandHandler<CommandRun<S, OutputOf<CSchemas, N>, TNames, T, None>>;
-  } & Once<C, C & Synchronous<C> & WithSchemas<CSchemas>>;
+  } & Once<C, C & Synchronous<NotInferred<C>> & WithSchemas<CSchemas>>;
   readonly queries?:
     | ({
         readonly [N in QNames]: Versioned<QueryRun<S, OutputOf<QSchemas, N>, None>>;
-      } & Once<Q, Q & Synchronous<Q> & WithSchemas<QSchemas>>)
+      } & Once<Q, Q & Synchronous<NotInferred<Q>> & WithSchemas<QSchemas>>)
     | undefined;
   readonly migrate?: CommandRun<NoInfer<S>, number, TNames, T, None, Migrated<S>> | undefined;
 }
@@ -83,6 +84,9 @@ type QueryRun<S, In, None extends []> = (
 ) => unknown;
 
 type Once<X, Then> = unknown extends X ? unknown : Then;
+
+/** Like `NoInfer`, which TypeScript 5.2 lacks. */
+type NotInferred<X> = [X][X extends unknown ? 0 : never];
 
 type WithSchemas<Schemas> = {
   readonly [N in keyof Schemas]: { readonly input?: Schemas[N] } | object;

@@ -172,11 +172,6 @@ describe('timers and schemas', () => {
     expectTypeOf(seats).not.toHaveProperty('release');
   });
 
-  test('a timer must be synchronous', () => {
-    // @ts-expect-error a timer must not be async
-    defineMachine({ state: () => ({ n: 0 }), commands: {}, timers: { up: async (s) => ++s.n } });
-  });
-
   test('a definition may have a written type, and its state may be a method', () => {
     type State = { n: number };
     type Commands = { add: (state: State, n: number) => number };

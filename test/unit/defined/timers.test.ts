@@ -139,6 +139,10 @@ describe('the timers of a machine', () => {
     expect(machine.state).toEqual([2, 'due']);
   });
 
+  test('are refused by the definition if they are async', () => {
+    expect(() => alarmOf({ async late() {} })).toThrow(/timers\.late .*neither async/);
+  });
+
   test('cannot be set through a context that was kept', () => {
     let kept: Untyped;
     const machine = alarmOf({ keep: (_, __, context) => (kept = context) }).create();
