@@ -121,7 +121,7 @@ export function largeStateTable(rows: readonly LargeStateRow[]): Table {
       const unless = (most: number) => (isLarge ? most : Number.POSITIVE_INFINITY);
       const memory = (['peakMb', 'addedMb'] as const).flatMap((name) => {
         const share = plain && figureOf(row, name) / figureOf(plain, name);
-        const shown = share === undefined ? '' : judged(share, unless(1 / 3), share.toFixed(2));
+        const shown = share === undefined ? '-' : judged(share, unless(1 / 3), share.toFixed(2));
         return [formatNumber(figureOf(row, name)), shown];
       });
       return [

@@ -52,9 +52,15 @@ export class LargeMap<V> implements Iterable<[string, V]> {
     }
   }
 
-  /** @internal */
+  /**
+   * Undefined for an instance of a subclass, which a restore would not bring back. The name of the
+   * class says nothing, because bundlers change it.
+   *
+   * @internal
+   */
   static storeOf(value: object): EntryStore | undefined {
-    return #store in value ? value.#store : undefined;
+    const isExact = Object.getPrototypeOf(value) === LargeMap.prototype;
+    return isExact && #store in value ? value.#store : undefined;
   }
 
   /** @internal */

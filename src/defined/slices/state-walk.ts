@@ -235,9 +235,9 @@ export class StateWalk {
       this.#binary(value, Math.max(0, TAG.BINARIES.indexOf(name as string)));
     } else {
       const embedded = this.#options.embed?.(value);
-      expect(embedded && 'LargeMap');
-      if (embedded === undefined) this.#record(value, TAG.RECORD);
-      else this.#embed(value, embedded);
+      if (embedded !== undefined) return this.#embed(value, embedded);
+      expect(undefined);
+      this.#record(value, TAG.RECORD);
     }
   }
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert';
 import { inspect } from 'node:util';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { EntryStore } from '../../../src/defined/large-map/entry-store.ts';
-import { LargeMap, msgpackr } from '../../../src/index.ts';
+import { defineMachine, LargeMap, msgpackr } from '../../../src/index.ts';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
 import { howMany } from '../../support/how-many.ts';
 
@@ -190,4 +190,12 @@ test('util.inspect shows the size and the first entries of a LargeMap', () => {
     "LargeMap(5) { 'key 0' => 0, ... 4 more }",
   );
   expect(inspect({ map: new LargeMap() }, { depth: 0 })).toBe('{ map: [LargeMap] }');
+});
+
+test('a LargeMap is saved after a bundler has renamed its class, and a subclass is refused', () => {
+  Object.defineProperty(LargeMap, 'name', { value: 'e' });
+  onTestFinished(() => void Object.defineProperty(LargeMap, 'name', { value: 'LargeMap' }));
+  const create = (map) => defineMachine({ state: () => ({ map }), commands: {} }).create();
+  expect(create(new LargeMap([['a', 1]])).state.map.get('a')).toBe(1);
+  expect(() => create(new (class Own extends LargeMap {})())).toThrow('an instance of Own');
 });
