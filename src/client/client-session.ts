@@ -38,6 +38,6 @@ export class ClientSession {
   settle(sequence: number): void {
     if (sequence === this.#floor + 1) this.#floor++;
     else this.#settled.add(sequence);
-    while (this.#settled.delete(this.#floor + 1)) this.#floor++;
+    while (this.#settled.size > 0 && this.#settled.delete(this.#floor + 1)) this.#floor++;
   }
 }

@@ -143,7 +143,8 @@ export function decodeAnswer(bytes: Uint8Array): SessionAnswer {
   const reader = new ByteReader(bytes);
   const what = reader.u8();
   if (what > WITH_RESULT) throw frameError(`an answer of kind ${what}`);
-  const [index, term] = [reader.u53(), reader.u53()];
+  const index = reader.u53();
+  const term = reader.u53();
   const result = what === WITH_RESULT ? reader.bytes(reader.remaining) : undefined;
   reader.end();
   return { applied: what !== CLOSED, index, term, result };
@@ -157,7 +158,8 @@ export function writeName(writer: ByteWriter, { floor, sequence, session }: Sequ
 
 function readName(reader: ByteReader): SequenceName {
   const session = readSession(reader);
-  const [sequence, floor] = [reader.u53(), reader.u53()];
+  const sequence = reader.u53();
+  const floor = reader.u53();
   if (floor >= sequence) throw frameError(`sequence ${sequence} at the floor ${floor}`);
   return { session, sequence, floor };
 }

@@ -6,6 +6,7 @@
 // it asks about was applied before it, or never will be. A command counts as applied as soon as
 // `judgeCommand` says `apply`, before the state machine has answered, so its result can be lost,
 // but never the fact that it was applied.
+import { DELETIONS_PER_COPY } from '../lib/short-lived.ts';
 
 /**
  * The number of sequences above its floor that a session can have in the table.
@@ -33,7 +34,7 @@ export interface SessionRecord {
    */
   floor: number;
   /** By sequence, above the floor. */
-  readonly kept: Map<number, Kept>;
+  kept: Map<number, Kept>;
 }
 
 /**
@@ -217,7 +218,10 @@ function find(sessions: Sessions, name: SequenceName, timeMs: number): SessionRe
 
 function raiseFloor(record: SessionRecord, floor: number): void {
   const last = Math.min(floor, record.floor + SESSION_WINDOW);
-  for (let sequence = record.floor + 1; sequence <= last; sequence++) record.kept.delete(sequence);
+  for (let sequence = record.floor + 1; sequence <= last; sequence++) {
+    record.kept.delete(sequence);
+    if (sequence % DELETIONS_PER_COPY === 0) record.kept = new Map(record.kept);
+  }
   record.floor = Math.max(record.floor, floor);
 }
 

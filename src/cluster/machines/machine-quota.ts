@@ -63,12 +63,13 @@ const LOOK_AGAIN_MS = 100;
 const LONGEST_PAUSE = 8;
 
 type MemoryKind = keyof MemorySize;
+type QuotaAdvice = Readonly<Record<'heap' | 'fullHeap' | 'memory' | 'log', string>>;
 
 export class MachineQuota {
   readonly #gauge: MemoryGauge;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #growths = new WeakMap<OwnMachine, StateGrowth>();
-  readonly #advice = new Map<string, string>();
+  readonly #advice = new Map<string, QuotaAdvice>();
   #limits: MemorySize | undefined;
   /** While the heap is nearly full: how much of it each machine may take, by its name. */
   #ceilings: ReadonlyMap<string, number> | undefined;
@@ -83,23 +84,16 @@ export class MachineQuota {
   quotasOf(own: OwnMachine, all: readonly OwnMachine[]): readonly Quota[] {
     if (this.#ceilings && this.#clock.now() >= this.#lookedMs + LOOK_AGAIN_MS) this.#look(all);
     if (this.#isDue(own, all)) void own.capture('digest');
-    const start = this.#advice.get(own.name) ?? adviceOn(own);
-    this.#advice.set(own.name, start);
-    const quotaOf = (name: string, usedBytes: number, limitBytes: number, more: string): Quota => {
-      return { name, usedBytes, limitBytes, advice: start + more };
-    };
+    const advice = this.#adviceOn(own);
     const { heapBytes, totalBytes } = sizeOf(own.measured);
-    const [heapLimit, totalLimit] = KINDS.map((kind) => this.#limitOf(own, all, kind));
-    const why = this.#ceilings
-      ? ' The heap of the process is nearly full, so no machine may grow.'
-      : '';
+    const heapAdvice = this.#ceilings ? advice.fullHeap : advice.heap;
     const quotas = [
-      quotaOf('heap', heapBytes, heapLimit ?? 0, `a larger --max-old-space-size.${why}`),
-      quotaOf('memory', totalBytes, totalLimit ?? 0, 'more memory, or a larger memoryBytes.'),
+      quotaOf('heap', heapBytes, this.#limitOf(own, all, 'heapBytes'), heapAdvice),
+      quotaOf('memory', totalBytes, this.#limitOf(own, all, 'totalBytes'), advice.memory),
     ];
     if (own.measured?.fault === undefined) return quotas;
     const logBytes = (own.commands - this.#growthOf(own, all).savedAt) * ENTRY_BYTES;
-    return [...quotas, quotaOf('log', logBytes, MAX_LOG_BYTES, 'code whose state can be saved.')];
+    return [...quotas, quotaOf('log', logBytes, MAX_LOG_BYTES, advice.log)];
   }
 
   /** How many commands may be logged before the state has to be looked at again. */
@@ -116,6 +110,14 @@ export class MachineQuota {
     }
     growth.unapplied = { commands: own.commands, most: Math.max(1, most) };
     return growth.unapplied.most;
+  }
+
+  #adviceOn(own: OwnMachine): QuotaAdvice {
+    const known = this.#advice.get(own.name);
+    if (known !== undefined) return known;
+    const advice = adviceOn(own);
+    this.#advice.set(own.name, advice);
+    return advice;
   }
 
   #isDue(own: OwnMachine, all: readonly OwnMachine[]): boolean {
@@ -215,11 +217,22 @@ function combine(
   };
 }
 
-function adviceOn({ machine, name }: OwnMachine): string {
+function quotaOf(name: string, usedBytes: number, limitBytes: number, advice: string): Quota {
+  return { name, usedBytes, limitBytes, advice };
+}
+
+function adviceOn({ machine, name }: OwnMachine): QuotaAdvice {
   const allowed = machine.whenFull ?? [];
   const room =
     allowed.length === 0
       ? 'Mark a command that makes room with whenFull: true'
       : `Make room with its command ${allowed.join(' or ')}`;
-  return `That is the state of the machine '${name}'. ${room}, or restart the members with `;
+  const start = `That is the state of the machine '${name}'. ${room}, or restart the members with`;
+  const heap = `${start} a larger --max-old-space-size.`;
+  return {
+    heap,
+    fullHeap: `${heap} The heap of the process is nearly full, so no machine may grow.`,
+    memory: `${start} more memory, or a larger memoryBytes.`,
+    log: `${start} code whose state can be saved.`,
+  };
 }

@@ -11,6 +11,7 @@ import {
   type StoreIdentity,
 } from '../../formats/index.ts';
 import { assert } from '../../lib/assert.ts';
+import { ShortLivedMap } from '../../lib/short-lived.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Limits } from '../options/options.ts';
@@ -42,7 +43,7 @@ const GRACE_HEARTBEATS = 2;
 
 export class Forwarding {
   readonly #parts: ForwardingParts;
-  readonly #outstanding = new Map<number, Ticket>();
+  readonly #outstanding = new ShortLivedMap<number, Ticket>();
   /** Requests to an old leader, in the order in which they are given up. */
   readonly #orphans = new Map<number, Orphan>();
   #nextRequest = 1;
@@ -77,9 +78,9 @@ export class Forwarding {
     this.#leader = state.leader;
     this.#term = state.term;
     const dueMs = clock.now() + GRACE_HEARTBEATS * state.options.heartbeatMs;
-    for (const [request, ticket] of this.#outstanding)
+    for (const [request, ticket] of this.#outstanding.clear()) {
       this.#orphans.set(request, { ticket, dueMs });
-    this.#outstanding.clear();
+    }
   }
 
   /** Gives up the requests that an old leader did not answer in time. */
@@ -124,16 +125,15 @@ export class Forwarding {
 
   failTickets(errorOf: (ticket: Ticket) => CoxswainError): void {
     const orphans = [...this.#orphans.values()].map(({ ticket }) => ticket);
-    const tickets = [...orphans, ...this.#outstanding.values()];
+    const tickets = [...orphans, ...this.#outstanding.clear().values()];
     this.#orphans.clear();
-    this.#outstanding.clear();
     for (const ticket of tickets) ticket.fail(errorOf(ticket));
   }
 
   /** The caller no longer waits, so an answer can be ignored. */
   forget(ticket: Ticket): void {
     this.#outstanding.delete(ticket.request);
-    this.#orphans.delete(ticket.request);
+    if (this.#orphans.size > 0) this.#orphans.delete(ticket.request);
   }
 
   #sendSome(leader: MemberId, queued: readonly Ticket[]): number {
@@ -164,8 +164,7 @@ export class Forwarding {
 
   #take(request: number): Ticket | undefined {
     const ticket = this.#outstanding.get(request) ?? this.#orphans.get(request)?.ticket;
-    this.#outstanding.delete(request);
-    this.#orphans.delete(request);
+    if (ticket !== undefined) this.forget(ticket);
     return ticket;
   }
 }

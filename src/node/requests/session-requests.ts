@@ -2,6 +2,7 @@
 import type { Proposed, Session, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { Body, encodeSessionOpen } from '../../formats/index.ts';
+import { ShortLivedMap } from '../../lib/short-lived.ts';
 import type { RaftState, Sessions } from '../../raft/index.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
@@ -20,7 +21,8 @@ type CheckWait = (call: string, options: WaitOptions | undefined) => Wait;
 
 export class SessionRequests<C, R> {
   readonly #parts: SessionRequestsParts<C, R>;
-  readonly #calls = new Set<Pick<SessionCall<never>, 'end'>>();
+  readonly #calls = new ShortLivedMap<number, Pick<SessionCall<never>, 'end'>>();
+  #lastCall = 0;
   /** The error with which the node has ended. */
   #ended: CoxswainError | undefined;
 
@@ -58,14 +60,15 @@ export class SessionRequests<C, R> {
 
   failAll(error: CoxswainError): void {
     this.#ended = error;
-    for (const call of [...this.#calls]) call.end(error);
+    for (const call of this.#calls.clear().values()) call.end(error);
   }
 
   /** Asks for an entry of a session until there is an answer. */
   call<T>(what: SessionQuestion<T>, wait: Wait): Promise<T> {
     return new Promise((resolve, reject) => {
+      const number = ++this.#lastCall;
       const onEnd = (isKnown: boolean) => {
-        this.#calls.delete(call);
+        this.#calls.delete(number);
         what.onEnd(isKnown);
       };
       // Spreading `what` would take a tenth of the time of a command.
@@ -81,7 +84,7 @@ export class SessionRequests<C, R> {
         onEnd,
       };
       const call = new SessionCall<T>(init, this.#parts);
-      this.#calls.add(call);
+      this.#calls.set(number, call);
       // `close` waits for other calls first. If the node ends meanwhile, no turn would end this
       // call.
       if (this.#ended !== undefined) return call.end(this.#ended);
