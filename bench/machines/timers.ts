@@ -34,21 +34,25 @@ export async function measureTimers(context: BenchContext): Promise<TimersRecord
   const record: TimersRecord = { pending, due, pairs: [], bursts: [] };
   for (let round = 1; round <= rounds; round++) {
     context.progress(`machines, round ${round}: timers`);
-    const group = new ProcessGroup();
+    const [group, others] = [new ProcessGroup(), new ProcessGroup()];
     const root = mkdtempSync(join(tmpdir(), 'coxswain-timers-'));
-    const start = () => startMembers(group, MEMBER, mkdtempSync(join(root, 'cluster-')));
+    const start = (own: ProcessGroup) =>
+      startMembers(own, MEMBER, mkdtempSync(join(root, 'cluster-')));
     const stepOf = (step: TimersLoad['step'], timers = 0): TimersLoad => ({
       ...load,
       step,
       timers,
     });
     try {
-      const [none, many] = await Promise.all([start(), start()]);
+      const [none, many] = await Promise.all([start(group), start(others)]);
       await many.leader.measure(stepOf('fill', pending));
       for (let pair = 0; pair < pairs; pair++) {
         const { perSecond } = await none.leader.measure(stepOf('hold'));
         record.pairs.push([perSecond, (await many.leader.measure(stepOf('hold'))).perSecond]);
       }
+      others.check();
+      // Its snapshots of a million timers would take the processor from the burst.
+      await others.end();
       await none.leader.measure(stepOf('burst', due));
       const observers = [none.leader, none.follower];
       record.bursts.push(
@@ -56,7 +60,7 @@ export async function measureTimers(context: BenchContext): Promise<TimersRecord
       );
       group.check();
     } finally {
-      await group.end();
+      await Promise.all([group.end(), others.end()]);
       rmSync(root, { recursive: true, force: true });
     }
   }
