@@ -48,12 +48,19 @@ export class Jobs {
   readonly #locks: Locks;
   readonly #signal: AbortSignal;
   readonly #loops = new Map<string, Promise<void> | undefined>();
+  /** A claim that closing has interrupted would otherwise hold up its job until it expires. */
+  readonly #releases: unknown[] = [];
 
   /** `grants` must report closing when `signal` aborts, so that running work is told to stop. */
   constructor(backend: Backend, grants: GrantFeed, signal: AbortSignal) {
     const { clock, logger, proposer } = backend;
     this.#backend = backend;
-    this.#locks = new Locks({ proposer, grants, clock, logger });
+    const noted: GrantFeed = {
+      onGrant: (lease, wake) => grants.onGrant(lease, wake),
+      onClosing: (listener) =>
+        grants.onClosing?.(() => void this.#releases.push(listener())) ?? (() => undefined),
+    };
+    this.#locks = new Locks({ proposer, grants: noted, clock, logger });
     this.#signal = signal;
   }
 
@@ -73,9 +80,10 @@ export class Jobs {
     this.#loops.set(name, runsHere ? new Job(parts).run() : undefined);
   }
 
-  /** Resolves when the signal has aborted and all work has ended. */
+  /** Resolves when the signal has aborted, all work has ended, and its locks are released. */
   async ended(): Promise<void> {
     await Promise.all(this.#loops.values());
+    while (this.#releases.length > 0) await Promise.all(this.#releases.splice(0));
   }
 
   /** Locks end at the border of a site, so sites cannot agree on who runs a job. */
