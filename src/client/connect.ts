@@ -18,7 +18,12 @@ import { offerQueryFeed } from '../live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import { CallBatcher } from './call-batcher.ts';
 import { ClusterLink, isMemberFault, retryDelaysFor } from './cluster-link.ts';
-import { type ClientSettings, type ConnectOptions, checkConnectOptions } from './options.ts';
+import {
+  type ClientSettings,
+  type ConnectOptions,
+  checkConnectOptions,
+  type MemberSocket,
+} from './options.ts';
 import { PollingFeed } from './polling-feed.ts';
 import { RemoteCall } from './remote-call.ts';
 import { RemoteQueries } from './remote-queries.ts';
@@ -90,8 +95,12 @@ export async function connect<C = KvCommand, R = KvResult, Q = KvQuery, A = KvAn
  */
 export function createClient(
   options: ConnectOptions,
-): ClusterClient & { ready(options: WaitOptions): Promise<void> } {
-  return new HttpClusterClient(checkConnectOptions(options));
+  socket?: MemberSocket,
+): ClusterClient & {
+  readonly feed: Pick<PollingFeed, 'beginClosing'>;
+  ready(options: WaitOptions): Promise<void>;
+} {
+  return new HttpClusterClient({ ...checkConnectOptions(options), socket });
 }
 
 class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {

@@ -32,13 +32,15 @@ export class MemberEndpoint {
   readonly #send: (options: RequestOptions) => ClientRequest;
   readonly #target: RequestOptions;
   readonly #headers: readonly string[];
+  readonly #socket: ClientSettings['socket'];
   #hasAnswered = false;
   /** Is set by `retry-after`. Until then, requests fail with this message and are not sent. */
   #deferral: { readonly untilMs: number; readonly message: string } | undefined;
 
-  constructor(url: URL, { ca, token }: Pick<ClientSettings, 'ca' | 'token'>) {
+  constructor(url: URL, { ca, socket, token }: Pick<ClientSettings, 'ca' | 'socket' | 'token'>) {
     const isSecure = url.protocol === 'https:';
     this.url = url;
+    this.#socket = socket;
     const trusted = ca && [ca].flat();
     this.#agent = isSecure ? new HttpsAgent({ ...AGENT, ca: trusted }) : new HttpAgent(AGENT);
     this.#send = isSecure ? httpsRequest : httpRequest;
@@ -96,7 +98,8 @@ export class MemberEndpoint {
     const { hostname, path, port } = this.#target;
     // Node.js writes a list of headers as it is, which is much faster than an object.
     const headers = [...this.#headers, ...more] as never;
-    return this.#send({ hostname, port, path, method, headers, agent: this.#agent, timeout });
+    const [agent, socketPath] = [this.#agent, this.#socket?.path];
+    return this.#send({ hostname, port, socketPath, path, method, headers, agent, timeout });
   }
 
   #lost(cause: NodeJS.ErrnoException): CoxswainError {
@@ -106,7 +109,8 @@ export class MemberEndpoint {
     const isUnsent = causes.every(
       ({ syscall }) => syscall === 'connect' || syscall === 'getaddrinfo',
     );
-    const message = noAnswerFrom(this.url, cause, this.#hasAnswered);
+    const message =
+      this.#socket?.explain(cause) ?? noAnswerFrom(this.url, cause, this.#hasAnswered);
     const outcome = isUnsent ? 'not-applied' : 'unknown';
     const retryable = !UNTRUSTED.test(cause.code ?? '');
     return new CoxswainError('ERR_TRANSPORT', message, { outcome, retryable, cause });

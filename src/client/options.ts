@@ -25,7 +25,19 @@ export interface ConnectOptions {
   readonly requestTimeoutMs?: number | undefined;
 }
 
+/**
+ * A Unix socket at which the member is reached, in place of the host in its URL.
+ *
+ * @internal
+ */
+export interface MemberSocket {
+  readonly path: string;
+  /** Returns the message for a request that got no answer. */
+  readonly explain: (cause: Error) => string;
+}
+
 export interface ClientSettings {
+  readonly socket?: MemberSocket | undefined;
   readonly urls: readonly URL[];
   readonly token: string | undefined;
   readonly ca: ConnectOptions['ca'];

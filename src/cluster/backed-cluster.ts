@@ -37,7 +37,6 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly services: ServiceRegistry;
   readonly handler: Cluster['handler'];
   readonly proposer: Cluster['proposer'];
-  readonly sync: Cluster['sync'];
   readonly signal: AbortSignal;
   readonly closed: Promise<void>;
   readonly #backend: Backend;
@@ -77,7 +76,6 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.#writeOrder = new WriteOrder(clock);
     this.proposer = proposer;
     this.handler = extras.handler;
-    this.sync = extras.sync;
     this.locks = new Locks({ proposer, grants: feed, clock, logger });
     this.services = new ServiceRegistry({ proposer, machine: feed, clock, logger });
     const calls = [...machines].map(([name, machine]) => {
@@ -95,6 +93,10 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
 
   get node(): Cluster['node'] {
     return this.#extras.node;
+  }
+
+  get sync(): Cluster['sync'] {
+    return this.#extras.sync;
   }
 
   readonly keys = <In, Out>(

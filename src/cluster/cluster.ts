@@ -103,11 +103,11 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   /**
    * The node of this member, for backups, its status and changes of the members. Undefined while a
    * member with an empty folder waits for the others. It exists once `ready` has resolved. A
-   * worker has none.
+   * worker has none. With `shared`, only the process that runs the member has it.
    */
   readonly node: RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
 
-  /** The engine that replicates with other sites. Undefined without `peers`. */
+  /** The engine that replicates with other sites. It needs `peers`, and runs with the member. */
   readonly sync: SyncEngine | undefined;
 
   /** Aborts when closing begins. Pass it to work that should end then. */

@@ -5,6 +5,7 @@ import { handWrittenCalls } from './hand-written/calls.ts';
 import { MemberBackend } from './member/member-backend.ts';
 import { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 import type { ClusterOptions, OwnMachines } from './options/options.ts';
+import { SharedBackend } from './shared/shared-backend.ts';
 import { WorkerBackend } from './worker/worker-backend.ts';
 
 /**
@@ -12,6 +13,7 @@ import { WorkerBackend } from './worker/worker-backend.ts';
  * waits for no leader: writes and `/ready` do that. The members found, join and repair their
  * cluster by themselves, from the list in `members`.
  *
+ * With `shared`, several processes may open the folder, and one of them runs the member.
  * With `urls` it opens a worker instead, which is not a member, and waits for none.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT (a port is in use), ERR_WRONG_CLUSTER,
@@ -40,6 +42,10 @@ export async function openCluster<M extends OwnMachines = Record<never, never>>(
     return new BackedCluster<M>(worker, ofWorker.machines, extras, calls);
   }
   const settings = checkClusterOptions(options, process.env);
+  if (settings.isShared) {
+    const shared = await SharedBackend.open(settings);
+    return new BackedCluster<M>(shared, settings.machines, shared, shared.handWritten);
+  }
   const member = await MemberBackend.open(settings);
   const extras = {
     handler: member.endpoints.handler,

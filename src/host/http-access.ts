@@ -1,7 +1,6 @@
 // The two rules by which HTTP endpoints let a request in: it is from this machine, or has a token.
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { TLSSocket } from 'node:tls';
 import { authorityOf } from './http-mount.ts';
 import { invalidOption } from './option-checks.ts';
 
@@ -15,6 +14,19 @@ const LOOPBACK_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i;
  */
 const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip'];
 
+/** The connection on which a request has reached this machine. */
+export interface CallerConnection {
+  readonly remoteAddress?: string | undefined;
+  readonly encrypted?: boolean | undefined;
+}
+
+/** Is set on a request that another process has received, and has passed on to this one. */
+export const RELAYED_FROM: unique symbol = Symbol('relayed from');
+
+export function connectionOf(request: IncomingMessage): CallerConnection {
+  return (request as { [RELAYED_FROM]?: CallerConnection })[RELAYED_FROM] ?? request.socket;
+}
+
 /** HTTP/2 has `:authority` instead of `host`. HTTP/1 rejects a header of that name. */
 export function hostOf({ headers }: IncomingMessage): string | undefined {
   const authority = headers[':authority'];
@@ -27,7 +39,7 @@ export function hostOf({ headers }: IncomingMessage): string | undefined {
  */
 export function isLocalRequest(request: IncomingMessage): boolean {
   return (
-    LOOPBACK_SOCKET.test(request.socket.remoteAddress ?? '') &&
+    LOOPBACK_SOCKET.test(connectionOf(request).remoteAddress ?? '') &&
     LOOPBACK_HOST.test(hostOf(request) ?? '') &&
     LOOPBACK_HOST.test(authorityOf(request.url ?? '') ?? 'localhost') &&
     !isForwarded(request)
@@ -40,8 +52,8 @@ export function isForwarded({ headers }: IncomingMessage): boolean {
 }
 
 /** False if the request has crossed a network without TLS. A Unix socket has no address. */
-export function isConfidential({ socket }: IncomingMessage): boolean {
-  const { encrypted, remoteAddress = '::1' } = socket as TLSSocket;
+export function isConfidential(request: IncomingMessage): boolean {
+  const { encrypted, remoteAddress = '::1' } = connectionOf(request);
   return encrypted === true || LOOPBACK_SOCKET.test(remoteAddress);
 }
 

@@ -8,11 +8,14 @@ export { guardLogger, HostMistakes } from './host-mistakes.ts';
 export {
   bearerCheck,
   bearerDigest,
+  type CallerConnection,
   checkToken,
+  connectionOf,
   hostOf,
   isConfidential,
   isForwarded,
   isLocalRequest,
+  RELAYED_FROM,
   secretDigest,
 } from './http-access.ts';
 export { type BodyLimits, readStream, readWebStream, tooLarge } from './http-body.ts';

@@ -14,6 +14,7 @@ import type { Principal } from './access/tokens.ts';
 import type { Gateway } from './gateway.ts';
 import type { KeyReader } from './key-reader.ts';
 import type { LongEvents } from './long-events.ts';
+import type { SharingParts } from './options.ts';
 import { badRequest, StatusError, unavailable } from './responses.ts';
 import type { WatcherLimit } from './watcher-limit.ts';
 
@@ -28,6 +29,7 @@ export interface ApiParts {
   readonly mistakes: HostMistakes;
   /** Aborts when the handler is closed. */
   readonly closing: AbortSignal;
+  readonly sharing?: SharingParts | undefined;
 }
 
 export interface ApiExchange {

@@ -202,7 +202,7 @@ export class Gateway {
     if (typeof machine !== 'string' || !isCall(call)) throw badRequest('the call is malformed');
     requireNamespace(principal, machine);
     const served = this.machines.get(machine);
-    if (served !== undefined) requireSchema(machine, served);
+    if (served !== undefined && !principal.sharesFolder) requireSchema(machine, served);
     return { machine, call, handWritten: served?.handWritten };
   }
 }

@@ -66,7 +66,7 @@ type PathTable = ReadonlyMap<string, Readonly<Record<string, PathMethod>>>;
 
 const UNREADY = 'this member is not ready yet';
 const PATHS =
-  /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup|machines)\b/;
+  /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup|machines)(?![^/?])/;
 
 /**
  * Creates the handler for the paths under `/v1/`. Requests for other paths go to `next`, if the
@@ -87,6 +87,7 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
     clock,
     mistakes,
     closing: closing.signal,
+    sharing: options.sharing,
   };
   const router = new ApiRouter(parts);
   const handler: NodeHandler = (request, response, next) => router.handle(request, response, next);
@@ -107,11 +108,33 @@ export function createHandler(options: ApiHandlerOptions): ApiHandler {
  * @internal
  */
 export function refuseUnready(request: FrameworkRequest, response: ServerResponse): boolean {
-  const name = PATHS.exec(originForm(request.url ?? ''))?.[1];
-  if (name === undefined) return false;
-  const refusal = errorResponse(unavailable(UNREADY));
-  sendResponse(request, response, name === 'watch' ? forEventSource(request, refusal) : refusal);
+  if (!isApiRequest(request)) return false;
+  refuseRequest(request, response, unavailable(UNREADY));
   return true;
+}
+
+/**
+ * True if a handler would answer the request, and not pass it to `next`.
+ *
+ * @internal
+ */
+export function isApiRequest(request: IncomingMessage): boolean {
+  return PATHS.test(originForm(request.url ?? ''));
+}
+
+/**
+ * Answers with an error, as the paths of a handler do.
+ *
+ * @internal
+ */
+export function refuseRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  error: unknown,
+): void {
+  const isWatch = PATHS.exec(originForm(request.url ?? ''))?.[1] === 'watch';
+  const refusal = errorResponse(error);
+  sendResponse(request, response, isWatch ? forEventSource(request, refusal) : refusal);
 }
 
 /**

@@ -20,7 +20,14 @@ export type { NodeHandler } from '../host/index.ts';
 export { Authenticator } from './access/authenticator.ts';
 export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
 export { UpgradableRequest } from './calls/upgradable-request.ts';
-export { type ApiHandler, createHandler, refuseUnready, refuseUnreadyUpgrade } from './handler.ts';
-export type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
+export {
+  type ApiHandler,
+  createHandler,
+  isApiRequest,
+  refuseRequest,
+  refuseUnready,
+  refuseUnreadyUpgrade,
+} from './handler.ts';
+export type { ApiHandlerOptions, Lineage, ServedNode, SharingParts } from './options.ts';
 export { versionJson } from './paths/contents.ts';
 export type { ServedMachine, ServedMachines } from './served-machines.ts';

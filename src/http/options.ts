@@ -1,5 +1,5 @@
 // The options of `createHandler`, and their validation.
-import type { Clock, Logger } from '../contracts/index.ts';
+import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
 import { parseHttpUrl } from '../host/index.ts';
 import {
   ANYTHING,
@@ -41,6 +41,17 @@ export interface Lineage {
   readonly ancestors: readonly string[];
 }
 
+/**
+ * Makes a handler that of the processes that share a member's folder. It asks for no token and
+ * refuses no command, so nobody else may reach it.
+ *
+ * @internal
+ */
+export interface SharingParts {
+  /** Returns undefined if the member takes writes, and otherwise waits for that. */
+  readonly untilWritable: (wait: WaitOptions) => Promise<unknown> | undefined;
+}
+
 /** The options of `createHandler`. */
 export interface ApiHandlerOptions {
   /** The node of this member. */
@@ -72,6 +83,8 @@ export interface ApiHandlerOptions {
   readonly lineage?: Lineage | undefined;
   /** @internal */
   readonly machines?: ServedMachines | undefined;
+  /** @internal */
+  readonly sharing?: SharingParts | undefined;
 }
 
 const NODE = withMethods('propose', 'read', 'status', 'members');
@@ -89,6 +102,7 @@ const RULES: Rules = {
   clock: CLOCK,
   lineage: ANYTHING,
   machines: ANYTHING,
+  sharing: ANYTHING,
 };
 
 /** Throws ERR_INVALID_OPTION. */

@@ -9,9 +9,9 @@ type GuardedProposer = ClusterProposer & { status(): NodeStatus | undefined };
 
 export class SelfCallGuard implements GuardedProposer {
   readonly #proposer: GuardedProposer;
-  readonly #machines: readonly HandWrittenMachine[];
+  readonly #machines: () => readonly HandWrittenMachine[];
 
-  constructor(proposer: GuardedProposer, machines: readonly HandWrittenMachine[]) {
+  constructor(proposer: GuardedProposer, machines: () => readonly HandWrittenMachine[]) {
     this.#proposer = proposer;
     this.#machines = machines;
   }
@@ -34,7 +34,7 @@ export class SelfCallGuard implements GuardedProposer {
   }
 
   #caller(): HandWrittenMachine | undefined {
-    return this.#machines.find(({ calls }) => calls.within !== undefined);
+    return this.#machines().find(({ calls }) => calls.within !== undefined);
   }
 }
 

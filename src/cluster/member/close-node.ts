@@ -8,7 +8,7 @@ import type { Clock, StateMachine } from '../../contracts/index.ts';
 import { pause, withDeadline } from '../../host/index.ts';
 import type { MemberNode } from './member-proposer.ts';
 
-const LOCKS_GRACE_MS = 10_000;
+export const LOCKS_GRACE_MS = 10_000;
 const TRANSFER_MS = 1000;
 const LINGER_MS = 100;
 

@@ -7,7 +7,13 @@ import { type FolderLabel, readFolderLabel } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { FileStorage } from '../../file/index.ts';
 import { backgroundClock, HostMistakes } from '../../host/index.ts';
-import { Authenticator, createHandler, type Lineage } from '../../http/index.ts';
+import {
+  type ApiHandler,
+  type ApiHandlerOptions,
+  Authenticator,
+  createHandler,
+  type Lineage,
+} from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
 import { offerQueryFeed, type QueryFeed } from '../../live-queries/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
@@ -115,7 +121,7 @@ export class MemberBackend implements Backend {
     this.#gate = new MemberProposer(clock, () => this.#explain(), settings.node.requestTimeoutMs);
     this.#queries = this.#machine.changes.feed(machines.keys(), this.#gate, clock);
     const { all } = handWritten;
-    const proposer = all.length === 0 ? this.#gate : new SelfCallGuard(this.#gate, all);
+    const proposer = all.length === 0 ? this.#gate : new SelfCallGuard(this.#gate, () => all);
     offerQueryFeed(proposer, this.#queries);
     this.#callers = { proposer, clock, defaultMs: settings.node.requestTimeoutMs };
     this.handWritten = all.map((each) => [
@@ -182,6 +188,26 @@ export class MemberBackend implements Backend {
     await this.#files?.settled();
     await closeServer(this.#server);
     this.#state = 'stopped';
+  }
+
+  /** Undefined while the member is ready. */
+  get obstacle(): string | undefined {
+    return this.#obstacle();
+  }
+
+  get machine(): Pick<ClusterMachine, 'handWritten' | 'versions'> {
+    return this.#machine;
+  }
+
+  /**
+   * Creates the handler for the processes that share the folder. Like the member's own code, they
+   * can read as soon as there is a node. Undefined until then.
+   */
+  createSharingHandler(): ApiHandler | undefined {
+    if (this.node === undefined) return undefined;
+    const sharing = { untilWritable: (wait: WaitOptions) => this.#gate.untilWritable(wait) };
+    const maxWatchers = Number.MAX_SAFE_INTEGER;
+    return createHandler({ ...this.#served(this.node), sharing, maxWatchers });
   }
 
   #stop(): void {
@@ -295,12 +321,15 @@ export class MemberBackend implements Backend {
     this.#backingUp = this.#backups.run(this.#stopping);
   }
 
+  #served(node: MemberNode): ApiHandlerOptions {
+    const { all } = this.#machine.handWritten;
+    const machines = serveMachines(this.#settings.machines, all, this.#callers);
+    return { node, machine: this.feed, machines, logger: this.logger };
+  }
+
   #serveClients(node: MemberNode): void {
-    const { feed: machine, logger } = this;
     try {
-      const { all } = this.#machine.handWritten;
-      const machines = serveMachines(this.#settings.machines, all, this.#callers);
-      const own = { node, machine, machines, logger, lineage: this.#lineage };
+      const own = { ...this.#served(node), lineage: this.#lineage };
       this.endpoints.serveClients(createHandler({ ...this.#settings.api, ...own }));
     } catch (error) {
       // The file of tokens has become unreadable since the options were checked.

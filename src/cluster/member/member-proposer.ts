@@ -76,6 +76,12 @@ export class MemberProposer implements ClusterProposer {
     await this.#waits.until(() => this.#writing, this.#why, { signal, timeoutMs });
   }
 
+  /** Returns undefined if writes are taken. Otherwise it waits like one. */
+  untilWritable(wait: WaitOptions): Promise<unknown> | undefined {
+    if (this.#writing !== undefined) return undefined;
+    return this.#waits.until(() => this.#writing, this.#why, wait).catch(asNoLeader);
+  }
+
   /** `Locks` reads from it whether the version of the keys is about to rise. */
   status(): NodeStatus | undefined {
     return this.#reading?.status();

@@ -36,6 +36,7 @@ import { type BackupSettings, checkBackups } from './check-backups.ts';
 import { checkHttps } from './check-https.ts';
 import { checkMachines, type MachineSettings } from './check-machines.ts';
 import { checkNode } from './check-node.ts';
+import { checkShared } from './check-shared.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterNodeOptions, ClusterOptions } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
@@ -50,6 +51,7 @@ import {
 export interface ClusterSettings extends MachineSettings {
   /** Undefined for `:memory:`. */
   readonly folder: string | undefined;
+  readonly isShared: boolean;
   readonly name: string;
   readonly self: Member;
   readonly listed: readonly Member[];
@@ -164,6 +166,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   return {
     ...membersOf(options, nameOf),
     folder,
+    isShared: checkShared(options, nameOf('shared'), process.platform),
     name,
     tcp,
     compression,

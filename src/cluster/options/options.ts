@@ -60,6 +60,12 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    */
   readonly data?: string | undefined;
   /**
+   * True: any number of processes on this machine may open the folder, as under pm2 or
+   * `node:cluster`. One of them runs the member, and when it ends, the newest other one takes over.
+   * It is not available on Windows. Default false.
+   */
+  readonly shared?: boolean | undefined;
+  /**
    * The HTTP URLs of members, as a list or separated by commas. They make this process a worker,
    * which has no folder and no vote. Its other options are `token`, `ca`, `insecure`, `machines`,
    * `site`, `peers`, `logger` and `clock`.

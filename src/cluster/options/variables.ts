@@ -8,10 +8,11 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = 'COXSWAIN_';
 const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
-const SWITCHES: readonly string[] = ['compression', 'insecure', 'showValues'];
+const SWITCHES: readonly string[] = ['compression', 'insecure', 'shared', 'showValues'];
 const NUMBERS: readonly string[] = ['memoryBytes', 'replaceAfterMs', 'snapshotParts'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
+  'shared',
   'name',
   'id',
   'members',

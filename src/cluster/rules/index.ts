@@ -16,3 +16,4 @@ export {
 export { decideFounding } from './founding.ts';
 export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
 export { planVersions, versionIn } from './machine-versions.ts';
+export { type Contender, chooseSuccessor } from './succession.ts';

@@ -8,6 +8,7 @@ import {
   type HostMistakes,
   isConfidential,
   isLocalRequest,
+  RELAYED_FROM,
 } from '../../host/index.ts';
 import { UpgradableRequest } from '../calls/upgradable-request.ts';
 import type { ApiHandlerOptions } from '../options.ts';
@@ -22,6 +23,7 @@ import {
 
 const RELOAD_MS = 1000;
 const LOCAL: Principal = { name: undefined, may: 'admin', namespaces: undefined };
+const SHARING: Principal = { ...LOCAL, sharesFolder: true };
 const ELSEWHERE =
   'this member has no tokens, so it refuses other machines, web pages and requests that a ' +
   'proxy has marked as forwarded; set its option token or tokens';
@@ -37,6 +39,7 @@ const PLAIN_TEXT =
 export class Authenticator {
   readonly #hasTokens: boolean;
   readonly #isInsecure: boolean;
+  readonly #isForSharing: boolean;
   readonly #admin: TokenTable;
   readonly #mistakes: HostMistakes;
   #hasWarned = false;
@@ -45,7 +48,7 @@ export class Authenticator {
 
   /** Throws ERR_INVALID_OPTION. */
   constructor(
-    options: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens'>,
+    options: Pick<ApiHandlerOptions, 'insecure' | 'sharing' | 'token' | 'tokens'>,
     clock: Clock,
     mistakes: HostMistakes,
   ) {
@@ -53,6 +56,7 @@ export class Authenticator {
     if (token !== undefined) checkToken('createHandler: token', token);
     this.#hasTokens = token !== undefined || tokens !== undefined;
     this.#isInsecure = insecure;
+    this.#isForSharing = options.sharing !== undefined;
     this.#mistakes = mistakes;
     this.#admin = tableOf(token === undefined ? [] : [{ name: 'admin', token, may: 'admin' }]);
     if (typeof tokens !== 'string') {
@@ -66,6 +70,7 @@ export class Authenticator {
 
   /** Throws ERR_ACCESS_DENIED. */
   principalOf(request: IncomingMessage): Principal {
+    if (this.#isForSharing) return SHARING;
     if (!this.#hasTokens) {
       if (isLocalRequest(request) && !isFromPage(request)) return LOCAL;
       throw new StatusError(403, 'ERR_ACCESS_DENIED', ELSEWHERE);
@@ -88,8 +93,9 @@ export class Authenticator {
    * behind a proxy. Only the port of `openCluster` has `UpgradableRequest`s.
    */
   warnIfUnguarded(request: IncomingMessage): void {
-    if (this.#hasTokens || this.#hasWarned || request instanceof UpgradableRequest) return;
-    if (!isLocalRequest(request)) return;
+    if (this.#hasTokens || this.#hasWarned) return;
+    const isOnOwnPort = request instanceof UpgradableRequest && !(RELAYED_FROM in request);
+    if (isOnOwnPort || !isLocalRequest(request)) return;
     this.#hasWarned = true;
     this.#mistakes.warn('unguarded', UNGUARDED);
   }

@@ -28,7 +28,7 @@ export function requireKey(principal: Principal, namespace: unknown, key: unknow
   if (typeof key !== 'string') throw invalid('a key is a string');
   const isOfJob = namespace === JOBS || namespace === '.cluster';
   const job = isOfJob ? JOB_NAME.exec(`${namespace}/${key}`) : null;
-  if (job === null && INTERNAL.includes(namespace)) {
+  if (job === null && INTERNAL.includes(namespace) && !principal.sharesFolder) {
     throw denied(`the namespace '${namespace}' is internal`);
   }
   requireNamespace(principal, job?.groups?.['namespace'] ?? namespace);
@@ -52,6 +52,7 @@ export function namespaceOfLock(lock: string): string {
 
 /** Returns the leases in the command. The caller must pass each to `requireLease`. */
 export function checkCommandRights(principal: Principal, command: KvCommand): readonly number[] {
+  if (principal.sharesFolder) return NO_LEASES;
   requireRight(principal, 'write');
   switch (command?.type) {
     case 'write':
@@ -89,6 +90,7 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
 
 /** Returns the leases in the query, like `checkCommandRights`. */
 export function checkQueryRights(principal: Principal, query: KvQuery): readonly number[] {
+  if (principal.sharesFolder) return NO_LEASES;
   switch (query?.type) {
     case 'get':
     case 'history':

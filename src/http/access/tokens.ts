@@ -30,6 +30,8 @@ export interface Principal {
   readonly may: Right;
   /** Undefined: all. */
   readonly namespaces: ReadonlySet<string> | undefined;
+  /** A process that shares the member's folder. It may do all that the member's own code may. */
+  readonly sharesFolder?: true;
 }
 
 /** Principals by the digests of their tokens. */

@@ -140,7 +140,8 @@ export class CallServer {
   #replies(batch: CallBatch): Promise<Uint8Array[]> {
     let bytes = 0;
     const failed = (error: unknown) => this.#failure(error);
-    const replyTo = (call: WireCall) => {
+    const { sharing } = this.#parts;
+    const replyTo = (call: WireCall): Promise<Uint8Array> | Uint8Array => {
       const [kind] = call;
       const returned = (value: unknown) => {
         if (value === NO_ROOM || (kind === QUERY && bytes > ANSWER_BYTES))
@@ -150,7 +151,10 @@ export class CallServer {
         return reply;
       };
       try {
-        return this.#call(batch, call).then(returned, failed);
+        const held =
+          kind === COMMAND || kind === OPEN ? sharing?.untilWritable(batch.wait) : undefined;
+        if (held === undefined) return this.#call(batch, call).then(returned, failed);
+        return held.then(() => replyTo(call), failed);
       } catch (error) {
         return failed(refusalOf(error));
       }
@@ -178,6 +182,9 @@ export class CallServer {
       if (!Array.isArray(pair)) throw badRequest('a query is sent as [query, consistency]');
       const consistency = pair[1] as Consistency | undefined;
       const options = { consistency, timeoutMs: wait.timeoutMs };
+      // A new cluster has no `maxBytes` before it takes writes.
+      const held = pair[0]?.type === 'room' ? this.#parts.sharing?.untilWritable(wait) : undefined;
+      if (held !== undefined) return held.then(() => this.#call(batch, [kind, sequence, body]));
       return (
         gateway.readDefined(principal, pair[0], options) ??
         exchange.reader.tryRead(pair[0] as KvQuery, options).then((answer) => answer ?? NO_ROOM)

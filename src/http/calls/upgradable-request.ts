@@ -1,6 +1,6 @@
 // The requests of a server on which clients may upgrade their connections.
 import { IncomingMessage } from 'node:http';
-import { isForwarded } from '../../host/index.ts';
+import { isForwarded, RELAYED_FROM } from '../../host/index.ts';
 import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
 
 /**
@@ -16,6 +16,7 @@ export class UpgradableRequest extends IncomingMessage {
 
   /** True if it is from a client, and no proxy has touched it. */
   get isDirect(): boolean {
+    if (RELAYED_FROM in this) return false;
     return this.headers.connection === DIRECT_CONNECTION && !isForwarded(this);
   }
 

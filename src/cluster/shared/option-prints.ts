@@ -1,0 +1,83 @@
+// Compares the options of a process with those of the one that runs the member.
+//
+// A reload is how options change, so a difference is no error: the new ones take effect at the
+// takeover. But a process that means another member, or that could never run this one, is refused.
+import { CoxswainError } from '../../errors.ts';
+import { secretDigest } from '../../host/index.ts';
+import type { MachineVersions } from '../machines/commands.ts';
+import { requireMachines } from '../machines/require-machine.ts';
+import type { ClusterSettings } from '../options/check-options.ts';
+import { invalid } from '../options/variables.ts';
+
+export interface OptionPrints {
+  readonly name: string;
+  readonly id: string;
+  /** By option. Functions and objects with methods cannot be compared, and are left out. */
+  readonly digests: Readonly<Record<string, string>>;
+}
+
+export function printOptions(settings: ClusterSettings): OptionPrints {
+  const { api, backups, sites, tcp } = settings;
+  const values = {
+    members: settings.listed,
+    listen: tcp.listen,
+    secret: tcp.secret,
+    tls: tcp.tls !== undefined,
+    compression: settings.compression,
+    insecure: api.insecure,
+    http: settings.http,
+    https: settings.https !== undefined,
+    showValues: settings.showValues,
+    token: api.token,
+    tokens: api.tokens,
+    httpUrls: api.urls,
+    settings: settings.kv,
+    memoryBytes: settings.memoryBytes,
+    backups: backups && [backups.everyMs, backups.keep, backups.timeoutMs],
+    node: settings.node,
+    site: sites.site,
+    peers: sites.peers,
+    peerSecret: sites.secrets,
+    replicate: sites.namespaces,
+    replaceAfterMs: settings.replaceAfterMs,
+  };
+  const digests = Object.entries(values).map(([option, value]) => {
+    return [option, secretDigest(JSON.stringify([value]))] as const;
+  });
+  return { name: settings.name, id: settings.self.id, digests: Object.fromEntries(digests) };
+}
+
+/** Returns the options that differ. Throws ERR_WRONG_CLUSTER or ERR_INVALID_OPTION. */
+export function compareOptions(own: OptionPrints, held: OptionPrints, pid: number): string[] {
+  const where = `the process ${pid} runs this folder as`;
+  if (own.name !== held.name) {
+    const message =
+      `${where} the cluster '${held.name}', but this one has the name '${own.name}'. ` +
+      'Give both the same name, or each its own folder';
+    throw new CoxswainError('ERR_WRONG_CLUSTER', message);
+  }
+  if (own.id !== held.id) {
+    throw invalid(
+      `${where} the member '${held.id}', but this one has the id '${own.id}'. ` +
+        'The processes that share a folder are one member: give them the same id',
+    );
+  }
+  return Object.keys(own.digests).filter(
+    (option) => option in held.digests && own.digests[option] !== held.digests[option],
+  );
+}
+
+/**
+ * Throws ERR_VERSION_UNSUPPORTED, as the start of a member would. A machine that is written by hand
+ * shows its version only when its factory is called, which is at a takeover.
+ */
+export function requireVersions(
+  { factories, machines }: ClusterSettings,
+  inForce: MachineVersions,
+): void {
+  const defined = [...machines].map(([name, { version }]) => [name, version] as const);
+  const byHand = [...factories.keys()].map(
+    (name) => [name, Number.POSITIVE_INFINITY, { hasDigest: false }] as const,
+  );
+  requireMachines([...defined, ...byHand], inForce);
+}

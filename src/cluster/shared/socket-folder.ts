@@ -1,0 +1,161 @@
+// The subfolder in which the processes that share a member's folder find each other. Only its owner
+// may enter it, which is why the sockets need no token. It holds no data.
+//
+//   processes/ORDER-PID-RANDOM   the socket of each process
+//   processes/holder             a symbolic link to the socket of the last one that took the lock
+//   processes/lock               belongs to the process that runs the member
+//
+// The member has a lock of its own. This one is held for longer, until the member's ports are
+// closed too, so that a successor finds them free.
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import {
+  chmod,
+  type FileHandle,
+  lstat,
+  open,
+  readdir,
+  readlink,
+  rename,
+  rm,
+  symlink,
+} from 'node:fs/promises';
+import type { Server } from 'node:net';
+import { join } from 'node:path';
+import { diskError, diskSystem, type FolderLock, makeFolder } from '../../disk/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { invalid } from '../options/variables.ts';
+
+const SUBFOLDER = 'processes';
+const HOLDER = 'holder';
+const SOCKET_NAME = /^(\d+)-(\d+)-[\da-f]+$/;
+/** macOS allows 103 bytes, and Linux 107. Node.js 20 cuts a longer path short without an error. */
+const MAX_PATH_BYTES = 103;
+const MAX_NAME_BYTES = 30;
+
+export class SocketFolder {
+  /** The name of this process's socket. */
+  readonly name: string;
+  readonly order: number;
+  readonly #path: string;
+  /** Is open only if the path is too long for a socket. */
+  readonly #handle: FileHandle | undefined;
+
+  /** Rejects with ERR_INVALID_OPTION, ERR_ACCESS_DENIED, ERR_DISK_FULL or ERR_STORE_FAILED. */
+  static async open(folder: string): Promise<SocketFolder> {
+    const path = join(folder, SUBFOLDER);
+    const isLong = Buffer.byteLength(path) + 1 + MAX_NAME_BYTES > MAX_PATH_BYTES;
+    if (isLong && !existsSync('/proc/self/fd')) {
+      throw invalid(
+        `the path ${folder} is too long for the sockets of a shared folder. Pass a shorter ` +
+          'one in data, which may be a symbolic link',
+      );
+    }
+    try {
+      await makeFolder(path);
+      await keepOthersOut(path);
+      const orders = (await readdir(path)).map((name) => Number(SOCKET_NAME.exec(name)?.[1] ?? 0));
+      const order = Math.max(0, ...orders) + 1;
+      return new SocketFolder(path, order, isLong ? await open(path, 'r') : undefined);
+    } catch (cause) {
+      throw diskError(`open ${path}`, cause);
+    }
+  }
+
+  private constructor(path: string, order: number, handle: FileHandle | undefined) {
+    this.#path = path;
+    this.#handle = handle;
+    this.order = order;
+    // Processes in different containers may have the same id.
+    this.name = `${order}-${process.pid}-${randomBytes(4).toString('hex')}`;
+  }
+
+  get holderPath(): string {
+    return this.pathOf(HOLDER);
+  }
+
+  /** A path for `connect` and `listen`. */
+  pathOf(name: string): string {
+    return join(this.#handle === undefined ? this.#path : `/proc/self/fd/${this.#handle.fd}`, name);
+  }
+
+  /** The socket gets its name when it listens. So one that refuses a connection is left over. */
+  async listen(server: Server): Promise<void> {
+    const early = `${this.name}.new`;
+    try {
+      // Without `exclusive`, the socket would belong to the primary process of node:cluster.
+      await once(server.listen({ path: this.pathOf(early), exclusive: true }), 'listening');
+      await rename(join(this.#path, early), join(this.#path, this.name));
+    } catch (cause) {
+      const message =
+        `could not listen at a socket in ${this.#path}: ${(cause as Error).message}. ` +
+        'The option shared needs a local disk';
+      throw new CoxswainError('ERR_TRANSPORT', message, { cause });
+    }
+  }
+
+  /** The names of all other sockets. */
+  async others(): Promise<readonly string[]> {
+    const names = await readdir(this.#path).catch((cause: unknown) => {
+      throw diskError(`read ${this.#path}`, cause);
+    });
+    return names.filter((name) => SOCKET_NAME.test(name) && name !== this.name);
+  }
+
+  /** The id of the process that took the lock last. */
+  async holderPid(): Promise<string | undefined> {
+    return SOCKET_NAME.exec(await readlink(join(this.#path, HOLDER)).catch(() => ''))?.[2];
+  }
+
+  /** Resolves with undefined if another process has the lock. */
+  tryLock(): Promise<FolderLock | undefined> {
+    return tryLock(this.#path);
+  }
+
+  /** Points the link at this process, which must have the lock. */
+  async announce(): Promise<void> {
+    const early = join(this.#path, `${HOLDER}.new`);
+    try {
+      await rm(early, { force: true });
+      await symlink(this.name, early);
+      await rename(early, join(this.#path, HOLDER));
+    } catch (cause) {
+      throw diskError(`create a link in ${this.#path}`, cause);
+    }
+  }
+
+  /** A socket that stays does no harm, so this never rejects. */
+  async remove(name: string): Promise<void> {
+    await rm(join(this.#path, name), { force: true }).catch(() => undefined);
+  }
+
+  /** Call it when the server is closed, and nothing connects any more. */
+  async close(): Promise<void> {
+    await this.remove(this.name);
+    await this.#handle?.close();
+  }
+}
+
+/** Resolves with undefined if somebody else has the folder. */
+export async function tryLock(folder: string): Promise<FolderLock | undefined> {
+  try {
+    return await diskSystem.lockFolder?.(folder);
+  } catch (error) {
+    if ((error as CoxswainError).code === 'ERR_STORE_LOCKED') return undefined;
+    throw error;
+  }
+}
+
+/** A copy of the folder, or `chmod -R`, may have opened it to others. */
+async function keepOthersOut(path: string): Promise<void> {
+  const found = await lstat(path);
+  if (!found.isDirectory() || found.uid !== process.geteuid?.()) {
+    const what = found.isDirectory() ? `belongs to the user ${found.uid}` : 'is a link';
+    const message =
+      `${path} ${what}. Run all processes that share the folder as one user. If none is ` +
+      'running, you can also delete it: it holds no data';
+    throw new CoxswainError('ERR_ACCESS_DENIED', message);
+  }
+  if ((found.mode & 0o077) !== 0) await chmod(path, 0o700);
+}
