@@ -157,7 +157,8 @@ async function listenAt(server: Server, at: Address): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       server.once('listening', resolve).once('error', reject);
       server.once('close', () => reject(lost('the transport was closed')));
-      server.listen(at);
+      // Workers of node:cluster would otherwise share the port, and each answer as this member.
+      server.listen({ ...at, exclusive: true });
     });
   } catch (cause) {
     const text = `could not listen at ${at.host}:${at.port}: ${reasonOf(cause)}`;
