@@ -38,6 +38,7 @@ import { machineStats } from './machine-stats.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
 import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { prepare } from './prepare.ts';
+import { ProcessClaim } from './process-claim.ts';
 import { serveMachines } from './serve-machines.ts';
 import { Sites } from './sites.ts';
 
@@ -62,6 +63,7 @@ export class MemberBackend implements Backend {
   hasStoredState = false;
   node: MemberNode | undefined;
   readonly #settings: ClusterSettings;
+  readonly #claim: ProcessClaim;
   readonly #machine: ClusterMachine;
   readonly #files: MachineFiles | undefined;
   readonly #gate: MemberProposer;
@@ -93,7 +95,7 @@ export class MemberBackend implements Backend {
     const handWritten = new HandWrittenMachines(await createMachines(settings.factories));
     const backend = new MemberBackend(settings, keys, handWritten);
     try {
-      await backend.#start();
+      await backend.#claim.take(() => backend.#start());
       return backend;
     } catch (error) {
       await backend.close();
@@ -109,6 +111,7 @@ export class MemberBackend implements Backend {
     const { api, clock, folder, logger, machines, sites } = settings;
     const hasTokens = api.token !== undefined || api.tokens !== undefined;
     this.#settings = settings;
+    this.#claim = new ProcessClaim(settings);
     this.#machine = new ClusterMachine(keys, machines, {
       clock,
       gauge: processGauge(settings.memoryBytes),
@@ -187,6 +190,7 @@ export class MemberBackend implements Backend {
     }
     await this.#files?.settled();
     await closeServer(this.#server);
+    this.#claim.release();
     this.#state = 'stopped';
   }
 

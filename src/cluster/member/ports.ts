@@ -15,6 +15,11 @@ import { HttpsServer } from './https-server.ts';
  */
 const KEEP_ALIVE_MS = 75_000;
 
+/** The advice for a folder or a port that another process of the same application has. */
+export const SEVERAL_PROCESSES: string =
+  'For several processes on one machine, as under node:cluster, pm2 or a reload, give all of ' +
+  'them the same folder and the option shared: true (COXSWAIN_SHARED=true)';
+
 /** Rejects with ERR_TRANSPORT. */
 export async function listenForHttp(
   { clock, http, https, logger }: ClusterSettings,
@@ -52,14 +57,23 @@ export async function checkMemberPort({ listed, name, self, tcp }: ClusterSettin
     await transport.open(identityWithoutStore(name, self), () => undefined);
   } catch (error) {
     if (!(error instanceof CoxswainError) || error.code !== 'ERR_TRANSPORT') throw error;
-    const isTaken = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
-    const advice = isTaken
-      ? `Stop the process that has this port, or change the port of '${self.id}' in members`
+    const change = `change the port of '${self.id}' in members`;
+    const advice = isTaken(error)
+      ? `Stop the process that has this port, or ${change}. ${SEVERAL_PROCESSES}`
       : `Check that this machine is '${self.id}'. If its address is translated, set listen`;
     throw portError(`${error.message}. ${advice}`, error.cause);
   } finally {
     await transport.close();
   }
+}
+
+/** The port that `error` reports as taken. Undefined for any other error. */
+export function takenPort(error: CoxswainError): number | undefined {
+  return isTaken(error) ? (error.cause as { readonly port?: number }).port : undefined;
+}
+
+function isTaken({ cause }: CoxswainError): boolean {
+  return (cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
 }
 
 function portError(message: string, cause: unknown): CoxswainError {
