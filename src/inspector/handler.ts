@@ -43,9 +43,7 @@ const METHODS: Readonly<Record<InspectorRoute['to'], readonly string[]>> = {
 /** The maximum length of a member id. */
 const MAX_ID = 255;
 
-const NOT_BUILT =
-  'The files of the page are missing. In a checkout, run `npm run build`. ' +
-  'In a bundled program, leave coxswain out of the bundle.';
+const NOT_BUILT = 'The files of the page are missing. In a checkout, run `npm run build`.';
 
 export class Handler {
   readonly #parts: HandlerParts;

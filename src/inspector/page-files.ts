@@ -1,5 +1,4 @@
-// Loads the page's static files from the build output.
-import { readFile } from 'node:fs/promises';
+// Loads the page's static files when they are first requested.
 
 export interface PageFile {
   readonly type: string;
@@ -14,9 +13,6 @@ const TYPES: Readonly<Record<string, string>> = {
   'page.js': 'text/javascript; charset=utf-8',
 };
 
-/** The same folder for the built handler, and for the sources in a checkout. */
-const FOLDER = '../../dist/inspector/page/';
-
 export class PageFiles {
   readonly #read = new Map<string, PageFile>();
 
@@ -26,7 +22,8 @@ export class PageFiles {
     if (type === undefined) return undefined;
     const known = this.#read.get(name);
     if (known !== undefined) return known;
-    const file = { type, text: await readFile(new URL(FOLDER + name, import.meta.url), 'utf8') };
+    const { readPageFile } = await import('./read-page-file.ts');
+    const file = { type, text: await readPageFile(name) };
     this.#read.set(name, file);
     return file;
   }

@@ -1,11 +1,12 @@
 // The command line `coxswain log …`: its options, its output and its exit codes.
-import { createRequire } from 'node:module';
+
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { CoxswainError, type ErrorCode, printable } from '../errors.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
 import { dump } from './dump.ts';
 import { memberFolder } from './folder.ts';
+import { ownVersion } from './own-version.ts';
 import { recover } from './recover.ts';
 import { stat } from './stat.ts';
 import type { OpenStorage } from './stored-member.ts';
@@ -112,10 +113,6 @@ export async function runCommandLine(
     else await complain(`the command has failed: ${message}\n`);
     return cause instanceof CoxswainError && damages.includes(cause.code) ? 1 : 2;
   }
-}
-
-function ownVersion(): string {
-  return (createRequire(import.meta.url)('../../package.json') as { version: string }).version;
 }
 
 /** What other tools call these commands. */

@@ -26,8 +26,6 @@ import {
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 /** A busy machine takes long to build. */
 const PATIENCE_MS = 240_000;
-/** The page of the inspector, which is bundled for browsers. */
-const PAGE = 'dist/inspector/page/';
 const HOSTS = ['host.mts', 'host.cts'];
 /** Stores a text on disk, and reads it again. */
 const PROGRAM = `
@@ -113,7 +111,7 @@ describe('the tarball', () => {
     expect(sources.length).toBeGreaterThan(0);
     for (const kind of ['.d.ts', '.d.ts.map']) {
       const found = packed.paths
-        .filter((path) => path.startsWith('dist/') && !path.startsWith(PAGE))
+        .filter((path) => path.startsWith('dist/'))
         .filter((path) => path.endsWith(kind))
         .map((path) => path.slice('dist/'.length, -kind.length));
       expect(found).toEqual(sources);
@@ -125,10 +123,24 @@ describe('the tarball', () => {
   });
 
   it('has the page of the inspector, with the notice of what is bundled in it', () => {
-    const names = listPacked(/^dist\/inspector\/page\//).map((path) => path.slice(PAGE.length));
-    const files = ['index.html', 'page.css', 'page.js', 'playground.html', 'playground.js'];
-    expect([...names].sort()).toEqual(files);
-    expect(readPacked(`${PAGE}page.js`)).toContain('SPDX-License-Identifier: BSD-3-Clause');
+    expect(readPacked('dist/chunks/read-page-file.js')).toContain(
+      'SPDX-License-Identifier: BSD-3-Clause',
+    );
+  });
+
+  it('has no import.meta, which Jest cannot load and bundlers lead astray', () => {
+    const files = listPacked(/^dist\/.*\.js$/);
+    expect(files.filter((path) => readPacked(path).includes('import.meta'))).toEqual([]);
+  });
+
+  it('has every file that the README and the guides link to', () => {
+    const targets = ['README.md', ...listPacked(/^docs\/guide\//)].flatMap((page) =>
+      [...readPacked(page).matchAll(/\]\(([\w./-]+)[#)]/g)].map(([, link = '']) =>
+        join(dirname(page), link),
+      ),
+    );
+    expect(targets).toContain('docs/guide/hot-reload.md');
+    expect(targets.filter((path) => !existsSync(join(packed.root, path)))).toEqual([]);
   });
 
   it('imports only what package.json declares', () => {
@@ -208,6 +220,12 @@ describe('a host', () => {
     expect(readPacked(file).split('\n')[line - 1]).toContain(
       "new CoxswainError('ERR_INVALID_OPTION'",
     );
+  });
+
+  it('gets the version of the package from the command', () => {
+    const command = join(packed.root, 'dist/cli/main.js');
+    const printed = execFileSync('node', [command, '--version'], { encoding: 'utf8' });
+    expect(printed).toBe(`${JSON.parse(readPacked('package.json')).version}\n`);
   });
 
   it('reads the manifest', () => {

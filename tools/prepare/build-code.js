@@ -9,8 +9,27 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { rolldown } from 'rolldown';
+import { bundlePage } from '../page/bundle.js';
 
 const DIST = 'dist';
+
+const { bin, exports, version } = JSON.parse(readFileSync('package.json', 'utf8'));
+
+/**
+ * Replaces the modules that find files by `import.meta.url` with the contents of those files. Then
+ * the package also works where it is bundled, or translated to CommonJS.
+ */
+const EMBEDDED = {
+  [resolve(DIST, 'inspector/read-page-file.js')]: `
+    const FILES = ${JSON.stringify(Object.fromEntries(await bundlePage()))};
+    export const readPageFile = async (name) => FILES[name];`,
+  [resolve(DIST, 'maintenance/own-version.js')]: `
+    export const ownVersion = () => ${JSON.stringify(version)};`,
+};
+const embeddedFiles = {
+  name: 'embedded-files',
+  load: (path) => EMBEDDED[path] && { code: EMBEDDED[path], map: { mappings: '' } },
+};
 
 /** Continues the source maps of tsc, so that stack traces lead to `src`. */
 const compiledSources = {
@@ -31,7 +50,6 @@ const compiled = readdirSync(DIST, { recursive: true }).filter((name) =>
   /\.js(\.map)?$/.test(name),
 );
 
-const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 const entries = [
   ...Object.values(exports).flatMap((each) => each.default ?? []),
   ...Object.values(bin),
@@ -42,11 +60,10 @@ const bundle = await rolldown({
   ),
   platform: 'node',
   external: (name) => !name.startsWith('.') && !isAbsolute(name),
-  plugins: [compiledSources],
+  plugins: [embeddedFiles, compiledSources],
 });
 const { output } = await bundle.write({
   dir: DIST,
-  // As deep as the folders in `src`: some modules find package.json and the page by a relative path.
   chunkFileNames: ({ moduleIds, name }) => `chunks/${mainFolderOf(moduleIds) ?? name}.js`,
   minifyInternalExports: false,
   comments: { jsdoc: false },
