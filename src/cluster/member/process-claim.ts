@@ -11,7 +11,7 @@ import type { ClusterSettings } from '../options/check-options.ts';
 import { SEVERAL_PROCESSES, takenPort } from './ports.ts';
 
 /** Other copies and releases of the package read these fields, so they must keep their meaning. */
-interface Claim {
+interface MemberClaim {
   /** An absolute path. */
   readonly folder: string;
   readonly addresses: readonly Address[];
@@ -27,7 +27,7 @@ const HOT_RELOAD =
   'module, see coxswain/docs/guide/hot-reload.md';
 
 export class ProcessClaim {
-  readonly #own: Claim | undefined;
+  readonly #own: MemberClaim | undefined;
 
   constructor({ folder, http, self, tcp }: ClusterSettings) {
     if (folder === undefined) return;
@@ -57,14 +57,14 @@ export class ProcessClaim {
   }
 }
 
-function claims(): Set<Claim> {
-  const shared = globalThis as { [CLAIMS]?: Set<Claim> };
+function claims(): Set<MemberClaim> {
+  const shared = globalThis as { [CLAIMS]?: Set<MemberClaim> };
   shared[CLAIMS] ??= new Set();
   return shared[CLAIMS];
 }
 
 /** Rewrites the refusal of a folder or a port. Other errors pass through. */
-function withHolder(error: unknown, own: Claim, rivals: readonly Claim[]): unknown {
+function withHolder(error: unknown, own: MemberClaim, rivals: readonly MemberClaim[]): unknown {
   if (!(error instanceof CoxswainError)) return error;
   const reworded = (message: string) =>
     new CoxswainError(error.code, message, { cause: error.cause ?? error, retryable: true });
@@ -88,7 +88,7 @@ function withHolder(error: unknown, own: Claim, rivals: readonly Claim[]): unkno
     : error;
 }
 
-function isSameFolder(one: Claim, other: Claim): boolean {
+function isSameFolder(one: MemberClaim, other: MemberClaim): boolean {
   return placeOf(one.folder) === placeOf(other.folder);
 }
 
@@ -101,7 +101,7 @@ function placeOf(folder: string): string {
   }
 }
 
-function commonAddresses(one: Claim, other: Claim): readonly Address[] {
+function commonAddresses(one: MemberClaim, other: MemberClaim): readonly Address[] {
   const overlap = (a: Address, b: Address) =>
     a.port === b.port &&
     (a.host === b.host || EVERY_HOST.includes(a.host) || EVERY_HOST.includes(b.host));

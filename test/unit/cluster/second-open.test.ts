@@ -64,7 +64,7 @@ test('of several calls of openCluster at once, one opens and the others name it'
   expect(results).toMatchObject([{ status: 'fulfilled' }, refused, refused]);
 });
 
-test('a folder that no open cluster of this process has is refused with the option shared', async () => {
+test('the refusal of a folder that something else has names the option shared', async () => {
   const options = await member();
   await (await open(options)).close();
   const holder = await FileStorage.open(options.data);
@@ -76,7 +76,7 @@ test('a folder that no open cluster of this process has is refused with the opti
   expect(results).toMatchObject([refused, refused]);
 });
 
-test('a port that no open cluster of this process has is refused with the option shared', async () => {
+test('the refusal of a port that something else has names the option shared', async () => {
   const options = await member();
   await (await open(options)).close();
   const server = createServer().listen(Number(options.members.split(':')[1]), '127.0.0.1');
