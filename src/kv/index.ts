@@ -74,6 +74,8 @@ export type {
   Write,
 } from './commands/commands.ts';
 export { contentChecksum } from './commands/content-checksum.ts';
+/** @internal */
+export { KV_SINCE } from './commands/machine-versions.ts';
 export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
 export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
 export type { IndexEntry } from './indexes/index-entries.ts';

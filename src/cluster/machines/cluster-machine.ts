@@ -32,7 +32,7 @@ import {
   shortenerOf,
   systemClock,
 } from '../../host/index.ts';
-import type { KvCommand, KvMachine } from '../../kv/index.ts';
+import { KV_SINCE, type KvCommand, type KvMachine } from '../../kv/index.ts';
 import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import type { CodePrints } from '../rules/index.ts';
@@ -45,7 +45,6 @@ import {
   type ClusterQuery,
   isSupervision,
   type MachineVersions,
-  SUPERVISED_VERSION,
   type SupervisionCommand,
 } from './commands.ts';
 import { MachineChanges } from './machine-changes.ts';
@@ -167,7 +166,7 @@ export class ClusterMachine
       this.handWritten.raise(command.versions);
       this.observer?.changed('raised', context.index);
       return this.versions;
-    } else if (isSupervision(command) && context.machineVersion >= SUPERVISED_VERSION) {
+    } else if (isSupervision(command) && context.machineVersion >= KV_SINCE.supervision) {
       return this.observer?.apply(command, context);
     }
     // This also refuses a call of a machine that is not in force, just as a plain KvMachine does.
@@ -326,7 +325,7 @@ export class ClusterMachine
     const { handWritten, versions } = this;
     if (versions.length === 0) return keys;
     const purpose = since === undefined ? 'snapshot' : 'changes';
-    const format = this.#logVersion >= SUPERVISED_VERSION ? purpose : 'whole';
+    const format = this.#logVersion >= KV_SINCE.supervision ? purpose : 'whole';
     const own = this.#inForce.map((each) => [each.name, chunksOf(each.capture(format))] as const);
     if (handWritten.inForce.length === 0) return writeSnapshot(versions, keys, own);
     return handWritten

@@ -5,12 +5,6 @@ import { isCall, type MachineCall } from '../../defined/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
 import type { MachineReport, MachineVersion } from '../rules/index.ts';
 
-/**
- * From this version of the keys on, every member compares and repairs own machines one by one, and
- * reads their states in slices.
- */
-export const SUPERVISED_VERSION = 9;
-
 /** The versions of own machines, by name. A list, because a name may be `__proto__`. */
 export type MachineVersions = readonly MachineVersion[];
 

@@ -4,6 +4,7 @@
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { Lineage } from '../../http/index.ts';
+import { KV_SINCE } from '../../kv/index.ts';
 import type { SyncEngine } from '../../sync/index.ts';
 import { type LineageParts, settleLineage } from './lineage.ts';
 
@@ -57,7 +58,8 @@ async function awaitSettings({ clock, keys, node, signal }: PrepareParts): Promi
     const { applied, machineUpgrade, machineVersion } = node.status();
     const wanted = keys.ownCommand({ machineVersion, members: 2 });
     const areFirst = wanted?.type === 'configure' && wanted.adopts === 0;
-    const areComing = machineVersion === 1 ? machineUpgrade === 'pending' : areFirst;
+    const areComing =
+      machineVersion < KV_SINCE.replicatedSettings ? machineUpgrade === 'pending' : areFirst;
     const timeoutMs = Math.ceil(untilMs - clock.now());
     if (!areComing || timeoutMs < 1) return;
     await node.waitFor({ applied: applied + 1 }, { signal, timeoutMs }).catch((error: unknown) => {

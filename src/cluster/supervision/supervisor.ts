@@ -10,16 +10,11 @@ import {
   offerGuard,
   type WaitingVersion,
 } from '../../host/index.ts';
-import type { KvMachine } from '../../kv/index.ts';
+import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
-import {
-  beginsOwnCall,
-  isOwnCall,
-  SUPERVISED_VERSION,
-  type SupervisionCommand,
-} from '../machines/commands.ts';
+import { beginsOwnCall, isOwnCall, type SupervisionCommand } from '../machines/commands.ts';
 import type { CallKind } from '../machines/outcomes.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
@@ -281,7 +276,7 @@ export class Supervisor implements ClusterObserver {
   #step(status: NodeStatus): number {
     const { clock, machine } = this.#parts;
     const always = Math.min(this.#snapshots.step(), this.#lookForChanges());
-    if (status.machineVersion < SUPERVISED_VERSION) return Math.min(always, clock.now() + 1000);
+    if (status.machineVersion < KV_SINCE.supervision) return Math.min(always, clock.now() + 1000);
     const isTroubled = ({ isTrusted, name }: OwnMachine) =>
       !isTrusted || this.#comparisons.isUnequal(name);
     const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);

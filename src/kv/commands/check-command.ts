@@ -12,6 +12,7 @@ import {
   unknownFieldInCondition,
   unknownFieldInWrite,
 } from './fields.ts';
+import { KV_SINCE } from './machine-versions.ts';
 import { faultOfSettings } from './settings.ts';
 
 /** 1 KiB, plus room for a site name: a conflict record is stored under a key and a site. */
@@ -94,16 +95,20 @@ function faultOfTransaction(
 /** Also validates the command types that machine version 1 did not have. */
 function faultOfKnown(command: KvCommand, machineVersion: number): string | undefined {
   if (command?.type === 'configure') return faultOfConfigure(command, machineVersion);
-  if (machineVersion >= 3 && command?.type === 'epoch') return faultOfEpoch(command);
-  if (machineVersion >= 3 && command?.type === 'forget') return faultOfForget(command);
-  if (machineVersion >= 4 && command?.type === 'acquire') return faultOfAcquire(command);
-  if (machineVersion >= 7 && command?.type === 'evict') return faultOfEvict(command);
-  if (machineVersion >= 7 && command?.type === 'chunk') return faultOfChunk(command);
-  if (machineVersion >= 7 && command?.type === 'restamp') return faultOfRestamp(command);
-  if (machineVersion >= 9 && command?.type === 'skip') {
+  if (machineVersion >= KV_SINCE.epochs && command?.type === 'epoch') return faultOfEpoch(command);
+  if (machineVersion >= KV_SINCE.epochs && command?.type === 'forget')
+    return faultOfForget(command);
+  if (machineVersion >= KV_SINCE.locks && command?.type === 'acquire')
+    return faultOfAcquire(command);
+  if (machineVersion >= KV_SINCE.evict && command?.type === 'evict') return faultOfEvict(command);
+  if (machineVersion >= KV_SINCE.largeRecords && command?.type === 'chunk')
+    return faultOfChunk(command);
+  if (machineVersion >= KV_SINCE.restamp && command?.type === 'restamp')
+    return faultOfRestamp(command);
+  if (machineVersion >= KV_SINCE.skip && command?.type === 'skip') {
     return isCount(command.to, MAX_SKIPPED_TO) ? undefined : `to is 1 to ${MAX_SKIPPED_TO}`;
   }
-  if (machineVersion >= 4 && command?.type === 'renew' && 'leases' in command) {
+  if (machineVersion >= KV_SINCE.leaseLists && command?.type === 'renew' && 'leases' in command) {
     const isValid =
       isList(command.leases, 1, MAX_LEASES) && command.leases.every((lease) => isCount(lease));
     return isValid ? undefined : `leases are 1 to ${MAX_LEASES} numbers that were granted`;
@@ -277,7 +282,7 @@ function faultOfWrites(
 /** The limit for writes, which also applies to conditions. */
 function maxWrites(writes: readonly Write[], machineVersion: number): number {
   const isSync =
-    machineVersion >= 3 &&
+    machineVersion >= KV_SINCE.longSyncCommands &&
     isList(writes, 1, MAX_SYNC_WRITES) &&
     writes.some((write) => write?.namespace === SYNC_NAMESPACE);
   return isSync ? MAX_SYNC_WRITES : MAX_WRITES;
@@ -333,7 +338,8 @@ function faultOfWrite(write: Write, machineVersion: number): string | undefined 
   if (content !== undefined) {
     if (!(content instanceof Uint8Array)) return 'content is bytes';
     if (content.length > MAX_CONTENT_BYTES) {
-      const isRecord = machineVersion >= 7 && write.namespace.endsWith('.conflicts');
+      const isRecord =
+        machineVersion >= KV_SINCE.largeRecords && write.namespace.endsWith('.conflicts');
       const maxBytes = isRecord ? MAX_RECORD_BYTES : MAX_CONTENT_BYTES;
       if (content.length > maxBytes) return `content is at most ${maxBytes} bytes`;
     }

@@ -12,6 +12,7 @@ import type {
   RoomCondition,
   Write,
 } from './commands.ts';
+import { KV_SINCE } from './machine-versions.ts';
 
 /** Every field of `T`, or of each member of a union. */
 type FieldsOf<T> = T extends unknown ? Readonly<Record<keyof T, true>> : never;
@@ -94,7 +95,8 @@ export function unknownFieldInCommand(
   command: KvCommand,
   machineVersion: number,
 ): string | undefined {
-  const isList = machineVersion >= 4 && command.type === 'renew' && 'leases' in command;
+  const isList =
+    machineVersion >= KV_SINCE.leaseLists && command.type === 'renew' && 'leases' in command;
   const fields = isList ? RENEW_LIST : COMMANDS[command.type];
   return unknownFieldIn(command, fields, `a command of type '${command.type}'`);
 }
@@ -106,9 +108,9 @@ export function unknownFieldInQuery(query: KvQuery): string | undefined {
 export function unknownFieldInWrite(write: Write, machineVersion: number): string | undefined {
   const { received } = write;
   const isObject = typeof received === 'object' && received !== null;
-  const earlier = machineVersion < 3 ? WRITE_2 : WRITE_3;
+  const earlier = machineVersion < KV_SINCE.writeOrigins ? WRITE_2 : WRITE_3;
   return (
-    unknownFieldIn(write, machineVersion < 7 ? earlier : WRITE, 'a write') ??
+    unknownFieldIn(write, machineVersion < KV_SINCE.keepMs ? earlier : WRITE, 'a write') ??
     (isObject ? unknownFieldIn(received, RECEIVED, "'received'") : undefined)
   );
 }
@@ -127,7 +129,7 @@ export function isLockCondition(
   condition: Condition,
   machineVersion: number,
 ): condition is LockCondition {
-  return machineVersion >= 4 && 'lock' in condition;
+  return machineVersion >= KV_SINCE.locks && 'lock' in condition;
 }
 
 /** Describes the first field that is not in `known`. */

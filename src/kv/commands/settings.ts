@@ -6,6 +6,7 @@
 // order of the settings, which determines their encoding.
 import { CoxswainError } from '../../errors.ts';
 import { type ChecksumAlgorithm, isSiteId, type SiteId } from '../../versions/index.ts';
+import { KV_SINCE } from './machine-versions.ts';
 
 /**
  * The site of machines without the setting `site`. Many machines have it, so it identifies none.
@@ -66,12 +67,10 @@ const DEFAULTS: KvSettings = {
 };
 
 export const MAX_BYTES_ADVICE = 'Delete keys, or raise the setting maxBytes with changeSettings.';
-/** The machine version that introduced `maxBytes`. */
-export const MAX_BYTES_VERSION = 8;
 
 /** Fills in the defaults. Throws ERR_INVALID_OPTION. */
 export function checkSettings(given: Partial<KvSettings>): KvSettings {
-  const fault = faultOfSettings(given, MAX_BYTES_VERSION);
+  const fault = faultOfSettings(given, KV_SINCE.maxBytes);
   if (fault === undefined) return { ...DEFAULTS, ...defined(given) };
   const message = `settings of KvMachine: ${fault}`;
   throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
@@ -90,7 +89,7 @@ export function faultOfSettings(
 ): string | undefined {
   if (typeof given !== 'object' || given === null) return 'they are an object';
   const names = Object.keys(DEFAULTS);
-  if (machineVersion >= MAX_BYTES_VERSION) names.push('maxBytes');
+  if (machineVersion >= KV_SINCE.maxBytes) names.push('maxBytes');
   for (const [name, value] of Object.entries(given)) {
     if (!names.includes(name)) return `there is no '${name}'; there are ${names.join(', ')}`;
     const fault = value === undefined ? undefined : faultOfSetting(name, value);

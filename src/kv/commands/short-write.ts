@@ -8,7 +8,6 @@
 import { isValidWrite, SYNC_NAMESPACE } from './check-command.ts';
 import type { Write, WriteCommand } from './commands.ts';
 
-export const SHORT_WRITE_VERSION = 8;
 /** Results must be equal on every member, so neither this limit nor this message may change. */
 const MAX_CONTENT_BYTES = 4096;
 export const INVALID_SHORT_WRITE =

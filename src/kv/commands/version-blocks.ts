@@ -8,6 +8,7 @@ import type { Checksum } from '../../lib/checksum.ts';
 import { shortLived } from '../../lib/short-lived.ts';
 import { readVersions, type Version } from '../../versions/index.ts';
 import type { KvCommand, Received, TakenVersions, Write, WriteCommand } from './commands.ts';
+import { KV_SINCE } from './machine-versions.ts';
 
 /** In `TakenVersions.seen`: the version is in the block, but is skipped. */
 const LEFT_OUT = -1;
@@ -34,7 +35,7 @@ export function expandCommand(
   checksum: Checksum,
 ): ExpandedCommand | string {
   const isWrite = typeof command === 'object' && command !== null && command.type === 'write';
-  const hasTaken = machineVersion >= 5 && isWrite && 'taken' in command;
+  const hasTaken = machineVersion >= KV_SINCE.versionBlocks && isWrite && 'taken' in command;
   if (!hasTaken || !Array.isArray(command.writes)) return { command, own: 0 };
   const { taken, ...rest } = command;
   const { seen, versions: block } = taken ?? {};

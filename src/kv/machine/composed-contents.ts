@@ -16,6 +16,7 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { ownContent } from '../state/rows/row.ts';
@@ -39,7 +40,7 @@ export function composeContents(
   given: KvCommand,
   machineVersion: number,
 ): Composed | KvRefusal {
-  if (machineVersion < 6 || given?.type !== 'compose') return { command: given };
+  if (machineVersion < KV_SINCE.compose || given?.type !== 'compose') return { command: given };
   const { contents } = given;
   const command = given.transaction as WriteCommand;
   const isWrite = command?.type === 'write' && Array.isArray(command.writes);

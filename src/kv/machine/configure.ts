@@ -1,5 +1,6 @@
 // Applies the command that changes the settings.
 import type { KvCommand } from '../commands/commands.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import { defined } from '../commands/settings.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { configureSite } from './epochs.ts';
@@ -14,6 +15,7 @@ export function configure(state: KvState, { adopts, settings: changes }: Configu
     state.adopted = { count: adopts + 1, settings: { ...adopted.settings, ...given } };
   }
   const next = { ...settings, ...given };
-  const site = machineVersion < 3 ? next.site : configureSite(state, next.site, adopts === 0);
+  const site =
+    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, adopts === 0);
   state.configure({ ...next, site });
 }

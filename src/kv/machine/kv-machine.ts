@@ -23,8 +23,9 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
+import { KV_SINCE, NEWEST_KV_VERSION } from '../commands/machine-versions.ts';
 import { checkSettings, defined, initialSettings, type KvSettings } from '../commands/settings.ts';
-import { SHORT_WRITE_VERSION, shortenWrite } from '../commands/short-write.ts';
+import { shortenWrite } from '../commands/short-write.ts';
 import { growthOf } from '../quota/growth.ts';
 import { maxBytesQuota } from '../quota/max-bytes.ts';
 import { type KvMachineOptions, MemoryQuota } from '../quota/memory-quota.ts';
@@ -84,7 +85,7 @@ interface EntryTimes {
  * ```
  */
 export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
-  readonly version: number = 9;
+  readonly version: number = NEWEST_KV_VERSION;
   /** The settings that this member was started with. */
   readonly #given: Partial<KvSettings>;
   readonly #checksum: Checksum;
@@ -120,7 +121,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     markExclusive(this, 'KvMachine');
     offerShortCommands(this, (command) => {
       // A host that has replaced `apply` to observe commands knows only their long form.
-      const isOn = this.versionInForce >= SHORT_WRITE_VERSION && !Object.hasOwn(this, 'apply');
+      const isOn = this.versionInForce >= KV_SINCE.shortWrites && !Object.hasOwn(this, 'apply');
       return isOn ? shortenWrite(command) : undefined;
     });
   }
@@ -148,7 +149,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const checked = openCommand(this.#state, given, machineVersion);
     if ('reason' in checked) return { ok: false, ...checked };
     const { command } = checked;
-    const dateMs = machineVersion < 2 ? timeMs : wallMs;
+    const dateMs = machineVersion < KV_SINCE.wallTime ? timeMs : wallMs;
     const refusal = findRefusal(this.#state, command, { dateMs, machineVersion }, checked);
     if (refusal !== undefined) return { ok: false, ...refusal };
     this.#state.begin(context);
@@ -212,7 +213,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
 
   tick(context: ApplyContext): void {
     const { machineVersion, timeMs, wallMs = timeMs } = context;
-    const dateMs = machineVersion < 2 ? timeMs : wallMs;
+    const dateMs = machineVersion < KV_SINCE.wallTime ? timeMs : wallMs;
     this.#state.begin(context);
     const due = this.#state.leases.due(timeMs);
     // End all expired leases first. Otherwise a lock could be granted to one of them.
@@ -481,7 +482,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     const { leases, locks, machineVersion, timeMs: logMs = 0 } = this.#state;
     const lock = locks.end(id);
     // The next holder of a lock must not find any key of the previous one.
-    const isAtOnce = machineVersion < 8 || lock !== undefined;
+    const isAtOnce = machineVersion < KV_SINCE.gradualLeaseEnd || lock !== undefined;
     const origin = { timeMs, by: `lease ${id}`, reason: `the lease is ${how}` };
     this.#delete(isAtOnce ? leases.end(id) : leases.endSome(id, LEASE_WRITES, logMs), origin);
     return lock;

@@ -3,7 +3,8 @@
 import { findFault, findLooseFault } from '../commands/check-command.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { KvCommand, KvRefusal } from '../commands/commands.ts';
-import { expandWrite, INVALID_SHORT_WRITE, SHORT_WRITE_VERSION } from '../commands/short-write.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
+import { expandWrite, INVALID_SHORT_WRITE } from '../commands/short-write.ts';
 import { expandCommand } from '../commands/version-blocks.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { composeContents } from './composed-contents.ts';
@@ -18,7 +19,7 @@ export function openCommand(
   given: KvCommand,
   machineVersion: number,
 ): OpenedCommand | KvRefusal {
-  if (Array.isArray(given) && machineVersion >= SHORT_WRITE_VERSION) {
+  if (Array.isArray(given) && machineVersion >= KV_SINCE.shortWrites) {
     const command = expandWrite(given);
     if (command === undefined) return { reason: 'invalid', message: INVALID_SHORT_WRITE };
     return { command, own: 0, names: [], received: [], parts: undefined };
@@ -28,7 +29,10 @@ export function openCommand(
   const expanded = expandCommand(composed.command, machineVersion, state.checksum);
   if (typeof expanded === 'string') return { reason: 'invalid', message: expanded };
   const { command, own } = expanded;
-  const message = machineVersion < 2 ? findLooseFault(command) : findFault(command, machineVersion);
+  const message =
+    machineVersion < KV_SINCE.strictChecks
+      ? findLooseFault(command)
+      : findFault(command, machineVersion);
   if (message !== undefined) return { reason: 'invalid', message };
   return { command, own, names: [], received: [], parts: composed.parts };
 }

@@ -7,6 +7,7 @@ import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Condition, KvCommand, KvRefusal, Write, WriteCommand } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
 import { isLockCondition } from '../commands/fields.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import { exceedsMaxBytes } from '../quota/max-bytes.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
@@ -182,7 +183,7 @@ function faultOfClock(
 ): string | undefined {
   if (hybridTimeMs(stamp.hlc) <= dateMs + maxClockAheadMs) return undefined;
   const aheadMs = hybridTimeMs(stamp.hlc) - Math.floor(dateMs);
-  if (machineVersion < 2) {
+  if (machineVersion < KV_SINCE.wallTime) {
     return `the clock of a received version is ${aheadMs} ms ahead; accepted: ${maxClockAheadMs}`;
   }
   return (

@@ -3,7 +3,8 @@
 // keeps more. A member with old settings can then never make the others forget data.
 import type { OwnCommandContext } from '../../contracts/index.ts';
 import type { KvCommand } from '../commands/commands.ts';
-import { checkSettings, type KvSettings, MAX_BYTES_VERSION } from '../commands/settings.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
+import { checkSettings, type KvSettings } from '../commands/settings.ts';
 import type { MemoryQuota } from '../quota/memory-quota.ts';
 import type { KvState } from '../state/kv-state.ts';
 
@@ -14,11 +15,11 @@ export function wantedSettings(
   { machineVersion, members }: OwnCommandContext,
   memory: Pick<MemoryQuota, 'keepBytes'>,
 ): KvCommand | undefined {
-  if (machineVersion < 2) return undefined;
+  if (machineVersion < KV_SINCE.replicatedSettings) return undefined;
   const { adopted, settings } = state;
   const { count } = adopted;
   const given =
-    machineVersion < MAX_BYTES_VERSION && 'maxBytes' in all ? withoutMaxBytes(all) : all;
+    machineVersion < KV_SINCE.maxBytes && 'maxBytes' in all ? withoutMaxBytes(all) : all;
   // A cluster begins with the settings of its first leader. All of them go into the log.
   if (count === 0) {
     const first = checkSettings({ keepBytes: firstKeepBytes(state, memory.keepBytes), ...given });

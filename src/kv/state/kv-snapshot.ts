@@ -3,6 +3,7 @@
 import { CoxswainError } from '../../errors.ts';
 import { HybridClock, type HybridTime, type Version } from '../../versions/index.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
 import type { Upload } from './chunks.ts';
@@ -79,7 +80,7 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
     pins: pins.length,
     leases,
     dueMs: state.leases.nextMs,
-    ...(machineVersion < 2 ? {} : { more: moreOf(state) }),
+    ...(machineVersion < KV_SINCE.versionedState ? {} : { more: moreOf(state) }),
   };
   const hashes = head.format < 6 ? undefined : log.hashes?.later();
   state.captured();
@@ -87,19 +88,20 @@ export function writeState(state: KvState): Iterable<Uint8Array> {
 }
 
 function formatOf(machineVersion: number): number {
-  if (machineVersion < 7) return Math.min(machineVersion, 4);
-  return machineVersion === 7 ? 5 : NEWEST_FORMAT;
+  if (machineVersion >= KV_SINCE.rowSnapshots) return NEWEST_FORMAT;
+  if (machineVersion >= KV_SINCE.stateTime) return 5;
+  return Math.min(machineVersion, KV_SINCE.locks);
 }
 
 export function moreOf(state: KvState): HeaderOfFormat2 {
   const { adopted, epochs, log, machineVersion, settings, term, tombstones } = state;
   const more = { adopted, machineVersion, settings, term };
-  if (machineVersion < 3) return more;
+  if (machineVersion < KV_SINCE.epochs) return more;
   const { forgotten } = tombstones;
   const sites = { epochs, mark: log.hashes?.first, forgotten };
-  if (machineVersion < 4) return { ...more, sites };
+  if (machineVersion < KV_SINCE.locks) return { ...more, sites };
   const withLocks = { ...more, sites, locks: state.locks.all() };
-  if (machineVersion < 7) return withLocks;
+  if (machineVersion < KV_SINCE.stateTime) return withLocks;
   return {
     ...withLocks,
     timeMs: state.timeMs,

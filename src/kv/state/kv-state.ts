@@ -24,6 +24,7 @@
 import type { ApplyContext } from '../../contracts/index.ts';
 import type { Checksum } from '../../lib/checksum.ts';
 import { HybridClock, type Version } from '../../versions/index.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import type { KvSettings } from '../commands/settings.ts';
 import { ChangeLog } from './change-log.ts';
 import { ChunkedTransactions } from './chunks.ts';
@@ -101,14 +102,14 @@ export class KvState implements StateParts {
   begin({ index, machineVersion, term, timeMs }: Omit<ApplyContext, 'random'>): void {
     this.#index = index;
     this.rows.compact();
-    if (machineVersion < 2) return;
+    if (machineVersion < KV_SINCE.versionedState) return;
     this.machineVersion = machineVersion;
     this.hash.loose = undefined;
-    if (machineVersion >= 3 && this.log.hashes === undefined) {
+    if (machineVersion >= KV_SINCE.epochs && this.log.hashes === undefined) {
       this.log.hashFrom({ revision: this.revision, mark: 0 });
     }
     const lastMs = this.timeMs ?? Number.NEGATIVE_INFINITY;
-    if (machineVersion >= 7) this.timeMs = timeMs;
+    if (machineVersion >= KV_SINCE.stateTime) this.timeMs = timeMs;
     if (this.chunks.size > 0) this.chunks.expire(timeMs);
     if (term === this.term) return;
     this.term = term;
@@ -117,7 +118,7 @@ export class KvState implements StateParts {
 
   /** A snapshot has captured the state. From machine version 8 on, later changes are recorded. */
   captured(): void {
-    if (this.machineVersion < 8) return;
+    if (this.machineVersion < KV_SINCE.rowSnapshots) return;
     this.lastSnapshot = { index: this.#index, revision: this.revision };
     this.rows.changed.restart();
     this.pins.hasChanged = false;
@@ -151,8 +152,8 @@ export class KvState implements StateParts {
     const hashRange = hashes && [hashes.first.revision, hashes.last];
     const more: unknown[] =
       hashRange === undefined ? [] : [hashRange, epochs, tombstones.forgotten];
-    if (machineVersion >= 4) more.push(this.locks.lastToken);
-    if (machineVersion >= 7) more.push(leases.hasLong ? this.timeMs : 0);
+    if (machineVersion >= KV_SINCE.locks) more.push(this.locks.lastToken);
+    if (machineVersion >= KV_SINCE.stateTime) more.push(leases.hasLong ? this.timeMs : 0);
     for (const { parts, ...upload } of this.chunks.all()) {
       more.push(
         Object.entries(upload).sort(),

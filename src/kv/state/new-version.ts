@@ -8,6 +8,7 @@ import {
   type Version,
 } from '../../versions/index.ts';
 import type { Received, Write } from '../commands/commands.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import { ownContent } from './rows/row.ts';
 
 /** The author, time and reason of a write, for the history. */
@@ -98,13 +99,13 @@ export function mergeReceived(
   const stamp = absorbStamp(kept.stamp, other.stamp);
   const content = take === 'target' ? ownContent(kept) : kept.content;
   const taken = { ...kept, content, version: (previous?.version ?? 0) + 1, revision, stamp };
-  const isWider = machineVersion >= 3 && !includes(kept.stamp.ctx, other.stamp.ctx);
+  const isWider = machineVersion >= KV_SINCE.epochs && !includes(kept.stamp.ctx, other.stamp.ctx);
   return isWider ? { ...taken, settled: true } : taken;
 }
 
 /** Throws ERR_VERSION_RECORD. Before machine version 3, versions have no field `settled`. */
 export function checkReceived(version: Version, machineVersion: number): Version {
-  const hasMore = machineVersion < 3 && version?.settled !== undefined;
+  const hasMore = machineVersion < KV_SINCE.epochs && version?.settled !== undefined;
   return checkVersion(hasMore ? { ...version, settled: undefined } : version);
 }
 

@@ -10,6 +10,7 @@ import {
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Write } from '../commands/commands.ts';
 import { contentChecksum } from '../commands/content-checksum.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
 import { nameOf } from './key-name.ts';
 import {
   createVersion,
@@ -115,7 +116,8 @@ export class VersionWriter {
   #isPlain(id: number, write: Write, origin: WriteOrigin): boolean {
     const { clock, machineVersion, rows, settings } = this.#state;
     const rare = write.received ?? write.rollbackTo ?? write.labels ?? origin.labels;
-    if (rare !== undefined || machineVersion < 3 || !fitsRow(write)) return false;
+    if (rare !== undefined || machineVersion < KV_SINCE.writeOrigins || !fitsRow(write))
+      return false;
     if (settings.checksumAlgorithm !== 'xxh64') return false;
     if (!fitsCreatedAt(origin.timeMs, clock.ms)) return false;
     if (id === NO_KEY) return true;
@@ -190,7 +192,7 @@ export class VersionWriter {
     const old = rollbackTo === undefined ? undefined : state.versionOf(nameOf(write), rollbackTo);
     const content = old === undefined ? write.content : old.content;
     const checksum = contentChecksum(content, checksumAlgorithm, state.checksum);
-    const own = state.machineVersion < 3 ? origin : originOf(write, origin);
+    const own = state.machineVersion < KV_SINCE.writeOrigins ? origin : originOf(write, origin);
     const version = createVersion(write, old, position, own, { checksum, checksumAlgorithm });
     // A short content takes less memory in a row than as a list of parts.
     return parts === undefined || fitsRow(version) ? version : withParts(version, parts);
@@ -237,7 +239,7 @@ export class VersionWriter {
    */
   #advanceClock(writes: readonly Write[], timeMs: number): void {
     const state = this.#state;
-    if (state.machineVersion >= 2) return state.clock.advance(timeMs);
+    if (state.machineVersion >= KV_SINCE.wallTime) return state.clock.advance(timeMs);
     for (const { received } of writes) {
       const theirs = received?.version.stamp.hlc;
       if (theirs !== undefined && theirs > state.clock.last) state.clock = new HybridClock(theirs);
@@ -252,7 +254,7 @@ export class VersionWriter {
    */
   #laterThan(clock: HybridTime, seen: HybridTime | undefined, timeMs: number): HybridTime {
     const { machineVersion, settings } = this.#state;
-    if (seen === undefined || seen < clock || machineVersion < 2) return clock;
+    if (seen === undefined || seen < clock || machineVersion < KV_SINCE.wallTime) return clock;
     const isPlausible = hybridTimeMs(seen) <= timeMs + settings.maxClockAheadMs;
     return isPlausible ? nextHybridTime(seen, timeMs) : clock;
   }

@@ -7,7 +7,7 @@ import {
   silentLogger,
   systemClock,
 } from '../../host/index.ts';
-import { refusalError } from '../../kv/index.ts';
+import { KV_SINCE, refusalError } from '../../kv/index.ts';
 import { checkArgument, checkOptions, FUNCTION } from '../../lib/check-arguments.ts';
 import { Acquirer } from './acquirer.ts';
 import { type HeldLock, type HeldLocks, OwnLock, OwnLocks } from './held-lock.ts';
@@ -199,7 +199,7 @@ export class Locks {
     const { result } = await proposer.propose(command, wait);
     if (result.ok) return result.evicted ?? [];
     throw result.reason === 'invalid'
-      ? versionError('evict needs', 7, upgrade)
+      ? versionError('evict needs', KV_SINCE.evict, upgrade)
       : refusalError(result);
   }
 

@@ -3,7 +3,7 @@
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { HostMistakes } from '../../host/index.ts';
-import { type KvProposer, type KvRefusal, refusalError } from '../../kv/index.ts';
+import { KV_SINCE, type KvProposer, type KvRefusal, refusalError } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 
 /** Members need a moment to agree on a version, even if all of them support it. */
@@ -56,7 +56,7 @@ export class RefusalPolicy {
       return { error: refusalError(refusal), isFinal: !(mayPass && this.#canWait) };
     }
     // The options were already validated, so the machine must be too old for the command.
-    const error = versionError('locks need', 4, upgrade);
+    const error = versionError('locks need', KV_SINCE.locks, upgrade);
     const isLate = nowMs - sinceMs >= UPGRADE_MS;
     if (upgrade !== 'pending' || !this.#canWait) {
       return { error, isFinal: isLate || upgrade === 'none' };

@@ -140,7 +140,7 @@ const ROWS: readonly Row[] = [
     'slices-before-all-can-read-them',
     'a member of the last release is sent a snapshot that it cannot read',
     'src/cluster/machines/cluster-machine.ts',
-    "this.#logVersion >= SUPERVISED_VERSION ? purpose : 'whole'",
+    "this.#logVersion >= KV_SINCE.supervision ? purpose : 'whole'",
     'purpose',
   ],
   [

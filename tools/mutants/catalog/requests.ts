@@ -86,10 +86,11 @@ import { unreachable } from '../lib/assert.ts';
     edits: [
       {
         file: FORWARDING,
-        find: `    for (const [request, ticket] of this.#outstanding)
+        find: `    for (const [request, ticket] of this.#outstanding.clear()) {
       this.#orphans.set(request, { ticket, dueMs });
+    }
 `,
-        replace: `    for (const ticket of this.#outstanding.values()) {
+        replace: `    for (const ticket of this.#outstanding.clear().values()) {
       ticket.place = 'queued';
       this.#parts.proposals.enqueue(ticket);
     }

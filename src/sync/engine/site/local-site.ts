@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import type { Clock, Logger } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import type { KvCommand, KvMachine, KvProposer, KvResult } from '../../../kv/index.ts';
-import { refusalError } from '../../../kv/index.ts';
+import { KV_SINCE, refusalError } from '../../../kv/index.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
 import { type SiteLog, siteNameOf } from '../../../versions/index.ts';
 import { byReference } from '../../receiver/by-reference.ts';
@@ -219,7 +219,7 @@ export class LocalSite {
 
   /** True once all members support commands that carry an encoded block of versions. */
   get supportsBlocks(): boolean {
-    return this.#options.machine.versionInForce >= 5;
+    return this.#options.machine.versionInForce >= KV_SINCE.versionBlocks;
   }
 
   /** Rejects with the matching error if the machine refuses the command. */

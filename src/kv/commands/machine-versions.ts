@@ -1,0 +1,63 @@
+// What each version of `KvMachine` has added. The version in force rises at one entry for all
+// members, so a feature is compared with that version, and never with the newest one.
+//
+// A released row never changes. Whatever changes the result of a command, the digest or the
+// snapshot needs a new version here, and a row in docs/reference/formats.md.
+
+/** The version that this code supports. */
+export const NEWEST_KV_VERSION = 9;
+
+/** The first version of `KvMachine` with each feature. */
+export const KV_SINCE = {
+  /** Commands are checked strictly, unknown fields included. */
+  strictChecks: 2,
+  /** The settings are a part of the state, which a command changes. */
+  replicatedSettings: 2,
+  /** Dates and stamps follow the time of day. Before, they followed log time. */
+  wallTime: 2,
+  /** The state has its version and the leader's term, and the digest covers every field. */
+  versionedState: 2,
+
+  /** The commands `epoch` and `forget`, history hashes, and `settled` versions. */
+  epochs: 3,
+  /** Each write may have its own author, reason and labels. */
+  writeOrigins: 3,
+  /** A command with a write to `.sync` may have 8,192 writes. */
+  longSyncCommands: 3,
+
+  /** The command `acquire`, and the condition `{ lock, token }`. */
+  locks: 4,
+  /** `renew` takes a list of leases. */
+  leaseLists: 4,
+
+  /** `write` takes versions from another site as a block, in `taken`. */
+  versionBlocks: 5,
+
+  /** The command `compose`, whose contents refer to stored or received bytes. */
+  compose: 6,
+
+  /** The state has the log time, so a new leader extends leases by the outage. */
+  stateTime: 7,
+  /** A write may have `keepMs`, after which its key expires. */
+  keepMs: 7,
+  /** The command `evict`, which takes a lock from its holder. */
+  evict: 7,
+  /** The command `chunk`, and records of conflicts of up to 12 MiB. */
+  largeRecords: 7,
+  /** The command `restamp`, for writes from before the site had a name. */
+  restamp: 7,
+
+  /** The setting `maxBytes`. */
+  maxBytes: 8,
+  /** A lease of over 4,096 keys ends in several entries. */
+  gradualLeaseEnd: 8,
+  /** Snapshots hold rows of bytes, and may hold only the changes. */
+  rowSnapshots: 8,
+  /** The usual write is logged as a short list. */
+  shortWrites: 8,
+
+  /** The command `skip`, with which a restored cluster leaves out revisions. */
+  skip: 9,
+  /** `openCluster` compares and repairs custom machines one by one, and saves them in slices. */
+  supervision: 9,
+} as const;
