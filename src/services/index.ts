@@ -49,6 +49,8 @@ export type { Degraded, Probe } from './health/probe.ts';
 
 // Locks, leases, leader election and run-once jobs
 export type { HeldLock, HeldLocks } from './locks/held-lock.ts';
+/** @internal */
+export { JobWritesRefused } from './locks/job-record.ts';
 export { KeptLease, type KeptLeaseOptions } from './locks/kept-lease.ts';
 export type {
   AcquireOptions,

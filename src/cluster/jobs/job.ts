@@ -11,7 +11,7 @@
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { KvClient } from '../../kv/index.ts';
-import type { HeldLock, Locks } from '../../services/index.ts';
+import { type HeldLock, JobWritesRefused, type Locks } from '../../services/index.ts';
 import type { Backend } from '../backend.ts';
 import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import type { JobSchedule } from './schedule.ts';
@@ -123,7 +123,7 @@ export class Job {
     const keepMs = Math.min(MAX_KEEP_MS, HOUR_MS + schedule.next(dueMs) - dueMs);
     const run = `${name} ${new Date(dueMs).toISOString()}`;
     await locks.once(run, attempt, { keepMs, maxHoldMs, signal }).catch((err: unknown) => {
-      if (!isRecordedWithoutWrites(err, run)) throw err;
+      if (!JobWritesRefused.isOf(run, err)) throw err;
       const message = 'the writes of a job were refused, and the run is not repeated';
       backend.logger.error({ err, job: name }, message);
     });
@@ -222,10 +222,4 @@ export class Job {
     this.#lastWarning = String(err);
     return LONGEST_PAUSE_MS;
   }
-}
-
-/** The error has the code of the refusal, so only its message tells it from other errors. */
-function isRecordedWithoutWrites(error: unknown, run: string): boolean {
-  const start = `the job '${run}' was done and is recorded`;
-  return error instanceof CoxswainError && error.message.startsWith(start);
 }

@@ -1,6 +1,6 @@
 // Records that a job was done. A lock alone is not enough: a process with a late clock would
 // acquire it after its release, and run the job again.
-import { CoxswainError } from '../../errors.ts';
+import { CoxswainError, type ErrorCode, type ErrorDetails } from '../../errors.ts';
 import {
   grantLease,
   jsonValues,
@@ -14,6 +14,25 @@ import type { Tenure } from './tenure.ts';
 
 const NAMESPACE = '.jobs';
 const VALUES = jsonValues<number>();
+
+/**
+ * The job is recorded, but the writes of its work were refused. The code is that of the refusal.
+ *
+ * @internal
+ */
+export class JobWritesRefused extends CoxswainError {
+  readonly #job: string;
+
+  constructor(job: string, code: ErrorCode, message: string, details: ErrorDetails) {
+    super(code, message, details);
+    this.#job = job;
+  }
+
+  /** False for the error of another job, which the work of this one may pass on. */
+  static isOf(job: string, error: unknown): boolean {
+    return error instanceof JobWritesRefused && error.#job === job;
+  }
+}
 
 type RecordExpiry = Pick<Write, 'keepMs' | 'lease'>;
 
@@ -53,11 +72,13 @@ export class JobRecord {
     } catch (error) {
       const { code } = error as CoxswainError;
       if (code === 'ERR_CONDITION') throw tenure.lostError('the job was recorded', error);
-      throw this.#error('but may not be recorded', error as CoxswainError, 'unknown');
+      const message = this.#failure('but may not be recorded', error as CoxswainError);
+      throw new CoxswainError(code, message, { cause: error, outcome: 'unknown' });
     }
     if (refusal === undefined) return;
     const what = 'and is recorded, but the writes that its work returned were not written';
-    throw this.#error(what, refusal, 'not-applied');
+    const details = { cause: refusal, outcome: 'not-applied' } as const;
+    throw new JobWritesRefused(this.#job, refusal.code, this.#failure(what, refusal), details);
   }
 
   /** Rejects only with a permanent error. */
@@ -120,8 +141,7 @@ export class JobRecord {
     return version?.content && (Number(Buffer.from(version.content).toString()) || 0);
   }
 
-  #error(what: string, cause: CoxswainError, outcome: 'unknown' | 'not-applied'): CoxswainError {
-    const message = `the job '${this.#job}' was done ${what}: ${cause.message}`;
-    return new CoxswainError(cause.code, message, { cause, outcome });
+  #failure(what: string, cause: CoxswainError): string {
+    return `the job '${this.#job}' was done ${what}: ${cause.message}`;
   }
 }

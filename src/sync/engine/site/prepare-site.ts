@@ -11,9 +11,16 @@ import { nameEarlierWrites } from './unnamed-writes.ts';
 const RETRY_MS = 100;
 /** The timeout of the start. */
 const START_MS = 30_000;
-const NO_NAME =
-  "a site needs a name: give its KvMachine a 'site', as in eu@1, or call " +
-  "changeSettings(node, { site: 'eu@1' })";
+
+/** Unlike the refusal of a command that needs a later machine version, it does not pass. */
+class UnnamedSite extends CoxswainError {
+  constructor() {
+    const message =
+      "a site needs a name: give its KvMachine a 'site', as in eu@1, or call " +
+      "changeSettings(node, { site: 'eu@1' })";
+    super('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  }
+}
 
 /**
  * Retries during an election, and until every member runs a release that supports epochs. Returns
@@ -32,9 +39,9 @@ export async function prepareSite(
       await adoptName(site, proposer);
       return await beginEpochs(site, signal);
     } catch (error) {
-      const { code, message, retryable } = error as Partial<CoxswainError>;
-      const mayPass = retryable === true || (code === 'ERR_INVALID_OPTION' && message !== NO_NAME);
-      if (!mayPass || clock.now() > untilMs) throw error;
+      const { code, retryable } = error as Partial<CoxswainError>;
+      const isTransient = retryable === true || code === 'ERR_INVALID_OPTION';
+      if (!isTransient || error instanceof UnnamedSite || clock.now() > untilMs) throw error;
     }
     await pause(clock, RETRY_MS, signal);
   }
@@ -80,9 +87,7 @@ async function adoptName(site: LocalSite, proposer: SyncProposer): Promise<void>
 
 async function beginEpochs(site: LocalSite, signal: AbortSignal): Promise<void> {
   const { metadata, log } = site;
-  if (log.site === DEFAULT_SITE) {
-    throw new CoxswainError('ERR_INVALID_OPTION', NO_NAME, { outcome: 'not-applied' });
-  }
+  if (log.site === DEFAULT_SITE) throw new UnnamedSite();
   if (log.cluster === undefined) {
     await nameEarlierWrites(site, signal);
     // Another member may have been faster.
