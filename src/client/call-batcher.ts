@@ -181,8 +181,9 @@ export class CallBatcher {
   #refused(batch: readonly RemoteCall[], error: CoxswainError): true {
     for (const call of batch) {
       call.attemptFailed(error);
-      const mayPass = error.retryable || isMemberFault(error) || ++call.refusals < this.#link.size;
-      if (mayPass) this.#repeat(call);
+      const isTransient =
+        error.retryable || isMemberFault(error) || ++call.refusals < this.#link.size;
+      if (isTransient) this.#repeat(call);
       else call.failWith(error);
     }
     return true;
@@ -222,13 +223,13 @@ export class CallBatcher {
       this.session = new ClientSession(await open(Math.max(MARGIN_MS, Math.ceil(leftMs))));
     } catch (thrown) {
       const error = thrown as CoxswainError;
-      const mayPass = error.retryable && isMemberFault(error);
+      const isTransient = error.retryable && isMemberFault(error);
       const isWrapped = error.code === 'ERR_TIMEOUT' && error.cause instanceof CoxswainError;
       const attempt = isWrapped ? (error.cause as CoxswainError) : error;
       const calls = [this.#repeats, this.#waiting].flatMap((queue) => queue.slice(0, queue.length));
       for (const call of calls) {
         call.failure = attempt;
-        if (!mayPass) call.failWith(error);
+        if (!isTransient) call.failWith(error);
       }
     }
     this.#isOpening = false;

@@ -175,8 +175,8 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
           return await this.#link.greet();
         } catch (error) {
           failure = error as CoxswainError;
-          const mayPass = failure.retryable || isMemberFault(failure);
-          if (!mayPass && ++refusals >= this.#link.size) throw failure;
+          const isTransient = failure.retryable || isMemberFault(failure);
+          if (!isTransient && ++refusals >= this.#link.size) throw failure;
         }
         const delays = retryDelaysFor(this.#link.size);
         await pause(systemClock, retryDelayMs(failures, delays, Math.random()), signal);

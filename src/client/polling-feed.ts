@@ -208,8 +208,9 @@ export class PollingFeed {
   #failed(poll: OpenPoll, error: CoxswainError): void {
     if (poll !== this.#latest || this.isEnded) return;
     this.#latest = undefined;
-    const mayPass = (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
-    if (!mayPass && ++this.#refusals >= this.#link.size) {
+    const isTransient =
+      (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
+    if (!isTransient && ++this.#refusals >= this.#link.size) {
       for (const window of poll.windows.keys()) this.#fail(window, error);
     }
     this.#pause();

@@ -166,8 +166,9 @@ export class RemoteQueries implements QueryFeed {
   #failed(poll: SentPoll, error: CoxswainError): void {
     if (poll !== this.#latest || this.closing.aborted) return;
     if (error.message.startsWith(UNKNOWN_KIND)) return void this.#readAll();
-    const mayPass = (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
-    if (!mayPass && ++this.#refusals >= this.#link.size) {
+    const isTransient =
+      (error.retryable && error.code !== 'ERR_QUEUE_FULL') || isMemberFault(error);
+    if (!isTransient && ++this.#refusals >= this.#link.size) {
       this.#refusals = 0;
       this.#fail(poll.items.flat(), error);
     }

@@ -64,4 +64,5 @@ export { backgroundClock, systemClock } from './system-clock.ts';
 export { andThen, isThenable } from './thenable.ts';
 export { TimeWindow } from './time-window.ts';
 export { Waits } from './waits.ts';
+export { Wakeup } from './wakeup.ts';
 export { whenAborted } from './when-aborted.ts';

@@ -3,7 +3,7 @@ import { CoxswainError } from '../errors.ts';
 import type { KvMachine, Transaction, WatchedNames } from '../kv/index.ts';
 
 /** Roughly what a version takes besides its content and its key. */
-const VERSION_BYTES = 300;
+const JSON_OVERHEAD_BYTES = 300;
 
 export interface ChangeBatch {
   /** The batch has every change up to this revision. */
@@ -36,7 +36,7 @@ export function readChanges(
 export function bytesOf({ versions }: Transaction): number {
   let bytes = 0;
   for (const { content, key } of versions)
-    bytes += VERSION_BYTES + key.length + (content?.length ?? 0);
+    bytes += JSON_OVERHEAD_BYTES + key.length + (content?.length ?? 0);
   return bytes;
 }
 

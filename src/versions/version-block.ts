@@ -30,7 +30,7 @@ const SETTLED = 0x08;
 const ALL_MORE = 0x0f;
 
 /** Roughly the memory for one version without its strings, however short its row is. */
-const VERSION_BYTES = 600;
+const DECODED_OVERHEAD_BYTES = 600;
 /** The memory that `decodeVersions` allows for any block, and in addition for each of its bytes. */
 const ALLOWED = { bytes: 64 * 1024 * 1024, perByte: 256 };
 
@@ -123,7 +123,7 @@ export function readVersions(
   const reader = new BlockReader(block, HEADER_BYTES, charge);
   const before: PreviousRow = { key: '', createdAt: 0, revision: 0 };
   const versions: Version[] = [];
-  for (let left = reader.count(VERSION_BYTES); left > 0; left--) {
+  for (let left = reader.count(DECODED_OVERHEAD_BYTES); left > 0; left--) {
     versions.push(readRow(reader, before));
   }
   reader.end();

@@ -36,12 +36,12 @@ export async function prepare(parts: PrepareParts): Promise<boolean> {
     } catch (error) {
       if (isOver()) break;
       failed(error as Error);
-      const mayPass = error instanceof CoxswainError && error.retryable;
-      if (!mayPass && String(error) !== warned) {
+      const isTransient = error instanceof CoxswainError && error.retryable;
+      if (!isTransient && String(error) !== warned) {
         warned = String(error);
         logger.error({ err: error }, 'this member cannot take writes yet');
       }
-      await pause(clock, mayPass ? RETRY_MS : SLOW_RETRY_MS, signal);
+      await pause(clock, isTransient ? RETRY_MS : SLOW_RETRY_MS, signal);
     }
   }
   return false;

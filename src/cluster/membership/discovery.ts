@@ -3,10 +3,10 @@
 // mistake in the list can be corrected by a restart. `rules/founding.ts` decides.
 import type { Identity, Member, Transport } from '../../contracts/index.ts';
 import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
+import { Wakeup } from '../../host/index.ts';
 import { decideFounding } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
 import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
-import { Wakeup } from './wakeup.ts';
 
 /** The first warning comes after this many times `pollMs`. Each later pause is twice as long. */
 const FIRST_WARNING_POLLS = 30;

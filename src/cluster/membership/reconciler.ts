@@ -2,6 +2,7 @@
 // raises the versions of own machines.
 import type { Membership } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import type { Wakeup } from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import type { NodeStatus, RaftNode } from '../../node/index.ts';
 import type { ClusterProposer } from '../machines/commands.ts';
@@ -9,7 +10,6 @@ import { type LeaderView, type MembersStep, planMembers, planVersions } from '..
 import type { AnnouncingTransport } from './announcing-transport.ts';
 import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
 import { MemberRecords, type StoredRecords } from './member-records.ts';
-import type { Wakeup } from './wakeup.ts';
 
 /** A node whose machine takes the commands of a `KvMachine`. */
 export type ListedNode = KvProposer &

@@ -5,14 +5,13 @@
 //   empty store ── discovery ── all others are empty: bootstrap ─┼── node ── reconciler
 //                            └─ a cluster exists: join ──────────┘
 import type { Identity, Storage, StoredLog, Transport } from '../../contracts/index.ts';
-import { storeCall } from '../../host/index.ts';
+import { storeCall, Wakeup } from '../../host/index.ts';
 import type { RaftNodeOptions } from '../../node/index.ts';
 import type { Announcement } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
 import { Discovery } from './discovery.ts';
 import type { MemberList } from './member-list.ts';
 import { type ListedNode, Reconciler } from './reconciler.ts';
-import { Wakeup } from './wakeup.ts';
 
 /** The options of `RaftNode.open` that follow from the list and the store. */
 export type ListedOptions = Pick<

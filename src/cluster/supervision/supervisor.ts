@@ -9,6 +9,7 @@ import {
   type MachineGuard,
   offerGuard,
   type WaitingVersion,
+  Wakeup,
 } from '../../host/index.ts';
 import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
 import type { ComparisonStats } from '../../monitor/index.ts';
@@ -18,7 +19,6 @@ import { beginsOwnCall, isOwnCall, type SupervisionCommand } from '../machines/c
 import type { CallKind } from '../machines/outcomes.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
-import { Wakeup } from '../membership/wakeup.ts';
 import { callLabel } from '../rules/index.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
 import { Comparisons } from './comparisons.ts';

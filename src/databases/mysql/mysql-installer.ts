@@ -1,9 +1,9 @@
 // Creates, replaces and removes the triggers of a reader in MariaDB and MySQL.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf } from '../shared/database-error.ts';
-import { WakeableSleep } from '../shared/pause.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { errorNumberOf } from './from-mysql2.ts';
@@ -210,7 +210,7 @@ export class MysqlInstaller {
       } catch (error) {
         if (errorNumberOf(error) !== LOCK_WAIT_TIMEOUT || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
-        await new WakeableSleep(clock).wait(delayMs, signal);
+        await pause(clock, delayMs, signal);
       }
     }
   }

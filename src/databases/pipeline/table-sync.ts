@@ -2,10 +2,9 @@
 // error. A new attempt relies on nothing but what the databases have stored.
 import type { RejectedRow, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { invalidOption, whenAborted } from '../../host/index.ts';
+import { invalidOption, Wakeup, whenAborted } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf } from '../shared/database-error.ts';
-import { WakeableSleep } from '../shared/pause.ts';
 import type { AllTables, TableMapping } from '../shared/table-options.ts';
 import {
   CUT_OVER_RULES,
@@ -65,7 +64,7 @@ const FINAL: readonly string[] = [
 export class TableSync implements AsyncDisposable {
   readonly #parts: TableSyncParts;
   readonly #status: StatusKeeper;
-  readonly #pause: WakeableSleep;
+  readonly #idle: Wakeup;
   readonly #requests: SyncRequests;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
@@ -76,7 +75,7 @@ export class TableSync implements AsyncDisposable {
   #failures = 0;
   #isPaused = false;
   /** Ends a pause, and the wait after an error. */
-  readonly #resumed: WakeableSleep;
+  readonly #resumed: Wakeup;
   /** Resolves when the step that is under way has ended, in whichever way. */
   #step: Promise<unknown> = Promise.resolve();
   readonly #observers = new Set<ChangeObserver>();
@@ -89,11 +88,11 @@ export class TableSync implements AsyncDisposable {
   constructor(parts: TableSyncParts) {
     this.#parts = parts;
     this.#status = new StatusKeeper(parts.clock, parts.all?.skipped ?? []);
-    this.#pause = new WakeableSleep(parts.clock);
-    this.#resumed = new WakeableSleep(parts.clock);
+    this.#idle = new Wakeup(parts.clock);
+    this.#resumed = new Wakeup(parts.clock);
     this.#requests = new SyncRequests(
       parts.clock,
-      () => this.#pause.wake(),
+      () => this.#idle.wake(),
       () => explainWait(this.#status.read()),
     );
   }
@@ -145,7 +144,7 @@ export class TableSync implements AsyncDisposable {
   async #watch(signal: AbortSignal): Promise<void> {
     const { logger, source, stream } = this.#parts;
     try {
-      await source.watch?.(() => this.#pause.wake(), signal);
+      await source.watch?.(() => this.#idle.wake(), signal);
     } catch (error) {
       logger.warn(
         { stream },
@@ -181,7 +180,7 @@ export class TableSync implements AsyncDisposable {
         // Tables are often altered during a pause, so the stream is reopened afterwards.
         session = undefined;
         this.#status.enter('paused');
-        await this.#resumed.wait(PAUSED_MS, signal);
+        await this.#resumed.pause(PAUSED_MS, signal);
         continue;
       }
       try {
@@ -192,7 +191,7 @@ export class TableSync implements AsyncDisposable {
         watchdog.stop();
         this.#failures = 0;
         if (this.#reopening.count === 0) this.#lastReason = '';
-        if (isIdle) await this.#pause.wait(pollMs, signal);
+        if (isIdle) await this.#idle.pause(pollMs, signal);
       } catch (error) {
         if (session?.failedCopy) this.#deferred = [...this.#deferred, session.failedCopy];
         session = undefined;
@@ -203,7 +202,7 @@ export class TableSync implements AsyncDisposable {
         const isFenced = this.#fail(error) === 'ERR_FENCED' && token !== undefined;
         const delayMs = retryDelayMs(++this.#failures, RETRY, Math.random());
         if (isFenced) await new Promise<void>((resolve) => whenAborted(signal, resolve));
-        else await this.#resumed.wait(delayMs, signal);
+        else await this.#resumed.pause(delayMs, signal);
       }
     }
     watchdog.end();
@@ -284,7 +283,7 @@ export class TableSync implements AsyncDisposable {
    */
   async pause(): Promise<void> {
     this.#isPaused = true;
-    this.#pause.wake();
+    this.#idle.wake();
     await this.#step;
     const isActive = this.#running !== undefined && this.#stopped === undefined;
     if (this.#isPaused && isActive) this.#status.enter('paused');

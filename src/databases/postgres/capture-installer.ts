@@ -2,9 +2,9 @@
 // removes them.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf, sqlStateOf } from '../shared/database-error.ts';
-import { WakeableSleep } from '../shared/pause.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { list, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
@@ -266,7 +266,7 @@ export class CaptureInstaller {
         const hasGivenWay = isLockTimeout(error) || causeStateOf(error) === DEADLOCK_DETECTED;
         if (!hasGivenWay || tries >= maxTries) throw error;
         const delayMs = retryDelayMs(tries, { firstMs: 200, maxMs: 2000 }, Math.random());
-        await new WakeableSleep(clock).wait(delayMs, signal);
+        await pause(clock, delayMs, signal);
       }
     }
   }

@@ -1,9 +1,9 @@
 // Errors of SQLite, and trying again while others use the database.
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { messageOf } from '../shared/database-error.ts';
-import { WakeableSleep } from '../shared/pause.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 
 /** Result codes, which `node:sqlite` reports as numbers. https://sqlite.org/rescode.html */
@@ -64,7 +64,7 @@ export async function inSqlite<T>(
       if (!isBusy(error) || tries === TRIES) throw sqliteError(database, error);
     }
     const delayMs = retryDelayMs(tries, { firstMs: 5, maxMs: 400 }, Math.random());
-    await new WakeableSleep(clock).wait(delayMs, signal);
+    await pause(clock, delayMs, signal);
   }
 }
 

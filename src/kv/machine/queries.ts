@@ -12,7 +12,7 @@ import { copyVersion } from './copy-version.ts';
 
 const MAX_LIMIT = 10_000;
 /** Roughly what a version takes besides its content and its texts. */
-const VERSION_BYTES = 300;
+const ANSWER_OVERHEAD_BYTES = 300;
 
 /** An answer, and roughly how many bytes its versions take. */
 export interface SizedAnswer {
@@ -53,7 +53,7 @@ export function answerPage(
 
 function bytesOf({ content, key, labels, reason = '' }: Version): number {
   const ofLabels = labels === undefined ? 0 : Object.entries(labels).join().length;
-  return VERSION_BYTES + key.length + reason.length + ofLabels + (content?.length ?? 0);
+  return ANSWER_OVERHEAD_BYTES + key.length + reason.length + ofLabels + (content?.length ?? 0);
 }
 
 function answerLockQuery(

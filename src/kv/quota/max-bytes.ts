@@ -6,7 +6,7 @@ import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Write, WriteCommand } from '../commands/commands.ts';
 import { MAX_BYTES_ADVICE } from '../commands/settings.ts';
 import type { KvState } from '../state/kv-state.ts';
-import { VERSION_BYTES } from '../state/retention.ts';
+import { COUNTED_OVERHEAD_BYTES } from '../state/retention.ts';
 import { lengthOf } from '../state/rows/parted-version.ts';
 import { growthOfWrite } from './growth.ts';
 
@@ -31,7 +31,7 @@ export function exceedsMaxBytes(
     const name = names[at] as string;
     const length = lengthAfter(state, write, name, received[at]);
     if (length !== undefined && growthOfWrite(state, write, command) !== 'data') continue;
-    addedBytes += length === undefined ? 0 : length + VERSION_BYTES;
+    addedBytes += length === undefined ? 0 : length + COUNTED_OVERHEAD_BYTES;
     addedBytes -= state.writer.currentBytesOf(name);
   }
   return addedBytes > 0 && state.writer.currentBytes + addedBytes > maxBytes;

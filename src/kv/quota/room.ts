@@ -4,7 +4,7 @@ import type { Quota } from '../../contracts/index.ts';
 import type { KvQuery } from '../commands/commands.ts';
 import { footprintOfWrites } from '../state/footprint.ts';
 import type { KvState } from '../state/kv-state.ts';
-import { VERSION_BYTES } from '../state/retention.ts';
+import { COUNTED_OVERHEAD_BYTES } from '../state/retention.ts';
 import { maxBytesQuota } from './max-bytes.ts';
 import type { MemoryQuota } from './memory-quota.ts';
 
@@ -16,7 +16,7 @@ export function exceededQuota(
 ): Quota | undefined {
   const { heapBytes, rowBytes, totalBytes } = footprintOfWrites(state, addedKeys, writtenBytes);
   const needed: Readonly<Record<string, number>> = {
-    maxBytes: addedKeys * VERSION_BYTES + addedBytes,
+    maxBytes: addedKeys * COUNTED_OVERHEAD_BYTES + addedBytes,
     heap: heapBytes,
     memory: totalBytes,
     rows: rowBytes,

@@ -17,10 +17,10 @@ import { lengthOf } from './rows/parted-version.ts';
 import type { RowCursor } from './rows/row.ts';
 import {
   BLOCK_BYTES,
+  BLOCK_OVERHEAD_BYTES,
   fromRowBlock,
   type RowBlock,
   toRowBlocks,
-  VERSION_BYTES,
 } from './rows/row-blocks.ts';
 import { block, readBlocks } from './snapshot-blocks.ts';
 import type { Forgotten } from './tombstones.ts';
@@ -181,7 +181,7 @@ function* inBlocks<T>(items: Iterable<T>, versionOf: (item: T) => Version): Gene
   let bytes = 0;
   for (const item of items) {
     some.push(item);
-    bytes += VERSION_BYTES + (lengthOf(versionOf(item)) ?? 0);
+    bytes += BLOCK_OVERHEAD_BYTES + (lengthOf(versionOf(item)) ?? 0);
     if (bytes < BLOCK_BYTES) continue;
     yield block(some);
     some = [];

@@ -10,7 +10,7 @@ import type { Forgotten } from './tombstones.ts';
  * What a version counts for `keepBytes` and `maxBytes`, besides its content. It determines the
  * state, so it must not follow the real size of a row.
  */
-export const VERSION_BYTES = 256;
+export const COUNTED_OVERHEAD_BYTES = 256;
 /** After this many tombstones, `forget` leaves the rest for the next command. */
 const MAX_PURGED = 4096;
 
@@ -158,5 +158,5 @@ export class Retention {
 }
 
 function bytesOf(row: RowCursor): number {
-  return row.contentBytes + VERSION_BYTES;
+  return row.contentBytes + COUNTED_OVERHEAD_BYTES;
 }

@@ -19,7 +19,7 @@ import {
   type VersionPosition,
   type WriteOrigin,
 } from './new-version.ts';
-import { type Retention, VERSION_BYTES } from './retention.ts';
+import { COUNTED_OVERHEAD_BYTES, type Retention } from './retention.ts';
 import { fitsCreatedAt } from './rows/extras.ts';
 import { NO_KEY } from './rows/hash-index.ts';
 import { lengthOf, withParts } from './rows/parted-version.ts';
@@ -201,7 +201,7 @@ export class VersionWriter {
   #bytesOfKey(id: number): number {
     const { rows } = this.#state;
     if (id === NO_KEY || rows.table.isDeleted(id)) return 0;
-    return rows.latest(id).contentBytes + VERSION_BYTES;
+    return rows.latest(id).contentBytes + COUNTED_OVERHEAD_BYTES;
   }
 
   /**
@@ -212,7 +212,8 @@ export class VersionWriter {
     const { hash, rows } = this.#state;
     const isDeletion = contentBytes === undefined;
     if (this.#currentBytes !== undefined) {
-      this.#currentBytes += (isDeletion ? 0 : contentBytes + VERSION_BYTES) - this.#bytesOfKey(id);
+      this.#currentBytes +=
+        (isDeletion ? 0 : contentBytes + COUNTED_OVERHEAD_BYTES) - this.#bytesOfKey(id);
     }
     const existed = id !== NO_KEY && !rows.table.isDeleted(id);
     if (id !== NO_KEY) this.#retention.supersede(id, rows.latest(id));

@@ -137,8 +137,8 @@ export class SessionCall<T> extends PendingCall<T> {
     if (known === undefined) return this.fail(cause);
     const { code, index, message, retryable } = known;
     // The leader calls these final, so that no session repeats them. The caller may try again.
-    const mayPass = code === 'ERR_QUOTA_EXCEEDED' || code === 'ERR_VERSION_UNSUPPORTED';
-    if (mayPass) return this.fail(this.#error(code, message, { cause }));
+    const isTransient = code === 'ERR_QUOTA_EXCEEDED' || code === 'ERR_VERSION_UNSUPPORTED';
+    if (isTransient) return this.fail(this.#error(code, message, { cause }));
     // A refusal by the log itself (it has an index) means that all sessions are in use. A full disk
     // needs people.
     const isTableFull = code === 'ERR_QUEUE_FULL' && index !== undefined;

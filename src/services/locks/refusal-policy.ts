@@ -52,8 +52,8 @@ export class RefusalPolicy {
     if (this.#streak?.kind !== kind) this.#streak = { kind, sinceMs: nowMs };
     const { sinceMs } = this.#streak;
     if (refusal.reason !== 'invalid') {
-      const mayPass = kind === 'full' && nowMs - Math.max(sinceMs, joinedMs()) < FULL_MS;
-      return { error: refusalError(refusal), isFinal: !(mayPass && this.#canWait) };
+      const isTransient = kind === 'full' && nowMs - Math.max(sinceMs, joinedMs()) < FULL_MS;
+      return { error: refusalError(refusal), isFinal: !(isTransient && this.#canWait) };
     }
     // The options were already validated, so the machine must be too old for the command.
     const error = versionError('locks need', KV_SINCE.locks, upgrade);

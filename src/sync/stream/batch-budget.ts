@@ -3,7 +3,7 @@ import type { Version } from '../../versions/index.ts';
 import type { BatchLimits } from './messages.ts';
 
 /** The approximate size of a version without its content. */
-const VERSION_BYTES = 100;
+const WIRE_OVERHEAD_BYTES = 100;
 /** A message may be 8 MiB long. The rest is reserved for the header. */
 const MAX_MESSAGE_BYTES = 7 * 1024 * 1024;
 /**
@@ -42,7 +42,7 @@ export class BatchBudget {
     const keys = this.#keys + versions.length;
     let [bytes, messageBytes] = [this.#bytes, this.#messageBytes];
     for (const version of versions) {
-      bytes += (version.content?.length ?? 0) + version.key.length + VERSION_BYTES;
+      bytes += (version.content?.length ?? 0) + version.key.length + WIRE_OVERHEAD_BYTES;
       messageBytes += messageBytesOf(version, roughBytesOf);
     }
     const isTooLong = messageBytes > MAX_MESSAGE_BYTES && maxBytes !== Number.POSITIVE_INFINITY;

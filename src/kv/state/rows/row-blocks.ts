@@ -12,7 +12,7 @@ import type { Traits } from './traits.ts';
 /** The target size of a block. */
 export const BLOCK_BYTES: number = 128 * 1024;
 /** What a version counts towards the size of a block as an object, besides its content. */
-export const VERSION_BYTES = 256;
+export const BLOCK_OVERHEAD_BYTES = 256;
 /** The length of a row is a u16. */
 const MAX_ROW_BYTES = 0xffff;
 
@@ -83,7 +83,7 @@ class BlockBuilder {
     } else {
       this.#endRun();
       this.#versions.push(row.version());
-      this.bytes += VERSION_BYTES + row.contentBytes;
+      this.bytes += BLOCK_OVERHEAD_BYTES + row.contentBytes;
     }
   }
 

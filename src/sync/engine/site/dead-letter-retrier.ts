@@ -75,9 +75,10 @@ export class DeadLetterRetrier {
       await this.#applier.applyDetached(from, versions, ids);
     } catch (error) {
       const { code } = error as Partial<CoxswainError>;
-      const mayPass = code === 'ERR_CONDITION' || code === 'ERR_QUEUE_FULL' || isOverQuota(error);
+      const isTransient =
+        code === 'ERR_CONDITION' || code === 'ERR_QUEUE_FULL' || isOverQuota(error);
       // After any other error, the rest would fail, too.
-      if (!mayPass && !isCausedByVersions(error)) throw error;
+      if (!isTransient && !isCausedByVersions(error)) throw error;
       if (heads.length > 1 && !isOverQuota(error)) {
         // Bisect: the group may be too large, and one bad version must not block the others.
         const half = heads.length >>> 1;
@@ -85,7 +86,7 @@ export class DeadLetterRetrier {
         return this.#retry(from, heads.slice(half));
       }
       for (const { dueMs, id } of left) {
-        const isFinal = dueMs === undefined && !mayPass;
+        const isFinal = dueMs === undefined && !isTransient;
         this.#retries.set(id, isFinal ? Number.POSITIVE_INFINITY : clock.wallMs() + RETRY_MS);
       }
       this.#onError(error);

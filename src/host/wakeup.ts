@@ -1,6 +1,6 @@
 // A pause that an event can end early.
-import type { Clock } from '../../contracts/index.ts';
-import { whenAborted } from '../../host/index.ts';
+import type { Clock } from '../contracts/index.ts';
+import { whenAborted } from './when-aborted.ts';
 
 export class Wakeup {
   readonly #clock: Pick<Clock, 'after'>;
