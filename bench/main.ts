@@ -22,6 +22,7 @@ import { registry } from './registry.ts';
 import { formatTable } from './report/table.ts';
 import { restart } from './restart.ts';
 import { RowRunner } from './rows/row-runner.ts';
+import { shared } from './shared.ts';
 import { snapshots } from './snapshots.ts';
 import { store } from './store.ts';
 import { sync } from './sync.ts';
@@ -48,6 +49,7 @@ const benches: readonly Bench[] = [
   cluster,
   failover,
   restart,
+  shared,
 ];
 
 async function main(): Promise<void> {

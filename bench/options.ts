@@ -10,7 +10,7 @@ export interface BenchOptions {
   readonly smoke: boolean;
   /** How often each row is measured. */
   readonly rounds: number;
-  /** The numbers of keys for the benches keys, clients, sync and reconcile. */
+  /** The numbers of keys for the benches keys, clients, sync, reconcile and shared. */
   readonly keys: readonly number[] | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
@@ -21,8 +21,8 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[cluster] [failover] [restart] [--smoke] [--rounds N] [--keys N,…] [--negentropy PATH] ' +
-  '[--json FILE]';
+  '[cluster] [failover] [restart] [shared] [--smoke] [--rounds N] [--keys N,…] ' +
+  '[--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { findAddresses } from './processes/addresses.ts';
+import { nextMessage } from './processes/next-message.ts';
 import { median } from './report/statistics.ts';
 import type { Cell, Table } from './report/table.ts';
 import type { MemberStarted, MemberWrites } from './restart/member.ts';
@@ -70,13 +71,6 @@ class MemberProcesses {
   kill(): void {
     for (const child of this.#running.values()) child.kill('SIGKILL');
   }
-}
-
-function nextMessage<T>(child: ChildProcess): Promise<T> {
-  return new Promise((resolve, reject) => {
-    child.once('message', (message) => resolve(message as T));
-    child.once('disconnect', () => reject(new Error('a member has ended by itself')));
-  });
 }
 
 async function withMembers<T>(ids: string, work: (all: MemberProcesses) => Promise<T>): Promise<T> {

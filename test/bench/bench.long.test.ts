@@ -69,6 +69,7 @@ describe('npm run bench -- --smoke', () => {
       'cluster',
       'failover',
       'restart',
+      'shared',
     ]);
     expect(output.options).toMatchObject({ smoke: true, rounds: 1 });
   });

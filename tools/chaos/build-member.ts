@@ -8,10 +8,10 @@ import { build } from 'esbuild';
 const fromHere = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 
 /** Builds into `folder`, and returns the path of the program. */
-export async function buildMember(folder: string): Promise<string> {
+export async function buildMember(folder: string, source = 'member-worker.ts'): Promise<string> {
   const outfile = join(folder, 'member.mjs');
   await build({
-    entryPoints: [fromHere('member-worker.ts')],
+    entryPoints: [fromHere(source)],
     outfile,
     bundle: true,
     sourcemap: 'inline',

@@ -9,6 +9,8 @@ export class Figures {
   lockCalls = 0;
   queuedLocks = 0;
   elections = 0;
+  /** How often a process began to run the member of a shared folder. */
+  takeovers = 0;
   rounds = 0;
   /** The number of keys whose history took too long to check. */
   undecided = 0;
@@ -61,6 +63,8 @@ export class Figures {
     const all = faults.reduce((sum, [, count]) => sum + count, 0);
     const [p50, p99] = [this.latency(0.5), this.latency(0.99)].map((ms) => ms.toFixed(1));
     const minutes = ((performance.now() - this.#startedAt) / 60_000).toFixed(1);
+    const changes =
+      this.takeovers > 0 ? `${this.takeovers} takeovers` : `${this.elections} elections`;
     return [
       `${minutes} minutes, ${this.rounds} rounds`,
       `${ok} commands acknowledged, ${unknown} with an unknown outcome, ${failed} refused`,
@@ -69,7 +73,7 @@ export class Figures {
         ? [`${this.lockCalls} calls of locks, ${this.queuedLocks} of them grants to Locks.run`]
         : []),
       `${all} faults: ${struck || 'none'}`,
-      `${this.elections} elections, longest outage ${(this.outageMs / 1000).toFixed(1)} s`,
+      `${changes}, longest outage ${(this.outageMs / 1000).toFixed(1)} s`,
       `latency of a command, faults included: ${p50} ms (p50), ${p99} ms (p99)`,
       ...(this.undecided > 0 ? [`${this.undecided} keys took too long to check`] : []),
     ];

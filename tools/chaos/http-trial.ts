@@ -10,11 +10,15 @@ import { becomes, type Trial } from './rounds.ts';
 import type { Site } from './site.ts';
 
 /** Most outages are shorter, but some commands must end with an unknown outcome. */
-const TIMEOUT_MS = 4000;
+export const CALL_TIMEOUT_MS = 4000;
 const PATIENTLY = { timeoutMs: 60_000 };
 
+/** With `connect`, the clients are the site's own, and `urls` are whatever that takes. */
+export type HttpSite = Pick<Site, 'find' | 'findings' | 'urls'> &
+  (Pick<Site, 'secret'> | { connect(urls: readonly string[]): ClusterClient });
+
 export class HttpTrial implements Trial {
-  readonly #site: Site;
+  readonly #site: HttpSite;
   readonly #figures: Figures;
   readonly #seed: number;
   readonly #consistency: 'linearizable' | 'local';
@@ -22,7 +26,7 @@ export class HttpTrial implements Trial {
   #callers: Promise<void>[] = [];
   #isRunning = false;
 
-  constructor(site: Site, figures: Figures, seed: number, canary: Canary | undefined) {
+  constructor(site: HttpSite, figures: Figures, seed: number, canary: Canary | undefined) {
     this.#site = site;
     this.#figures = figures;
     this.#seed = seed;
@@ -124,7 +128,8 @@ export class HttpTrial implements Trial {
   }
 
   #connect(name: 'admin' | 'app', urls: readonly string[]): ClusterClient {
+    if ('connect' in this.#site) return this.#site.connect(urls);
     const token = tokenOf(name, this.#site.secret);
-    return createClient({ urls, token, insecure: true, requestTimeoutMs: TIMEOUT_MS });
+    return createClient({ urls, token, insecure: true, requestTimeoutMs: CALL_TIMEOUT_MS });
   }
 }

@@ -1,5 +1,6 @@
 // npm run chaos: runs members in separate processes, on real disks and over TCP. It kills, pauses
 // and cuts them off, and worse, while clients write and read. `usage` lists the options.
+import { setTimeout } from 'node:timers/promises';
 import { runCommand } from '../sim/command.ts';
 import { commit } from '../sim/commit.ts';
 import { Figures } from './figures.ts';
@@ -9,6 +10,8 @@ import { isIsolated, runIsolated } from './namespaces.ts';
 import { type Options, readOptions, usage } from './options.ts';
 import { registersTrial } from './registers-trial.ts';
 import { playRound } from './rounds.ts';
+import { playShared } from './shared-run.ts';
+import { SharedSite } from './shared-site.ts';
 import { Site } from './site.ts';
 
 const MAX_STORM_MS = 15_000;
@@ -23,6 +26,7 @@ async function main(): Promise<number> {
   endWithParent();
   if (options.hasNamespaces && !isIsolated()) return runIsolated();
   const figures = new Figures();
+  if (options.isShared) return runShared(figures, options);
   const site = await Site.open({ ...options, figures });
   process.on('exit', () => site.close());
   await play(site, figures, options);
@@ -33,6 +37,20 @@ async function main(): Promise<number> {
   if (site.namespaces !== undefined) console.log(`${site.namespaces.dropped()} packets dropped`);
   if (site.findings.length > 0) printFindings(site, options);
   // Closes the site: see above.
+  process.exit(site.findings.length === 0 ? 0 : 1);
+}
+
+async function runShared(figures: Figures, options: Options): Promise<never> {
+  const site = new SharedSite();
+  process.on('exit', () => site.kill());
+  await site.open(options.members, options.canary, figures);
+  await playShared(site, figures, options);
+  const late = setTimeout(CLOSE_MS).then(() =>
+    site.find('a process was told to close, but did not'),
+  );
+  if (site.findings.length === 0) await Promise.race([site.close(), late]);
+  for (const line of figures.lines()) console.log(line);
+  if (site.findings.length > 0) printFindings(site, options);
   process.exit(site.findings.length === 0 ? 0 : 1);
 }
 
@@ -61,7 +79,7 @@ async function closeAll(site: Site): Promise<void> {
   if (difference !== undefined) site.find(difference);
 }
 
-function printFindings({ findings, root }: Site, { seed }: Options): void {
+function printFindings({ findings, root }: Site | SharedSite, { seed }: Options): void {
   for (const finding of findings) console.log(`\nFOUND ${finding}`);
   console.log(`\nseed ${seed}, commit ${commit()}`);
   console.log(`the list of faults, the output of the members and their folders are in ${root}`);

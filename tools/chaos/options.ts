@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from '../sim/command.ts';
 import { faults } from './faults.ts';
 import { type Canary, canaries } from './messages.ts';
+import { sharedFaults } from './shared-site.ts';
 
 export const usage = `npm run chaos -- OPTIONS
   --minutes N       how long, also a part of one (1)
@@ -11,6 +12,9 @@ export const usage = `npm run chaos -- OPTIONS
   --faults A,B      only these: ${Object.keys(faults).join(', ')}
   --http            the clients are those from coxswain/client, with keys and locks
   --namespaces      like --http, with each member in a network namespace (Linux, as root)
+  --shared          like --http, but the calls go through three processes on each member's folder;
+                    --members is 1 to 7 (1), and --faults are among these:
+                    ${Object.keys(sharedFaults).join(', ')}
   --canary NAME     plants a bug that must be found: ${canaries.join(', ')}`;
 
 const options = {
@@ -21,6 +25,7 @@ const options = {
   canary: { type: 'string' },
   http: { type: 'boolean' },
   namespaces: { type: 'boolean' },
+  shared: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
 
@@ -32,6 +37,7 @@ export interface Options {
   readonly canary: Canary | undefined;
   readonly isHttp: boolean;
   readonly hasNamespaces: boolean;
+  readonly isShared: boolean;
 }
 
 /** Undefined when help was requested. */
@@ -40,10 +46,14 @@ export function readOptions(): Options | undefined {
   if (values.help === true) return undefined;
   const minutes = Number(values.minutes ?? 1);
   if (!(minutes > 0)) throw new UsageError(`--minutes is ${values.minutes}; accepted: above 0`);
-  const members = wholeNumber('members', values.members) ?? 3;
-  if (members < 2 || members > 7) throw new UsageError(`--members is ${members}; accepted: 2 to 7`);
-  const families = values.faults?.split(',') ?? Object.keys(faults);
-  const stranger = families.find((family) => !(family in faults));
+  const isShared = values.shared === true;
+  const members = wholeNumber('members', values.members) ?? (isShared ? 1 : 3);
+  const [fewest, known] = isShared ? [1, sharedFaults] : [2, faults];
+  if (members < fewest || members > 7) {
+    throw new UsageError(`--members is ${members}; accepted: ${fewest} to 7`);
+  }
+  const families = values.faults?.split(',') ?? Object.keys(known);
+  const stranger = families.find((family) => !(family in known));
   if (stranger !== undefined) throw new UsageError(`there is no fault '${stranger}'`);
   const canary = canaries.find((name) => name === values.canary);
   if (values.canary !== undefined && canary === undefined) {
@@ -51,9 +61,10 @@ export function readOptions(): Options | undefined {
   }
   const hasNamespaces = values.namespaces === true;
   const isHttp = hasNamespaces || values.http === true;
+  if (isShared && isHttp) throw new UsageError('--shared excludes --http and --namespaces');
   if (canary !== undefined && canary !== 'stale-read' && isHttp === (canary === 'lost-write')) {
     throw new UsageError(`the canary '${canary}' works only ${isHttp ? 'without' : 'with'} --http`);
   }
   const seed = wholeNumber('seed', values.seed) ?? Math.floor(Date.now() / 1000);
-  return { minutes, seed, members, families, canary, isHttp, hasNamespaces };
+  return { minutes, seed, members, families, canary, isHttp, hasNamespaces, isShared };
 }

@@ -66,7 +66,7 @@ async function blow(site: Site, figures: Figures, { maxMs, seed }: Storm): Promi
 
 /** Checks a condition again and again. It is a finding if it is not met in time. */
 export async function becomes(
-  site: Site,
+  site: Pick<Site, 'find' | 'findings'>,
   isSo: () => Promise<boolean>,
   complaint: () => string,
 ): Promise<boolean> {
