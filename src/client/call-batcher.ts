@@ -41,13 +41,15 @@ export class CallBatcher {
   /** They go first, since they hold the sequence numbers that later commands may wait for. */
   readonly #repeats = new Deque<RemoteCall>();
   readonly #batches = new Set<readonly RemoteCall[]>();
+  readonly #maxRequests: number;
   #isScheduled = false;
   #isOpening = false;
   #failures = 0;
   #cancelPause: Cancel | undefined;
 
-  /** A batcher for commands has `openSession`. */
-  constructor(link: ClusterLink, openSession?: SessionOpener) {
+  /** A batcher for commands has `openSession`. With `keepsOrder`, no request overtakes another. */
+  constructor(link: ClusterLink, openSession?: SessionOpener, keepsOrder = false) {
+    this.#maxRequests = keepsOrder ? 1 : MAX_REQUESTS;
     this.#link = link;
     this.#openSession = openSession;
   }
@@ -86,7 +88,7 @@ export class CallBatcher {
 
   readonly #flush = (): void => {
     this.#isScheduled = false;
-    while (this.#cancelPause === undefined && this.#batches.size < MAX_REQUESTS) {
+    while (this.#cancelPause === undefined && this.#batches.size < this.#maxRequests) {
       const first = this.#peek()?.at(0);
       if (first === undefined) return;
       if (this.#openSession !== undefined && this.session === undefined) {

@@ -136,9 +136,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     const queries = new RemoteQueries(this.#link, read, this.#ended.signal);
     offerQueryFeed(this, queries);
     this.#reads = new CallBatcher(this.#link);
-    this.#writes = new CallBatcher(this.#link, (timeoutMs) => {
-      return this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;
-    });
+    const open = (timeoutMs: number) =>
+      this.#reads.add(new RemoteCall(OPEN, NO_BODY, timeoutMs)) as Promise<OpenedSession>;
+    // Code that was written for a member relies on the order of its writes.
+    this.#writes = new CallBatcher(this.#link, open, settings.socket !== undefined);
   }
 
   get leasesValid(): AbortSignal {

@@ -1,17 +1,18 @@
 // The member in the process that has the lock of a shared folder, from its start to its end.
 import type { CoxswainError } from '../../errors.ts';
-import { pause, systemClock, untilClosing } from '../../host/index.ts';
+import { backgroundClock, pause, systemClock, untilClosing } from '../../host/index.ts';
 import type { ApiHandler } from '../../http/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { MemberBackend } from '../member/member-backend.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import type { OptionPrints } from './option-prints.ts';
-import type { HolderPhase, Holding } from './process-state.ts';
-import { tryLock } from './socket-folder.ts';
+import { HEARTBEAT_MS, type HolderPhase, type Holding } from './process-state.ts';
+import { type SocketFolder, tryLock } from './socket-folder.ts';
 
 export interface HeldMemberParts {
   readonly settings: ClusterSettings & { readonly folder: string };
   readonly options: OptionPrints;
+  readonly sockets: Pick<SocketFolder, 'checkAnnounced'>;
   readonly phaseChanged: () => void;
 }
 
@@ -63,7 +64,8 @@ export class HeldMember {
     this.#enter('open');
     const prepared = () => this.#phase === 'open' && this.#enter('prepared');
     member.ready({}).then(prepared, () => undefined);
-    const fault = await untilClosing(signal, () => member.fault).catch(() => undefined);
+    const faults = () => Promise.race([member.fault, this.#watchSocket()]);
+    const fault = await untilClosing(signal, faults).catch(() => undefined);
     await this.#close(member);
     if (fault !== undefined) throw fault;
   }
@@ -102,6 +104,16 @@ export class HeldMember {
       this.#enter('blocked');
       if (!hasWaited) logger.warn({}, this.#explain());
       await pause(systemClock, BLOCKED_MS, signal);
+    }
+  }
+
+  /** A member that nobody can reach must not keep the folder. */
+  async #watchSocket(): Promise<Error | undefined> {
+    for (;;) {
+      await pause(backgroundClock, HEARTBEAT_MS, undefined);
+      if (this.#phase === 'leaving') return undefined;
+      const error = await this.#parts.sockets.checkAnnounced();
+      if (error !== undefined) return error;
     }
   }
 

@@ -31,6 +31,9 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     token: api.token,
     tokens: api.tokens,
     httpUrls: api.urls,
+    machines: supportedBy(settings)
+      .map(([name, version]) => `${name} ${version}`)
+      .sort(),
     settings: settings.kv,
     memoryBytes: settings.memoryBytes,
     backups: backups && [backups.everyMs, backups.keep, backups.timeoutMs],
@@ -67,17 +70,16 @@ export function compareOptions(own: OptionPrints, held: OptionPrints, pid: numbe
   );
 }
 
-/**
- * Throws ERR_VERSION_UNSUPPORTED, as the start of a member would. A machine that is written by hand
- * shows its version only when its factory is called, which is at a takeover.
- */
-export function requireVersions(
-  { factories, machines }: ClusterSettings,
-  inForce: MachineVersions,
-): void {
+/** Throws ERR_VERSION_UNSUPPORTED, as the start of a member would. */
+export function requireVersions(settings: ClusterSettings, inForce: MachineVersions): void {
+  requireMachines(supportedBy(settings), inForce);
+}
+
+/** A machine that is written by hand shows its version only at a takeover, when it is created. */
+function supportedBy({ factories, machines }: ClusterSettings): MachineVersions {
   const defined = [...machines].map(([name, { version }]) => [name, version] as const);
   const byHand = [...factories.keys()].map(
     (name) => [name, Number.POSITIVE_INFINITY, { hasDigest: false }] as const,
   );
-  requireMachines([...defined, ...byHand], inForce);
+  return [...defined, ...byHand];
 }

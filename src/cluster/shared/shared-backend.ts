@@ -23,7 +23,6 @@ import { SharedProposer } from './shared-proposer.ts';
 import { SocketFolder } from './socket-folder.ts';
 import { Succession } from './succession.ts';
 
-/** How long opening waits for the revision at which watches begin. */
 const GREETING_MS = 500;
 
 export class SharedBackend implements Backend {
@@ -44,6 +43,7 @@ export class SharedBackend implements Backend {
   /** Aborts when no call may wait for a member any longer. */
   readonly #ending = new AbortController();
   #running: Promise<void> | undefined;
+  #greeting: Promise<void> | undefined;
   #isOpen = false;
   #isLive = true;
   #reportFault: (fault: Error) => void = () => undefined;
@@ -124,6 +124,8 @@ export class SharedBackend implements Backend {
       return undefined;
     };
     await succession.waits.until(isReady, why, { signal, timeoutMs });
+    this.#greeting ??= this.#greet();
+    await this.#greeting;
   }
 
   beginClosing(): void {
@@ -161,10 +163,14 @@ export class SharedBackend implements Backend {
       return succession.isSettled || undefined;
     };
     await succession.waits.until(isSettled, () => '', { timeoutMs: Number.POSITIVE_INFINITY });
-    // Calls report their own errors.
-    await this.#client.ready({ timeoutMs: GREETING_MS }).catch(() => undefined);
+    if (!succession.isStuck) await this.#greet();
     this.#ending.signal.throwIfAborted();
     this.#isOpen = true;
+  }
+
+  /** Learns the revision at which watches begin. Calls report their own errors. */
+  #greet(): Promise<void> {
+    return this.#client.ready({ timeoutMs: GREETING_MS }).catch(() => undefined);
   }
 
   /** While other processes go on, the port in `http` goes on too, and is theirs in a moment. */

@@ -99,7 +99,7 @@ export class SharedHandler {
     for (let isLast = false; !isLast && (attempt === 'unsent' || isSafe); ) {
       await this.#awaitTakeover(untilMs);
       if (response.destroyed || response.headersSent) return;
-      if (succession.isStuck || succession.holding === undefined) break;
+      if (succession.isStuck || succession.phase === undefined) break;
       attempt = await this.#send({ request, response, options, isSafe });
       if (attempt === 'answered') return;
       isLast = systemClock.now() >= untilMs;
@@ -118,7 +118,7 @@ export class SharedHandler {
   async #awaitTakeover(untilMs: number): Promise<void> {
     const { succession } = this.#parts;
     const isOver = () => {
-      const phase = succession.holding?.phase;
+      const { phase } = succession;
       const isFirst = phase === 'open' && !succession.wasPrepared;
       return phase === 'prepared' || isFirst || succession.isStuck || undefined;
     };

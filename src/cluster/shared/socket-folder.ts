@@ -19,6 +19,7 @@ import {
   readlink,
   rename,
   rm,
+  stat,
   symlink,
 } from 'node:fs/promises';
 import type { Server } from 'node:net';
@@ -123,6 +124,21 @@ export class SocketFolder {
     } catch (cause) {
       throw diskError(`create a link in ${this.#path}`, cause);
     }
+  }
+
+  /** Resolves with an error if the link no longer leads to the socket of this process. */
+  async checkAnnounced(): Promise<CoxswainError | undefined> {
+    const link = join(this.#path, HOLDER);
+    const isLost = await Promise.all([readlink(link), stat(link)]).then(
+      ([target]) => target !== this.name,
+      // That it cannot be read for a moment does not prove that it is gone.
+      ({ code }: NodeJS.ErrnoException) => code === 'ENOENT',
+    );
+    if (!isLost) return undefined;
+    const message =
+      `files in ${this.#path} were deleted or replaced, so no process can reach this member. ` +
+      'Start this process again, and keep cleaning jobs out of that folder';
+    return new CoxswainError('ERR_TRANSPORT', message);
   }
 
   /** A socket that stays does no harm, so this never rejects. */

@@ -18,7 +18,13 @@ import {
   printOptions,
   requireVersions,
 } from './option-prints.ts';
-import { askProcess, HEARTBEAT_MS, type Holding, type ProcessState } from './process-state.ts';
+import {
+  askProcess,
+  HEARTBEAT_MS,
+  type HolderPhase,
+  type Holding,
+  type ProcessState,
+} from './process-state.ts';
 import type { SocketFolder } from './socket-folder.ts';
 
 const SILENT_MS = HEARTBEAT_MS + 1000;
@@ -74,9 +80,14 @@ export class Succession {
     return this.held?.state ?? this.#followed;
   }
 
+  /** Is cheaper than `holding`. */
+  get phase(): HolderPhase | undefined {
+    return (this.held ?? this.#followed)?.phase;
+  }
+
   /** True if the member is missing, and no takeover is under way. */
   get isStuck(): boolean {
-    return this.#trouble !== undefined || this.holding?.phase === 'blocked';
+    return this.#trouble !== undefined || this.phase === 'blocked';
   }
 
   /** Why the member is not ready. */
@@ -160,13 +171,13 @@ export class Succession {
   }
 
   async #hold(lock: FolderLock): Promise<void> {
-    const settings = this.#settings;
+    const [settings, sockets] = [this.#settings, this.#sockets];
     const phaseChanged = () => this.#changed();
-    const held = new HeldMember({ settings, options: this.#options, phaseChanged });
+    const held = new HeldMember({ settings, sockets, options: this.#options, phaseChanged });
     const isTakeover = this.#checked !== undefined;
     [this.held, this.#followed] = [held, undefined];
     try {
-      await this.#sockets.announce();
+      await sockets.announce();
       this.#changed();
       settings.logger.info({ isTakeover }, 'this process runs the member of the shared folder');
       // The next call reports a folder that cannot be read.
@@ -186,7 +197,7 @@ export class Succession {
 
   /** A holder has answered, or the member in this process has entered another phase. */
   #changed(): void {
-    const phase = this.holding?.phase;
+    const { phase } = this;
     [this.#trouble, this.#vacantSinceMs, this.#attempts] = [undefined, undefined, 0];
     this.isSettled ||= phase !== 'opening' && phase !== 'leaving';
     this.wasPrepared ||= phase === 'prepared';

@@ -229,3 +229,28 @@ test('a job says once that it cannot reach the cluster', async () => {
   await clock.advance(30_000);
   expect(lines).toEqual([expect.stringMatching(/cluster is unavailable.*no answer/)]);
 });
+
+test('closing withdraws the claim of a job whose answer has not arrived', async () => {
+  const { clock, clusterOn, leader, members, settled } = await backedWorld();
+  const node = members.node(leader);
+  let [isClosed, hasClaimed] = [false, false];
+  // As over a socket, a command takes a moment, and none is sent after closing.
+  const propose = async (command, options) => {
+    await new Promise((resolve) => clock.after(5, resolve));
+    if (isClosed) throw new CoxswainError('ERR_CLOSED', 'closed', { outcome: 'not-applied' });
+    const proposed = await node.propose(command);
+    if (command.type !== 'acquire' || hasClaimed) return proposed;
+    hasClaimed = true;
+    await once(options.signal, 'abort');
+    throw new CoxswainError('ERR_ABORTED', 'aborted', { outcome: 'unknown', retryable: true });
+  };
+  const proposer = { propose, read: (query, options) => node.read(query, options) };
+  const close = async () => {
+    isClosed = true;
+  };
+  const cluster = clusterOn(leader, { proposer, close });
+  cluster.every('report', 100, () => undefined);
+  await clock.until(() => hasClaimed);
+  await settled(cluster.close());
+  expect(await settled(clusterOn(leader).locks.holders('.every/report'))).toEqual([]);
+});

@@ -1,11 +1,21 @@
 // Several clusters on one folder: who runs the member, and what the others can do.
-import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join as joinPath } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
 import { changeSettings } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
+import { checkShared } from '../../../src/cluster/options/check-shared.ts';
 import { CheckedTotal, totalWith } from '../../support/front-door/hand-written.ts';
 import {
   allReady,
@@ -73,6 +83,21 @@ test('calls are applied exactly once while the member moves from process to proc
   await writing;
   expect(await holder.machines.bank.balance('ann')).toBe(paid);
   expect((await holder.keys('app').get('count'))?.version).toBe(set);
+});
+
+test('writes that are not awaited are applied in the order of their calls', async () => {
+  const { join } = await sharedFolder();
+  const [, other] = [await join(), await join()];
+  const keys = other.keys('app');
+  await keys.set('key', '');
+  const writes = [];
+  // A long request takes longer to arrive than a short one behind it.
+  for (const at of range(12)) {
+    writes.push(keys.set('key', 'x'.repeat(at % 2 === 0 ? 900_000 : 1)));
+    await new Promise(setImmediate);
+  }
+  const versions = (await Promise.all(writes)).map(({ version }) => version - 2);
+  expect(versions).toEqual(range(12));
 });
 
 test('a lock, a watch, live keys, a live query, a timer and a job survive a takeover', async () => {
@@ -228,6 +253,15 @@ test('the holder removes a socket at which nobody listens', async () => {
   await expect.poll(() => readdirSync(sockets), PATIENTLY).not.toContain('7-1-abcd');
 });
 
+test('a holder whose socket is deleted fails, and another process takes over', async () => {
+  const { join, options } = await sharedFolder();
+  const [holder, other] = [await join(), await join()];
+  const sockets = joinPath(options.data, 'processes');
+  rmSync(joinPath(sockets, readlinkSync(joinPath(sockets, 'holder'))));
+  await expect(holder.closed).rejects.toThrow(/were deleted or replaced/);
+  await other.keys('app').set('key', 1);
+});
+
 test('three members with two processes each: takeovers, and live from disk', async () => {
   const optionsOf = await listOf('abc');
   const node = { heartbeatMs: 20, electionTimeoutMs: [200, 400] };
@@ -244,7 +278,7 @@ test('three members with two processes each: takeovers, and live from disk', asy
     expect((await second[at].keys('flags').set('beta', at)).version).toBe(at + 2);
   }
   await second[0].keys('flags').get('beta');
-  for (const each of second) await each.close();
+  await Promise.all(second.map((each) => each.close()));
 
   const [, other] = [await join('a'), await join('a')];
   const flags = await other.live('flags');
@@ -258,6 +292,10 @@ test('three members with two processes each: takeovers, and live from disk', asy
   const codes = Promise.all(calls.map((call) => call.catch(({ code }) => code)));
   await other.close();
   expect(await codes).toEqual(Array(3).fill('ERR_CLOSED'));
+});
+
+test('the option is refused on Windows', () => {
+  expect(() => checkShared({ shared: true }, 'shared', 'win32')).toThrow(/Windows.*urls/);
 });
 
 test('the option is refused where no folder can be shared', async () => {
