@@ -135,7 +135,7 @@ function tableOf(rounds: readonly SharedRound[], processes: number, keys: number
     ],
     rows,
     notes: [
-      'to reach: none failed or applied twice; under 1000 ms in a reload, and 2000 ms after kill -9',
+      'to reach: none failed or applied twice; under 1000 ms in a reload, 2000 ms after kill -9',
       ...(codes.size === 0 ? [] : [`failed with: ${[...codes].join(', ')}`]),
     ],
   };

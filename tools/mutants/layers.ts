@@ -19,6 +19,7 @@ export const LAYERS = [
   'sync',
   'sites',
   'services',
+  'shared',
 ] as const;
 export type Layer = (typeof LAYERS)[number];
 
@@ -69,6 +70,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   sync: 180,
   sites: 240,
   services: 120,
+  shared: 180,
 };
 
 /** How many runs of several sites have to catch a bug. */
@@ -82,6 +84,7 @@ const OF_MACHINES =
   /^src\/(defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
 const OF_LIVE_QUERIES = /^src\/(live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
+const OF_SHARING = /^src\/cluster\/(shared\/|rules\/succession)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
 /**
@@ -94,6 +97,7 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_MACHINES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
+  if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/tcp/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
@@ -123,6 +127,7 @@ const TESTS = {
   tcp: ['test/unit/tcp', 'test/contracts/tcp'],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
   services: ['test/unit/services'],
+  shared: ['test/unit/cluster/shared-'],
 } as const;
 
 export async function runLayer(

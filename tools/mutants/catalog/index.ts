@@ -20,6 +20,7 @@ import { MEMBERSHIP } from './membership.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
 import { SESSIONS } from './sessions.ts';
+import { SHARED_FOLDER } from './shared-folder.ts';
 import { SITES } from './sites.ts';
 import { SNAPSHOTS } from './snapshots.ts';
 import { SNAPSHOTS_CORE } from './snapshots-core.ts';
@@ -42,6 +43,7 @@ export const CATALOG: readonly Mutant[] = [
   ...MACHINES,
   ...LARGE_MAP,
   ...HAND_WRITTEN,
+  ...SHARED_FOLDER,
   ...LIVE_QUERIES,
   ...TIMERS_AND_INPUTS,
   ...DRIVER,
