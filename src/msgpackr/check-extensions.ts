@@ -2,6 +2,7 @@
 // of msgpackr and extends a built-in class, values of that class may be decoded as something else.
 import { inspect } from 'node:util';
 import type { Packr as Packer } from 'msgpackr';
+import { ownView } from './own-view.ts';
 
 /** The name of a class whose encoding an extension can replace, or `BigInt` beyond 64 bits. */
 export type ExtensibleClass = string;
@@ -26,7 +27,7 @@ function sampleOf(name: ExtensibleClass): readonly [unknown, (readonly number[])
   if (name === 'Date') return [new Date(1), [0xd7, 0xff]];
   if (name === 'Set') return [new Set([1]), [0xd4, 0x73]];
   if (name === 'Buffer') return [Buffer.of(1), [0xc4, 1, 1]];
-  const { buffer } = new Uint8Array(8).fill(1);
-  const sample = name === 'ArrayBuffer' ? buffer : new (Reflect.get(globalThis, name))(buffer);
+  const bytes = new Uint8Array(8).fill(1);
+  const sample = name === 'ArrayBuffer' ? bytes.buffer : ownView(bytes, name);
   return [sample, [0xc7, 9, 0x74]];
 }

@@ -4,6 +4,7 @@ import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { ExtensibleClass } from './check-extensions.ts';
 import { type Escape, MARK } from './escapes.ts';
+import { ownView } from './own-view.ts';
 import { isReadOnly, strayKeyOf } from './read-only.ts';
 import { propertyStep, refusalText, shownKey } from './value-paths.ts';
 
@@ -227,13 +228,6 @@ function bare<T extends object>(value: T): T {
   if (key !== undefined)
     throw new RefusedPart(`has the property ${shownKey(key)} besides its contents`);
   return value;
-}
-
-/** The same bytes in a class from this realm, since msgpackr knows no other. */
-function ownView({ buffer, byteLength, byteOffset }: ArrayBufferView, name: string): unknown {
-  if (name === 'Buffer') return Buffer.from(buffer, byteOffset, byteLength);
-  const View = Reflect.get(globalThis, name) as typeof Int8Array;
-  return new View(buffer as ArrayBuffer, byteOffset, byteLength / (View.BYTES_PER_ELEMENT ?? 1));
 }
 
 function within(error: unknown, step: string): unknown {
