@@ -102,5 +102,7 @@ export class Project {
 
 /** `npm run` describes this repository in variables, which would mislead the project's own npm. */
 function isInherited(name: string): boolean {
-  return !/^(COXSWAIN_|NODE_ENV$|npm_(package|lifecycle|config_local_prefix))/.test(name);
+  return !/^(COXSWAIN_|NODE_ENV$|npm_(package|lifecycle|config_(local_prefix|loglevel)))/.test(
+    name,
+  );
 }

@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { blockWith } from '../guides.ts';
 import type { Host } from '../host.ts';
 
+/** `next dev` has no switch for its update check, but gives it up if the registry is no URL. */
+const NO_UPDATE_CHECK = 'npm_config_registry=http-none';
+
 export const vite: Host = {
   name: 'vite',
   title: 'Vite 8 with SSR',
@@ -37,7 +40,9 @@ export function nextHost(bundler: 'Turbopack' | 'webpack'): Host {
       await project.install({ next: '^16.5.3', react: '^19.3.1', 'react-dom': '^19.3.1' });
       const tryPage = async () => assert.match(await service.get('/'), /ticket \d+/);
 
-      const development = await service.start(`next dev ${flag} --hostname 127.0.0.1`);
+      const development = await service.start(
+        `${NO_UPDATE_CHECK} next dev ${flag} --hostname 127.0.0.1`,
+      );
       await tryPage();
       await service.editCode();
       await tryPage();
@@ -71,9 +76,9 @@ export const nest: Host = {
   async run(project, service) {
     project.copy('nest');
     await project.install({
-      '@nestjs/common': '^12.7.0',
-      '@nestjs/core': '^12.7.0',
-      '@nestjs/platform-express': '^12.7.0',
+      '@nestjs/common': '^12.6.0',
+      '@nestjs/core': '^12.6.0',
+      '@nestjs/platform-express': '^12.6.0',
       '@types/node': '^20.19.0',
       'reflect-metadata': '^0.2.2',
       rxjs: '^7.8.2',

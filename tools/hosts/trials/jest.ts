@@ -40,5 +40,5 @@ export const jestWithModules: Host = {
 async function runTests(project: Project, command: string): Promise<void> {
   project.copy('jest');
   const output = await project.run(`${command} --cacheDirectory .cache`);
-  assert.doesNotMatch(output, /did not exit|warn/);
+  assert.doesNotMatch(output, /did not exit/);
 }

@@ -36,7 +36,11 @@ test(
 test(
   "a machine keeps values from the realm of Node.js, and answers with those of the test's",
   async () => {
-    const own = { map: new Map([[1n, new Set(['a'])]]), at: new Date(5), list: [{}] };
+    const own = {
+      map: new Map([[1n, new Set(['a'])]]),
+      at: new Date(5),
+      list: [Float64Array.of(1.5)],
+    };
     const cluster = await openCluster({ data: ':memory:', machines });
     try {
       for (const owner of [own, deserialize(serialize(own))]) {
