@@ -1,6 +1,7 @@
 // Creates conflicts of every type between a few contents, as a detector finds them.
 import { inspect } from 'node:util';
 import { type Conflict, ConflictDetector } from '../../conflicts/index.ts';
+import { AnswerCopier } from '../../node/index.ts';
 import { createStamp, type Stamp, type Version } from '../../versions/index.ts';
 
 /** Contents that a resolver may not expect. */
@@ -18,7 +19,7 @@ export const ODD_CONTENTS: readonly unknown[] = [
  */
 export function conflictsOf(contents: readonly unknown[]): readonly Conflict<unknown>[] {
   // Each side gets its own copy: equal contents are not the same object.
-  const copy = () => [...structuredClone(contents), undefined];
+  const copy = () => [...copyOf(contents), undefined];
   const first = stampOf('a@1', 1);
   const bases = copy().map((content, at) => versionOf(content, at, first));
   const [sources, targets] = [copy(), copy()];
@@ -36,6 +37,11 @@ export function conflictsOf(contents: readonly unknown[]): readonly Conflict<unk
       }),
     ),
   );
+}
+
+/** Under Jest, `structuredClone` returns objects from another realm, which equal no others. */
+export function copyOf<T>(value: T): T {
+  return new AnswerCopier().copy(value);
 }
 
 /** The same conflict, as the other site finds it. */

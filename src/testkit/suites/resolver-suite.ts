@@ -7,7 +7,7 @@ import {
 } from '../../conflicts/index.ts';
 import { isThenable } from '../../host/index.ts';
 import { Sandbox } from '../simulator/index.ts';
-import { conflictsOf, describe, ODD_CONTENTS, turned } from './conflict-samples.ts';
+import { conflictsOf, copyOf, describe, ODD_CONTENTS, turned } from './conflict-samples.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
 
 /** The values with which `resolverSuite` tests a resolver, and what it may expect. */
@@ -70,7 +70,7 @@ const NEEDED: Readonly<Partial<Record<Decision<unknown>['type'], string>>> = {
 async function keepsConflicts({ conflicts, make }: ResolverFixture): Promise<void> {
   const resolver = make();
   await checkEach(conflicts(), async (conflict) => {
-    const before = structuredClone(conflict);
+    const before = copyOf(conflict);
     await decide(resolver, conflict);
     expectEqual(conflict, before, 'the resolver has changed the conflict');
   });

@@ -2,6 +2,8 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { openCluster } from 'coxswain/cluster';
+import { resolvers } from 'coxswain/conflicts';
+import { resolverSuite } from 'coxswain/testkit';
 import { exercise } from './exercise.js';
 import { startJobs } from './jobs.js';
 import { Tickets } from './machines.js';
@@ -53,3 +55,9 @@ test(
   },
   PATIENCE_MS,
 );
+
+describe('a resolver that merges', () => {
+  const onOverlap = resolvers.lastWriterWins();
+  const cases = resolverSuite(() => resolvers.threeWayJson({ onOverlap }), { converges: true });
+  for (const { name, run } of cases) test(name, run, PATIENCE_MS);
+});
