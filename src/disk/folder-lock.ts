@@ -177,7 +177,9 @@ function noWayToLock(path: string, cause: unknown): CoxswainError {
         'be loaded. Put flock (util-linux or BusyBox) on the PATH, or'
       : 'this system has no command flock, and the package level, which stands in for it, ' +
         'cannot be loaded. Install it, and';
-  const bundle = 'keep level out of your bundle (esbuild: --external:level)';
+  const bundle =
+    'keep level out of your bundle (esbuild: --external:level; ' +
+    "Next.js: serverExternalPackages: ['coxswain'])";
   const text = `could not lock ${dirname(path)}: ${advice} ${bundle}`;
   return new CoxswainError('ERR_STORE_FAILED', text, { cause });
 }

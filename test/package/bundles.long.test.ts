@@ -15,7 +15,7 @@ const withoutPeers: Plugin = {
   setup(bundler) {
     bundler.onLoad({ filter: /pooling.(managed-cache|resource-pool)\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      const contents = source.replace(/import\('(lru-cache|tarn)'\)/, "import('./absent/$1')");
+      const contents = source.replace(/'(lru-cache|tarn)'\)\.catch/, "'./absent/$1').catch");
       return { contents, loader: 'ts' };
     });
   },

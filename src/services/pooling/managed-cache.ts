@@ -118,7 +118,9 @@ export class ManagedCache<V> {
     checkOptions(call, options, RULES);
     checkArgument(`${call}: load`, options.load, FUNCTION);
     const { max = 10_000, maxBytes } = options;
-    const { LRUCache } = await import('lru-cache').catch(missingPeer(call, 'lru-cache', 11));
+    const { LRUCache } = await import(/* turbopackOptional: true */ 'lru-cache').catch(
+      missingPeer(call, 'lru-cache', 11),
+    );
     const limits = maxBytes === undefined ? { max } : { max, maxSize: maxBytes };
     return new ManagedCache(new LRUCache<string, CacheEntry<V>>(limits), { ...options });
   }

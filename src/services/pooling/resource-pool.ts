@@ -91,7 +91,9 @@ export class ResourcePool<R> implements AsyncDisposable {
     const { clock = systemClock, create, destroy, maxAgeMs = Infinity, min = 0 } = options;
     const { idleMs = 30_000, max = Math.max(10, min), validate = () => true } = options;
     checkArgument(`${call}: max`, max, wholeNumber(Math.max(1, min)));
-    const tarn = await import('tarn').catch(missingPeer(call, 'tarn', 3));
+    const tarn = await import(/* turbopackOptional: true */ 'tarn').catch(
+      missingPeer(call, 'tarn', 3),
+    );
     const { waitMs = DEFAULT_WAIT_MS } = options;
     const mistakes = new HostMistakes(silentLogger);
     const pool = new tarn.Pool<PooledResource<R>>({

@@ -31,7 +31,8 @@ export function nextHost(bundler: 'Turbopack' | 'webpack'): Host {
       project.copy('next');
       project.write('cluster.js', blockWith('hot-reload', 'function getCluster'));
       project.write('instrumentation.js', blockWith('platforms', 'function register'));
-      project.write('next.config.js', blockWith('platforms', 'serverExternalPackages'));
+      const settings = blockWith('platforms', 'serverExternalPackages');
+      project.write('next.config.js', settings);
       project.edit(
         'instrumentation.js',
         'process.exit',
@@ -48,6 +49,8 @@ export function nextHost(bundler: 'Turbopack' | 'webpack'): Host {
       await tryPage();
       await development.stop();
 
+      // On Linux, the package also works inside the bundle.
+      rmSync(join(project.folder, 'next.config.js'));
       const data = join(project.folder, 'unused');
       await project.run(`next build ${flag}`, { COXSWAIN_DATA: data });
       assert.ok(!existsSync(data), 'the build has opened a cluster');
@@ -57,7 +60,7 @@ export function nextHost(bundler: 'Turbopack' | 'webpack'): Host {
       await service.call();
       await service.stop(production);
 
-      project.edit('next.config.js', '{', "{ output: 'standalone',");
+      project.write('next.config.js', settings.replace('{', "{ output: 'standalone',"));
       await project.run(`next build ${flag}`);
       // The standalone server must find everything in its own folder.
       rmSync(join(project.folder, 'node_modules'), { recursive: true });
