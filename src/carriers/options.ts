@@ -1,5 +1,6 @@
 // The options of HttpCarrier and their validation.
-import { checkBoolean, checkKnown, checkObject, checkText, invalidOption } from '../host/index.ts';
+import { checkBoolean, checkObject, checkText, invalidOption } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 
 /** The options of `HttpCarrier`. */
 export interface HttpCarrierOptions {

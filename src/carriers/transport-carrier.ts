@@ -10,7 +10,8 @@ import type {
   Transport,
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { checkFunctions, checkKnown, checkObject, systemClock } from '../host/index.ts';
+import { checkFunctions, checkObject, systemClock } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
 import { FrameClient } from './frame-client.ts';
 import { FrameSender } from './frame-sender.ts';

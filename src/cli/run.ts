@@ -1,6 +1,7 @@
 // Finds the command, parses its arguments, and turns errors into messages and exit codes.
 import { parseArgs } from 'node:util';
 import { CoxswainError, printable } from '../errors.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import {
   type CliCommand,
   type CommandExit,
@@ -137,7 +138,7 @@ function checkUnique(flags: readonly string[]): void {
 }
 
 async function fail(error: unknown, name: string, { complain }: Terminal): Promise<CommandExit> {
-  const message = printable(error instanceof Error ? error.message : String(error));
+  const message = printable(messageOf(error));
   if (!(error instanceof CoxswainError)) {
     const isUsage = error instanceof CommandUsageError;
     await complain(

@@ -13,6 +13,7 @@ import {
 } from '../http/protocol/index.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
+import { wasClosed } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { offerQueryFeed } from '../live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
@@ -195,11 +196,12 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   }
 
   async #close(): Promise<void> {
-    const error = closed();
+    const error = wasClosed('the client');
     const briefly = (work: () => unknown) =>
-      withDeadline({ clock: systemClock, ms: CLOSING_MS, late: closed }, work).catch(
-        () => undefined,
-      );
+      withDeadline(
+        { clock: systemClock, ms: CLOSING_MS, late: () => wasClosed('the client') },
+        work,
+      ).catch(() => undefined);
     await briefly(() => this.feed.beginClosing());
     this.#isEnded = true;
     this.#ended.abort(error);
@@ -225,7 +227,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   #callOf(kind: number, value: unknown, options: WaitOptions | undefined): RemoteCall {
     const { signal, timeoutMs = this.#timeoutMs } = options ?? {};
     const outcome = 'not-applied';
-    if (this.#isEnded) throw closed();
+    if (this.#isEnded) throw wasClosed('the client');
     if (signal?.aborted === true) {
       const details = { outcome, retryable: true, cause: signal.reason } as const;
       throw new CoxswainError('ERR_ABORTED', 'the signal was aborted before the call', details);
@@ -241,10 +243,6 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     const { code, message } = tooLarge('call', MAX_CALL_BYTES);
     throw new CoxswainError(code, message, { outcome });
   }
-}
-
-function closed(): CoxswainError {
-  return new CoxswainError('ERR_CLOSED', 'the client was closed', { outcome: 'not-applied' });
 }
 
 function leasesLost(): CoxswainError {

@@ -2,13 +2,14 @@
 import { isAscii } from 'node:buffer';
 import { printable } from '../errors.ts';
 import { FUNCTION } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat } from './formats/format.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
-import { invalid, MAX_FILE_BYTES, quoted } from './tree.ts';
+import { MAX_FILE_BYTES, quoted } from './tree.ts';
 
 /** The options of `exportKeys`. */
 export interface ExportOptions extends ConfigKeys {
@@ -57,7 +58,9 @@ export async function exportPieces(options: ExportOptions): Promise<readonly Buf
     const piece = Buffer.from((pieces.length === 0 ? start : between) + syntax.print(values, warn));
     bytes += piece.length;
     if (bytes > MAX_FILE_BYTES) {
-      throw invalid(`the keys of ${namespace} take over 64 MiB: export one prefix at a time`);
+      throw invalidArgument(
+        `the keys of ${namespace} take over 64 MiB: export one prefix at a time`,
+      );
     }
     pieces.push(piece);
   }

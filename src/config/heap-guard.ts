@@ -6,7 +6,7 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { readMemoryLimits } from '../kv/index.ts';
-import { invalid } from './tree.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** Shares of the heap's limit. The gap between them keeps collections rare. */
 const COLLECT_ABOVE = 0.85;
@@ -40,7 +40,7 @@ export class HeapGuard {
     if (oldGenerationUsed() + bytes <= this.#limitBytes * REFUSE_ABOVE) return;
     const heap = `this process's heap of ${Math.round(this.#limitBytes / 2 ** 20)} MiB`;
     const advice = `${this.#advice}, or raise --max-old-space-size`;
-    throw invalid(`${this.#subject} does not fit into ${heap}: ${advice}`);
+    throw invalidArgument(`${this.#subject} does not fit into ${heap}: ${advice}`);
   }
 }
 

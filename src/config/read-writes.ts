@@ -1,13 +1,14 @@
 // Reads a whole file into writes, and validates each before any is sent.
 import { createReadStream } from 'node:fs';
 import { checkCommand, type Write } from '../kv/index.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeText } from './decode-text.ts';
 import { entriesOf } from './entries.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat } from './formats/format.ts';
 import type { HeapGuard } from './heap-guard.ts';
 import type { ConfigKeys } from './options.ts';
-import { invalid, LineError, MAX_FILE_BYTES, quoted } from './tree.ts';
+import { LineError, MAX_FILE_BYTES, quoted } from './tree.ts';
 
 /** The file that `importKeys` reads. It needs `file`, or `content` and `format`. */
 export interface ConfigSource {
@@ -34,7 +35,7 @@ export async function readWrites(
 ): Promise<FileWrites> {
   const { content, file, format, namespace, prefix = '' } = options;
   if (file === undefined && (content === undefined || format === undefined)) {
-    throw invalid("importKeys needs the option 'file', or both 'content' and 'format'");
+    throw invalidArgument("importKeys needs the option 'file', or both 'content' and 'format'");
   }
   const name = file ?? 'the content';
   const syntax = await loadSyntax(format ?? formatOf(name));
@@ -50,7 +51,7 @@ export async function readWrites(
     return { writes, verbatim };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
-    throw invalid(`${name}, line ${error.line}: ${error.message}`);
+    throw invalidArgument(`${name}, line ${error.line}: ${error.message}`);
   }
 }
 
@@ -60,7 +61,7 @@ async function readWhole(
 ): Promise<string | Uint8Array> {
   const tooLarge = `${name} is larger than 64 MiB: split it`;
   if (typeof source === 'string' || ArrayBuffer.isView(source)) {
-    if (Buffer.byteLength(source) > MAX_FILE_BYTES) throw invalid(tooLarge);
+    if (Buffer.byteLength(source) > MAX_FILE_BYTES) throw invalidArgument(tooLarge);
     return source;
   }
   const chunks: Uint8Array[] = [];
@@ -72,9 +73,9 @@ async function readWhole(
       chunks.push(Buffer.from(chunk));
     }
   } catch (cause) {
-    throw invalid(`${name} cannot be read: ${(cause as Error).message}`, cause);
+    throw invalidArgument(`${name} cannot be read: ${(cause as Error).message}`, cause);
   }
-  if (length > MAX_FILE_BYTES) throw invalid(tooLarge);
+  if (length > MAX_FILE_BYTES) throw invalidArgument(tooLarge);
   return Buffer.concat(chunks);
 }
 

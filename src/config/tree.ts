@@ -1,6 +1,5 @@
 // The contents of a file in any format, with the line of each name, and the rules that all formats
 // share.
-import { CoxswainError } from '../errors.ts';
 
 export type Tree = TreeLeaf | TreeList | TreeMap;
 
@@ -35,10 +34,6 @@ export class LineError extends Error {
     super(message);
     this.line = line;
   }
-}
-
-export function invalid(message: string, cause?: unknown): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied', cause });
 }
 
 /** Quotes a name for a message, and shortens a long one. */

@@ -1,5 +1,6 @@
 // Asks a resolver for a decision and checks the answer. An error names the resolver that failed.
 import { CoxswainError } from '../errors.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import { checkResolver } from './check-resolver.ts';
 import type { Conflict } from './conflict.ts';
 import type { ConflictResolver, DeterministicResolver, Resolution } from './resolver.ts';
@@ -65,6 +66,6 @@ function isResolution<V>(answer: unknown): answer is Resolution<V> {
 
 function failure(name: string, cause: unknown): CoxswainError {
   if (cause instanceof CoxswainError && cause.code === 'ERR_RESOLVER') return cause;
-  const message = `the resolver ${name} failed: ${cause instanceof Error ? cause.message : cause}`;
+  const message = `the resolver ${name} failed: ${messageOf(cause)}`;
   return new CoxswainError('ERR_RESOLVER', message, { cause });
 }

@@ -11,7 +11,8 @@ import {
   plainLogFiles,
   type Stores,
 } from '../disk/index.ts';
-import { checkKnown, checkObject } from '../host/index.ts';
+import { checkObject } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { loadChecksum } from '../lib/checksum.ts';
 import { FileLogStore } from './file-log-store.ts';
 import { openVoteFile } from './vote-file.ts';

@@ -45,7 +45,6 @@ export {
   checkBoolean,
   checkFunctions,
   checkInteger,
-  checkKnown,
   checkMember,
   checkObject,
   checkText,

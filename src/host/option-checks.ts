@@ -1,8 +1,9 @@
 // Checks that many options need. Each error names the option, its value and what is accepted.
 import { inspect } from 'node:util';
 import type { Member } from '../contracts/index.ts';
-import { CoxswainError } from '../errors.ts';
+import type { CoxswainError } from '../errors.ts';
 import { isPlainObject, withoutCredentials } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** An error shows at most this many characters of the refused value. */
 const MAX_SHOWN = 200;
@@ -19,9 +20,7 @@ export function invalidOption(name: string, value: unknown, accepted: string): C
     maxStringLength: 80,
   });
   const clipped = shown.length > MAX_SHOWN ? `${shown.slice(0, MAX_SHOWN)}…` : shown;
-  return new CoxswainError('ERR_INVALID_OPTION', `${name} is ${clipped}; accepted: ${accepted}`, {
-    outcome: 'not-applied',
-  });
+  return invalidArgument(`${name} is ${clipped}; accepted: ${accepted}`);
 }
 
 /** Returns a copy for an error to show, down to `depth` levels of lists and objects. */
@@ -64,19 +63,6 @@ export function checkFunctions(name: string, value: unknown, methods: readonly s
   );
   if (missing.length > 0) {
     throw invalidOption(name, value, `an object with the methods ${methods.join(', ')}`);
-  }
-}
-
-/** Throws if `value` has an unknown property. The error shows its name after `prefix`. */
-export function checkKnown(prefix: string, value: object, known: readonly string[]): void {
-  for (const name of Object.keys(value)) {
-    if (known.includes(name)) continue;
-    const path = prefix.endsWith('.') ? prefix : '';
-    const accepted = `the options ${known.map((each) => path + each).join(', ')}`;
-    // The option may be a secret with a misspelt name.
-    const given: unknown = Reflect.get(value, name);
-    const isText = [given].flat().some((each) => typeof each === 'string');
-    throw invalidOption(prefix + name, isText ? HIDDEN : given, accepted);
   }
 }
 

@@ -2,6 +2,7 @@
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isObject, type Rule } from '../lib/check-arguments.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import { pathStep } from './path-step.ts';
 import { isThenable } from './thenable.ts';
 
@@ -27,7 +28,7 @@ export function checkBySchema<Out>(
   root: string,
 ): Out | Promise<Out> {
   const threw = (cause: unknown): never => {
-    const text = clip(cause instanceof Error ? cause.message : String(cause));
+    const text = clip(messageOf(cause));
     throw invalidInput(`${subject}: the schema of the ${root} threw: ${text}`, cause);
   };
   const open = (result: SchemaResult<Out>): Out => {

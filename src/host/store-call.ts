@@ -1,5 +1,6 @@
 // Calls a store. Whatever the store throws becomes an error with a code.
 import { CoxswainError } from '../errors.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 
 /** Passes on the errors that a store may raise; all others become ERR_STORE_FAILED. */
 export async function storeCall<T>(what: string, call: () => Promise<T>): Promise<T> {
@@ -12,8 +13,7 @@ export async function storeCall<T>(what: string, call: () => Promise<T>): Promis
 
 export function storeError(what: string, cause: unknown): CoxswainError {
   if (cause instanceof CoxswainError && isOfStore(cause)) return cause;
-  const text = cause instanceof Error ? cause.message : String(cause);
-  const message = `the log store failed to ${what}: ${text}`;
+  const message = `the log store failed to ${what}: ${messageOf(cause)}`;
   return new CoxswainError('ERR_STORE_FAILED', message, { cause, outcome: 'unknown' });
 }
 

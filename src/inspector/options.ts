@@ -6,13 +6,13 @@ import type { Clock } from '../contracts/index.ts';
 import {
   checkBoolean,
   checkFunctions,
-  checkKnown,
   checkObject,
   checkText,
   checkToken,
   invalidOption,
 } from '../host/index.ts';
 import type { KvMachine } from '../kv/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import type { AlertManager, MachineStats, SyncMonitor } from '../monitor/index.ts';
 import type { MetricsSnapshot, NodeEvents, NodeStatus } from '../node/index.ts';
 import type { ConflictStore } from '../sync/index.ts';

@@ -10,7 +10,8 @@ import {
   type Stores,
   type System,
 } from '../disk/index.ts';
-import { checkKnown, checkObject } from '../host/index.ts';
+import { checkObject } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { loadChecksum } from '../lib/checksum.ts';
 import { LevelLogStore } from './level-log-store.ts';
 import { nodeSystem } from './node-system.ts';

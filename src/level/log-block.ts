@@ -10,6 +10,7 @@ import type { ReplayedRun } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { ByteReader, ByteWriter, plainView } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 
 export interface BlockHead {
@@ -103,8 +104,7 @@ export function decodeBlock(sequence: number, value: Uint8Array, checksum: Check
     });
     return { ...block, runs };
   } catch (cause) {
-    const text = cause instanceof Error ? cause.message : String(cause);
-    const message = `block ${sequence} of the log is damaged: ${text}`;
+    const message = `block ${sequence} of the log is damaged: ${messageOf(cause)}`;
     throw new CoxswainError('ERR_STORE_CORRUPT', message, { cause });
   }
 }

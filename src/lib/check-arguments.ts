@@ -1,6 +1,7 @@
 // Checks the arguments that callers pass. An unknown option is refused, because a misspelt one
 // would otherwise be ignored silently.
-import { CoxswainError } from '../errors.ts';
+import type { CoxswainError } from '../errors.ts';
+import { invalidArgument } from './error-helpers.ts';
 
 export interface Rule {
   readonly accepted: string;
@@ -84,8 +85,24 @@ export function oneOf(...choices: readonly string[]): Rule {
  */
 export function checkArgument(name: string, value: unknown, { accepted, accepts }: Rule): void {
   if (accepts(value)) return;
-  const message = `${name} is ${textOf(value)}; accepted: ${accepted}`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(`${name} is ${textOf(value)}; accepted: ${accepted}`);
+}
+
+/**
+ * Throws if `value` has an unknown property. `prefix` is a call, as in `close: `, or a path, as in
+ * `limits.`.
+ */
+export function checkKnown(prefix: string, value: object, known: readonly string[]): void {
+  for (const name of Object.keys(value)) {
+    if (!known.includes(name)) throw unknownOption(prefix, name, known);
+  }
+}
+
+/** The value is not shown, since it may be a secret under a misspelt name. */
+function unknownOption(prefix: string, name: string, known: readonly string[]): CoxswainError {
+  const [call, path] = prefix.endsWith('.') ? ['', prefix] : [prefix, ''];
+  const accepted = known.map((each) => path + each).join(', ');
+  return invalidArgument(`${call}there is no option '${path}${name}'; accepted: ${accepted}`);
 }
 
 /**
@@ -96,11 +113,7 @@ export function checkOptions(call: string, options: unknown, rules: Rules): void
   checkArgument(`${call}: options`, options, { accepted: 'an object', accepts: isObject });
   for (const name of Object.keys(options as object)) {
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
-    if (rule === undefined) {
-      const accepted = Object.keys(rules).join(', ');
-      const message = `${call}: there is no option '${name}'; accepted: ${accepted}`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
-    }
+    if (rule === undefined) throw unknownOption(`${call}: `, name, Object.keys(rules));
     const value: unknown = Reflect.get(options as object, name);
     if (value !== undefined) checkArgument(`${call}: ${name}`, value, rule);
   }

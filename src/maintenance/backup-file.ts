@@ -9,7 +9,8 @@ import {
   decodeBackupHead,
   encodeIdentity,
 } from '../formats/index.ts';
-import { type OpenStorage, refused } from './stored-member.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
+import type { OpenStorage } from './stored-member.ts';
 
 /** The magic number and the length of the head are at the beginning. */
 const START_BYTES = 64;
@@ -19,7 +20,8 @@ export async function backupFile(path: string): Promise<OpenStorage | undefined>
   const found = await stat(path).catch(() => undefined);
   if (found === undefined || found.isDirectory()) return undefined;
   // A backup is read more than once, and opening a pipe would wait for its writer.
-  if (!found.isFile()) throw refused(`${path} is no regular file: save the backup in one first`);
+  if (!found.isFile())
+    throw invalidArgument(`${path} is no regular file: save the backup in one first`);
   const file = await open(path, 'r').catch((cause: unknown) => {
     throw diskError(`open ${path}`, cause);
   });
@@ -27,7 +29,8 @@ export async function backupFile(path: string): Promise<OpenStorage | undefined>
     const start = new Uint8Array(START_BYTES);
     const { bytesRead } = await file.read(start, 0, START_BYTES, 0);
     const bytes = backupHeadBytes(start.subarray(0, bytesRead));
-    if (bytes === undefined) throw refused(`${path} is neither a member's folder nor a backup`);
+    if (bytes === undefined)
+      throw invalidArgument(`${path} is neither a member's folder nor a backup`);
     const head = new Uint8Array(bytes);
     const { bytesRead: found } = await file.read(head, 0, bytes, 0);
     const decoded = await decodeBackupHead(head.subarray(0, found));
@@ -54,7 +57,7 @@ function storageOf(path: string, head: BackupHead, contentAt: number, bytes: num
     lastTimeMs: 0,
   };
   const refuse = async (): Promise<never> => {
-    throw refused(`${path} is a backup, and can only be read`);
+    throw invalidArgument(`${path} is a backup, and can only be read`);
   };
   const close = async (): Promise<void> => undefined;
   const log: LogStore = {

@@ -2,6 +2,7 @@
 
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { CoxswainError, type ErrorCode, printable } from '../errors.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import { backup } from './backup.ts';
 import { convert } from './convert.ts';
 import { dump } from './dump.ts';
@@ -106,7 +107,7 @@ export async function runCommandLine(
     const open = await memberFolder(folder, complain);
     return await command.run({ path: folder, open }, given, print);
   } catch (cause) {
-    const message = printable(cause instanceof Error ? cause.message : String(cause));
+    const message = printable(messageOf(cause));
     if (cause instanceof UsageError) await complain(`${message}\n\n${usage}`);
     else if (cause instanceof CoxswainError) await complain(`${cause.code}: ${message}\n`);
     // An uncaught error would end the process with 1, which says that the folder is damaged.

@@ -9,9 +9,10 @@ import type { LogEntry, LogStore, Storage, StoredLog } from '../contracts/index.
 import { type DiskSystem, diskError, type Files } from '../disk/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { FileStorage } from '../file/index.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { checkSound } from './copy-member.ts';
 import { Findings } from './findings.ts';
-import { readEntries, refused } from './stored-member.ts';
+import { readEntries } from './stored-member.ts';
 import { inspect } from './verify.ts';
 
 const VOTE = 'vote';
@@ -62,7 +63,7 @@ async function checkSource(folder: string, source: Storage): Promise<StoredLog> 
   const { stored } = await inspect(source, findings);
   checkSound(folder, findings.list);
   if (stored?.meta !== undefined) return stored;
-  throw refused(`no member has used ${folder}: open a new folder with FileStorage instead`);
+  throw invalidArgument(`no member has used ${folder}: open a new folder with FileStorage instead`);
 }
 
 /** The files for FileStorage, whose vote file has another name until all is done. */

@@ -3,13 +3,15 @@ import { chown, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogPosition } from '../contracts/index.ts';
 import { checkFolder, diskError, diskSystem, type System } from '../disk/index.ts';
-import { checkBoolean, checkKnown, checkObject } from '../host/index.ts';
+import { checkBoolean, checkObject } from '../host/index.ts';
 import { LevelStorage } from '../level/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { backupFile } from './backup-file.ts';
 import { convertFolder, replaceVote } from './convert-folder.ts';
 import { sourceOf } from './folder.ts';
 import { kindOf } from './folder-kind.ts';
-import { openMember, refused } from './stored-member.ts';
+import { openMember } from './stored-member.ts';
 
 /** The options of `convert`. */
 export interface ConvertOptions {
@@ -45,7 +47,7 @@ export async function convert(folder: string, options: ConvertOptions = {}): Pro
   checkBoolean('remove', remove);
   const open = await sourceOf(folder);
   if ((await backupFile(folder)) !== undefined) {
-    throw refused(`${folder} is a backup in one file, and no folder of a member`);
+    throw invalidArgument(`${folder} is a backup in one file, and no folder of a member`);
   }
   const isNew = (await kindOf(folder, diskSystem.files)) === 'level';
   if (isNew) await convertWith(folder, undefined);

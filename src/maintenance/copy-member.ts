@@ -3,13 +3,13 @@
 import type { HardState, LogEntry, Storage } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { chainOf, encodeIdentity, type StoreIdentity } from '../formats/index.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { type Finding, Findings } from './findings.ts';
 import {
   type OpenStorage,
   type OpenTarget,
   openMember,
   readEntries,
-  refused,
   type StoredMember,
 } from './stored-member.ts';
 import { inspect, verify } from './verify.ts';
@@ -59,7 +59,7 @@ async function write(
   const [there, to] = await openMember(open);
   try {
     if ((there.identity ?? there.snapshot) !== undefined || there.log.last.index > 0) {
-      throw refused('the new store is not empty; accepted: an empty one');
+      throw invalidArgument('the new store is not empty; accepted: an empty one');
     }
     for (const { header, id, index, term } of snapshot === undefined ? [] : chainOf(snapshot)) {
       const info = { id, index, term, header: changes.header(header) };
@@ -84,7 +84,7 @@ function checkOriginal(member: StoredMember | undefined): Original {
   if (member !== undefined && identity !== undefined && member.log.last.index > 0) {
     return { ...member, identity };
   }
-  throw refused('the store is empty: there is nothing to copy');
+  throw invalidArgument('the store is empty: there is nothing to copy');
 }
 
 /** Throws the first finding. */

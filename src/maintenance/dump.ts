@@ -1,7 +1,8 @@
 // Reads the entries of a log in a form for people.
 import type { Codec, LogEntry } from '../contracts/index.ts';
 import { msgpack } from '../formats/index.ts';
-import { checkInteger, checkKnown, checkObject } from '../host/index.ts';
+import { checkInteger, checkObject } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { decodeBody } from './entry-body.ts';
 import { type MemberStore, sourceOf } from './folder.ts';
 import { openMember, readEntries } from './stored-member.ts';

@@ -1,6 +1,7 @@
 // Collects everything that is wrong with a store, with advice for each problem.
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { storeCall } from '../host/index.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import { isLocked } from './stored-member.ts';
 
 /** A problem that `verify` has found. */
@@ -37,7 +38,7 @@ export class Findings {
   }
 
   add(cause: unknown): void {
-    const problem = cause instanceof Error ? cause.message : String(cause);
+    const problem = messageOf(cause);
     if (this.#found.size === MAX_FINDINGS) return;
     const code = cause instanceof CoxswainError ? cause.code : 'ERR_STORE_FAILED';
     this.#found.set(problem, { code, problem, advice: adviceOn(code) });

@@ -6,9 +6,10 @@ import { diskSystem, type FolderLock } from '../disk/index.ts';
 import { type CoxswainError, printable } from '../errors.ts';
 import { FileStorage } from '../file/index.ts';
 import { invalidOption } from '../host/index.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { backupFile } from './backup-file.ts';
 import { openReadOnly } from './read-only-folder.ts';
-import { type OpenStorage, type OpenTarget, refused } from './stored-member.ts';
+import type { OpenStorage, OpenTarget } from './stored-member.ts';
 
 /**
  * The path of a folder that `FileStorage` or `LevelStorage` has written, or of a file that
@@ -39,7 +40,7 @@ export async function memberFolder(
   const backup = await backupFile(path);
   if (backup !== undefined) return backup;
   const names = await list(path);
-  if (!isOfMember(names)) throw refused(await whyNoMember(path, names));
+  if (!isOfMember(names)) throw invalidArgument(await whyNoMember(path, names));
   return async () => {
     let lock: FolderLock | undefined;
     try {
@@ -90,7 +91,7 @@ export async function targetOf(to: MemberStore): Promise<OpenTarget> {
   // The host's function may accept something else.
   if (typeof to !== 'string') return () => to();
   const name = (await list(to)).find((each) => !NOTHING.includes(each));
-  if (name !== undefined) throw refused(`${to} is not empty: it contains ${name}`);
+  if (name !== undefined) throw invalidArgument(`${to} is not empty: it contains ${name}`);
   return (source) => source.openNew?.(to) ?? FileStorage.open(to);
 }
 
@@ -105,6 +106,6 @@ async function list(path: string): Promise<readonly string[]> {
   } catch (cause) {
     const { code, message } = cause as { code?: string; message?: string };
     if (code === 'ENOENT') return [];
-    throw refused(`${path} cannot be read as a folder: ${message}`);
+    throw invalidArgument(`${path} cannot be read as a folder: ${message}`);
   }
 }

@@ -14,7 +14,8 @@ import {
   type MembersEntry,
   newIncarnation,
 } from '../formats/index.ts';
-import { checkKnown, checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
+import { checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { type CopyChanges, copyMember, type Original } from './copy-member.ts';
 import { type MemberStore, sourceOf, targetOf } from './folder.ts';
 import { lastTimeOf } from './stored-member.ts';

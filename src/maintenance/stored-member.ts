@@ -70,11 +70,6 @@ export function isLocked(cause: unknown): boolean {
   return cause instanceof CoxswainError && cause.code === 'ERR_STORE_LOCKED';
 }
 
-/** The error for a request that cannot be carried out. Nothing was changed. */
-export function refused(message: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
-}
-
 /** The most entries, and the most bytes, in one read. */
 const MAX_READ_ENTRIES = 4096;
 const MAX_READ_BYTES = 1024 * 1024;

@@ -3,13 +3,12 @@ import type { Clock, Logger, MachineCodec, MemberId, StateMachine } from '../con
 import { CoxswainError } from '../errors.ts';
 import {
   checkInteger,
-  checkKnown,
   checkObject,
   invalidOption,
   isThenable,
   systemClock,
 } from '../host/index.ts';
-import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import {
   type Limits,
   type NodeStatus,

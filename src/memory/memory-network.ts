@@ -12,7 +12,8 @@ import type {
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isSameCluster, isSameName } from '../formats/index.ts';
-import { checkKnown, checkObject, invalidOption, systemClock } from '../host/index.ts';
+import { checkObject, invalidOption, systemClock } from '../host/index.ts';
+import { checkKnown } from '../lib/check-arguments.ts';
 import { createPrng, nextFloat, type Prng } from '../lib/prng.ts';
 
 /**

@@ -18,7 +18,6 @@ import {
   callListeners,
   checkBoolean,
   checkInteger,
-  checkKnown,
   checkObject,
   checkText,
   claimMachine,
@@ -26,7 +25,7 @@ import {
   invalidOption,
   offerStateChanges,
 } from '../host/index.ts';
-import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import { Engine } from './engine.ts';
 import { type BackupTarget, runBackup, watchTarget } from './machine/backing-up.ts';
 import { closingGrace } from './machine/closing-grace.ts';

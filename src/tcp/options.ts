@@ -5,14 +5,13 @@ import {
   checkBoolean,
   checkFunctions,
   checkInteger,
-  checkKnown,
   checkObject,
   guardLogger,
   invalidOption,
   parseAddress,
   systemClock,
 } from '../host/index.ts';
-import { MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
 import {
   type CertificateSource,
   type Certificates,

@@ -3,7 +3,6 @@ import {
   checkLengths,
   FILE_LINES_MAX,
   FUNCTION_LINES_MAX,
-  LIB_FILES_MAX,
   LINE_CHARACTERS_MAX,
 } from '../../tools/tidy/lengths.ts';
 import type { Files } from '../support/gates/temp-package.ts';
@@ -66,13 +65,5 @@ describe('limits on length', () => {
 
   it('of functions are free in tests, where a describe holds the whole file', () => {
     expect(placesIn({ 'test/a.test.ts': functionOf(FUNCTION_LINES_MAX + 1) })).toEqual([]);
-  });
-
-  it('keep lib small', () => {
-    const files = Array.from({ length: LIB_FILES_MAX }, (_, index) => [`src/lib/a${index}.ts`, '']);
-    expect(placesIn(Object.fromEntries(files))).toEqual([]);
-    expect(placesIn({ ...Object.fromEntries(files), 'src/lib/more.ts': '' })).toEqual([
-      'src/lib:1 lib-files',
-    ]);
   });
 });

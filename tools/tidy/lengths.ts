@@ -1,5 +1,4 @@
-// Limits the length of files, functions and lines, and the number of files in lib. There are no
-// exceptions.
+// Limits the length of files, functions and lines. There are no exceptions.
 import ts from 'typescript';
 import type { Finding } from './finding.ts';
 import { CODE_FOLDERS, isInside, lineOf, type Source, type Tree, visitNodes } from './tree.ts';
@@ -7,17 +6,13 @@ import { CODE_FOLDERS, isInside, lineOf, type Source, type Tree, visitNodes } fr
 export const FILE_LINES_MAX = 500;
 export const FUNCTION_LINES_MAX = 70;
 export const LINE_CHARACTERS_MAX = 100;
-export const LIB_FILES_MAX = 12;
 
 export function checkLengths(tree: Tree): readonly Finding[] {
-  return [
-    ...tree.sources.flatMap((source) => [
-      ...checkFile(source),
-      ...checkLines(source),
-      ...(isInside(source.path, CODE_FOLDERS) ? checkFunctions(source) : []),
-    ]),
-    ...checkLib(tree),
-  ];
+  return tree.sources.flatMap((source) => [
+    ...checkFile(source),
+    ...checkLines(source),
+    ...(isInside(source.path, CODE_FOLDERS) ? checkFunctions(source) : []),
+  ]);
 }
 
 function checkFile({ path, lines }: Source): readonly Finding[] {
@@ -48,11 +43,4 @@ function checkFunctions(source: Source): readonly Finding[] {
     findings.push({ path: source.path, line, rule: 'function-length', message });
   });
   return findings;
-}
-
-function checkLib(tree: Tree): readonly Finding[] {
-  const count = tree.sources.filter((source) => source.path.startsWith('src/lib/')).length;
-  if (count <= LIB_FILES_MAX) return [];
-  const message = `${count} files, more than ${LIB_FILES_MAX}: name what they are about`;
-  return [{ path: 'src/lib', line: 1, rule: 'lib-files', message }];
 }

@@ -3,9 +3,8 @@ import type { AnyMachine } from '../../combined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, SCHEMA } from '../../host/index.ts';
 import { isObject, withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 import { checkMachine } from '../../node/index.ts';
-import { invalid } from '../options/variables.ts';
-import { textOf } from './envelopes.ts';
 import type { MachineFactory } from './machine-factory.ts';
 
 /** A fact about machine objects, not state of the module: each goes with its machine. */
@@ -41,14 +40,14 @@ async function productOf(name: string, factory: MachineFactory): Promise<unknown
   try {
     return await factory();
   } catch (cause) {
-    const message = `the factory in machines.${name} threw: ${textOf(cause)}`;
+    const message = `the factory in machines.${name} threw: ${messageOf(cause)}`;
     throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied', cause });
   }
 }
 
 function checkProduct(option: string, product: unknown): AnyMachine {
   if (isFromDefineMachine(product)) {
-    throw invalid(
+    throw invalidArgument(
       `the factory in ${option} returns a machine from defineMachine, which needs no factory: ` +
         'pass the result of defineMachine itself, as in machines: { bank: Bank }',
     );
@@ -67,16 +66,18 @@ function checkProduct(option: string, product: unknown): AnyMachine {
     machine.input === undefined &&
     SCHEMA.accepts(Reflect.get(machine.constructor ?? {}, 'input'))
   ) {
-    throw invalid(`the schema of ${name} is static: declare input as a property of the instance`);
+    throw invalidArgument(
+      `the schema of ${name} is static: declare input as a property of the instance`,
+    );
   }
   if (machine.lastApplied !== undefined) {
-    throw invalid(
+    throw invalidArgument(
       `${name} has lastApplied. A machine that stores its state itself needs a log of its own: ` +
         'pass it to RaftNode.open',
     );
   }
   if (!TAKEN.has(machine)) return machine;
-  throw invalid(
+  throw invalidArgument(
     `the factory in ${option} returns a machine that has been used before, so commands would be ` +
       'applied to it twice. Create a new one at each call, as in () => new Total()',
   );

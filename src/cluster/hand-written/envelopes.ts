@@ -8,6 +8,7 @@ import { CoxswainError } from '../../errors.ts';
 import { msgpack } from '../../formats/index.ts';
 import { pathStep } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 
 export const PROPOSE = 'propose';
 export const READ = 'read';
@@ -64,7 +65,7 @@ export class Envelopes {
       path += step[0];
       part = step[1];
     }
-    return `${path.slice(0, MAX_PATH_LENGTH).replace(/\p{Surrogate}/gu, '')}: ${textOf(cause)}`;
+    return `${path.slice(0, MAX_PATH_LENGTH).replace(/\p{Surrogate}/gu, '')}: ${messageOf(cause)}`;
   }
 
   #refusedIn(value: unknown): readonly [step: string, part: unknown] | undefined {
@@ -84,8 +85,4 @@ export class Envelopes {
       return step;
     }
   }
-}
-
-export function textOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
 }

@@ -20,9 +20,10 @@ import {
 import { CoxswainError } from '../../errors.ts';
 import { andThen, checkBySchema, isThenable } from '../../host/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
-import { Envelopes, PROPOSE, READ, textOf } from './envelopes.ts';
+import { Envelopes, PROPOSE, READ } from './envelopes.ts';
 
 type Untyped = StateMachine<unknown, unknown, unknown, unknown>;
 export type Eventually<T> = T | PromiseLike<T>;
@@ -224,7 +225,7 @@ export class HandWrittenMachine {
   }
 
   #fault(method: string, cause: unknown): Error {
-    const message = `${method} of the machine '${this.name}' failed: ${textOf(cause)}`;
+    const message = `${method} of the machine '${this.name}' failed: ${messageOf(cause)}`;
     return new CoxswainError('ERR_STATE_MACHINE', message, { cause, outcome: 'unknown' });
   }
 }

@@ -7,6 +7,7 @@ import type {
   CapturePurpose,
   FunctionMachine,
 } from '../../defined/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 
 /**
  * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it,
@@ -71,6 +72,6 @@ export function captureWhole(machine: Instance): CapturedState {
 }
 
 function failed(error: unknown): CapturedState {
-  const fault = error instanceof Error ? error.message : String(error);
+  const fault = messageOf(error);
   return { items: 0, heapBytes: 0, externalBytes: 0, fault, digest: 'failed', chunks: [] };
 }

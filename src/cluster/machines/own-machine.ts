@@ -21,6 +21,7 @@ import {
 } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat } from '../../lib/prng.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
@@ -283,7 +284,7 @@ export class OwnMachine {
   }
 
   #suspend(cause: unknown, index: number): void {
-    const text = cause instanceof Error ? cause.message : String(cause);
+    const text = messageOf(cause);
     const message = `the machine '${this.name}' is suspended since entry ${index}: ${text}`;
     this.suspension = new CoxswainError('ERR_STATE_MACHINE', message, { cause, index });
     this.#parts.observer()?.suspended(this, this.suspension);

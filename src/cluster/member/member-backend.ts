@@ -36,6 +36,7 @@ import { closeNode } from './close-node.ts';
 import { Endpoints } from './endpoints.ts';
 import { machineStats } from './machine-stats.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
+import { NOT_ADDED, nodeLogger } from './node-logger.ts';
 import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { prepare } from './prepare.ts';
 import { ProcessClaim } from './process-claim.ts';
@@ -43,10 +44,6 @@ import { serveMachines } from './serve-machines.ts';
 import { Sites } from './sites.ts';
 
 const POLL_MS = 100;
-const NOT_ADDED =
-  'it waits for the leader to add it, which needs a majority of the members, and this member in ' +
-  "the leader's list. The leader logs why it refuses a member. If a majority has lost its " +
-  'disks, use `npx coxswain log recover`';
 
 export class MemberBackend implements Backend {
   readonly proposer: Backend['proposer'];
@@ -260,8 +257,8 @@ export class MemberBackend implements Backend {
   ): Promise<MemberNode & ListedNode> {
     const { clock, logger, sites } = this;
     const stateMachine = this.#machine;
-    const nodeLogger = forNode(logger, this.#settings.listed.length);
-    const own = { ...this.#settings.node, stateMachine, clock, logger: nodeLogger };
+    const forNode = nodeLogger(logger, this.#settings.listed.length);
+    const own = { ...this.#settings.node, stateMachine, clock, logger: forNode };
     const node = await RaftNode.open({ ...options, ...own }).catch((error: unknown) => {
       throw withNameAdvice(error, this.#label, options.cluster);
     });
@@ -365,8 +362,8 @@ export class MemberBackend implements Backend {
   #explain(): string {
     const { node } = this;
     if (node === undefined) return this.#started?.discovery?.explain() ?? 'it is starting';
-    const reason = this.#lastFailure?.message ?? 'it waits for a leader';
-    return isWaitingToBeAdded(reason) ? NOT_ADDED : reason;
+    if (this.#lastFailure === undefined) return 'it waits for a leader';
+    return node.status().waitsToBeAdded ? NOT_ADDED : this.#lastFailure.message;
   }
 }
 
@@ -397,18 +394,4 @@ function withNameAdvice(error: unknown, label: FolderLabel | undefined, name: st
       : `the folder was restored as the cluster ${JSON.stringify(label.name)}, but was opened as ` +
         `${JSON.stringify(name)}. Give its name ${how}`;
   return new CoxswainError('ERR_WRONG_CLUSTER', message, { cause: error });
-}
-
-/** The node advises a call of `changeMembers`, which the leader makes by itself here. */
-function isWaitingToBeAdded(reason: unknown): boolean {
-  return typeof reason === 'string' && reason.includes('waits to be added');
-}
-
-/** An even number of voters is only a step on the way to a list whose length is odd. */
-function forNode(logger: Logger, listed: number): Logger {
-  const warn = (fields: { readonly reason?: unknown }, message: string) => {
-    if (listed % 2 === 1 && message.startsWith('an even number')) logger.info(fields, message);
-    else logger.warn(isWaitingToBeAdded(fields.reason) ? { reason: NOT_ADDED } : fields, message);
-  };
-  return { ...logger, warn };
 }

@@ -13,8 +13,9 @@ import {
   MILLISECONDS,
   type Rules,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { ClusterOptions } from './options.ts';
-import { BACKUP_VARIABLES, type Environment, invalid } from './variables.ts';
+import { BACKUP_VARIABLES, type Environment } from './variables.ts';
 
 export type BackupSettings = Pick<BackupScheduleOptions, 'everyMs' | 'keep' | 'timeoutMs' | 'to'>;
 
@@ -33,13 +34,13 @@ export function checkBackups(
   if (given !== undefined) checkOptions('backups', given, RULES);
   else if (!Object.values(BACKUP_VARIABLES).some((name) => env[name]?.trim())) return undefined;
   if (given?.to !== undefined && given.folder !== undefined) {
-    throw invalid('backups has both folder and to; remove one');
+    throw invalidArgument('backups has both folder and to; remove one');
   }
   const required = (field: keyof typeof BACKUP_VARIABLES) => {
     const variable = BACKUP_VARIABLES[field];
     const text = env[variable]?.trim();
     if (given?.[field] !== undefined) return given[field];
-    if (!text) throw invalid(`backups: ${field} is missing; pass it, or set ${variable}`);
+    if (!text) throw invalidArgument(`backups: ${field} is missing; pass it, or set ${variable}`);
     const value = field !== 'folder' && /^\d+$/.test(text) ? Number(text) : text;
     checkArgument(variable, value, RULES[field] ?? BACKUP_FOLDER);
     return value;

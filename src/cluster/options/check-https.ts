@@ -1,12 +1,13 @@
 // Checks the option `https`.
 import { createSecureContext } from 'node:tls';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { ClusterOptions, ServerCertificate } from './options.ts';
-import { invalid } from './variables.ts';
 
 /** Returns a function that reads the current certificate. Both throw ERR_INVALID_OPTION. */
 export function checkHttps({ http, https }: ClusterOptions): (() => ServerCertificate) | undefined {
   if (https === undefined) return undefined;
-  if (http === undefined) throw invalid('https needs a port: set the option http or COXSWAIN_HTTP');
+  if (http === undefined)
+    throw invalidArgument('https needs a port: set the option http or COXSWAIN_HTTP');
   const read = (): ServerCertificate => {
     try {
       const { cert, key, ...others } = typeof https === 'function' ? https() : https;
@@ -17,7 +18,9 @@ export function checkHttps({ http, https }: ClusterOptions): (() => ServerCertif
       return { cert, key };
     } catch (error) {
       const accepted = 'a certificate and its private key, as the contents of PEM files';
-      throw invalid(`https cannot be used: ${(error as Error).message}; accepted: ${accepted}`);
+      throw invalidArgument(
+        `https cannot be used: ${(error as Error).message}; accepted: ${accepted}`,
+      );
     }
   };
   read();

@@ -2,9 +2,9 @@
 import type { AnyDefinedMachine } from '../../defined/index.ts';
 import { checkText, invalidOption, isThenable } from '../../host/index.ts';
 import { withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { MachineFactory } from '../hand-written/machine-factory.ts';
 import type { OwnMachines } from './options.ts';
-import { invalid } from './variables.ts';
 
 export interface MachineSettings {
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
@@ -31,13 +31,13 @@ function checkFactory(option: string, given: unknown): MachineFactory {
   if (typeof given === 'function') {
     const isClass = /^class\b[^(]/.test(Function.prototype.toString.call(given));
     if (!isClass && !INSTANCE.accepts(given.prototype)) return given as MachineFactory;
-    throw invalid(
+    throw invalidArgument(
       `${option} is a class: pass a factory, as in () => new ${given.name || 'Total'}()`,
     );
   }
   if (INSTANCE.accepts(given) || isThenable(given)) {
     const what = isThenable(given) ? 'a promise' : 'an instance';
-    throw invalid(
+    throw invalidArgument(
       `${option} is ${what}, but each member needs a machine of its own: pass a factory, as in ` +
         '() => new Total(), or the result of defineMachine',
     );

@@ -1,11 +1,12 @@
 // Checks the option `node`. A member with an empty folder opens its node only once it has heard the
 // others, and a mistake should not wait for that.
 import { CoxswainError } from '../../errors.ts';
-import { checkKnown, checkObject } from '../../host/index.ts';
+import { checkObject } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { checkNodeOptions } from '../../node/index.ts';
 import type { ClusterNodeOptions } from './options.ts';
-import { invalid } from './variables.ts';
 
 const NAMES = [
   'heartbeatMs',
@@ -51,11 +52,11 @@ export function checkNode(
       address: 'a',
     });
   } catch (error) {
-    throw error instanceof CoxswainError ? invalid(`node: ${error.message}`) : error;
+    throw error instanceof CoxswainError ? invalidArgument(`node: ${error.message}`) : error;
   }
   if (snapshotParts === undefined) return given;
   if ((given.snapshot?.maxParts ?? snapshotParts) !== snapshotParts) {
-    throw invalid('snapshotParts and node.snapshot.maxParts differ: give only one of them');
+    throw invalidArgument('snapshotParts and node.snapshot.maxParts differ: give only one of them');
   }
   return { ...given, snapshot: { ...given.snapshot, maxParts: snapshotParts } };
 }

@@ -27,6 +27,7 @@ import {
   MAX_TIMER_MS,
   type Rules,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { PausingClock } from '../../memory/index.ts';
 import { MAX_PARTS } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
@@ -40,13 +41,7 @@ import { checkShared } from './check-shared.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterNodeOptions, ClusterOptions } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
-import {
-  type Environment,
-  invalid,
-  readVariables,
-  VARIABLE_OPTIONS,
-  variableOf,
-} from './variables.ts';
+import { type Environment, readVariables, VARIABLE_OPTIONS, variableOf } from './variables.ts';
 
 export interface ClusterSettings extends MachineSettings {
   /** Undefined for `:memory:`. */
@@ -151,7 +146,8 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   checkBoolean('insecure', insecure);
   checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
-  if (given.ca !== undefined) throw invalid('ca is for workers; members take theirs in tls');
+  if (given.ca !== undefined)
+    throw invalidArgument('ca is for workers; members take theirs in tls');
   if (token !== undefined) checkToken(nameOf('token'), token);
   if (listen !== undefined) parseAddress(nameOf('listen'), listen);
   const logger = guardLogger(options.logger ?? stderrLogger);
@@ -204,7 +200,9 @@ export function checkWorkerOptions(
     ) ?? [];
   const isOpen = given.urls === undefined && options.data !== undefined;
   if (misplaced !== undefined || isOpen) {
-    throw invalid(`a process with urls is not a member: remove ${misplaced ?? variableOf('data')}`);
+    throw invalidArgument(
+      `a process with urls is not a member: remove ${misplaced ?? variableOf('data')}`,
+    );
   }
   checkText('site', site, 255);
   return {
@@ -235,7 +233,7 @@ function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {
   const data: unknown = options.data;
   if (data === undefined) {
     const how = `set the option data or COXSWAIN_DATA, to '${MEMORY}' in a test`;
-    throw invalid(`openCluster needs a folder for this member: ${how}`);
+    throw invalidArgument(`openCluster needs a folder for this member: ${how}`);
   }
   // `:memory` would otherwise become a folder, which a test then shares with its next run.
   if (
@@ -251,7 +249,7 @@ function folderOf(options: ClusterOptions, nameOf: NameOf): string | undefined {
   if (data !== MEMORY) return data;
   const misplaced = NOT_IN_MEMORY.find((option) => options[option] !== undefined);
   if (misplaced === undefined) return undefined;
-  throw invalid(`a cluster in '${MEMORY}' opens no port: remove ${nameOf(misplaced)}`);
+  throw invalidArgument(`a cluster in '${MEMORY}' opens no port: remove ${nameOf(misplaced)}`);
 }
 
 function membersOf(
@@ -267,7 +265,7 @@ function membersOf(
   if (self !== undefined) return { self, listed };
   const ids = `one of the ids in ${nameOf('members')}: ${listed.map((one) => one.id).join(', ')}`;
   if (id !== undefined) throw invalidOption(nameOf('id'), id, ids);
-  throw invalid(`this member has no id: set the option id or COXSWAIN_ID to ${ids}`);
+  throw invalidArgument(`this member has no id: set the option id or COXSWAIN_ID to ${ids}`);
 }
 
 function sitesOf(options: ClusterOptions, nameOf: NameOf): SiteSettings {
@@ -279,13 +277,15 @@ function sitesOf(options: ClusterOptions, nameOf: NameOf): SiteSettings {
   const namespaces = parseNamespaces(nameOf('replicate'), options.replicate ?? []);
   const secrets = peerSecret === undefined ? [] : checkSecrets(nameOf('peerSecret'), peerSecret);
   if (peers.some((peer) => peer?.site === site)) {
-    throw invalid(`${nameOf('peers')} names this site, ${site}: set site or COXSWAIN_SITE`);
+    throw invalidArgument(`${nameOf('peers')} names this site, ${site}: set site or COXSWAIN_SITE`);
   }
   if (peers.length > 0 && secrets.length === 0) {
-    throw invalid('peers need a shared secret: set the option peerSecret or COXSWAIN_PEER_SECRET');
+    throw invalidArgument(
+      'peers need a shared secret: set the option peerSecret or COXSWAIN_PEER_SECRET',
+    );
   }
   if (peers.length > 0 && namespaces.length === 0) {
-    throw invalid('peers need namespaces to exchange: set the option replicate');
+    throw invalidArgument('peers need namespaces to exchange: set the option replicate');
   }
   const isNamed = options.site !== undefined || peers.length > 0;
   const resolver = options.resolver as SiteSettings['resolver'];

@@ -1,10 +1,10 @@
 // Parses the options that are lists: `members`, `peers` and `replicate`. All throw
 // ERR_INVALID_OPTION. `name` is what the error calls the option.
 import type { Member } from '../../contracts/index.ts';
-import { checkKnown, checkMember, invalidOption, parseAddress } from '../../host/index.ts';
-import { checkArgument, isObject, type Rule } from '../../lib/check-arguments.ts';
+import { checkMember, invalidOption, parseAddress } from '../../host/index.ts';
+import { checkArgument, checkKnown, isObject, type Rule } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { SyncPeer } from '../../sync/index.ts';
-import { invalid } from './variables.ts';
 
 const MEMBERS = "a list such as 'a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400'";
 const PEERS = "a list such as 'us=https://us-1.example.org,https://us-2.example.org'";
@@ -44,7 +44,7 @@ export function parseMembers(name: string, given: string | readonly Member[]): r
       throw invalidOption(`the address of ${id} in ${name}`, address, accepted);
     }
     const twice = ids.has(id) ? `the id ${id}` : addresses.has(address) && `the address ${address}`;
-    if (twice) throw invalid(`${name} has ${twice} twice; each member needs its own`);
+    if (twice) throw invalidArgument(`${name} has ${twice} twice; each member needs its own`);
     ids.add(id);
     addresses.add(address);
     return { id, address };

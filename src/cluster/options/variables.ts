@@ -1,7 +1,7 @@
 // Reads the options of `openCluster` from environment variables, and from the files that they name.
 import { readFileSync } from 'node:fs';
-import { CoxswainError } from '../../errors.ts';
 import { invalidOption } from '../../host/index.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { ClusterOptions } from './options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -69,7 +69,8 @@ function readVariable(env: Environment, option: string): unknown {
   const text = env[name]?.trim() || undefined;
   const path = env[`${name}_FILE`]?.trim() || undefined;
   if (path !== undefined) {
-    if (text !== undefined) throw invalid(`${name} and ${name}_FILE are both set; remove one`);
+    if (text !== undefined)
+      throw invalidArgument(`${name} and ${name}_FILE are both set; remove one`);
     const lines = readLines(`${name}_FILE`, path);
     if (option === 'ca') return lines.join('\n');
     return lines.length === 1 ? lines[0] : lines;
@@ -88,11 +89,13 @@ function readLines(name: string, path: string): readonly string[] {
     bytes = readFileSync(path);
   } catch (error) {
     // The "path" may be a secret in the wrong variable, so the message has only the code.
-    throw invalid(`the file in ${name} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+    throw invalidArgument(
+      `the file in ${name} cannot be read (${(error as NodeJS.ErrnoException).code})`,
+    );
   }
   const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
   const lines = text.split(/[\r\n]/).flatMap((line) => line.trim() || []);
-  if (lines.length === 0) throw invalid(`the file in ${name} is empty`);
+  if (lines.length === 0) throw invalidArgument(`the file in ${name} is empty`);
   return lines;
 }
 
@@ -105,10 +108,6 @@ function checkNames(env: Environment): void {
   for (const [name, value = ''] of Object.entries(env)) {
     if (!name.toUpperCase().startsWith(PREFIX) || known.includes(name)) continue;
     if (SERVICE_LINK.test(name) || (name.endsWith('_PORT') && SERVICE_URL.test(value))) continue;
-    throw invalid(`there is no variable ${name}; accepted: ${known.join(', ')}`);
+    throw invalidArgument(`there is no variable ${name}; accepted: ${known.join(', ')}`);
   }
-}
-
-export function invalid(message: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }

@@ -4,10 +4,10 @@
 // takeover. But a process that means another member, or that could never run this one, is refused.
 import { CoxswainError } from '../../errors.ts';
 import { secretDigest } from '../../host/index.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import { requireMachines } from '../machines/require-machine.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
-import { invalid } from '../options/variables.ts';
 
 export interface OptionPrints {
   readonly name: string;
@@ -60,7 +60,7 @@ export function compareOptions(own: OptionPrints, held: OptionPrints, pid: numbe
     throw new CoxswainError('ERR_WRONG_CLUSTER', message);
   }
   if (own.id !== held.id) {
-    throw invalid(
+    throw invalidArgument(
       `${where} the member '${held.id}', but this one has the id '${own.id}'. ` +
         'The processes that share a folder are one member: give them the same id',
     );

@@ -26,7 +26,7 @@ import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { diskError, diskSystem, type FolderLock, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { invalid } from '../options/variables.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 const SUBFOLDER = 'processes';
 const HOLDER = 'holder';
@@ -48,7 +48,7 @@ export class SocketFolder {
     const path = join(folder, SUBFOLDER);
     const isLong = Buffer.byteLength(path) + 1 + MAX_NAME_BYTES > MAX_PATH_BYTES;
     if (isLong && !existsSync('/proc/self/fd')) {
-      throw invalid(
+      throw invalidArgument(
         `the path ${folder} is too long for the sockets of a shared folder. Pass a shorter ` +
           'one in data, which may be a symbolic link',
       );

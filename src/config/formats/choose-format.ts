@@ -1,7 +1,7 @@
 // Finds the format of a file by its name, and loads the parser.
 import { basename } from 'node:path';
 import type { Rule } from '../../lib/check-arguments.ts';
-import { invalid } from '../tree.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { ConfigFormat, FileSyntax } from './format.ts';
 
 const LOADERS: Readonly<Record<ConfigFormat, () => Promise<FileSyntax>>> = {
@@ -28,7 +28,7 @@ export function formatOf(file: string): ConfigFormat {
   const extensions = basename(file).toLowerCase().split('.').slice(1);
   const format = extensions.flatMap((extension) => EXTENSIONS.get(extension) ?? []).at(-1);
   if (format !== undefined) return format;
-  throw invalid(`the format of ${file} is unknown: set format to ${FORMAT.accepted}`);
+  throw invalidArgument(`the format of ${file} is unknown: set format to ${FORMAT.accepted}`);
 }
 
 export function loadSyntax(format: ConfigFormat): Promise<FileSyntax> {

@@ -2,10 +2,11 @@
 // and backslashes. dotenv also skips lines that it cannot read, and reports no positions. So this
 // file finds each assignment, refuses the disputed ones, and has dotenv read the others.
 import { parse as parseAssignment } from 'dotenv';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
 import { JSON_TYPE } from '../entries.ts';
 import { countOf, type HeapGuard } from '../heap-guard.ts';
-import { addField, emptyMap, invalid, LineError, quoted, type TreeMap } from '../tree.ts';
+import { addField, emptyMap, LineError, quoted, type TreeMap } from '../tree.ts';
 import { quoteValue, shellTrouble } from './env-quoting.ts';
 import type { FileFrame } from './format.ts';
 
@@ -84,7 +85,9 @@ export function print(
 ): string {
   const lines = [...values].map(([name, given]) => {
     const refuse = (why: string) =>
-      invalid(`a .env file cannot hold the key ${quoted(name)}: ${why}. Export JSON or YAML`);
+      invalidArgument(
+        `a .env file cannot hold the key ${quoted(name)}: ${why}. Export JSON or YAML`,
+      );
     if (!NAME.test(name)) throw refuse('its name has other characters than A-Z, a-z, 0-9, _ . -');
     const value = stringIn(given);
     if (value === undefined) throw refuse('its value is not a JSON string');

@@ -9,7 +9,7 @@ import type {
   WaitOptions,
 } from '../../contracts/index.ts';
 import { type DiskSystem, type Files, tellingRoom } from '../../disk/index.ts';
-import { checkKnown, checkObject } from '../../host/index.ts';
+import { checkObject } from '../../host/index.ts';
 import {
   type KvAnswer,
   type KvCommand,
@@ -18,6 +18,7 @@ import {
   type KvResult,
   type KvSettings,
 } from '../../kv/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
 import { MemoryNetwork } from '../../memory/index.ts';
 import {
   type BackupTarget,

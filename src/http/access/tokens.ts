@@ -1,8 +1,8 @@
 // Tokens and their rights, from an option or from a file.
 import { readFileSync } from 'node:fs';
-import { CoxswainError } from '../../errors.ts';
 import { checkText, checkToken, invalidOption, secretDigest } from '../../host/index.ts';
 import { checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 /** What a token may do. Each right includes those before it. */
 export type Right = 'read' | 'write' | 'admin';
@@ -76,7 +76,9 @@ export function readTokenFile(path: string): Buffer {
   } catch (error) {
     // The "path" may be a token in the wrong option, so the message has only the code.
     const { code } = error as NodeJS.ErrnoException;
-    throw invalid(`the file in tokens cannot be read (${code}); a single token goes in token`);
+    throw invalidArgument(
+      `the file in tokens cannot be read (${code}); a single token goes in token`,
+    );
   }
 }
 
@@ -88,7 +90,9 @@ export function parseTokenFile(bytes: Buffer): TokenTable {
     tokens = JSON.parse(text.trim());
   } catch {
     // The parser's message quotes the text.
-    throw invalid('the file in tokens is not JSON; it must hold a list of { name, token, may }');
+    throw invalidArgument(
+      'the file in tokens is not JSON; it must hold a list of { name, token, may }',
+    );
   }
   return tableOf(tokens);
 }
@@ -114,8 +118,4 @@ function principalOf(place: string, { may, name, namespaces }: AccessToken): Pri
     throw invalidOption(`${place}.namespaces`, namespaces, accepted);
   }
   return { name, may, namespaces: new Set(namespaces) };
-}
-
-function invalid(message: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
 }

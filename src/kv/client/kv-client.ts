@@ -9,6 +9,7 @@ import {
   TEXT,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Mutable } from '../../lib/short-lived.ts';
 import type { Version } from '../../versions/index.ts';
 import { checkCommand } from '../commands/check-command.ts';
@@ -17,7 +18,6 @@ import {
   checkOptions,
   checkText,
   GET_OPTIONS,
-  invalid,
   READ_OPTIONS,
   refused,
   WAIT_OPTIONS,
@@ -197,7 +197,7 @@ export class KvClient<V, Input = V> {
   ): { codec: ValueCodec<V>; machine: WatchedMachine; namespace: string } {
     const { machine, namespace } = client.#options;
     if (machine !== undefined) return { codec: client.#codec, machine, namespace };
-    throw invalid(
+    throw invalidArgument(
       `${call} reads the KvMachine of a member in this process: give 'machine' to the KvClient`,
     );
   }
@@ -336,7 +336,7 @@ export class KvClient<V, Input = V> {
     checkOptions('watch', options, ['after', 'sendInitialEvents', ...READ_OPTIONS]);
     const { after, sendInitialEvents = false, signal, ...read } = options;
     if (sendInitialEvents && after !== undefined) {
-      throw invalid("watch: use either 'after' or 'sendInitialEvents', not both");
+      throw invalidArgument("watch: use either 'after' or 'sendInitialEvents', not both");
     }
     const { isPrefix, name } = watched;
     const present = () => {
@@ -413,7 +413,7 @@ function checkWatched(what: Watched): WatchedNames {
   checkRules('watch', what, { key: TEXT, prefix: TEXT });
   const { key, prefix }: { readonly key?: string; readonly prefix?: string } = what;
   if ((key === undefined) === (prefix === undefined)) {
-    throw invalid("watch: give either a 'key' or a 'prefix'");
+    throw invalidArgument("watch: give either a 'key' or a 'prefix'");
   }
   return { name: key ?? prefix ?? '', isPrefix: key === undefined };
 }

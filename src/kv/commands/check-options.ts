@@ -1,6 +1,6 @@
 // Checks the options of KvClient's methods. If a misspelt `ifRevision` were ignored, a conditional
 // write would happen unconditionally.
-import { CoxswainError } from '../../errors.ts';
+import type { CoxswainError } from '../../errors.ts';
 import {
   BOOLEAN,
   checkArgument,
@@ -16,6 +16,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 export type OptionName =
   | 'signal'
@@ -119,11 +120,7 @@ export function checkGrantArguments(lease: number, wake: unknown): void {
 
 export function refused(name: string, value: unknown, accepted: string): CoxswainError {
   const shown = isObject(value) ? 'an object' : String(value);
-  return invalid(`${name} is ${shown}; accepted: ${accepted}`);
-}
-
-export function invalid(message: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(`${name} is ${shown}; accepted: ${accepted}`);
 }
 
 function areLabels(value: unknown): boolean {

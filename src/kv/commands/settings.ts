@@ -4,7 +4,8 @@
 // A KvMachine returns the messages about invalid settings as the result of a command. Results must
 // be equal on every member, whatever its release, so these messages must not change. Nor must the
 // order of the settings, which determines their encoding.
-import { CoxswainError } from '../../errors.ts';
+import { checkKnown, isObject } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { type ChecksumAlgorithm, isSiteId, type SiteId } from '../../versions/index.ts';
 import { KV_SINCE } from './machine-versions.ts';
 
@@ -70,10 +71,11 @@ export const MAX_BYTES_ADVICE = 'Delete keys, or raise the setting maxBytes with
 
 /** Fills in the defaults. Throws ERR_INVALID_OPTION. */
 export function checkSettings(given: Partial<KvSettings>): KvSettings {
+  const call = 'settings of KvMachine: ';
+  if (isObject(given)) checkKnown(call, given, [...Object.keys(DEFAULTS), 'maxBytes']);
   const fault = faultOfSettings(given, KV_SINCE.maxBytes);
-  if (fault === undefined) return { ...DEFAULTS, ...defined(given) };
-  const message = `settings of KvMachine: ${fault}`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  if (fault !== undefined) throw invalidArgument(call + fault);
+  return { ...DEFAULTS, ...defined(given) };
 }
 
 /** The settings of an empty state. `maxBytes` is only set through the log, by its own version. */
@@ -82,7 +84,7 @@ export function initialSettings(given: Partial<KvSettings>): KvSettings {
   return settings;
 }
 
-/** Returns why a setting is invalid, or undefined if all are valid. */
+/** Returns why a setting is invalid, if one is. The text is a command result, and never changes. */
 export function faultOfSettings(
   given: Partial<KvSettings>,
   machineVersion: number,

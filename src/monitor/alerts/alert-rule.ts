@@ -1,5 +1,4 @@
 // An alert rule: a metric, a threshold, and how long the threshold must be crossed.
-import { CoxswainError } from '../../errors.ts';
 import {
   checkArgument,
   checkOptions,
@@ -9,6 +8,7 @@ import {
   type Rules,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 /** The operator that compares a reading with a threshold. */
 export type Comparison = '>' | '>=' | '<' | '<=';
@@ -107,7 +107,7 @@ export function checkRules(call: string, rules: readonly AlertRule[]): void {
       checkArgument(`${where}: over.as`, rule.over.as, WINDOW['as'] as Rule);
     }
     checkClear(where, rule);
-    if (names.has(rule.name)) throw refused(`${where}: there are two rules '${rule.name}'`);
+    if (names.has(rule.name)) throw invalidArgument(`${where}: there are two rules '${rule.name}'`);
     names.add(rule.name);
   }
 }
@@ -118,9 +118,7 @@ function checkClear(where: string, { clear, threshold, when }: AlertRule): void 
   const isAbove = when.startsWith('>');
   if (clear < threshold === isAbove) return;
   const side = isAbove ? 'at most' : 'at least';
-  throw refused(`${where}: clear is ${clear}; accepted: ${side} the threshold, ${threshold}`);
-}
-
-function refused(message: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(
+    `${where}: clear is ${clear}; accepted: ${side} the threshold, ${threshold}`,
+  );
 }

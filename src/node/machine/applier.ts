@@ -27,6 +27,7 @@
 import type { Clock, LogEntry, LogStore, StateMachine } from '../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import { isOfStore, type MachineGuard, storeCall } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
@@ -463,8 +464,7 @@ export class Applier<C, R, Q, A> {
 function machineError(cause: unknown, at: number): CoxswainError {
   if (cause instanceof CoxswainError && isOwn(cause)) return cause;
   const index = cause instanceof UndecodedError ? cause.index : at;
-  const text = cause instanceof Error ? cause.message : String(cause);
-  const message = `the state machine threw at index ${index}: ${text}`;
+  const message = `the state machine threw at index ${index}: ${messageOf(cause)}`;
   const details = { cause, index, outcome: 'unknown' } as const;
   return new CoxswainError('ERR_STATE_MACHINE', message, details);
 }

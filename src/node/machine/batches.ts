@@ -3,6 +3,7 @@
 import type { Codec, Committed, LogEntry } from '../../contracts/index.ts';
 import { decodeBody, decodeSessionBody } from '../../formats/index.ts';
 import { isThenable } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { SequenceName } from '../../raft/index.ts';
 import { EntryContext, type LogSays } from './entry-context.ts';
 import type { SessionApplier, Settled } from './session-applier.ts';
@@ -117,7 +118,7 @@ export class UndecodedError extends Error {
   readonly index: number;
 
   constructor(index: number, cause: unknown) {
-    super(cause instanceof Error ? cause.message : String(cause), { cause });
+    super(messageOf(cause), { cause });
     this.index = index;
   }
 }

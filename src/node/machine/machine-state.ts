@@ -9,6 +9,7 @@ import type {
 import { CoxswainError } from '../../errors.ts';
 import { encodeSessions, readTable, type SnapshotContent } from '../../formats/index.ts';
 import { andThen, isOfStore, isThenable } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { Sessions } from '../../raft/index.ts';
 import { checkPosition } from '../startup/restore-plan.ts';
 import { type AppliedAt, checkVersion } from './applied-point.ts';
@@ -196,14 +197,13 @@ async function opened(
 
 function unreadable(cause: unknown, index: number): CoxswainError {
   if (isFinal(cause)) return cause;
-  const text = cause instanceof Error ? cause.message : String(cause);
-  const message = `the snapshot at index ${index} could not be read: ${text}`;
+  const message = `the snapshot at index ${index} could not be read: ${messageOf(cause)}`;
   return new CoxswainError('ERR_STORE_FAILED', message, { cause, index, outcome: 'unknown' });
 }
 
 function restoreError(cause: unknown, index: number): CoxswainError {
   if (isFinal(cause)) return cause;
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = messageOf(cause);
   const message = `the state machine could not restore the snapshot at index ${index}: ${text}`;
   return new CoxswainError('ERR_STATE_MACHINE', message, { cause, index, outcome: 'unknown' });
 }

@@ -17,6 +17,7 @@ import {
 } from '../../formats/index.ts';
 import { type MachineGuard, pause, SnapshotDeferred, storeError } from '../../host/index.ts';
 import { assert } from '../../lib/assert.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { SnapshotHead, SnapshotTaken } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
@@ -291,9 +292,8 @@ export class Snapshotter {
 }
 
 function machineError(cause: unknown, index?: number): CoxswainError {
-  const text = cause instanceof Error ? cause.message : String(cause);
   const at = index === undefined ? '' : ` at index ${index}`;
-  const message = `the state machine could not give a snapshot${at}: ${text}`;
+  const message = `the state machine could not give a snapshot${at}: ${messageOf(cause)}`;
   const details = { cause, outcome: 'unknown', ...(index === undefined ? {} : { index }) } as const;
   return new CoxswainError('ERR_STATE_MACHINE', message, details);
 }

@@ -1,5 +1,6 @@
 // The errors that callers get once a node has ended.
 import { CoxswainError } from '../../errors.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 
 export function closedError(): CoxswainError {
   return new CoxswainError('ERR_CLOSED', 'the node is closed', { outcome: 'not-applied' });
@@ -29,6 +30,6 @@ export function unappliedError(fault: CoxswainError): CoxswainError {
 /** Turns whatever was thrown into the error that stops the node. */
 export function faultOf(cause: unknown): CoxswainError {
   if (cause instanceof CoxswainError) return cause;
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = messageOf(cause);
   return new CoxswainError('ERR_INVARIANT', `unexpected: ${text}`, { cause, outcome: 'unknown' });
 }

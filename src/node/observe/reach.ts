@@ -55,7 +55,9 @@ export class Reach {
     } else if (nowMs >= this.#dueMs) {
       this.#dueMs = nowMs + this.#pauseMs;
       this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
-      logger.warn({ reason: this.#reason() || undefined }, 'this member follows no leader');
+      const reason = this.#reason() || undefined;
+      const fields = isPassive(state) ? { reason, waitsToBeAdded: true } : { reason };
+      logger.warn(fields, 'this member follows no leader');
     }
   }
 

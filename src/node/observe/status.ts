@@ -1,6 +1,7 @@
 // What `status()` returns.
 import type { MemberId } from '../../contracts/index.ts';
 import type { ProgressMode, RaftState, Role, SnapshotHead } from '../../raft/index.ts';
+import { isPassive } from '../../raft/index.ts';
 
 /**
  * The role, term and log positions of a member at one moment.
@@ -43,6 +44,8 @@ export interface NodeStatus {
   readonly learners: readonly MemberId[];
   /** False on a first member of a new cluster until it has met enough of the others. */
   readonly admitted: boolean;
+  /** True while its store is new to the cluster, until the leader adds it with `changeMembers`. */
+  readonly waitsToBeAdded: boolean;
   /** The other members as the leader sees them; empty on members that do not lead. */
   readonly followers: readonly FollowerStatus[];
   /** The version that the state machine follows at `applied`. */
@@ -182,6 +185,7 @@ export function statusOf(state: RaftState, more: StatusParts): NodeStatus {
     voters: config.voters,
     learners: config.learners,
     admitted: state.recognition.admitted,
+    waitsToBeAdded: isPassive(state),
     followers,
     machineVersion: more.machineVersion,
     ...(more.machineUpgrade && { machineUpgrade: more.machineUpgrade }),

@@ -1,12 +1,7 @@
 // Checks the shape of a membership change. The core decides whether the change is possible.
 import type { Member, MembershipChange } from '../../contracts/index.ts';
-import {
-  checkKnown,
-  checkMember,
-  checkObject,
-  checkText,
-  invalidOption,
-} from '../../host/index.ts';
+import { checkMember, checkObject, checkText, invalidOption } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
 
 const lists = ['move', 'add', 'learners', 'promote', 'demote', 'remove', 'replace'] as const;
 

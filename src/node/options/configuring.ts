@@ -1,6 +1,7 @@
 // Changes options while a node runs. There is one object of options, which is changed in place:
 // every part keeps a reference to it and reads a value when it needs it.
-import { checkKnown, checkObject, invalidOption } from '../../host/index.ts';
+import { checkObject, invalidOption } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
 import {
   type CheckedOptions,
   checkHeartbeat,

@@ -1,7 +1,7 @@
 // Checks the `consistency` of a read.
 import type { Consistency } from '../../contracts/index.ts';
-import { checkInteger, checkKnown, invalidOption } from '../../host/index.ts';
-import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
+import { checkInteger, invalidOption } from '../../host/index.ts';
+import { checkKnown, MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 
 const NAMES: readonly unknown[] = ['linearizable', 'lease', 'local'] satisfies Consistency[];
 const ACCEPTED = `${NAMES.join(', ')}, { maxStalenessMs } or { atLeastIndex }`;

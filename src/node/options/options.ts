@@ -15,7 +15,6 @@ import {
   checkBoolean,
   checkFunctions,
   checkInteger,
-  checkKnown,
   checkMember,
   checkObject,
   checkText,
@@ -24,7 +23,7 @@ import {
   silentLogger,
   systemClock,
 } from '../../host/index.ts';
-import { MAX_TIMER_MS } from '../../lib/check-arguments.ts';
+import { checkKnown, MAX_TIMER_MS } from '../../lib/check-arguments.ts';
 import { type HostMachine, hostMachine } from '../machine/host-machine.ts';
 import type { TraceLine } from '../observe/trace.ts';
 import { checkMachine } from './check-machine.ts';

@@ -1,6 +1,7 @@
 // The options of snapshots: when they are taken, how much of the log is kept, and how fast they are
 // sent.
-import { checkInteger, checkKnown, checkObject, invalidOption } from '../../host/index.ts';
+import { checkInteger, checkObject, invalidOption } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
 import type { SnapshotOptions } from '../../raft/index.ts';
 
 /**

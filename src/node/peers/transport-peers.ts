@@ -77,7 +77,7 @@ export class Peers {
     }
     if (count % 2 === 0) {
       const message = 'an even number of voters survives no more failures than one voter less';
-      logger.warn({ count }, message);
+      logger.warn({ count, hasEvenVoters: true }, message);
     }
   }
 }

@@ -8,6 +8,7 @@ import {
   type ForwardedKind,
   placeSessionCommand,
 } from '../../formats/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { RaftState, SequenceName } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
@@ -147,8 +148,7 @@ export class Requests<C, R> implements TicketOwner {
     try {
       body = encodeCommand(codec.command, command, this.#copies, stateMachine.shorten);
     } catch (cause) {
-      const text = cause instanceof Error ? cause.message : String(cause);
-      const message = `the command does not encode: ${text}`;
+      const message = `the command does not encode: ${messageOf(cause)}`;
       const details = { cause, outcome: 'not-applied' } as const;
       throw this.#refused(new CoxswainError('ERR_COMMAND_ENCODING', message, details));
     }

@@ -2,6 +2,7 @@
 // that may have kept its state.
 import type { LogPosition, StateMachine, StoredLog } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 
 export interface FoundAtStartup {
   /** Position of the latest snapshot, if there is one. */
@@ -41,8 +42,7 @@ export async function readLastApplied(
     if (machine.lastApplied === undefined) return undefined;
     return checkPosition(await machine.lastApplied());
   } catch (cause) {
-    const text = cause instanceof Error ? cause.message : String(cause);
-    const message = `the state machine does not say what it has applied: ${text}`;
+    const message = `the state machine does not say what it has applied: ${messageOf(cause)}`;
     throw new CoxswainError('ERR_STATE_MACHINE', message, { cause, outcome: 'unknown' });
   }
 }

@@ -20,6 +20,7 @@ import {
   TIMER_CLOCK,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { wasClosed } from '../../lib/error-helpers.ts';
 import { abortedBefore, fieldOf, throwIfAborted } from '../resilience/waiting.ts';
 import { missingPeer } from './missing-peer.ts';
 
@@ -170,7 +171,7 @@ export class ResourcePool<R> implements AsyncDisposable {
   /** Rejects the waiting callers, lets running work finish, and destroys all resources. */
   close(): Promise<void> {
     this.#closed ??= this.#pool.destroy().then(() => undefined);
-    for (const reject of this.#waiting) reject(closed());
+    for (const reject of this.#waiting) reject(wasClosed('the ResourcePool'));
     return this.#closed;
   }
 
@@ -182,7 +183,7 @@ export class ResourcePool<R> implements AsyncDisposable {
   async #acquire(signal: AbortSignal): Promise<PooledResource<R>> {
     throwIfAborted('use', signal);
     // A destroyed tarn pool would let callers wait until they time out.
-    if (this.#closed !== undefined) throw closed();
+    if (this.#closed !== undefined) throw wasClosed('the ResourcePool');
     const pending = this.#pool.acquire();
     const end = (error: Error) => pending.reject(error);
     const leave = whenAborted(signal, () => end(abortedBefore('use', signal.reason)));
@@ -213,12 +214,6 @@ export class ResourcePool<R> implements AsyncDisposable {
     const timer = fieldOf(this.#pool, 'interval') as NodeJS.Timeout | null | undefined;
     timer?.unref?.();
   }
-}
-
-function closed(): CoxswainError {
-  return new CoxswainError('ERR_CLOSED', 'the ResourcePool was closed', {
-    outcome: 'not-applied',
-  });
 }
 
 function tooLate(cause: unknown): CoxswainError {

@@ -4,6 +4,7 @@ import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostEmitter, pause, systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, SIGNAL } from '../../lib/check-arguments.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { NodeInfo } from '../registry/node-info.ts';
 import { LocalLocks } from './local-locks.ts';
 import {
@@ -106,7 +107,7 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
         return await this.#attempt(progress, signal);
       } catch (cause) {
         signal.throwIfAborted();
-        progress.failure = `${progress.step} failed: ${textOf(cause)}`;
+        progress.failure = `${progress.step} failed: ${messageOf(cause)}`;
         if (progress.attempt > maxRetries) {
           const times = `has failed ${progress.attempt} times`;
           throw failed('ERR_RECOVERY', progress, times, cause);
@@ -157,7 +158,7 @@ export class FailureRecovery extends HostEmitter<RecoveryEvents> {
       const works = await withDeadline(deadline, (until) => this.#options.verify(node, until));
       return works === true ? undefined : 'verify returned false';
     } catch (error) {
-      return textOf(error);
+      return messageOf(error);
     }
   }
 
@@ -177,8 +178,4 @@ function failed(
   const reason = failure === '' ? doing : failure;
   const message = `the recovery of '${node.id}' ${what}: ${reason}`;
   return new CoxswainError(code, message, { cause, retryable: true });
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

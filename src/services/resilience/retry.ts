@@ -11,6 +11,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Policy, PolicyWork } from './policy.ts';
 import { noteEmptyBudget, RetryBudget } from './retry-budget.ts';
@@ -134,7 +135,7 @@ function retryAfterOf(error: unknown): number {
 }
 
 function gaveUp(failures: number, cause: unknown): CoxswainError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   const times = failures === 1 ? 'one failure' : `${failures} failures`;
   const message = `retry: the signal was aborted after ${times}: ${reason}`;
   const outcome = outcomeOf(cause);

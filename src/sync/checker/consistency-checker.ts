@@ -15,6 +15,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { wasClosed } from '../../lib/error-helpers.ts';
 import { namespaceGap, SyncEngine } from '../engine/index.ts';
 import { type ComparedKey, PeerComparison, type Suspects } from './comparison.ts';
 import { type ConsistencyReport, ReportBuilder } from './consistency-report.ts';
@@ -127,7 +128,7 @@ export class ConsistencyChecker extends HostEmitter<ConsistencyEvents> implement
   /** Aborts the running check, and stops automatic checks. */
   async close(): Promise<void> {
     this.#timer();
-    this.#closing.abort(closed());
+    this.#closing.abort(wasClosed('the ConsistencyChecker'));
     await this.#last;
   }
 
@@ -206,9 +207,4 @@ function* partsOf(suspects: Suspects): Generator<Suspects, void, undefined> {
 function throwTyped(cause: unknown): never {
   if (!(cause instanceof DOMException) || cause.name !== 'AbortError') throw cause;
   throw new CoxswainError('ERR_CLOSED', 'the SyncEngine was closed during a check', { cause });
-}
-
-function closed(): CoxswainError {
-  const message = 'the ConsistencyChecker was closed';
-  return new CoxswainError('ERR_CLOSED', message, { outcome: 'not-applied' });
 }

@@ -14,6 +14,7 @@ import {
 } from '../../host/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
+import { wasClosed } from '../../lib/error-helpers.ts';
 import { checkAddresses } from '../connection/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
@@ -264,8 +265,8 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     await this.#starting?.catch(() => undefined);
     this.#running?.unsubscribe();
     this.#stopStreams();
-    this.#waits.close(closed());
-    this.tasks.end(undefined, closed());
+    this.#waits.close(wasClosed('the sync engine'));
+    this.tasks.end(undefined, wasClosed('the sync engine'));
     for (const link of this.#links.values()) link.close();
     await this.#options.carrier.close();
     await this.#leading;
@@ -306,7 +307,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     const logger = guardLogger(this.#options.logger ?? silentLogger);
     const checksum = await loadChecksum();
     const { signal } = this.#closing;
-    if (signal.aborted) throw closed();
+    if (signal.aborted) throw wasClosed('the sync engine');
     const site = new LocalSite({
       machine,
       proposer,
@@ -321,7 +322,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       onEpoch: (event) => void this.emit('epoch', event),
     });
     await prepareSite(site, proposer, signal);
-    if (this.#closing.signal.aborted) throw closed();
+    if (this.#closing.signal.aborted) throw wasClosed('the sync engine');
     checkNotPeer(site.name, this.#peers);
     warnOfPatterns(site.metadata, this.#options.logger);
     const codec = new MessageCodec(checksum);
@@ -456,7 +457,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     this.#ready(call);
     this.#checkIsPeer(call, site);
     const link = this.#links.get(site);
-    if (link === undefined) throw closed();
+    if (link === undefined) throw wasClosed('the sync engine');
     return link;
   }
 
@@ -468,7 +469,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
   }
 
   #ready(call: string): Running {
-    if (this.#closing.signal.aborted) throw closed();
+    if (this.#closing.signal.aborted) throw wasClosed('the sync engine');
     if (this.#running !== undefined) return this.#running;
     const message = `${call}: the engine has not started`;
     throw new CoxswainError('ERR_CLOSED', message, { outcome: 'not-applied' });
@@ -478,10 +479,6 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
 function membersOf(proposer: SyncEngineOptions['proposer']): number {
   const { learners = [], voters = [] } = proposer.status?.() ?? {};
   return Math.max(1, voters.length + learners.length);
-}
-
-function closed(): CoxswainError {
-  return new CoxswainError('ERR_CLOSED', 'the sync engine was closed', { outcome: 'not-applied' });
 }
 
 function randomPart(): number {

@@ -12,6 +12,7 @@ import {
 } from '../../host/index.ts';
 import { decodeAmongOthers, jsonValues, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import { checkArgument, TEXT } from '../../lib/check-arguments.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { Version } from '../../versions/index.ts';
 import { FailureDetector, MAX_LONG_POLL_MS } from '../connection/index.ts';
@@ -313,7 +314,7 @@ export class SyncObserver<V = unknown>
 
   #failed(error: unknown): void {
     const isKnown = error instanceof CoxswainError;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     this.#error = isKnown ? error : new CoxswainError('ERR_TRANSPORT', message, { cause: error });
   }
 

@@ -1,5 +1,6 @@
 // Gives each state of a member, message and history a number, and remembers what an event does to a
 // member. A few of them, in many combinations, make up all states of the cluster.
+import { messageOf } from '../../lib/error-helpers.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
 import { type ClusterHistory, historyKey, NO_HISTORY, recordLocal } from './history.ts';
 import { envelopeKey, keyOf, type Local } from './local.ts';
@@ -138,7 +139,7 @@ export class Catalog {
       const numbers = sent.map((envelope) => this.#addEnvelope(envelope));
       return { member: this.addMember(local), sent: numbers, counted, broken: undefined };
     } catch (error) {
-      const broken = error instanceof Error ? error.message : String(error);
+      const broken = messageOf(error);
       return { member, sent: [], counted: [], broken };
     }
   }

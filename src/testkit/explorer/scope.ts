@@ -1,6 +1,7 @@
 // The scope of an exploration: everything that a few members can do within these limits.
 import { CoxswainError } from '../../errors.ts';
-import { checkBoolean, checkFunctions, checkInteger, checkKnown } from '../../host/index.ts';
+import { checkBoolean, checkFunctions, checkInteger } from '../../host/index.ts';
+import { checkKnown } from '../../lib/check-arguments.ts';
 import {
   type MemberId,
   type MembersChange,

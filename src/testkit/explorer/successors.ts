@@ -1,5 +1,6 @@
 // Everything that can happen next in a cluster, and its results. What would change nothing is left
 // out, such as the loss of a message: one that is never delivered is as good as lost.
+import { messageOf } from '../../lib/error-helpers.ts';
 import { nextDeadline, type RaftState } from '../../raft/index.ts';
 import { checkMatching } from '../simulator/member/sim-disk.ts';
 import type { Envelope } from '../simulator/member/sim-member.ts';
@@ -139,7 +140,7 @@ export class Successors {
       const history = this.#check(world, members, at, result);
       this.#visitKept({ members, history, spent: world.spent, network }, action, visit);
     } catch (error) {
-      visit(action, { message: error instanceof Error ? error.message : String(error) });
+      visit(action, { message: messageOf(error) });
     }
   }
 

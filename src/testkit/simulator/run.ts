@@ -1,6 +1,7 @@
 // One run from beginning to end: a time with faults, then a calm in which the cluster must recover,
 // and finally a check of what clients saw.
 import { assert } from '../../lib/assert.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { checkLinearizable, type History, type LinearizableReport } from '../checkers/index.ts';
 import { checkRecovery } from './judge/recovery.ts';
 import type { Mark } from './marks/mark-labels.ts';
@@ -75,7 +76,7 @@ export function run<C, R, M>(
     verdict = judge(history, subject);
   } catch (error) {
     if (error instanceof SubjectError) throw error;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     violation = { phase, message, atMs: simulation.nowUs / 1000, error };
   }
   const commands = referee.committed.filter(({ serial }) => serial > 0);
@@ -107,7 +108,6 @@ function askModel<T>(ask: () => T): T {
   try {
     return ask();
   } catch (cause) {
-    const text = cause instanceof Error ? cause.message : String(cause);
-    throw new SubjectError(`simulate: the model throws: ${text}`, { cause });
+    throw new SubjectError(`simulate: the model throws: ${messageOf(cause)}`, { cause });
   }
 }

@@ -3,6 +3,7 @@
 import type { Codec, Committed, SnapshotSource, StateMachine } from '../../contracts/index.ts';
 import { msgpack } from '../../formats/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { EntryContext } from '../../node/index.ts';
 import { migrated, Sandbox } from '../simulator/index.ts';
 
@@ -175,7 +176,7 @@ export class DrivenMachine implements AppliedPosition {
     try {
       return await this.#sandbox.run(this.#wallMs, run);
     } catch (cause) {
-      const message = cause instanceof Error ? cause.message : String(cause);
+      const message = messageOf(cause);
       throw new Error(`${name} threw at index ${this.index}: ${message}`, { cause });
     }
   }

@@ -6,6 +6,7 @@ import {
   decide,
 } from '../../conflicts/index.ts';
 import { isThenable } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { Sandbox } from '../simulator/index.ts';
 import { conflictsOf, copyOf, describe, ODD_CONTENTS, turned } from './conflict-samples.ts';
 import { type Case, expectEqual, expectTrue } from './suite.ts';
@@ -130,7 +131,7 @@ async function checkEach(
     try {
       await check(conflict);
     } catch (cause) {
-      const message = cause instanceof Error ? cause.message : String(cause);
+      const message = messageOf(cause);
       throw new Error(`${describe(conflict)}: ${message}`, { cause });
     }
   }

@@ -5,6 +5,7 @@ import type { Codec } from '../../../contracts/index.ts';
 import { FunctionMachine, MIGRATE } from '../../../defined/index.ts';
 import { msgpack } from '../../../formats/index.ts';
 import { isThenable, silentLogger } from '../../../host/index.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
 import { type SimulatedMachine, type Subject, SubjectError } from '../plan/subject.ts';
 import { show } from '../show.ts';
@@ -147,8 +148,7 @@ export class Replicas<C, R, M> {
     try {
       return (this.#sandboxes[at] as Sandbox).run(wallMs, run);
     } catch (cause) {
-      const text = cause instanceof Error ? cause.message : String(cause);
-      throw new MachineViolation(`${what} throws: ${text}`, { cause });
+      throw new MachineViolation(`${what} throws: ${messageOf(cause)}`, { cause });
     }
   }
 
@@ -217,7 +217,6 @@ function ask<T>(what: string, run: () => T): T {
   try {
     return run();
   } catch (cause) {
-    const text = cause instanceof Error ? cause.message : String(cause);
-    throw new SubjectError(`simulate: ${what}: ${text}`, { cause });
+    throw new SubjectError(`simulate: ${what}: ${messageOf(cause)}`, { cause });
   }
 }

@@ -1,13 +1,8 @@
 // The options of `simulate`, and their checks. An error names the option, its value and what is
 // accepted.
 import { CoxswainError } from '../../../errors.ts';
-import {
-  checkBoolean,
-  checkFunctions,
-  checkInteger,
-  checkKnown,
-  checkObject,
-} from '../../../host/index.ts';
+import { checkBoolean, checkFunctions, checkInteger, checkObject } from '../../../host/index.ts';
+import { checkKnown } from '../../../lib/check-arguments.ts';
 import { type FaultFamily, faultFamilies, type Plan } from './plan.ts';
 import type { Subject } from './subject.ts';
 

@@ -2,6 +2,7 @@
 // attempts, and each attempt is in at most one entry of the log.
 import type { Codec } from '../../../contracts/index.ts';
 import { assert } from '../../../lib/assert.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
 import type { Operation } from '../../checkers/index.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Random } from '../plan/random.ts';
@@ -257,7 +258,7 @@ export class Clients<C, R> {
       if (!(body instanceof Uint8Array)) throw new TypeError('the codec encodes no bytes');
       return { command, body, isRead: this.#workload.isRead?.(command) === true };
     } catch (cause) {
-      const text = cause instanceof Error ? cause.message : String(cause);
+      const text = messageOf(cause);
       throw new SubjectError(`simulate: the workload has no command: ${text}`, { cause });
     }
   }
