@@ -1,4 +1,4 @@
-// One member becomes three, five, and one again under load: npm run example:03
+// One member becomes three, five, and one again under load: npm run example -- membership
 import { setTimeout } from 'node:timers/promises';
 import { CoxswainError, createMemoryCluster, type RaftNode } from 'coxswain';
 import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';

@@ -1,5 +1,6 @@
 // Compares what each level of consistency returns: at a leader, at the same one after it was cut
-// off, at the others that go on without it, and after it is back: npm run example:04
+// off, at the others that go on without it, and after it is back:
+// npm run example -- linearizable-reads
 import { type Consistency, CoxswainError, createMemoryCluster, type RaftNode } from 'coxswain';
 import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';
 import { Register } from './register.ts';

@@ -1,4 +1,4 @@
-// The same payments over a bad network, three ways: npm run example:05
+// The same payments over a bad network, three ways: npm run example -- exactly-once
 import { setTimeout } from 'node:timers/promises';
 import {
   CoxswainError,

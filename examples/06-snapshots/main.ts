@@ -1,4 +1,4 @@
-// A member comes back after a long time while writes go on: npm run example:06
+// A member comes back after a long time while writes go on: npm run example -- snapshots
 import { setTimeout } from 'node:timers/promises';
 import { CoxswainError, createMemoryCluster, type MemoryCluster } from 'coxswain';
 import { Output, type Row, wantsColour } from '../01-memory-cluster/output.ts';

@@ -1,4 +1,5 @@
-// Kills a cluster on disk again and again, and shows that it loses nothing: npm run example:07
+// Kills a cluster on disk again and again, and shows that it loses nothing:
+// npm run example -- restart
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';

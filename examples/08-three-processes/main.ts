@@ -1,4 +1,5 @@
-// Runs three members as three processes, and kills their leaders under load: npm run example:08
+// Runs three members as three processes, and kills their leaders under load:
+// npm run example -- three-processes
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Members that know each other by their certificates: npm run example:09 (needs openssl)
+// Members that know each other by their certificates: npm run example -- tls (needs openssl)
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

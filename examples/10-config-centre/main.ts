@@ -1,5 +1,5 @@
-// A configuration centre with history, on three members: npm run example:10
-// To keep it running for curl: npm run example:10 -- --stay
+// A configuration centre with history, on three members: npm run example -- config-centre
+// To keep it running for curl: npm run example -- config-centre --stay
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,5 +1,5 @@
 // Two sites change the same value at the same time. Shows what each resolver decides.
-// npm run example:11
+// npm run example -- conflicts
 import { createHash } from 'node:crypto';
 import {
   ConflictDetector,

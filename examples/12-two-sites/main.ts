@@ -1,5 +1,6 @@
-// Two sites that write the same keys while they cannot reach each other: npm run example:12
-// To keep them running for curl: npm run example:12 -- --stay
+// Two sites that write the same keys while they cannot reach each other:
+// npm run example -- two-sites
+// To keep them running for curl: npm run example -- two-sites --stay
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';

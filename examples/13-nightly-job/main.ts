@@ -1,5 +1,5 @@
 // Five processes and one nightly job, which runs once; and a process that is paused while it holds
-// a lock: npm run example:13
+// a lock: npm run example -- nightly-job
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
-// A service of three under load: one dies, one drains, one recovers: npm run example:14
+// A service of three under load: one dies, one drains, one recovers:
+// npm run example -- service-of-three
 import { setTimeout } from 'node:timers/promises';
 import { createMemoryCluster } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';

@@ -1,4 +1,5 @@
-// Ways to keep databases in step, one after another, on a shop with one table: npm run example:15
+// Ways to keep databases in step, one after another, on a shop with one table:
+// npm run example -- databases
 // It needs PostgreSQL for all of them. Without it, or with `-- --sqlite`, it runs on SQLite.
 import { findSqliteDrivers } from '../../test/support/databases/sqlite-drivers.ts';
 import { Output, wantsColour } from '../01-memory-cluster/output.ts';

@@ -1,4 +1,4 @@
-// A live page over a cluster that you may break: npm run example:16
+// A live page over a cluster that you may break: npm run example -- inspector
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,4 @@
-// A configuration centre in two regions that lose each other: npm run example:17
+// A configuration centre in two regions that lose each other: npm run example -- two-regions
 import { randomBytes } from 'node:crypto';
 import { HttpCarrier } from 'coxswain/carriers';
 import { ConsistencyChecker, SyncObserver } from 'coxswain/sync';

@@ -1,4 +1,5 @@
-// Uses the service in app.ts, and opens it again on the same folder: npm run example:18
+// Uses the service in app.ts, and opens it again on the same folder:
+// npm run example -- flag-service
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Two sites on a custom transport, log store and conflict resolver: npm run example:19
+// Two sites on a custom transport, log store and conflict resolver: npm run example -- custom-parts
 import { deepStrictEqual } from 'node:assert';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-// A job queue on a state machine with timers and a live query: npm run example:20
+// A job queue on a state machine with timers and a live query: npm run example -- job-queue
 import { openCluster } from 'coxswain/cluster';
 import { consume, Queue } from './queue.ts';
 

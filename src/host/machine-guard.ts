@@ -41,7 +41,6 @@ export interface MachineGuard {
 /** A guarded machine throws this for a snapshot. The node tries again after the obstacle. */
 export class SnapshotDeferred extends Error {}
 
-/** A fact about machine objects, not state of the module: each goes with its machine. */
 const GUARDS = new WeakMap<object, MachineGuard>();
 
 export function offerGuard(machine: object, guard: MachineGuard): void {

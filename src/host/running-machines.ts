@@ -3,7 +3,6 @@
 import type { Cancel } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 
-/** These are facts about machine objects, not state of the module: each goes with its machine. */
 const MEMBERS = new WeakMap<object, Set<{ readonly id: string }>>();
 const EXCLUSIVE = new WeakMap<object, string>();
 const PARTS = new WeakMap<object, readonly object[]>();

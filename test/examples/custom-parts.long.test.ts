@@ -11,7 +11,7 @@ import { Recorder } from '../support/cluster/recorder.ts';
 import { tempFolder } from '../support/front-door/members.ts';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:19');
+const runExample = await prepareExample('19-custom-parts');
 
 test('sites wired by hand push, pull, detect a conflict, merge and roll back', async () => {
   const { stdout } = await runExample();

@@ -7,7 +7,7 @@ import { findPrograms } from '../support/databases/postgres-programs.ts';
 import { hasSqlite } from '../support/databases/sqlite.ts';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:15');
+const runExample = await prepareExample('15-databases');
 
 const hasPostgres = findPrograms() !== undefined;
 if (!hasPostgres) console.warn('The example with a standby is skipped: apt-get install postgresql');

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:05');
+const runExample = await prepareExample('05-exactly-once');
 
 test('with a session nothing is missing and nothing is done twice', async () => {
   const { stdout } = await runExample();

@@ -14,7 +14,7 @@ import { prepareExample } from '../support/run-example.ts';
 const EXAMPLE = 'examples/18-flag-service';
 const built = await bundle([`${EXAMPLE}/server.ts`, 'src/cli/main.ts']);
 const earlier = await bundleEarlierRelease();
-const runExample = await prepareExample('example:18');
+const runExample = await prepareExample('18-flag-service');
 
 /** The example without version 2 of its machine. */
 async function bundleEarlierRelease() {

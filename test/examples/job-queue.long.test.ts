@@ -12,7 +12,7 @@ import { prepareExample } from '../support/run-example.ts';
 
 const SOURCE = 'test/support/front-door/queue-process';
 const program = join(await bundle([`${SOURCE}.ts`]), `${SOURCE}.mjs`);
-const runExample = await prepareExample('example:20');
+const runExample = await prepareExample('20-job-queue');
 const LONG = { timeout: 60_000, interval: 50 };
 const TASKS = ['quick', 'quick', 'flaky', 'quick', 'broken'];
 

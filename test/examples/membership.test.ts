@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:03');
+const runExample = await prepareExample('03-membership');
 
 test('a cluster goes from one member to five and back, and counts every command', async () => {
   const { stdout } = await runExample();

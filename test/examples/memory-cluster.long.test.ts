@@ -28,7 +28,7 @@ function runByNpm(...args: readonly string[]): Promise<Run> {
   });
 }
 
-const example = await prepareExample('example');
+const example = await prepareExample('01-memory-cluster');
 
 function runExample(...args: readonly string[]): Promise<Run> {
   return example(...args).then(

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:13', 'member');
+const runExample = await prepareExample('13-nightly-job', 'member');
 
 test('a nightly job runs once in five processes, and a paused holder cannot write', async () => {
   const { stdout } = await runExample();

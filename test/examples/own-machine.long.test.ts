@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const example = await prepareExample('example:02');
+const example = await prepareExample('02-test-your-own-machine');
 
 test('an office that remembers enough sells no seat twice', async () => {
   const { stdout } = await example('100');

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const example = await prepareExample('example:02');
+const example = await prepareExample('02-test-your-own-machine');
 
 test('an office with a short memory sells two seats for one order', async () => {
   const { stdout } = await example();

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:04');
+const runExample = await prepareExample('04-linearizable-reads');
 
 test('a leader that is cut off answers nothing stale but what was asked for as such', async () => {
   const { stdout } = await runExample();

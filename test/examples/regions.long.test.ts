@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:17');
+const runExample = await prepareExample('17-two-regions');
 
 test('two regions agree again after both have written, and no edit is gone', async () => {
   const { stdout } = await runExample();

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:07', 'members');
+const runExample = await prepareExample('07-restart', 'members');
 
 test('a cluster on disk that is killed five times loses nothing that was confirmed', async () => {
   const { stdout } = await runExample();

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:14');
+const runExample = await prepareExample('14-service-of-three');
 
 test('no call fails while one node dies, one drains and one recovers', async () => {
   const { stdout } = await runExample();

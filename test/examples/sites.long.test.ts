@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:12', 'site');
+const runExample = await prepareExample('12-two-sites', 'site');
 
 /** The tables that show each key at both sites, as lists of `[key, at eu, at us]`. */
 function tablesIn(stdout) {

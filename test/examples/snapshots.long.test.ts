@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:06');
+const runExample = await prepareExample('06-snapshots');
 
 test('a member that was away is sent a snapshot, and then only what came after it', async () => {
   const { stdout } = await runExample();

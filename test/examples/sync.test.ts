@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runCentre = await prepareExample('example:10');
-const runConflicts = await prepareExample('example:11');
+const runCentre = await prepareExample('10-config-centre');
+const runConflicts = await prepareExample('11-conflicts');
 
 test('of two that change a key at once one is told, and a rollback undoes it', async () => {
   const { stdout } = await runCentre();

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { prepareExample } from '../support/run-example.ts';
 
-const runExample = await prepareExample('example:09');
+const runExample = await prepareExample('09-tls');
 
 function hasOpenssl(): boolean {
   try {
