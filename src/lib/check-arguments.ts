@@ -89,8 +89,8 @@ export function checkArgument(name: string, value: unknown, { accepted, accepts 
 }
 
 /**
- * Throws if `value` has an unknown property. `prefix` is a call, as in `close: `, or a path, as in
- * `limits.`.
+ * Throws if `value` has an unknown property. `prefix` is a call, a path or both, as in
+ * `read: consistency.`.
  */
 export function checkKnown(prefix: string, value: object, known: readonly string[]): void {
   for (const name of Object.keys(value)) {
@@ -100,7 +100,8 @@ export function checkKnown(prefix: string, value: object, known: readonly string
 
 /** The value is not shown, since it may be a secret under a misspelt name. */
 function unknownOption(prefix: string, name: string, known: readonly string[]): CoxswainError {
-  const [call, path] = prefix.endsWith('.') ? ['', prefix] : [prefix, ''];
+  const path = prefix.slice(prefix.lastIndexOf(' ') + 1);
+  const call = prefix.slice(0, prefix.length - path.length);
   const accepted = known.map((each) => path + each).join(', ');
   return invalidArgument(`${call}there is no option '${path}${name}'; accepted: ${accepted}`);
 }

@@ -2,6 +2,7 @@
 import { createMemoryCluster, type MemoryCluster, MemoryNetwork } from 'coxswain';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Recorder } from '../support/cluster/recorder.ts';
+import { namesOption } from '../support/names-option.ts';
 
 let cluster: MemoryCluster<string, number, void, readonly string[]>;
 
@@ -46,12 +47,12 @@ describe('an invalid argument', () => {
     expect(promise).toBeInstanceOf(Promise);
     const error = await promise?.then(undefined, (cause: unknown) => cause);
     expect(error).toMatchObject({ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' });
-    expect(String(error)).toContain(`: ${named} is `);
+    expect(String(error)).toMatch(namesOption(named));
   });
 
   test('is refused by a network, too', () => {
     const Network = MemoryNetwork as unknown as new (options: unknown) => MemoryNetwork;
-    expect(() => new Network({ sed: 5 })).toThrow(/^sed is 5; accepted: the options clock, seed/);
+    expect(() => new Network({ sed: 5 })).toThrow(/^there is no option 'sed'; accepted: clock,/);
     expect(() => new Network({ seed: '5' })).toThrow(/^seed is '5'; accepted: a number/);
   });
 });

@@ -71,7 +71,7 @@ describe('refusals', () => {
 
   test.each([
     [{ timeoutMs: 0 }, /timeoutMs is 0/],
-    [{ timeout: 5 }, /timeout is 5/],
+    [{ timeout: 5 }, /there is no option 'timeout'/],
     [{ signal: {} }, /signal is \{\}/],
   ])('the call option %o is refused', async (options, message) => {
     const { cluster } = await start();
@@ -98,7 +98,7 @@ describe('refusals', () => {
       const read = cluster.node('a').read(undefined, { consistency: consistency as never });
       await expect(read).rejects.toMatchObject({
         code: 'ERR_INVALID_OPTION',
-        message: expect.stringMatching(/^read: consistency.* is .*; accepted: /),
+        message: expect.stringMatching(/^read: (there is no option ')?consistency.*; accepted: /),
       });
     }
   });

@@ -16,7 +16,8 @@ test('a merge keeps what both sites have changed', async () => {
   expect(stdout).toContain('one: concurrentModification');
   expect(stdout).toMatch(/threeWayJson +merged +\{"open":8,"close":20/);
   expect(stdout).toMatch(/lastWriterWins +source +\{"open":9,"close":20/);
-  expect(stdout).toContain(
-    'both have merged to {"close":20,"days":["mon","tue","wed","sat"],"open":8}',
+  // The order of the new days follows the times of the writes, which may share a millisecond.
+  expect(stdout).toMatch(
+    /both have merged to \{"close":20,"days":\["mon","tue",("wed","sat"|"sat","wed")\],"open":8\}/,
   );
 });

@@ -83,7 +83,7 @@ test.each([
   [{ secrets: [SECRET] }, 'secrets is '],
   [{ secrets: { us: undefined } }, 'secrets.us is '],
   [{ secrets: { 'us@1': SECRET } }, "'us@1'"],
-  [{ secrets: {}, secret: SECRET }, 'secret is '],
+  [{ secrets: {}, secret: SECRET }, "there is no option 'secret'"],
   [{ secrets: {}, path: 'sync' }, 'path is '],
   [{ secrets: {}, path: '/' }, 'path is '],
   [{ secrets: {}, path: '/sync/' }, 'path is '],

@@ -240,7 +240,7 @@ test.each([
   [{}, 'address is undefined'],
   [{ address: '127.0.0.1:7100' }, "such as 'a@10.1.0.1:7100'"],
   [{ address: 'eu/a@127.0.0.1:7100' }, 'address is '],
-  [{ address: 'a@127.0.0.1:7100', member: 'a' }, 'member is '],
+  [{ address: 'a@127.0.0.1:7100', member: 'a' }, "there is no option 'member'"],
   [{ address: 'a@127.0.0.1:7100', clock: {} }, 'clock is '],
 ])('new TransportCarrier(transport, %j) names the wrong option', (options, named) => {
   expect(() => new TransportCarrier(network.transport('eu/a'), options)).toThrow(named);

@@ -296,7 +296,7 @@ describe('the inspector can be mounted', () => {
 test.each([
   [{ nodes: [] }, /^nodes is \[\]/],
   [{ nodes: [{}] }, /^nodes\[0\]/],
-  [{ tokens: 'secret-of-this-test' }, /^tokens is '\(not shown\)'/],
+  [{ tokens: 'secret-of-this-test' }, /^there is no option 'tokens'; accepted: [\w, ]+$/],
   [{ access: { token: 'short' } }, /^access\.token is '\(not shown\)'; accepted: a random string/],
   [{ access: 'everybody' }, /^access is/],
   [{ members: { b: 'javascript:alert(1)' } }, /^members\.b is/],

@@ -14,6 +14,7 @@ import { LevelStorage } from 'coxswain/level';
 import { ManualClock, SimulatedDisk } from 'coxswain/testkit';
 import { Level } from 'level';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { namesOption } from '../../support/names-option.ts';
 
 let root = '';
 beforeEach(() => {
@@ -92,7 +93,7 @@ test.each([
   const opening = LevelStorage.open(folder as never, options as never);
   await expect(opening).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',
-    message: expect.stringContaining(`${name} is`),
+    message: expect.stringMatching(namesOption(name)),
   });
 });
 

@@ -6,6 +6,7 @@ import { KvClient } from 'coxswain/kv';
 import { LevelStorage, LevelVersionStore, type System } from 'coxswain/level';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nodeSystem } from '../../../src/level/node-system.ts';
+import { namesOption } from '../../support/names-option.ts';
 
 const MIB = 1024 * 1024;
 
@@ -110,7 +111,7 @@ test.each([
 ])('an option that is refused, %s, keeps the folder from nobody', async (name, options) => {
   await expect(LevelVersionStore.open(root, {}, options as never)).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',
-    message: expect.stringContaining(`${name} is`),
+    message: expect.stringMatching(namesOption(name)),
   });
   await (await LevelVersionStore.open(root)).close();
 });

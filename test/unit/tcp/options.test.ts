@@ -2,6 +2,7 @@
 import { TcpTransport, type TcpTransportOptions } from 'coxswain/tcp';
 import { describe, expect, test } from 'vitest';
 import { parseAddress } from '../../../src/host/socket-address.ts';
+import { namesOption } from '../../support/names-option.ts';
 import { Authority } from '../../support/tcp/authority.ts';
 import { Party, until } from '../../support/tcp/party.ts';
 
@@ -47,7 +48,7 @@ const bad: readonly (readonly [string, object | string])[] = [
 test.each(bad)('an error names the option %s when it is wrong (%#)', (name, options) => {
   const make = () => new TcpTransport(options as TcpTransportOptions);
   expect(make).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION' }));
-  expect(make).toThrow(`${name} is `);
+  expect(make).toThrow(namesOption(name));
   expect(make).not.toThrow(/hunter2|PRIVATE KEY/);
 });
 

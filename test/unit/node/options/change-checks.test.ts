@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { MembershipChange } from '../../../../src/contracts/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
 import { checkChange } from '../../../../src/node/options/change-checks.ts';
+import { namesOption } from '../../../support/names-option.ts';
 
 const d = { id: 'd', address: 'd:1' };
 const big = 'x'.repeat(256);
@@ -54,7 +55,7 @@ describe('a change of members', () => {
   it.each(refused)('is refused, and what is wrong is named: %s', (name, change) => {
     const error = refusal(change);
     expect(error).toMatchObject({ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' });
-    expect(error.message.startsWith(`changeMembers: ${name} is `)).toBe(true);
+    expect(error.message).toMatch(namesOption(`changeMembers: ${name}`));
     expect(error.message).toMatch(/; accepted: ./);
   });
 

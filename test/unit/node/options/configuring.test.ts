@@ -3,6 +3,7 @@ import type { CoxswainError } from '../../../../src/errors.ts';
 import { changeOptions, type OptionChanges } from '../../../../src/node/options/configuring.ts';
 import { defaultLimits } from '../../../../src/node/options/options.ts';
 import { defaultSnapshotSettings } from '../../../../src/node/options/snapshot-settings.ts';
+import { namesOption } from '../../../support/names-option.ts';
 
 function settings() {
   return {
@@ -112,7 +113,7 @@ describe('changes of options', () => {
     const changes = typeof bad === 'object' ? { requestTimeoutMs: 77, ...bad } : bad;
     const error = refusal(changes);
     expect(error.code).toBe('ERR_INVALID_OPTION');
-    expect(error.message.startsWith(`${name} is `)).toBe(true);
+    expect(error.message).toMatch(namesOption(name));
   });
 
   it.each(['electionTimeoutMs', 'id', 'cluster', 'storage', 'seed'])(

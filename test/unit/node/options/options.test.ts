@@ -8,6 +8,7 @@ import {
 } from '../../../../src/node/options/options.ts';
 import { presets } from '../../../../src/node/options/presets.ts';
 import { defaultSnapshotSettings } from '../../../../src/node/options/snapshot-settings.ts';
+import { namesOption } from '../../../support/names-option.ts';
 
 type Options = RaftNodeOptions<number, number>;
 
@@ -153,7 +154,7 @@ describe('an option that is not accepted', () => {
   it.each(refused)('is named: %s', (name, changes) => {
     const error = refusal(changes);
     expect(error).toMatchObject({ code: 'ERR_INVALID_OPTION', outcome: 'not-applied' });
-    expect(error.message.startsWith(`${name} is `)).toBe(true);
+    expect(error.message).toMatch(namesOption(name));
     expect(error.message).toMatch(/; accepted: ./);
   });
 

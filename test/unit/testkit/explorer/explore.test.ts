@@ -53,7 +53,7 @@ describe('a scope', () => {
     [{ transfers: -1 }, 'scope.transfers is -1'],
     [{ changes: 'all' }, 'scope.changes.length is -1'],
     [{ changes: [{ remove: ['d'] }] }, 'scope.changes names "d"; accepted: a to c'],
-    [{ bogus: 1 }, 'scope.bogus is 1'],
+    [{ bogus: 1 }, "there is no option 'scope.bogus'"],
   ])('with %j is refused', (scope, message) => {
     expect(() => explore(scope as object)).toThrow(message);
   });
