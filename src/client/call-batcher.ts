@@ -18,7 +18,7 @@ import { frameError } from '../lib/bytes.ts';
 import { Deque } from '../lib/deque.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { ClientSession } from './client-session.ts';
-import { type ClusterLink, isMemberFault, retryDelaysFor } from './cluster-link.ts';
+import { type ClusterLink, isMemberFault } from './cluster-link.ts';
 import type { MemberEndpoint } from './endpoint.ts';
 import type { RemoteCall } from './remote-call.ts';
 
@@ -209,7 +209,7 @@ export class CallBatcher {
 
   #pause(): void {
     this.#cancelPause ??= systemClock.after(
-      retryDelayMs(this.#failures, retryDelaysFor(this.#link.size), Math.random()),
+      retryDelayMs(this.#failures, this.#link.retryDelays, Math.random()),
       () => {
         this.#cancelPause = undefined;
         this.#flush();

@@ -19,6 +19,8 @@ import { type ClientSettings, callsUrlOf } from './options.ts';
 /** A member that is silent for this much longer than it was asked to wait counts as failed. */
 const GRACE_MS = 1000;
 const PROBE_EVERY_MS = 1000;
+/** An attempt costs next to nothing, and a pause would lengthen each takeover. */
+const AT_A_SOCKET: RetryDelays = { firstMs: 10, maxMs: 50 };
 const NO_CALLS: LinkRequest = { waitMs: 1000, session: 0, floor: 0, calls: [] };
 const MEMBER_FAULTS: readonly ErrorCode[] = [
   'ERR_NO_LEADER',
@@ -87,6 +89,10 @@ export class ClusterLink {
   /** The number of members that the client knows. */
   get size(): number {
     return this.#endpoints.length;
+  }
+
+  get retryDelays(): RetryDelays {
+    return this.#settings.socket === undefined ? retryDelaysFor(this.size) : AT_A_SOCKET;
   }
 
   send(

@@ -18,7 +18,7 @@ import { retryDelayMs } from '../lib/retry-delay.ts';
 import { offerQueryFeed } from '../live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import { CallBatcher } from './call-batcher.ts';
-import { ClusterLink, isMemberFault, retryDelaysFor } from './cluster-link.ts';
+import { ClusterLink, isMemberFault } from './cluster-link.ts';
 import {
   type ClientSettings,
   type ConnectOptions,
@@ -180,7 +180,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
           const isTransient = failure.retryable || isMemberFault(failure);
           if (!isTransient && ++refusals >= this.#link.size) throw failure;
         }
-        const delays = retryDelaysFor(this.#link.size);
+        const delays = this.#link.retryDelays;
         await pause(systemClock, retryDelayMs(failures, delays, Math.random()), signal);
       }
     });

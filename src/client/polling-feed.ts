@@ -26,12 +26,7 @@ import {
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { errorIn, replyIn } from './call-batcher.ts';
 import { type ChangeWindow, ChangeWindows, idOf } from './change-windows.ts';
-import {
-  type ClusterLink,
-  isMemberFault,
-  type LinkExchange,
-  retryDelaysFor,
-} from './cluster-link.ts';
+import { type ClusterLink, isMemberFault, type LinkExchange } from './cluster-link.ts';
 
 export const POLL_MS = 4000;
 /** An idle client asks for the revision this often, because a new watch begins there. */
@@ -218,7 +213,7 @@ export class PollingFeed {
   }
 
   #pause(): void {
-    const delayMs = retryDelayMs(++this.#failures, retryDelaysFor(this.#link.size), Math.random());
+    const delayMs = retryDelayMs(++this.#failures, this.#link.retryDelays, Math.random());
     this.#cancelPause ??= systemClock.after(delayMs, () => {
       this.#cancelPause = undefined;
       this.#poll();

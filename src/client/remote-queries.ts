@@ -30,12 +30,7 @@ import {
   type QueryWaiter,
 } from '../live-queries/index.ts';
 import { errorIn, replyIn } from './call-batcher.ts';
-import {
-  type ClusterLink,
-  isMemberFault,
-  type LinkExchange,
-  retryDelaysFor,
-} from './cluster-link.ts';
+import { type ClusterLink, isMemberFault, type LinkExchange } from './cluster-link.ts';
 import { MAX_OPEN_POLLS, POLL_MS } from './polling-feed.ts';
 
 /** The queries of one poll leave room for their hashes. */
@@ -176,7 +171,7 @@ export class RemoteQueries implements QueryFeed {
   }
 
   #moveOn({ exchange }: SentPoll, obstacle: CoxswainError): void {
-    const delays = retryDelaysFor(this.#link.size);
+    const delays = this.#link.retryDelays;
     this.#retryAfter(retryDelayMs(++this.#failures, delays, Math.random()));
     this.#link.avoid(exchange.endpoint);
     for (const { waiter } of [...this.#waits]) waiter.delayed(obstacle);

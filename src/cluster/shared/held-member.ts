@@ -7,6 +7,7 @@ import { MemberBackend } from '../member/member-backend.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import type { OptionPrints } from './option-prints.ts';
 import { HEARTBEAT_MS, type HolderPhase, type Holding } from './process-state.ts';
+import { ShortLog } from './short-log.ts';
 import { type SocketFolder, tryLock } from './socket-folder.ts';
 
 export interface HeldMemberParts {
@@ -28,6 +29,7 @@ export class HeldMember {
   readonly #parts: HeldMemberParts;
   #phase: HolderPhase = 'opening';
   #api: ApiHandler | undefined;
+  #log: ShortLog | undefined;
   #requests = 0;
   #requestsEnded: AbortController | undefined;
 
@@ -62,10 +64,13 @@ export class HeldMember {
     if (member === undefined) return;
     this.member = member;
     this.#enter('open');
-    const prepared = () => this.#phase === 'open' && this.#enter('prepared');
-    member.ready({}).then(prepared, () => undefined);
-    const faults = () => Promise.race([member.fault, this.#watchSocket()]);
+    member.ready({}).then(
+      () => this.#prepared(member),
+      () => undefined,
+    );
+    const faults = () => Promise.race([member.fault, this.#upkeep(signal)]);
     const fault = await untilClosing(signal, faults).catch(() => undefined);
+    if (fault === undefined) await this.#log?.beforeLeaving();
     await this.#close(member);
     if (fault !== undefined) throw fault;
   }
@@ -107,11 +112,21 @@ export class HeldMember {
     }
   }
 
-  /** A member that nobody can reach must not keep the folder. */
-  async #watchSocket(): Promise<Error | undefined> {
+  #prepared({ node }: MemberBackend): void {
+    if (this.#phase !== 'open' || node === undefined) return;
+    const { logger, node: options } = this.#parts.settings;
+    // A host that has set this has said how long its log may be.
+    const isOurs = options.snapshot?.everyEntries === undefined;
+    if (isOurs) this.#log = new ShortLog(node, systemClock, logger);
+    this.#enter('prepared');
+  }
+
+  /** Resolves with an error if nobody can reach the member: it must not keep the folder. */
+  async #upkeep(signal: AbortSignal): Promise<Error | undefined> {
     for (;;) {
       await pause(backgroundClock, HEARTBEAT_MS, undefined);
       if (this.#phase === 'leaving') return undefined;
+      void this.#log?.step(signal);
       const error = await this.#parts.sockets.checkAnnounced();
       if (error !== undefined) return error;
     }

@@ -1,7 +1,8 @@
 // What the processes that share a folder tell each other, and how one asks another. A reload runs
 // two releases side by side, so readers ignore fields that they do not know.
 import { type IncomingMessage, request } from 'node:http';
-import { readStream, systemClock, withDeadline } from '../../host/index.ts';
+import { readStream, withDeadline } from '../../host/index.ts';
+import { PausingClock } from '../../memory/index.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import type { Contender } from '../rules/index.ts';
 import type { OptionPrints } from './option-prints.ts';
@@ -48,6 +49,7 @@ export interface Question {
   readonly signal?: AbortSignal | undefined;
 }
 
+const PAUSE_STEP_MS = 150;
 const LIMITS = { maxBytes: 1024 * 1024 };
 
 /** It never rejects. */
@@ -57,8 +59,10 @@ export async function askProcess(
 ): Promise<ProcessState | NoAnswer> {
   const path = after === undefined ? STATE_PATH : `${STATE_PATH}?after=${after}`;
   const late = () => Object.assign(new Error('no answer'), { code: 'ETIMEDOUT' });
+  // The answer of the other process must not seem late because this one was busy.
+  const clock = new PausingClock(PAUSE_STEP_MS);
   try {
-    return await withDeadline({ clock: systemClock, ms, late, signal }, async (signal) => {
+    return await withDeadline({ clock, ms, late, signal }, async (signal) => {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         request({ socketPath, path, agent: false, signal }, resolve).on('error', reject).end();
       });

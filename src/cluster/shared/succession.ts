@@ -157,7 +157,7 @@ export class Succession {
     const { signal } = this.#stopping;
     this.#vacantSinceMs ??= systemClock.now();
     const isOverdue = systemClock.now() - this.#vacantSinceMs >= VACANT_MS;
-    // One missed answer may only mean that this process was paused itself.
+    // One missed answer is no outage yet: the holder may be starting a large member.
     if (!isSilent || this.#attempts > 0) this.#followed = undefined;
     const others = await this.askOthers();
     const own = this.state;

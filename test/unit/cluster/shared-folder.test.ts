@@ -16,6 +16,7 @@ import { openCluster } from 'coxswain/cluster';
 import { changeSettings } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkShared } from '../../../src/cluster/options/check-shared.ts';
+import { ShortLog } from '../../../src/cluster/shared/short-log.ts';
 import { CheckedTotal, totalWith } from '../../support/front-door/hand-written.ts';
 import {
   allReady,
@@ -98,6 +99,31 @@ test('writes that are not awaited are applied in the order of their calls', asyn
   }
   const versions = (await Promise.all(writes)).map(({ version }) => version - 2);
   expect(versions).toEqual(range(12));
+});
+
+test('a holder takes snapshots early, and before it leaves, so that little is replayed', async () => {
+  const { join } = await sharedFolder();
+  const [holder, next] = [await join(), await join()];
+  const write = (count: number) =>
+    Promise.all(range(count).map(() => next.keys('app').set('k', 1)));
+  await write(2100);
+  await expect.poll(() => holder.node?.status().snapshot?.index, PATIENTLY).toBeGreaterThan(2000);
+  await write(600);
+  await holder.close();
+  await write(1);
+  expect(next.node?.status().snapshot?.index).toBeGreaterThan(2700);
+});
+
+test('early snapshots of a large state take at most a twentieth of the time', async () => {
+  let [nowMs, taken] = [0, 0];
+  const takeSnapshot = async () => {
+    nowMs += 10_000;
+    return { index: ++taken };
+  };
+  const node = { status: () => ({ applied: 1e6, running: true }), takeSnapshot };
+  const log = new ShortLog(node, { now: () => nowMs }, console);
+  for (; nowMs < 1_000_000; nowMs += 1000) await log.step(new AbortController().signal);
+  expect(taken).toBe(5);
 });
 
 test('a lock, a watch, live keys, a live query, a timer and a job survive a takeover', async () => {
