@@ -1,6 +1,6 @@
 // Connection handling for a Node.js server: lets the server shut down despite long polls, stops
 // reading a rejected body, and disconnects a client that does not read its response.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Cancel } from '../contracts/index.ts';
 import { headersOf, type OutgoingResponse } from './http-response.ts';
 import { backgroundClock } from './system-clock.ts';
@@ -73,11 +73,7 @@ export function sendResponse(
   if (response.destroyed || response.headersSent) return;
   const { connection, ...headers } = headersOf(outgoing);
   const isUnread = hasLongRest(request);
-  const isLast = connection === 'close' || serverOf(request)?.listening === false;
-  const isHttp2 = request.httpVersionMajor === 2;
-  const closes = (isLast || isUnread) && !isHttp2;
-  response.writeHead(outgoing.status, closes ? { ...headers, connection: 'close' } : headers);
-  if (isLast && isHttp2) sessionOf(request)?.close();
+  writeHead(request, response, outgoing.status, headers, connection === 'close');
   if (outgoing.body.length > SHORT_BYTES)
     response.setTimeout?.(UNREAD_MS, () => response.destroy());
   if (!isUnread) return void response.end(outgoing.body);
@@ -87,6 +83,24 @@ export function sendResponse(
   response.write(outgoing.body);
   const cancel = backgroundClock.after(LINGER_MS, () => response.end(() => request.destroy()));
   response.once('close', cancel);
+}
+
+/**
+ * Ends the connection with this response if `wantsClose`, if the server is closing, or if the
+ * request has a long body that is not read.
+ */
+export function writeHead(
+  request: IncomingMessage,
+  response: ServerResponse,
+  status: number,
+  headers: OutgoingHttpHeaders,
+  wantsClose: boolean,
+): void {
+  const isLast = wantsClose || serverOf(request)?.listening === false;
+  const isHttp2 = request.httpVersionMajor === 2;
+  const closes = (isLast || hasLongRest(request)) && !isHttp2;
+  response.writeHead(status, closes ? { ...headers, connection: 'close' } : headers);
+  if (isLast && isHttp2) sessionOf(request)?.close();
 }
 
 function hasLongRest({ complete, headers, method, readableEnded }: IncomingMessage): boolean {

@@ -20,7 +20,7 @@ export {
 } from './http-access.ts';
 export { type BodyLimits, readStream, readWebStream, tooLarge } from './http-body.ts';
 export { RequestBudget, type Reservation } from './http-budget.ts';
-export { Connections, sendResponse } from './http-connections.ts';
+export { Connections, sendResponse, writeHead } from './http-connections.ts';
 export { noAnswerFrom, readRetryAfter } from './http-failures.ts';
 export { type FrameworkRequest, type NodeHandler, originForm, pathUnder } from './http-mount.ts';
 export {

@@ -8,7 +8,7 @@ import {
   type RequestOptions,
   type ServerResponse,
 } from 'node:http';
-import { CoxswainError } from '../../errors.ts';
+import { CoxswainError, type Outcome } from '../../errors.ts';
 import {
   backgroundClock,
   Connections,
@@ -18,6 +18,7 @@ import {
   pause,
   systemClock,
   whenAborted,
+  writeHead,
 } from '../../host/index.ts';
 import { Authenticator, isApiRequest, refuseRequest } from '../../http/index.ts';
 import { Endpoints } from '../member/endpoints.ts';
@@ -81,6 +82,7 @@ export class SharedHandler {
       ? !this.#closing.signal.aborted
       : path === '/metrics' || isSync || (first === 'v1' && next === undefined);
     if (!isRelayed) return this.#own.handler(request, response, next);
+    if (isSync) this.#endWithServer(request, response);
     this.#relay(request, response, path === '/ready').catch(() => response.destroy());
   };
 
@@ -110,8 +112,14 @@ export class SharedHandler {
     // The reason names paths and processes, and the caller may have no token.
     const message = "this member does not answer; the process's log has the cause";
     const outcome = attempt === 'lost' && !isSafe ? 'unknown' : 'not-applied';
-    const error = new CoxswainError('ERR_CLOSED', message, { outcome, retryable: true });
-    refuseRequest(request, response, error);
+    refuseRequest(request, response, unavailable(message, outcome));
+  }
+
+  /** The long poll of another site would delay the host's server. */
+  #endWithServer(request: IncomingMessage, response: ServerResponse): void {
+    const refuse = () =>
+      refuseRequest(request, response, unavailable('the server is closing', 'unknown'));
+    response.once('close', this.#connections.whenClosing(request, refuse));
   }
 
   /** A member that has never been ready says so itself, at once. */
@@ -167,11 +175,12 @@ export class SharedHandler {
     const headers = Object.entries(answer.headers).filter(([n]) => !OF_CONNECTION.includes(n));
     const isStream = answer.headers['content-type']?.startsWith('text/event-stream') === true;
     const status = answer.statusCode ?? 500;
-    // The rest of a refused body would be taken for the next request.
-    const isLast = (status >= 400 && !request.complete) || isStream;
-    if (isLast && request.httpVersionMajor === 1) headers.push(['connection', 'close']);
-    response.writeHead(status, Object.fromEntries(headers));
+    // An idle connection would delay the host's server when a stream has ended.
+    const wantsClose = (isStream || status === 503) && request.httpVersionMajor === 1;
+    writeHead(request, response, status, Object.fromEntries(headers), wantsClose);
     answer.pipe(response);
+    // A refusal may leave a part of the body, behind which the next request waits.
+    answer.once('end', () => request.unpipe(outgoing).resume());
     // An incomplete backup must not look complete. A client of events connects again.
     const cut = () => {
       answer.unpipe(response);
@@ -194,4 +203,8 @@ export class SharedHandler {
     if (this.#closing.signal.aborted) return 'this process is closing';
     return this.#parts.succession.obstacle ?? 'the process that runs the member does not answer';
   }
+}
+
+function unavailable(message: string, outcome: Outcome): CoxswainError {
+  return new CoxswainError('ERR_CLOSED', message, { outcome, retryable: true });
 }

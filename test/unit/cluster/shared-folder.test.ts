@@ -101,7 +101,7 @@ test('writes that are not awaited are applied in the order of their calls', asyn
   expect(versions).toEqual(range(12));
 });
 
-test('a holder takes snapshots early, and before it leaves, so that little is replayed', async () => {
+test('a holder takes snapshots early, and one before it leaves', async () => {
   const { join } = await sharedFolder();
   const [holder, next] = [await join(), await join()];
   const write = (count: number) =>

@@ -1,6 +1,6 @@
 // `cluster.handler` in a process that shares its folder, and does not run the member.
 import { once } from 'node:events';
-import { request } from 'node:http';
+import { createServer, request } from 'node:http';
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -172,4 +172,25 @@ test('a closing process is not ready and ends its streams, while the others go o
   const notReady = () =>
     expect.poll(() => answerOf(`http://${http}/ready`), PATIENTLY).toMatch(/^503/);
   await other.close(notReady);
+});
+
+test('a site replicates through a takeover, and does not delay a closing server', async () => {
+  const sites = { peerSecret: 'a-secret-for-this-test', replicate: 'app' };
+  const { join } = await sharedFolder({ ...sites, site: 'eu', peers: 'us' });
+  const [holder, front] = [await join(), await join()];
+  const server = createServer(front.handler).listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  const peers = `eu=http://127.0.0.1:${server.address().port}`;
+  const us = await open({ ...(await listOf('a'))('a'), ...sites, site: 'us', peers });
+  expect([holder.sync, front.sync].map(Boolean)).toEqual([true, false]);
+  const arrives = async (key: string) => {
+    await front.keys('app').set(key, 1);
+    await expect.poll(() => us.keys('app').get(key), PATIENTLY).toBeDefined();
+  };
+  await arrives('before');
+  await holder.close();
+  await arrives('after');
+  expect(front.sync).toBeDefined();
+  await front.close(() => new Promise((resolve) => server.close(resolve)));
 });
