@@ -1,5 +1,6 @@
 // A shell command in a process group of its own, so that nothing which it starts can outlive it.
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { systemClock, withDeadline } from '../../src/host/index.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -12,7 +13,7 @@ export class Program {
   output = '';
   hasEnded = false;
   readonly #command: string;
-  readonly #child: ChildProcess;
+  readonly #child: ChildProcessWithoutNullStreams;
   /** Resolves with the exit code, or the signal. */
   readonly #ended: Promise<number | string | null>;
 
@@ -20,7 +21,7 @@ export class Program {
     this.#command = command;
     this.#child = spawn('sh', ['-c', `exec env ${command}`], { cwd, env, detached: true });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (text) => {
+      stream.setEncoding('utf8').on('data', (text) => {
         this.output += text;
       });
     }
@@ -37,6 +38,14 @@ export class Program {
     const end = await this.#end(RUN_MS);
     if (end !== 0) throw new Error(`${this.#command} ended with ${end}`);
     return this.output;
+  }
+
+  /** Resolves once the program has written `text` to stdout. */
+  printed(text: string): Promise<void> {
+    const late = () => new Error(`${this.#command} has not printed '${text}'`);
+    return withDeadline({ clock: systemClock, ms: STOP_MS, late }, async () => {
+      while (!this.output.includes(text)) await once(this.#child.stdout, 'data');
+    });
   }
 
   /** Sends SIGTERM, and resolves with the exit code or the signal. */

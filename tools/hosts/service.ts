@@ -6,6 +6,8 @@ import type { Project } from './project.ts';
 
 export interface Answer {
   readonly pid: number;
+  /** True in the process that runs the member. */
+  readonly hasNode: boolean;
   readonly ticket: number;
   readonly owner: string;
   readonly watched: number;
@@ -68,13 +70,17 @@ export class Service {
   }
 
   /** Calls until an answer is accepted. Only a call that fails to connect is repeated. */
-  async until(what: string, accepts: (answer: Answer) => boolean, server?: Program): Promise<void> {
+  async until(
+    what: string,
+    accepts: (answer: Answer) => boolean,
+    server?: Program,
+  ): Promise<Answer> {
     for (const untilMs = Date.now() + PATIENCE_MS; Date.now() < untilMs; await pause(POLL_MS)) {
       assert.ok(!server?.hasEnded, 'the server has ended');
       const answer = await this.call().catch((error: Error) => {
         if (error.message !== 'fetch failed') throw error;
       });
-      if (answer !== undefined && accepts(answer)) return;
+      if (answer !== undefined && accepts(answer)) return answer;
     }
     assert.fail(`waited for ${PATIENCE_MS} ms in vain until ${what}`);
   }

@@ -11,6 +11,7 @@ export async function exercise(cluster) {
   ]);
   return {
     pid: process.pid,
+    hasNode: cluster.node !== undefined,
     ticket,
     owner: Buffer.from(await tickets.owner(ticket)).toString(),
     watched: note.ticket,

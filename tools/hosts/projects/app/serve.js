@@ -22,5 +22,5 @@ export function serve(getCluster, closeMore) {
     process.disconnect?.();
   };
   process.once('SIGTERM', stop).once('SIGINT', stop);
-  server.listen(Number(process.env.PORT), '127.0.0.1');
+  server.listen(Number(process.env.PORT), '127.0.0.1', () => process.send?.('ready'));
 }
