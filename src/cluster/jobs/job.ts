@@ -13,7 +13,7 @@ import { pause } from '../../host/index.ts';
 import { KvClient } from '../../kv/index.ts';
 import { type HeldLock, JobWritesRefused, type Locks } from '../../services/index.ts';
 import type { Backend } from '../backend.ts';
-import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
+import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { JobSchedule } from './schedule.ts';
 
 /**

@@ -33,8 +33,8 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import { KV_SINCE, type KvCommand, type KvMachine } from '../../kv/index.ts';
+import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
-import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
 import type { CodePrints } from '../rules/index.ts';
 import { CallCounts } from './call-counts.ts';
 import type { Instance } from './capture-state.ts';

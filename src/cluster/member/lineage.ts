@@ -5,7 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { Lineage } from '../../http/index.ts';
 import { KvClient, type KvMachine, type KvProposer } from '../../kv/index.ts';
 import { skipLostRevisions } from '../../sync/index.ts';
-import { CLUSTER_NAMESPACE } from '../membership/member-records.ts';
+import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { MemberNode } from './member-proposer.ts';
 
 /** A folder that `recover` has made. */

@@ -1,10 +1,8 @@
 // Stores the records of members in one key, which is written by compare-and-set. The key is named
 // after the id of the cluster: a cluster that was recovered from a backup begins without records.
 import { KvClient, type KvProposer } from '../../kv/index.ts';
+import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import type { MemberRecord } from '../rules/index.ts';
-
-/** The namespace of the keys that `openCluster` writes for itself. */
-export const CLUSTER_NAMESPACE = '.cluster';
 
 export interface StoredRecords {
   readonly records: readonly MemberRecord[];
