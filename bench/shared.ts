@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { findAddresses } from './processes/addresses.ts';
+import { compileScript } from './processes/compile-script.ts';
 import { nextMessage } from './processes/next-message.ts';
 import { median } from './report/statistics.ts';
 import type { Cell, Table } from './report/table.ts';
@@ -29,7 +30,9 @@ export const shared: Bench = {
     for (let round = 1; round <= options.rounds; round++) {
       progress(`shared, round ${round}`);
       const root = await mkdtemp(join(tmpdir(), 'coxswain-shared-'));
-      const folder = new SharingProcesses(root, `a=${(await findAddresses(1)).join()}`);
+      const script = await compileScript(new URL('shared/process.ts', import.meta.url), root);
+      const members = `a=${(await findAddresses(1)).join()}`;
+      const folder = new SharingProcesses(script, join(root, 'data'), members);
       try {
         rounds.push(await measure(folder, processes, keys));
       } finally {
@@ -43,15 +46,17 @@ export const shared: Bench = {
 
 class SharingProcesses {
   running: readonly ChildProcess[] = [];
+  readonly #script: string;
   readonly #env: NodeJS.ProcessEnv;
 
-  constructor(data: string, members: string) {
+  constructor(script: string, data: string, members: string) {
+    this.#script = script;
     const own = { COXSWAIN_SHARED: 'true', COXSWAIN_DATA: data, COXSWAIN_MEMBERS: members };
     this.#env = { ...process.env, ...own };
   }
 
   async start(): Promise<ChildProcess> {
-    const child = fork(new URL('shared/process.ts', import.meta.url), { env: this.#env });
+    const child = fork(this.#script, { env: this.#env, execArgv: [] });
     this.running = [...this.running, child];
     await nextMessage(child);
     return child;

@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchContext } from '../bench.ts';
 import { findAddresses } from '../processes/addresses.ts';
 import type { BenchProcess } from '../processes/bench-process.ts';
-import { foldersIn, startScript } from '../processes/contenders.ts';
+import { compileScript } from '../processes/compile-script.ts';
+import { foldersIn } from '../processes/contenders.ts';
 import type { ProcessLoad, ProcessResult } from '../processes/messages.ts';
 import { ProcessGroup } from '../processes/process-group.ts';
 import { formatNumber } from '../report/numbers.ts';
@@ -73,8 +74,9 @@ async function measureRow(
 ): Promise<LargeStateRow['results'][number]> {
   const folders = foldersIn(root);
   const addresses = await findAddresses(folders.length);
+  const script = await compileScript(MEMBER, root);
   const members = folders.map((folder, at) =>
-    startScript(group, MEMBER, [folder, addresses[at] ?? '', ...addresses]),
+    group.start(process.execPath, [script, folder, addresses[at] ?? '', ...addresses]),
   );
   await Promise.all(members.map((member) => member.ready()));
   const take = (step: LargeStateLoad['step'], by: readonly BenchProcess[] = members) => {
