@@ -111,7 +111,8 @@ export class ByteReader {
   u53(): number {
     const high = this.u32();
     if (high > 0x1f_ffff) throw frameError('a number is over 2^53');
-    return high * 0x1_0000_0000 + this.u32();
+    // The product would make V8 treat even a small result as a float.
+    return high === 0 ? this.u32() : high * 0x1_0000_0000 + this.u32();
   }
 
   u64(): bigint {

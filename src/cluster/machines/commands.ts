@@ -105,3 +105,19 @@ export function beginsOwnCall(bytes: Uint8Array, at: number): boolean {
   }
   return true;
 }
+
+/** `machine`, its name, `call`, and the name of the command: four short strings. */
+const HEAD_STRINGS = 4;
+const [SHORT_STRING, LIST_OF_THREE, MAX_SHORT_NUMBER] = [0xa0, 0x93, 0x7f];
+
+/** The length of such a call up to its input; 0 if a name or the version is long. */
+export function headBytesOfCall(bytes: Uint8Array, at: number): number {
+  let end = at + OWN_CALL_START.length;
+  for (let left = HEAD_STRINGS; left > 0; left--) {
+    if (left === 1 && bytes[end++] !== LIST_OF_THREE) return 0;
+    const token = bytes[end] ?? 0;
+    if ((token & 0xe0) !== SHORT_STRING) return 0;
+    end += 1 + (token & 0x1f);
+  }
+  return (bytes[end] ?? 0xff) <= MAX_SHORT_NUMBER ? end + 1 - at : 0;
+}

@@ -15,7 +15,12 @@ import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
-import { beginsOwnCall, isOwnCall, type SupervisionCommand } from '../machines/commands.ts';
+import {
+  beginsOwnCall,
+  headBytesOfCall,
+  isOwnCall,
+  type SupervisionCommand,
+} from '../machines/commands.ts';
 import type { CallKind } from '../machines/outcomes.ts';
 import type { OwnMachine } from '../machines/own-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
@@ -64,6 +69,7 @@ export function guardMachine(machine: ClusterMachine): void {
     waitingVersions: () => supervisor()?.waiting() ?? [],
     snapshotObstacle: () => machine.snapshotObstacle(),
     isGuarded: beginsOwnCall,
+    headBytes: headBytesOfCall,
     quotaOf: (command) => machine.reachedQuota(isOwnCall(command) ? command.machine : undefined),
     refusalOf: (command) => supervisor()?.refusalOf(command),
     maxUnapplied: (command) => {

@@ -45,6 +45,13 @@ const [WARNING_SHARE, CLEAR_SHARE] = [0.8, 0.7];
 
 const MALFORMED = Symbol('malformed');
 
+/** A command that the guard has let pass. The next ones with the same head need no decoding. */
+interface GuardedCommand {
+  readonly ticket: Ticket;
+  readonly headBytes: number;
+  readonly maxUnapplied: number;
+}
+
 export class Admission<C> {
   readonly #parts: AdmissionParts<C>;
   #lookedAt = 0;
@@ -79,12 +86,18 @@ export class Admission<C> {
     const { guard } = this.#parts.options.stateMachine;
     const unapplied = state.log.last - applied.index;
     let count = 0;
+    let admitted: GuardedCommand | undefined;
     for (const ticket of proposals.queued()) {
       if (bytes <= 0) break;
       if (guard !== undefined && this.#isGuarded(guard, ticket)) {
-        const command = this.#commandOf(ticket);
-        if (isRefused(guard.refusalOf(command), ticket)) continue;
-        if (unapplied + count >= guard.maxUnapplied(command)) break;
+        if (admitted === undefined || !hasHeadOf(admitted, ticket)) {
+          const command = this.#commandOf(ticket);
+          if (isRefused(guard.refusalOf(command), ticket)) continue;
+          const { bytes: block } = ticket.body.block;
+          const headBytes = command === MALFORMED ? 0 : guard.headBytes(block, startOf(ticket));
+          admitted = { ticket, headBytes, maxUnapplied: guard.maxUnapplied(command) };
+        }
+        if (unapplied + count >= admitted.maxUnapplied) break;
       }
       if (isReached && !this.#isAllowed(ticket)) {
         ticket.fail(this.#refusal(guard?.quotaOf(this.#commandOf(ticket)) ?? fullest, ticket));
@@ -122,9 +135,7 @@ export class Admission<C> {
   }
 
   #isGuarded(guard: MachineGuard, ticket: Ticket): boolean {
-    if (!isHostCommand(ticket)) return false;
-    const { body, kind } = ticket;
-    return guard.isGuarded(body.block.bytes, body.at + headerOf(kind));
+    return isHostCommand(ticket) && guard.isGuarded(ticket.body.block.bytes, startOf(ticket));
   }
 
   #isAllowed(ticket: Ticket): boolean {
@@ -167,6 +178,22 @@ function isRefused(refusal: CoxswainError | undefined, ticket: Ticket): boolean 
   const retryable = refusal.retryable && (ticket.kind === 'command' || code === 'ERR_DIVERGED');
   ticket.fail(new CoxswainError(code, message, { outcome: 'not-applied', retryable }));
   return true;
+}
+
+function hasHeadOf({ headBytes, ticket: first }: GuardedCommand, ticket: Ticket): boolean {
+  const { bytes } = ticket.body.block;
+  const known = first.body.block.bytes;
+  const start = startOf(ticket);
+  const offset = startOf(first) - start;
+  for (let at = start; at < start + headBytes; at++) {
+    if (bytes[at] !== known[at + offset]) return false;
+  }
+  return headBytes > 0;
+}
+
+/** Where its command begins in its block. */
+function startOf({ body, kind }: Ticket): number {
+  return body.at + headerOf(kind);
 }
 
 function headerOf(kind: Ticket['kind']): number {

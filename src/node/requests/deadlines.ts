@@ -47,6 +47,14 @@ export class Deadlines {
     }
   }
 
+  unsettled(): readonly Expiring[] {
+    return [...this.#queues.values()].flatMap((queue) =>
+      Array.from({ length: queue.length }, (_, at) => queue.at(at) as Expiring).filter(
+        ({ settled }) => !settled,
+      ),
+    );
+  }
+
   #sweep(): void {
     let longest = 0;
     for (const queue of this.#queues.values()) {

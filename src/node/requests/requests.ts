@@ -83,6 +83,11 @@ export class Requests<C, R> implements TicketOwner {
     this.#deadlines.expire(nowMs);
   }
 
+  /** Everything that has a deadline, and still waits. */
+  unsettled(): readonly Expiring[] {
+    return this.#deadlines.unsettled();
+  }
+
   nextExpiry(): number {
     return this.#deadlines.next();
   }

@@ -45,10 +45,8 @@ export interface SessionCaller {
   call<T>(what: SessionQuestion<T>, wait: Wait): Promise<T>;
 }
 
-export type SessionCallInit<T> = CallInit<T> & SessionQuestion<T>;
-
 export class SessionCall<T> extends PendingCall<T> {
-  readonly #init: SessionCallInit<T>;
+  readonly #question: SessionQuestion<T>;
   readonly #parts: SessionCallParts;
   #ticket: LocalTicket<unknown> | undefined;
   #attemptMs: number;
@@ -60,13 +58,13 @@ export class SessionCall<T> extends PendingCall<T> {
   /** The metrics count an attempt that is still under way as failed with this error. */
   #failure: unknown;
 
-  constructor(init: SessionCallInit<T>, parts: SessionCallParts) {
+  constructor(init: CallInit<T>, question: SessionQuestion<T>, parts: SessionCallParts) {
     super(init);
-    this.#init = init;
+    this.#question = question;
     this.#parts = parts;
     this.#attemptMs = parts.state.options.electionMaxMs;
     // A fence asks about a command that was sent before.
-    this.#isSure = init.entry.kind !== 'fence';
+    this.#isSure = question.entry.kind !== 'fence';
   }
 
   attempt(): void {
@@ -77,7 +75,7 @@ export class SessionCall<T> extends PendingCall<T> {
       signal: undefined,
     };
     try {
-      this.#ticket = this.#parts.requests.enqueue(this.#init.entry, init, this.#attemptMs);
+      this.#ticket = this.#parts.requests.enqueue(this.#question.entry, init, this.#attemptMs);
     } catch (error) {
       this.#refused(error);
     }
@@ -105,7 +103,7 @@ export class SessionCall<T> extends PendingCall<T> {
   }
 
   protected override onSettled(): void {
-    this.#init.onEnd(this.#isAnswered || this.#outcome() === 'not-applied');
+    this.#question.onEnd(this.#isAnswered || this.#outcome() === 'not-applied');
     const ticket = this.#ticket;
     this.#ticket = undefined;
     // If the entry still waits in a queue, it must not enter the log any more.
@@ -116,7 +114,7 @@ export class SessionCall<T> extends PendingCall<T> {
     if (this.settled) return;
     this.#ticket = undefined;
     try {
-      const value = this.#init.read(answer);
+      const value = this.#question.read(answer);
       this.#isAnswered = true;
       this.resolve(value);
     } catch (cause) {
@@ -132,7 +130,7 @@ export class SessionCall<T> extends PendingCall<T> {
     this.#ticket = undefined;
     const known = cause instanceof CoxswainError ? cause : undefined;
     // An entry in an expired session is not applied. The client knows about earlier ones.
-    const isRuledOut = this.#init.isRelayed === true && known?.code === 'ERR_SESSION_EXPIRED';
+    const isRuledOut = this.#question.isRelayed === true && known?.code === 'ERR_SESSION_EXPIRED';
     if (known?.outcome !== 'not-applied' && !isRuledOut) this.#isSure = false;
     if (known === undefined) return this.fail(cause);
     const { code, index, message, retryable } = known;
@@ -143,7 +141,7 @@ export class SessionCall<T> extends PendingCall<T> {
     // needs people.
     const isTableFull = code === 'ERR_QUEUE_FULL' && index !== undefined;
     if (isTableFull) this.#fullTable = `; ${message}`;
-    const isKnown = code === 'ERR_DISK_FULL' || (isTableFull && this.#init.isRelayed !== true);
+    const isKnown = code === 'ERR_DISK_FULL' || (isTableFull && this.#question.isRelayed !== true);
     const isFinal = !retryable || isKnown;
     if (isFinal) return this.fail(this.#error(code, message, { cause, index, retryable }));
     if (code === 'ERR_TIMEOUT' || code === 'ERR_NO_LEADER') {
@@ -170,7 +168,7 @@ export class SessionCall<T> extends PendingCall<T> {
       outcome,
       retryable,
       cause,
-      sequence: this.#init.sequence,
+      sequence: this.#question.sequence,
       ...(index === undefined ? {} : { index }),
     });
   }

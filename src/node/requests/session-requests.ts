@@ -1,8 +1,7 @@
-// Opens sessions, and keeps track of the calls that are made in them.
+// Opens sessions, and begins and ends the calls that are made in them.
 import type { Proposed, Session, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { Body, encodeSessionOpen } from '../../formats/index.ts';
-import { ShortLivedMap } from '../../lib/short-lived.ts';
 import type { RaftState, Sessions } from '../../raft/index.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
@@ -21,8 +20,6 @@ type CheckWait = (call: string, options: WaitOptions | undefined) => Wait;
 
 export class SessionRequests<C, R> {
   readonly #parts: SessionRequestsParts<C, R>;
-  readonly #calls = new ShortLivedMap<number, Pick<SessionCall<never>, 'end'>>();
-  #lastCall = 0;
   /** The error with which the node has ended. */
   #ended: CoxswainError | undefined;
 
@@ -60,31 +57,15 @@ export class SessionRequests<C, R> {
 
   failAll(error: CoxswainError): void {
     this.#ended = error;
-    for (const call of this.#calls.clear().values()) call.end(error);
+    for (const call of this.#parts.requests.unsettled()) {
+      if (call instanceof SessionCall) call.end(error);
+    }
   }
 
   /** Asks for an entry of a session until there is an answer. */
   call<T>(what: SessionQuestion<T>, wait: Wait): Promise<T> {
     return new Promise((resolve, reject) => {
-      const number = ++this.#lastCall;
-      const onEnd = (isKnown: boolean) => {
-        this.#calls.delete(number);
-        what.onEnd(isKnown);
-      };
-      // Spreading `what` would take a tenth of the time of a command.
-      const { entry, isRelayed, read, sequence } = what;
-      const init = {
-        entry,
-        isRelayed,
-        read,
-        sequence,
-        resolve,
-        reject,
-        signal: wait.signal,
-        onEnd,
-      };
-      const call = new SessionCall<T>(init, this.#parts);
-      this.#calls.set(number, call);
+      const call = new SessionCall<T>({ resolve, reject, signal: wait.signal }, what, this.#parts);
       // `close` waits for other calls first. If the node ends meanwhile, no turn would end this
       // call.
       if (this.#ended !== undefined) return call.end(this.#ended);

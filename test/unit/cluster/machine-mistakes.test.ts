@@ -194,3 +194,17 @@ test('calls on a member keep order and messages, beyond a window and an expiry',
   const places = await settled(Promise.all(Array.from({ length: 2500 }, (_, at) => add(at))));
   expect(places).toEqual(places.map((_, at) => at + 1));
 });
+
+test('a command that the leader lacks is refused amid calls that it admits', async () => {
+  const { cluster, shop } = await start(tempFolder(), { shop: One });
+  await shop.order();
+  const send = (name) =>
+    cluster.node.propose({ type: 'machine', machine: 'shop', call: [name, 1, undefined] }).then(
+      () => 'applied',
+      (error) => error.code,
+    );
+  const outcomes = await Promise.all(['order', 'order', 'ordex', 'ordex', 'order'].map(send));
+  const refused = 'ERR_VERSION_UNSUPPORTED';
+  expect(outcomes).toEqual(['applied', 'applied', refused, refused, 'applied']);
+  expect(await shop.points()).toBe(4);
+});
