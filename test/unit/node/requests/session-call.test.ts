@@ -29,6 +29,8 @@ class Bench {
           this.fate = error;
         },
         signal,
+      },
+      {
         entry: { kind, body: Body.of(body) },
         sequence: 9,
         read: ({ result }: Proposed<unknown>) => {
