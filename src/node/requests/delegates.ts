@@ -20,7 +20,7 @@ import {
   SESSION_COMMAND_BYTES,
   type SessionAnswer,
 } from '../../formats/index.ts';
-import type { RaftState } from '../../raft/index.ts';
+import { isMember, type RaftState } from '../../raft/index.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Limits, SessionLimits } from '../options/options.ts';
@@ -66,6 +66,10 @@ export class Delegates {
   readonly #origins = new Map<string, ForwardingMember>();
   readonly #dirty = new Set<ForwardingMember>();
   readonly #copies = new CopyRoom();
+  /** The last term in which this run of the member has led. */
+  #ledTerm = 0;
+  /** The last term in which it has forgotten an origin, and with it the requests from there. */
+  #forgotTerm = 0;
 
   constructor(parts: DelegatesParts) {
     this.#parts = parts;
@@ -73,7 +77,9 @@ export class Delegates {
 
   receive(from: MemberId, source: FrameSource, forward: Forward): void {
     const { meter, state } = this.#parts;
-    if (state.role !== 'leader' || state.term !== forward.term) return;
+    if (state.role !== 'leader' || state.term !== forward.term) {
+      return this.#refuseLate(from, source, forward);
+    }
     if (state.leading?.progress.has(from) !== true) return;
     const origin = this.#originOf(from, source);
     if (origin === undefined) return;
@@ -85,6 +91,8 @@ export class Delegates {
 
   /** Answers the requests that were settled in this turn. */
   endTurn(): void {
+    const { role, term } = this.#parts.state;
+    if (role === 'leader') this.#ledTerm = term;
     // `clear` makes a new table, even for an empty set.
     if (this.#dirty.size === 0) return;
     for (const origin of this.#dirty) this.#answer(origin);
@@ -94,13 +102,20 @@ export class Delegates {
   /** This member no longer leads, so it will not append the requests that still wait. */
   stepDown(): void {
     for (const ticket of [...this.#parts.proposals.queued()]) {
-      if (!(ticket instanceof RemoteTicket)) continue;
-      ticket.fail(
-        new CoxswainError('ERR_NOT_LEADER', 'the leader stepped down before it took the command', {
-          outcome: 'not-applied',
-          retryable: true,
-        }),
-      );
+      if (ticket instanceof RemoteTicket) ticket.fail(steppedDown());
+    }
+  }
+
+  /**
+   * Refuses the requests that were on their way when this member stepped down. It alone could have
+   * logged them, so their sender may repeat them. Silence would leave their outcome unknown.
+   */
+  #refuseLate(from: MemberId, source: FrameSource, { requests, term }: Forward): void {
+    if (term !== this.#ledTerm || term <= this.#forgotTerm) return;
+    const origin = isMember(this.#parts.state.config, from) && this.#originOf(from, source);
+    if (!origin) return;
+    for (const { request } of requests) {
+      if (origin.seen.accept(request)) this.failed({ origin, request }, steppedDown());
     }
   }
 
@@ -157,7 +172,10 @@ export class Delegates {
     return bytes;
   }
 
-  failed({ origin, request }: RemoteTicket, error: CoxswainError): void {
+  failed(
+    { origin, request }: Pick<RemoteTicket, 'origin' | 'request'>,
+    error: CoxswainError,
+  ): void {
     origin.failed.push({
       request,
       code: error.code,
@@ -215,9 +233,15 @@ export class Delegates {
     if (this.#origins.size > MAX_ORIGINS) {
       const oldest = this.#origins.keys().next();
       if (oldest.done !== true) this.#origins.delete(oldest.value);
+      this.#forgotTerm = this.#parts.state.term;
     }
     return origin;
   }
+}
+
+function steppedDown(): CoxswainError {
+  const message = 'the leader stepped down before it took the command';
+  return new CoxswainError('ERR_NOT_LEADER', message, { outcome: 'not-applied', retryable: true });
 }
 
 /** The ticket of a caller on another member, which watches over its deadline and signal. */

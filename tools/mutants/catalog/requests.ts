@@ -117,8 +117,8 @@ import { unreachable } from '../lib/assert.ts';
     edits: [
       {
         file: DELEGATES,
-        find: "if (state.role !== 'leader' || state.term !== forward.term) return;",
-        replace: "if (state.role !== 'leader') return;",
+        find: "if (state.role !== 'leader' || state.term !== forward.term) {",
+        replace: "if (state.role !== 'leader') {",
       },
     ],
   },

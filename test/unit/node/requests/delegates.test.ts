@@ -202,6 +202,31 @@ describe('a leader that is asked by another member', () => {
     expect(bench.replies.at(-1)?.reply.applied).toMatchObject([{ request: 1, index: 5 }]);
   });
 
+  it('refuses a request that arrives after it has stepped down, unless it has taken it', () => {
+    const bench = new Bench();
+    bench.forward([1]);
+    bench.proposals.log(5, 6, 1);
+    bench.delegates.endTurn();
+    Object.assign(bench.leader.state, { role: 'follower', term: 3 });
+    bench.forward([1, 2]);
+    bench.forward([3], { term: 2 });
+    bench.forward([4], {}, 'stranger');
+    bench.delegates.endTurn();
+    const failed = [{ request: 2, code: 'ERR_NOT_LEADER', outcome: 'not-applied' }];
+    expect(bench.replies).toMatchObject([{ to: 'b', reply: { applied: [], failed } }]);
+    expect(bench.queued).toEqual([]);
+  });
+
+  it('refuses no late request once it has forgotten which ones it has taken', () => {
+    const bench = new Bench();
+    for (let incarnation = 1; incarnation <= 65; incarnation++) bench.forward([1], { incarnation });
+    bench.delegates.endTurn();
+    Object.assign(bench.leader.state, { role: 'follower', term: 2 });
+    bench.forward([1], { incarnation: 1 });
+    bench.delegates.endTurn();
+    expect(bench.replies).toEqual([]);
+  });
+
   it('says that a result does not encode, or is larger than a frame: it was applied', () => {
     for (const result of ['text', new Uint8Array(5000)]) {
       const bench = new Bench({ maxFrameBytes: 4096 });
