@@ -47,6 +47,10 @@ export class SharedProposer implements ClusterProposer {
     if (obstacle === undefined) throw error;
     const { outcome = 'unknown', retryable } = error;
     const details = { outcome, retryable, cause: error };
-    throw new CoxswainError('ERR_TIMEOUT', `no result in time: ${obstacle}`, details);
+    // A member that runs gives this code itself, but its answer may lose the race with the timeout.
+    const { phase } = this.#succession;
+    const isLeaderless = outcome === 'not-applied' && (phase === 'open' || phase === 'prepared');
+    const code = isLeaderless ? 'ERR_NO_LEADER' : 'ERR_TIMEOUT';
+    throw new CoxswainError(code, `no result in time: ${obstacle}`, details);
   };
 }
