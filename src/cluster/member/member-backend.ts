@@ -220,7 +220,7 @@ export class MemberBackend implements Backend {
   async #start(): Promise<void> {
     const settings = this.#settings;
     const { clock, folder, self, tcp } = settings;
-    if (folder !== undefined) await checkMemberPort(settings);
+    if (folder !== undefined) await checkMemberPort(settings, folder);
     if (folder !== undefined) this.#label = await readFolderLabel(folder);
     this.#edited = (await this.#files?.checkCode()) ?? this.#edited;
     this.#server = await listenForHttp(settings, this.endpoints);

@@ -1,6 +1,8 @@
 // Opens a member's HTTP port, and checks its other port before its folder is touched.
+import nodeCluster from 'node:cluster';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
+import { diskError, diskSystem, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
@@ -13,7 +15,7 @@ import { HttpsServer } from './https-server.ts';
  * Longer than the 60 s for which many load balancers keep an idle connection. If the server closed
  * it first, a request that is sent at that moment would fail with 502.
  */
-const KEEP_ALIVE_MS = 75_000;
+export const KEEP_ALIVE_MS = 75_000;
 
 /** The advice for a folder or a port that another process of the same application has. */
 export const SEVERAL_PROCESSES: string =
@@ -47,9 +49,26 @@ export async function closeServer(server: Server | undefined): Promise<void> {
 
 /**
  * A node sets up its store before it listens. If the port were taken, a cluster would have been
- * founded by a start that failed. Rejects with ERR_INVALID_OPTION or ERR_TRANSPORT.
+ * founded by a start that failed. Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT, or an error of
+ * the folder.
+ *
+ * Workers of node:cluster try the port while they hold the folder's lock. Programs rely on
+ * ERR_STORE_LOCKED there, and the probe of one worker must not take the port from the winner.
  */
-export async function checkMemberPort({ listed, name, self, tcp }: ClusterSettings): Promise<void> {
+export async function checkMemberPort(settings: ClusterSettings, folder: string): Promise<void> {
+  if (!nodeCluster.isWorker || settings.isShared) return probePort(settings);
+  await makeFolder(folder).catch((cause: unknown) => {
+    throw diskError(`create ${folder}`, cause);
+  });
+  const lock = await diskSystem.lockFolder?.(folder);
+  try {
+    await probePort(settings);
+  } finally {
+    await lock?.close();
+  }
+}
+
+async function probePort({ listed, name, self, tcp }: ClusterSettings): Promise<void> {
   const { logger: _logger, ...silent } = tcp;
   const transport = new TcpTransport(silent);
   for (const { address } of listed) transport.checkAddress(address);
