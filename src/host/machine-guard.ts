@@ -30,7 +30,7 @@ export interface MachineGuard {
   snapshotObstacle(): CoxswainError | undefined;
   /** True if `maxUnapplied` and `refusalOf` apply to the command that begins at `at`. */
   isGuarded(bytes: Uint8Array, at: number): boolean;
-  /** The number of its first bytes that decide both results; 0 if that is not known. */
+  /** Guarded commands that agree in this many first bytes are treated alike. 0 if unknown. */
   headBytes(bytes: Uint8Array, at: number): number;
   /** Such a command waits in the leader's queue while this many entries are not applied yet. */
   maxUnapplied(command: unknown): number;

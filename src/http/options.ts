@@ -42,8 +42,8 @@ export interface Lineage {
 }
 
 /**
- * Makes a handler that of the processes that share a member's folder. It asks for no token and
- * refuses no command, so nobody else may reach it.
+ * With this option, a handler serves the processes that share a member's folder. It asks for no
+ * token and refuses no command, so nobody else may reach it.
  *
  * @internal
  */

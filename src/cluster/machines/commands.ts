@@ -110,7 +110,7 @@ export function beginsOwnCall(bytes: Uint8Array, at: number): boolean {
 const HEAD_STRINGS = 4;
 const [SHORT_STRING, LIST_OF_THREE, MAX_SHORT_NUMBER] = [0xa0, 0x93, 0x7f];
 
-/** The length of such a call up to its input; 0 if a name or the version is long. */
+/** The length of an encoded `OwnCall` up to its input; 0 if a name or the version is long. */
 export function headBytesOfCall(bytes: Uint8Array, at: number): number {
   let end = at + OWN_CALL_START.length;
   for (let left = HEAD_STRINGS; left > 0; left--) {

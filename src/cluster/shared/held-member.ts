@@ -4,6 +4,7 @@ import { backgroundClock, pause, systemClock, untilClosing } from '../../host/in
 import type { ApiHandler } from '../../http/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { MemberBackend } from '../member/member-backend.ts';
+import { takenPort } from '../member/ports.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import type { OptionPrints } from './option-prints.ts';
 import { HEARTBEAT_MS, type HolderPhase, type Holding } from './process-state.ts';
@@ -157,7 +158,6 @@ export class HeldMember {
   }
 }
 
-function isInUse({ cause, code }: CoxswainError): boolean {
-  const isPort = (cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
-  return code === 'ERR_STORE_LOCKED' || isPort;
+function isInUse(error: CoxswainError): boolean {
+  return error.code === 'ERR_STORE_LOCKED' || takenPort(error) !== undefined;
 }

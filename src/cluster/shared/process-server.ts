@@ -8,12 +8,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { refuseUnready, refuseUnreadyUpgrade } from '../../http/index.ts';
 import { HttpServer } from '../member/http-server.ts';
+import { KEEP_ALIVE_MS } from '../member/ports.ts';
 import { HEARTBEAT_MS, STATE_PATH } from './process-state.ts';
 import { MAX_HEADER_BYTES, restoreRequest } from './relayed-request.ts';
 import type { Succession } from './succession.ts';
-
-/** Longer than a client keeps an idle connection. */
-const KEEP_ALIVE_MS = 75_000;
 
 export function createProcessServer(succession: Succession): HttpServer {
   const server = new HttpServer((request, response) => {

@@ -5,9 +5,10 @@
 import { resolve } from 'node:path';
 import { createClient } from '../../client/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+import type { CoxswainError } from '../../errors.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
+import { wasClosed } from '../../lib/error-helpers.ts';
 import { offerQueryFeed, queryFeedOf } from '../../live-queries/index.ts';
 import type { Backend, ChangeFeed } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
@@ -197,5 +198,5 @@ export class SharedBackend implements Backend {
 }
 
 function closed(): CoxswainError {
-  return new CoxswainError('ERR_CLOSED', 'the cluster was closed', { outcome: 'not-applied' });
+  return wasClosed('the cluster');
 }

@@ -1,7 +1,12 @@
 // What `status()` returns.
 import type { MemberId } from '../../contracts/index.ts';
-import type { ProgressMode, RaftState, Role, SnapshotHead } from '../../raft/index.ts';
-import { isPassive } from '../../raft/index.ts';
+import {
+  isPassive,
+  type ProgressMode,
+  type RaftState,
+  type Role,
+  type SnapshotHead,
+} from '../../raft/index.ts';
 
 /**
  * The role, term and log positions of a member at one moment.
