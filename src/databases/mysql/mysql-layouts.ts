@@ -58,7 +58,7 @@ export function isIntact(table: string, known: MysqlLayouts, now: MysqlLayouts):
   );
 }
 
-/** Builds before 0.2 lost rows with such keys, and geometries. Their cursors have no traits. */
+/** The second release lost rows with such keys, and geometries. Its cursors have no traits. */
 export function mayLackRows({ columns, key }: MysqlTable, { traits }: MysqlLayouts): boolean {
   const risky = /^(enum|set|timestamp|datetime|time|float|double|decimal|bit)$/;
   const isGeometry = (type: string) => isBinary(type) && !/blob|binary/.test(type);

@@ -78,7 +78,7 @@ const FUNCTIONS = `
 export interface Capture {
   /** Undefined if the changes of the table are not captured. */
   readonly id: string | undefined;
-  /** Whether a build before 0.2 has installed the function. */
+  /** Whether the second release has installed the function. */
   readonly isLegacy: boolean;
   /** Whether it also runs for sessions that write as a replica. */
   readonly isAlways: boolean;

@@ -1,5 +1,5 @@
-// Version 0.1 let a column with fewer digits round numbers and times, and promised so. A stream
-// that it has begun keeps doing that, with a warning. Newer streams reject such rows.
+// The second release let a column with fewer digits round numbers and times, and promised so. A
+// stream that it has begun keeps doing that, with a warning. Newer streams reject such rows.
 import { plainDecimal } from '../shared/decimal.ts';
 import { baseTypeOf, type DialectName, type SourceColumn } from './schema.ts';
 
