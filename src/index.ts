@@ -25,25 +25,6 @@
  * @module coxswain
  */
 
-export {
-  type AnswerOf,
-  type AnyMachine,
-  CombinedMachine,
-  type CommandOf,
-  combineMachines,
-  type PartAnswer,
-  type PartCommand,
-  type PartNames,
-  type PartProposer,
-  type PartQuery,
-  type PartResult,
-  type PartSession,
-  type Parts,
-  type PartVersions,
-  partOf,
-  type QueryOf,
-  type ResultOf,
-} from './combined/index.ts';
 export type {
   ApplyContext,
   Cancel,
@@ -93,6 +74,38 @@ export type {
   TransportSupports,
   WaitOptions,
 } from './contracts/index.ts';
+export { msgpackr, msgpackrCodec } from './encoding/msgpackr/index.ts';
+export { CoxswainError, type ErrorCode, type ErrorDetails, type Outcome } from './errors.ts';
+export { msgpack, msgpackCodec, rawCodec } from './formats/index.ts';
+export {
+  type ApplyByKeyOptions,
+  type ApplyKey,
+  applyByKey,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
+  systemClock,
+  type WaitingVersion,
+} from './host/index.ts';
+export {
+  type AnswerOf,
+  type AnyMachine,
+  CombinedMachine,
+  type CommandOf,
+  combineMachines,
+  type PartAnswer,
+  type PartCommand,
+  type PartNames,
+  type PartProposer,
+  type PartQuery,
+  type PartResult,
+  type PartSession,
+  type Parts,
+  type PartVersions,
+  partOf,
+  type QueryOf,
+  type ResultOf,
+} from './machines/combined/index.ts';
 export {
   type AnyDefinedMachine,
   type CallsOf,
@@ -115,19 +128,7 @@ export {
   type SetTimer,
   type TimerHandlers,
   type Versioned,
-} from './defined/index.ts';
-export { CoxswainError, type ErrorCode, type ErrorDetails, type Outcome } from './errors.ts';
-export { msgpack, msgpackCodec, rawCodec } from './formats/index.ts';
-export {
-  type ApplyByKeyOptions,
-  type ApplyKey,
-  applyByKey,
-  type SchemaIssue,
-  type SchemaResult,
-  type StandardSchema,
-  systemClock,
-  type WaitingVersion,
-} from './host/index.ts';
+} from './machines/defined/index.ts';
 export {
   createMemoryCluster,
   MemoryCluster,
@@ -137,7 +138,6 @@ export {
   MemorySnapshotStore,
   MemoryStorage,
 } from './memory/index.ts';
-export { msgpackr, msgpackrCodec } from './msgpackr/index.ts';
 export {
   type ApplyMessage,
   type BackupTarget,

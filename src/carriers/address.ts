@@ -1,5 +1,5 @@
 // Parses and validates the URLs of other sites.
-import { parseHttpUrl } from '../host/index.ts';
+import { parseHttpUrl } from '../http/common/index.ts';
 import { DEFAULT_PATH } from './options.ts';
 
 /**

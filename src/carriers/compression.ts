@@ -3,7 +3,7 @@
 
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
-import { tooLarge } from '../host/index.ts';
+import { tooLarge } from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { HttpError } from './http-error.ts';
 import type { EncodedBody } from './messages.ts';

@@ -1,5 +1,5 @@
 // An HTTP client that uses the host's `fetch`, which may be set up with a proxy or certificates.
-import { readWebStream } from '../host/index.ts';
+import { readWebStream } from '../http/common/index.ts';
 import type { HttpClient } from './messages.ts';
 
 export function createFetchClient(call: typeof fetch): HttpClient {

@@ -1,11 +1,11 @@
 // The adapter for servers with the Fetch API, which pass a `Request` and expect a `Response`.
+import { systemClock } from '../host/index.ts';
 import {
   type BodyLimits,
   headersOf,
   type OutgoingResponse,
   readWebStream,
-  systemClock,
-} from '../host/index.ts';
+} from '../http/common/index.ts';
 import { errorResponse, HttpError } from './http-error.ts';
 import type { IncomingRequest } from './messages.ts';
 import { notFound } from './node-handler.ts';

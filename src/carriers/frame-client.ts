@@ -2,7 +2,8 @@
 
 import { randomInt } from 'node:crypto';
 import type { Clock, Member, MemberId } from '../contracts/index.ts';
-import { tooLarge, whenAborted } from '../host/index.ts';
+import { whenAborted } from '../host/index.ts';
+import { tooLarge } from '../http/common/index.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
 import { type FrameSender, unreachable } from './frame-sender.ts';
 import { type MessageFragment, Reassembler } from './frames.ts';

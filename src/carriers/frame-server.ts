@@ -3,7 +3,8 @@
 
 import type { Cancel, Clock, MemberId, SyncAnswer } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { RequestBudget, type Reservation, tooLarge, whenAborted } from '../host/index.ts';
+import { whenAborted } from '../host/index.ts';
+import { RequestBudget, type Reservation, tooLarge } from '../http/common/index.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
 import type { FrameSender } from './frame-sender.ts';
 import {

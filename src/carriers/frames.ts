@@ -3,7 +3,7 @@
 //
 // fragment: kind u8 · number u53 · ms u32 · length u32 · at u32 · bytes
 // control:  kind u8 · number u53
-import { tooLarge } from '../host/index.ts';
+import { tooLarge } from '../http/common/index.ts';
 import { ByteReader, ByteWriter, frameError, joinBytes } from '../lib/bytes.ts';
 
 export type MessageKind = 'request' | 'response' | 'error';

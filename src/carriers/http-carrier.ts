@@ -3,7 +3,7 @@
 
 import type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import type { NodeHandler } from '../host/index.ts';
+import type { NodeHandler } from '../http/common/index.ts';
 import { parsePeerAddress } from './address.ts';
 import { MAX_MESSAGE_BYTES } from './compression.ts';
 import { createFetchClient } from './fetch-client.ts';

@@ -2,7 +2,7 @@
 // encodes an error, and `readError` decodes it.
 
 import { CoxswainError, type ErrorCode } from '../errors.ts';
-import type { HttpHeaders, OutgoingResponse } from '../host/index.ts';
+import type { HttpHeaders, OutgoingResponse } from '../http/common/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 
 /** A site's errors are short. A proxy's error page may be long, and is of no use. */

@@ -2,14 +2,13 @@
 // and decompresses its body, calls the site's handler, and builds the response.
 
 import type { SyncAnswer } from '../contracts/index.ts';
+import { backgroundClock, whenAborted } from '../host/index.ts';
 import {
-  backgroundClock,
   type OutgoingResponse,
   RequestBudget,
   type Reservation,
   tooLarge,
-  whenAborted,
-} from '../host/index.ts';
+} from '../http/common/index.ts';
 import { acceptsBrotli, compress, decompress, MAX_MESSAGE_BYTES } from './compression.ts';
 import { errorResponse, HttpError, unavailable } from './http-error.ts';
 import type { EncodedBody, IncomingRequest } from './messages.ts';

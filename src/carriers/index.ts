@@ -16,7 +16,7 @@
  * @module coxswain/carriers
  */
 export type { AskOptions, SyncAnswer, SyncCarrier } from '../contracts/index.ts';
-export type { NodeHandler } from '../host/index.ts';
+export type { NodeHandler } from '../http/common/index.ts';
 export { HttpCarrier } from './http-carrier.ts';
 export type { HttpCarrierOptions } from './options.ts';
 export { TransportCarrier, type TransportCarrierOptions } from './transport-carrier.ts';

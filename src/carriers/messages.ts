@@ -1,5 +1,5 @@
 // The carrier's view of HTTP requests and responses, independent of any server or client library.
-import type { BodyLimits, HttpHeaders } from '../host/index.ts';
+import type { BodyLimits, HttpHeaders } from '../http/common/index.ts';
 
 /** A request that a server has received. */
 export interface IncomingRequest {

@@ -7,7 +7,8 @@ import {
   type IncomingMessage,
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { type HttpHeaders, readStream, systemClock } from '../host/index.ts';
+import { systemClock } from '../host/index.ts';
+import { type HttpHeaders, readStream } from '../http/common/index.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
 
 /** A later reset has another cause, such as a proxy's idle timeout, and must be reported. */

@@ -7,7 +7,7 @@ import {
   type OutgoingResponse,
   readStream,
   sendResponse,
-} from '../host/index.ts';
+} from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { errorResponse, HttpError, unavailable } from './http-error.ts';
 import type { EncodedBody, IncomingRequest } from './messages.ts';

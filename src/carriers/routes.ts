@@ -1,5 +1,5 @@
 // Matches a URL against the carrier's routes, wherever the carrier is mounted.
-import { pathUnder } from '../host/index.ts';
+import { pathUnder } from '../http/common/index.ts';
 import type { SyncRoute } from './messages.ts';
 
 const ROUTES: readonly string[] = ['', '/pull', '/push'] satisfies readonly SyncRoute[];

@@ -1,7 +1,8 @@
 // Authenticates sites by shared secrets, which are sent as bearer tokens.
 
 import { CoxswainError } from '../errors.ts';
-import { bearerDigest, checkSecrets, invalidOption, secretDigest } from '../host/index.ts';
+import { checkSecrets, invalidOption } from '../host/index.ts';
+import { bearerDigest, secretDigest } from '../http/common/index.ts';
 import { isObject } from '../lib/check-arguments.ts';
 import { HttpError } from './http-error.ts';
 import { checkSite } from './site-name.ts';

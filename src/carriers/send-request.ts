@@ -2,7 +2,7 @@
 // which may come from a proxy or an unrelated server instead.
 
 import { CoxswainError, type ErrorDetails } from '../errors.ts';
-import { readRetryAfter, tooLarge } from '../host/index.ts';
+import { readRetryAfter, tooLarge } from '../http/common/index.ts';
 import { compress, decompressResponse, MAX_MESSAGE_BYTES } from './compression.ts';
 import { MAX_ERROR_BYTES, readError } from './http-error.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';

@@ -2,7 +2,7 @@
 import { type ClusterClient, connect } from '../client/index.ts';
 import { readVariables } from '../cluster/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { checkAuthorities, checkToken, parseHttpUrl } from '../host/index.ts';
+import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 import { CommandUsageError, type Flags, type Invocation } from './command.ts';
 
 export const DEFAULT_HTTP = '127.0.0.1:7480';

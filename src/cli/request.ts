@@ -2,7 +2,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { CoxswainError } from '../errors.ts';
-import { noAnswerFrom, parseHttpUrl, readStream } from '../host/index.ts';
+import { noAnswerFrom, parseHttpUrl, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
 import type { Invocation } from './command.ts';
 import { type CliConnection, connectionOf } from './connection.ts';

@@ -1,7 +1,8 @@
 // The public client. It checks the arguments of each call, and passes the call on.
 import type { Proposed, Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { pause, systemClock, tooLarge, withDeadline, withWaitOptions } from '../host/index.ts';
+import { pause, systemClock, withDeadline, withWaitOptions } from '../host/index.ts';
+import { tooLarge } from '../http/common/index.ts';
 import {
   CLOSE,
   COMMAND,
@@ -15,7 +16,7 @@ import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { wasClosed } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
-import { offerQueryFeed } from '../live-queries/index.ts';
+import { offerQueryFeed } from '../machines/live-queries/index.ts';
 import type { GrantFeed } from '../services/index.ts';
 import { CallBatcher } from './call-batcher.ts';
 import { ClusterLink, isMemberFault } from './cluster-link.ts';

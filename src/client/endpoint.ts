@@ -10,7 +10,8 @@ import {
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import { CoxswainError } from '../errors.ts';
-import { noAnswerFrom, readRetryAfter, readStream, systemClock } from '../host/index.ts';
+import { systemClock } from '../host/index.ts';
+import { noAnswerFrom, readRetryAfter, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, DIRECT_CONNECTION, decodeError } from '../http/protocol/index.ts';
 import type { ClientSettings } from './options.ts';
 import { MAX_RESPONSE_BYTES, type Posted } from './upgraded-connection.ts';

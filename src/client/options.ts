@@ -1,5 +1,6 @@
 // The options of `connect`, and their validation.
-import { checkAuthorities, checkToken, invalidOption, parseHttpUrl } from '../host/index.ts';
+import { invalidOption } from '../host/index.ts';
+import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 import {
   ANYTHING,
   BOOLEAN,

@@ -28,7 +28,7 @@ import {
   type QueryFeed,
   type QueryWait,
   type QueryWaiter,
-} from '../live-queries/index.ts';
+} from '../machines/live-queries/index.ts';
 import { errorIn, replyIn } from './call-batcher.ts';
 import { type ClusterLink, isMemberFault, type LinkExchange } from './cluster-link.ts';
 import { MAX_OPEN_POLLS, POLL_MS } from './polling-feed.ts';

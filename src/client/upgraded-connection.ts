@@ -1,6 +1,6 @@
 // The client's side of an upgraded connection. It carries one request at a time.
 import type { Socket } from 'node:net';
-import { MessageReader } from '../framing/index.ts';
+import { MessageReader } from '../encoding/framing/index.ts';
 import {
   decodeError,
   decodeValue,

@@ -1,10 +1,10 @@
 // Everything that a cluster offers on top of a backend, and the order in which it closes.
 import type { WaitOptions } from '../contracts/index.ts';
-import type { AnyDefinedMachine } from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { SCHEMA, withDeadline } from '../host/index.ts';
 import { KvClient } from '../kv/index.ts';
 import { ANYTHING, checkArgument, checkOptions, FUNCTION } from '../lib/check-arguments.ts';
+import type { AnyDefinedMachine } from '../machines/defined/index.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysSchemaOptions } from './cluster.ts';

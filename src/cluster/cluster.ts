@@ -1,7 +1,6 @@
 // The public shape of a cluster.
 import type { NodeHandler } from '../carriers/index.ts';
 import type { WaitOptions } from '../contracts/index.ts';
-import type { CallsOf } from '../defined/index.ts';
 import type { StandardSchema } from '../host/index.ts';
 import type {
   KvAnswer,
@@ -12,6 +11,7 @@ import type {
   KvQuery,
   KvResult,
 } from '../kv/index.ts';
+import type { CallsOf } from '../machines/defined/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { Locks, ServiceRegistry } from '../services/index.ts';
 import type { SyncEngine } from '../sync/index.ts';

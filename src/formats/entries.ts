@@ -1,8 +1,8 @@
 // Encodes log entries: each run of equal term, time and kind is written once, then the length and
 // the body of each entry. The result is sent to every follower that needs the same entries.
 import type { EntryKind, LogEntry } from '../contracts/index.ts';
+import { Block, LENGTH_BYTES } from '../encoding/msgpack/index.ts';
 import { type ByteReader, ByteWriter, frameError, type SlabAllocator } from '../lib/bytes.ts';
-import { Block, LENGTH_BYTES } from '../msgpack/index.ts';
 import { decodeMembers } from './members-entry.ts';
 import { checkSessionEntry, nameOfCommand } from './session-entries.ts';
 import { type EntryRun, isSameRun, PlacedEntry } from './sized-entry.ts';

@@ -1,4 +1,4 @@
-export { Body } from '../msgpack/index.ts';
+export { Body } from '../encoding/msgpack/index.ts';
 export {
   type BackupHead,
   backupHeadBytes,

@@ -5,8 +5,8 @@
 // Each body has its length in front of it, so only the place of every sixteenth is kept, and the
 // others are found from there. Whoever asks for an entry gets a new object.
 import type { LogEntry } from '../contracts/index.ts';
+import { type Block, LENGTH_BYTES } from '../encoding/msgpack/index.ts';
 import { Deque } from '../lib/deque.ts';
-import { type Block, LENGTH_BYTES } from '../msgpack/index.ts';
 import { type EntryRun, isSameRun, PlacedEntry } from './sized-entry.ts';
 
 /** The number of entries that share one mark. */

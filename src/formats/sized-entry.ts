@@ -2,7 +2,7 @@
 // asks: a view takes more memory than most bodies. Entries of one batch share their term, time and
 // kind.
 import type { EntryKind, LogEntry } from '../contracts/index.ts';
-import { type Block, Body } from '../msgpack/index.ts';
+import { type Block, Body } from '../encoding/msgpack/index.ts';
 import type { Configuration } from '../raft/index.ts';
 import { decodeMembers } from './members-entry.ts';
 

@@ -5,32 +5,6 @@ export { containerMemory, limitOf } from './container-memory.ts';
 export { pause, untilClosing, withDeadline, withWaitOptions } from './deadline.ts';
 export { callListeners, HostEmitter } from './host-emitter.ts';
 export { guardLogger, HostMistakes } from './host-mistakes.ts';
-export {
-  bearerCheck,
-  bearerDigest,
-  type CallerConnection,
-  checkToken,
-  connectionOf,
-  hostOf,
-  isConfidential,
-  isForwarded,
-  isLocalRequest,
-  RELAYED_FROM,
-  secretDigest,
-} from './http-access.ts';
-export { type BodyLimits, readStream, readWebStream, tooLarge } from './http-body.ts';
-export { RequestBudget, type Reservation } from './http-budget.ts';
-export { Connections, sendResponse, writeHead } from './http-connections.ts';
-export { noAnswerFrom, readRetryAfter } from './http-failures.ts';
-export { type FrameworkRequest, type NodeHandler, originForm, pathUnder } from './http-mount.ts';
-export {
-  type HttpHeaders,
-  headersOf,
-  isOver,
-  type OutgoingResponse,
-  outputOf,
-} from './http-response.ts';
-export { checkAuthorities, parseHttpUrl } from './http-url.ts';
 export { Interrupt, Interruptible } from './interruptible.ts';
 export { isTimeout } from './is-timeout.ts';
 export {

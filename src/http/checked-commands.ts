@@ -11,9 +11,9 @@
 //   earlier attempt was applied, its result is the answer.
 // - While a command of a session is being checked, all later commands of that session wait.
 import type { Clock, Proposed, WaitOptions } from '../contracts/index.ts';
-import type { MachineCall } from '../defined/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isThenable, SendOrder, withDeadline } from '../host/index.ts';
+import type { MachineCall } from '../machines/defined/index.ts';
 import type { SequenceName } from '../raft/index.ts';
 import type { ServedNode } from './options.ts';
 

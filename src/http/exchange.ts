@@ -1,16 +1,16 @@
 // One request, as the paths see it, and the parts of the handler that they use.
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../contracts/index.ts';
+import type { HostMistakes } from '../host/index.ts';
+import type { Authenticator } from './access/authenticator.ts';
+import type { Principal } from './access/tokens.ts';
 import {
   type Connections,
   type FrameworkRequest,
-  type HostMistakes,
   type Reservation,
   readStream,
   tooLarge,
-} from '../host/index.ts';
-import type { Authenticator } from './access/authenticator.ts';
-import type { Principal } from './access/tokens.ts';
+} from './common/index.ts';
 import type { Gateway } from './gateway.ts';
 import type { KeyReader } from './key-reader.ts';
 import type { LongEvents } from './long-events.ts';

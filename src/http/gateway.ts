@@ -1,6 +1,9 @@
 // The one way from a request to the node. Every command passes its checks here, and so does every
 // query of a defined machine. `key-reader.ts` does the same for the queries of keys.
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
+import { CoxswainError } from '../errors.ts';
+import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
+import { isPlainObject } from '../lib/check-arguments.ts';
 import {
   DESCRIBE,
   isCall,
@@ -8,11 +11,8 @@ import {
   type MachineCall,
   type MachineDescription,
   replyToError,
-} from '../defined/index.ts';
-import { CoxswainError } from '../errors.ts';
-import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
-import { isPlainObject } from '../lib/check-arguments.ts';
-import { type QueryWait, queryFeedOf } from '../live-queries/index.ts';
+} from '../machines/defined/index.ts';
+import { type QueryWait, queryFeedOf } from '../machines/live-queries/index.ts';
 import type { SequenceName } from '../raft/index.ts';
 import { grantResult, ownedGrant, requireLease } from './access/lease-owners.ts';
 import {

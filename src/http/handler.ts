@@ -1,23 +1,20 @@
 // Authenticates a request, reserves memory for it, and passes it to its path.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CoxswainError } from '../errors.ts';
+import { backgroundClock, guardLogger, HostMistakes, silentLogger } from '../host/index.ts';
+import { Authenticator } from './access/authenticator.ts';
+import { CallServer } from './calls/call-server.ts';
+import { ServedConnection, type UpgradeParts } from './calls/served-connection.ts';
 import {
-  backgroundClock,
   Connections,
   type FrameworkRequest,
-  guardLogger,
-  HostMistakes,
   type NodeHandler,
   type OutgoingResponse,
   originForm,
   pathUnder,
   RequestBudget,
   sendResponse,
-  silentLogger,
-} from '../host/index.ts';
-import { Authenticator } from './access/authenticator.ts';
-import { CallServer } from './calls/call-server.ts';
-import { ServedConnection, type UpgradeParts } from './calls/served-connection.ts';
+} from './common/index.ts';
 import { type ApiExchange, type ApiParts, principalOf } from './exchange.ts';
 import { Gateway } from './gateway.ts';
 import { KeyReader } from './key-reader.ts';

@@ -16,10 +16,11 @@
  *
  * @module coxswain/http
  */
-export type { NodeHandler } from '../host/index.ts';
+
 export { Authenticator } from './access/authenticator.ts';
 export { type AccessToken, checkTokens, type Right } from './access/tokens.ts';
 export { UpgradableRequest } from './calls/upgradable-request.ts';
+export type { NodeHandler } from './common/index.ts';
 export {
   type ApiHandler,
   createHandler,

@@ -4,11 +4,11 @@
 // that they find. So the node is only asked when the state is current enough. The queries then read
 // the machine one by one, and each only if there is room for its answer.
 import type { Consistency, ReadOptions } from '../contracts/index.ts';
-import type { Reservation } from '../host/index.ts';
 import type { KvAnswer, KvQuery } from '../kv/index.ts';
 import { requireLease, withoutOwner } from './access/lease-owners.ts';
 import { checkQueryRights } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
+import type { Reservation } from './common/index.ts';
 import { ANY_QUERY, type Gateway } from './gateway.ts';
 import { StatusError } from './responses.ts';
 

@@ -1,6 +1,5 @@
 // The options of `createHandler`, and their validation.
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
-import { parseHttpUrl } from '../host/index.ts';
 import {
   ANYTHING,
   BOOLEAN,
@@ -14,6 +13,7 @@ import {
 } from '../lib/check-arguments.ts';
 import type { RaftNode } from '../node/index.ts';
 import type { AccessToken } from './access/tokens.ts';
+import { parseHttpUrl } from './common/index.ts';
 import type { ServedMachines } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */

@@ -1,7 +1,7 @@
 // JSON responses, and the status of each error.
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import { CoxswainError, type ErrorCode } from '../errors.ts';
-import { type HttpHeaders, headersOf, type OutgoingResponse } from '../host/index.ts';
+import { type HttpHeaders, headersOf, type OutgoingResponse } from './common/index.ts';
 import { encodeError, type WireError } from './protocol/index.ts';
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {

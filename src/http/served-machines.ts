@@ -1,6 +1,6 @@
 // What a handler knows about the named machines of `openCluster`.
 import type { ReadOptions } from '../contracts/index.ts';
-import type { MachineCall } from '../defined/index.ts';
+import type { MachineCall } from '../machines/defined/index.ts';
 import { denied } from './access/rights.ts';
 
 /** @internal */

@@ -1,7 +1,7 @@
 // Access control: decides which requests may see the data.
 
 import type { IncomingMessage } from 'node:http';
-import { bearerCheck, isLocalRequest } from '../host/index.ts';
+import { bearerCheck, isLocalRequest } from '../http/common/index.ts';
 import type { InspectorOptions } from './options.ts';
 
 /** `static` means the files of the page, which are the same for every visitor. */

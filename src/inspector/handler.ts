@@ -1,7 +1,7 @@
 // Handles the page's requests. Only `act` changes anything, and only by POST.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { hostOf, isOver } from '../host/index.ts';
+import { hostOf, isOver } from '../http/common/index.ts';
 import type { Guard } from './access.ts';
 import { keysView, locksView } from './key-views.ts';
 import { FORMAT, type InspectorHello } from './messages.ts';

@@ -8,9 +8,9 @@ import {
   checkFunctions,
   checkObject,
   checkText,
-  checkToken,
   invalidOption,
 } from '../host/index.ts';
+import { checkToken } from '../http/common/index.ts';
 import type { KvMachine } from '../kv/index.ts';
 import { checkKnown } from '../lib/check-arguments.ts';
 import type { AlertManager, MachineStats, SyncMonitor } from '../monitor/index.ts';

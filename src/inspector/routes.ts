@@ -1,6 +1,6 @@
 // Routes a request, wherever the inspector is mounted.
 import type { IncomingMessage } from 'node:http';
-import { originForm } from '../host/index.ts';
+import { originForm } from '../http/common/index.ts';
 
 /** A request with the field that Express adds. */
 interface Mounted extends IncomingMessage {

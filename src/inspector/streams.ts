@@ -2,7 +2,8 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Cancel, Clock } from '../contracts/index.ts';
-import { outputOf, withDeadline } from '../host/index.ts';
+import { withDeadline } from '../host/index.ts';
+import { outputOf } from '../http/common/index.ts';
 import type { Messages } from './messages.ts';
 
 const MAX_STREAMS = 16;

@@ -3,8 +3,8 @@
 // Link whether the connection is needed.
 import type { Socket } from 'node:net';
 import type { Cancel, Clock, Lane, MemberId } from '../contracts/index.ts';
+import { MessageReader } from '../encoding/framing/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { MessageReader } from '../framing/index.ts';
 import { frameError } from '../lib/bytes.ts';
 import { FrameWriter } from './frame-writer.ts';
 import {

@@ -1,7 +1,7 @@
 // The format of messages between two members: length u32 · kind u8 · body. The length includes the
 // kind and the body.
 import type { MemberId } from '../contracts/index.ts';
-import { HEADER_BYTES, writeHeader } from '../framing/index.ts';
+import { HEADER_BYTES, writeHeader } from '../encoding/framing/index.ts';
 import { ByteReader, ByteWriter, frameError } from '../lib/bytes.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 

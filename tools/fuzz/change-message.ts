@@ -1,9 +1,10 @@
 // Changes a message between sites, and makes its checksums right again, so that the change reaches
 // the code behind them. Most changes replace one field by a value of another type or size.
+
+import { MsgpackReader, MsgpackWriter } from '../../src/encoding/msgpack/index.ts';
 import { ByteWriter, joinBytes } from '../../src/lib/bytes.ts';
 import type { Checksum } from '../../src/lib/checksum.ts';
 import { nextInteger, type Prng } from '../../src/lib/prng.ts';
-import { MsgpackReader, MsgpackWriter } from '../../src/msgpack/index.ts';
 import { mutate } from './mutate.ts';
 
 /** format u8 · checksum u64. */

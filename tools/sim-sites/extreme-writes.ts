@@ -1,8 +1,9 @@
 // The workload of a run that tests the limits: the longest keys, values and labels, the deepest
 // values, the widest transactions, and a lease that ends with many keys.
+
+import { MsgpackWriter } from '../../src/encoding/msgpack/index.ts';
 import type { KvCommand, Write } from '../../src/kv/index.ts';
 import { encodeUtf8 } from '../../src/lib/encodings.ts';
-import { MsgpackWriter } from '../../src/msgpack/index.ts';
 import { type Extremes, KEYS, NAMESPACE } from './plan.ts';
 import type { SimSite } from './sim-site.ts';
 import type { World } from './world.ts';

@@ -1,9 +1,9 @@
 // Records every user write, and checks at the end of a run that none was lost: it must be the value
 // of its key, have been seen by a later writer, or appear in a conflict record.
 
+import { MsgpackReader } from '../../src/encoding/msgpack/index.ts';
 import type { KvCommand } from '../../src/kv/index.ts';
 import { decodeUtf8 } from '../../src/lib/encodings.ts';
-import { MsgpackReader } from '../../src/msgpack/index.ts';
 import {
   covers,
   type Dot,

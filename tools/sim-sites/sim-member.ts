@@ -1,5 +1,6 @@
 // One member of a site: its machine, which may lag behind the site's log, and its engine.
 import type { Clock, Proposed } from '../../src/contracts/index.ts';
+import { MsgpackWriter } from '../../src/encoding/msgpack/index.ts';
 import { CoxswainError } from '../../src/errors.ts';
 import {
   type KvAnswer,
@@ -8,7 +9,6 @@ import {
   type KvQuery,
   type KvResult,
 } from '../../src/kv/index.ts';
-import { MsgpackWriter } from '../../src/msgpack/index.ts';
 import {
   PullStrategy,
   PushStrategy,

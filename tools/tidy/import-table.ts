@@ -26,9 +26,9 @@ const LEAVES = ['lib', 'errors.ts'] as const;
 export const IMPORT_TABLE: ImportTable = {
   'index.ts': {
     imports: [
-      'combined',
-      'defined',
-      'msgpackr',
+      'machines/combined',
+      'machines/defined',
+      'encoding/msgpackr',
       'node',
       'memory',
       'formats',
@@ -47,8 +47,8 @@ export const IMPORT_TABLE: ImportTable = {
     packages: [],
     filePackages: { 'checksum.ts': ['xxhash-wasm'] },
   },
-  framing: { imports: LEAVES, packages: [] },
-  msgpack: { imports: LEAVES, packages: ['node:util'] },
+  'encoding/framing': { imports: LEAVES, packages: [] },
+  'encoding/msgpack': { imports: LEAVES, packages: ['node:util'] },
   raft: { pure: true, imports: LEAVES, packages: [] },
   versions: { pure: true, imports: LEAVES, packages: [] },
   conflicts: {
@@ -59,20 +59,31 @@ export const IMPORT_TABLE: ImportTable = {
   },
   reconcile: { pure: true, imports: LEAVES, packages: [] },
   contracts: { imports: [], types: ['raft', 'versions', 'conflicts'], packages: [] },
-  combined: { imports: ['contracts', 'host', ...LEAVES], packages: [] },
-  msgpackr: { imports: LEAVES, types: ['contracts'], packages: ['msgpackr', 'node:util'] },
-  'live-queries': {
-    imports: ['msgpack', 'host', ...LEAVES],
+  'machines/combined': { imports: ['contracts', 'host', ...LEAVES], packages: [] },
+  'encoding/msgpackr': {
+    imports: LEAVES,
+    types: ['contracts'],
+    packages: ['msgpackr', 'node:util'],
+  },
+  'machines/live-queries': {
+    imports: ['encoding/msgpack', 'host', ...LEAVES],
     types: ['contracts'],
     packages: ['node:crypto'],
   },
-  defined: {
-    imports: ['live-queries', 'msgpack', 'msgpackr', 'contracts', 'host', ...LEAVES],
+  'machines/defined': {
+    imports: [
+      'machines/live-queries',
+      'encoding/msgpack',
+      'encoding/msgpackr',
+      'contracts',
+      'host',
+      ...LEAVES,
+    ],
     packages: ['node:crypto', 'node:util'],
   },
   host: { imports: LEAVES, types: ['contracts'], packages: ['eventemitter3', 'node:*'] },
   formats: {
-    imports: ['raft', 'contracts', 'host', 'msgpack', ...LEAVES],
+    imports: ['raft', 'contracts', 'host', 'encoding/msgpack', ...LEAVES],
     packages: ['node:*'],
   },
   node: {
@@ -105,11 +116,19 @@ export const IMPORT_TABLE: ImportTable = {
     packages: ['node:*'],
   },
   tcp: {
-    imports: ['framing', 'formats', 'contracts', 'host', ...LEAVES],
+    imports: ['encoding/framing', 'formats', 'contracts', 'host', ...LEAVES],
     packages: ['node:crypto', 'node:events', 'node:net', 'node:tls', 'node:zlib'],
   },
   kv: {
-    imports: ['contracts', 'host', 'versions', 'conflicts', 'reconcile', 'msgpack', ...LEAVES],
+    imports: [
+      'contracts',
+      'host',
+      'versions',
+      'conflicts',
+      'reconcile',
+      'encoding/msgpack',
+      ...LEAVES,
+    ],
     packages: ['eventemitter3', 'node:crypto'],
   },
   sync: {
@@ -121,7 +140,7 @@ export const IMPORT_TABLE: ImportTable = {
       'conflicts',
       'reconcile',
       'kv',
-      'msgpack',
+      'encoding/msgpack',
       ...LEAVES,
     ],
     packages: ['eventemitter3', 'node:crypto', 'node:v8'],
@@ -133,7 +152,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: [],
   },
   carriers: {
-    imports: ['contracts', 'host', 'versions', ...LEAVES],
+    imports: ['http/common', 'contracts', 'host', 'versions', ...LEAVES],
     packages: ['node:crypto', 'node:http', 'node:https', 'node:stream', 'node:util', 'node:zlib'],
   },
   monitor: {
@@ -142,7 +161,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: ['node:fs', 'node:os', 'node:perf_hooks'],
   },
   inspector: {
-    imports: ['inspector/messages.ts', 'contracts', 'host', ...LEAVES],
+    imports: ['http/common', 'inspector/messages.ts', 'contracts', 'host', ...LEAVES],
     types: ['node', 'monitor', 'sync', 'kv', 'versions'],
     packages: ['eventemitter3', 'node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:http2'],
   },
@@ -170,10 +189,11 @@ export const IMPORT_TABLE: ImportTable = {
   },
   http: {
     imports: [
+      'http/common',
       'http/protocol',
-      'framing',
-      'defined',
-      'live-queries',
+      'encoding/framing',
+      'machines/defined',
+      'machines/live-queries',
       'kv',
       'formats',
       'contracts',
@@ -183,12 +203,17 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['node', 'raft', 'versions'],
     packages: ['node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream'],
   },
-  'http/protocol': { imports: ['framing', 'msgpack', ...LEAVES], packages: ['node:stream'] },
+  'http/common': { imports: ['host', ...LEAVES], types: ['contracts'], packages: ['node:*'] },
+  'http/protocol': {
+    imports: ['encoding/framing', 'encoding/msgpack', ...LEAVES],
+    packages: ['node:stream'],
+  },
   client: {
     imports: [
+      'http/common',
       'http/protocol',
-      'framing',
-      'live-queries',
+      'encoding/framing',
+      'machines/live-queries',
       'kv',
       'formats',
       'raft',
@@ -201,22 +226,23 @@ export const IMPORT_TABLE: ImportTable = {
   },
   cluster: {
     imports: [
+      'http/common',
       'client',
       'http',
       'cluster/rules',
       'backups',
       'carriers',
-      'combined',
+      'machines/combined',
       'conflicts',
       'contracts',
-      'defined',
+      'machines/defined',
       'disk',
       'file',
       'formats',
       'host',
       'inspector',
       'kv',
-      'live-queries',
+      'machines/live-queries',
       'memory',
       'monitor',
       'node',
@@ -240,6 +266,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   cli: {
     imports: [
+      'http/common',
       'client',
       'cluster',
       'config',

@@ -1,6 +1,6 @@
 // The commands that read, write and watch keys.
 import { CoxswainError, printable } from '../../errors.ts';
-import { tooLarge } from '../../host/index.ts';
+import { tooLarge } from '../../http/common/index.ts';
 import { MAX_REQUEST_BYTES } from '../../http/protocol/index.ts';
 import { byteValues, jsonValues, KvClient, type ValueCodec, type Written } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';

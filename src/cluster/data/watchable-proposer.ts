@@ -1,6 +1,6 @@
 // Gives one of the host's machines its live queries. Like watches of keys, they end when the
 // cluster begins to close.
-import { offerQueryFeed, queryFeedOf } from '../../live-queries/index.ts';
+import { offerQueryFeed, queryFeedOf } from '../../machines/live-queries/index.ts';
 import type { Backend } from '../backend.ts';
 import { OwnProposer } from '../machines/own-proposer.ts';
 

@@ -1,9 +1,14 @@
 // The caller's side of a machine that is written by hand, on a member or on a worker.
 import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
-import { type MachineCall, type MachineReply, openReply, RETURNED } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable, SendOrder, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
+import {
+  type MachineCall,
+  type MachineReply,
+  openReply,
+  RETURNED,
+} from '../../machines/defined/index.ts';
 import { AnswerCopier } from '../../node/index.ts';
 import type { ClusterProposer } from '../machines/commands.ts';
 import { OwnProposer } from '../machines/own-proposer.ts';

@@ -1,9 +1,10 @@
 // Calls the factories in the option `machines`, and refuses the machines that cannot share a log.
-import type { AnyMachine } from '../../combined/index.ts';
+
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, SCHEMA } from '../../host/index.ts';
 import { isObject, withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
+import type { AnyMachine } from '../../machines/combined/index.ts';
 import { checkMachine } from '../../node/index.ts';
 import type { MachineFactory } from './machine-factory.ts';
 

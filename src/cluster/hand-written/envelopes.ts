@@ -3,12 +3,18 @@
 //
 //   command  ['propose', 1, command]    reply  [RETURNED, the encoded result]
 //   query    ['read', 0, query]         reply  [RETURNED, the answer]
-import { type MachineCall, type MachineReply, REFUSED, RETURNED } from '../../defined/index.ts';
+
 import { CoxswainError } from '../../errors.ts';
 import { msgpack } from '../../formats/index.ts';
 import { pathStep } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import {
+  type MachineCall,
+  type MachineReply,
+  REFUSED,
+  RETURNED,
+} from '../../machines/defined/index.ts';
 
 export const PROPOSE = 'propose';
 export const READ = 'read';

@@ -1,6 +1,6 @@
 // One machine that is written by hand, on one member. It gets what a `RaftNode` would give it, with
 // its own version in each context. Its faults stop the member, so each of them gets its name here.
-import { type AnyMachine, contextOf } from '../../combined/index.ts';
+
 import type {
   ApplyContext,
   Committed,
@@ -10,17 +10,18 @@ import type {
   StartedMemberInfo,
   StateMachine,
 } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { andThen, checkBySchema, isThenable } from '../../host/index.ts';
+import { isObject } from '../../lib/check-arguments.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
+import { type AnyMachine, contextOf } from '../../machines/combined/index.ts';
 import {
   type MachineCall,
   type MachineDescription,
   type MachineReply,
   REFUSED,
   RETURNED,
-} from '../../defined/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import { andThen, checkBySchema, isThenable } from '../../host/index.ts';
-import { isObject } from '../../lib/check-arguments.ts';
-import { messageOf } from '../../lib/error-helpers.ts';
+} from '../../machines/defined/index.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';

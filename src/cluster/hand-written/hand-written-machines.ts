@@ -3,9 +3,10 @@
 // Each is created once, when the member opens, and gets nothing but the `member…` hooks until it is
 // in force. Unlike defined machines they are not supervised one by one: their digests are part of
 // the node's, and the node repairs a member that differs from a whole snapshot.
-import type { AnyMachine } from '../../combined/index.ts';
+
 import type { ApplyContext, Committed, Quota, StartedMemberInfo } from '../../contracts/index.ts';
 import { isThenable } from '../../host/index.ts';
+import type { AnyMachine } from '../../machines/combined/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
 import type { ClusterCommand, MachineVersions, OwnCall } from '../machines/commands.ts';
 import { endUnused } from './create-machines.ts';

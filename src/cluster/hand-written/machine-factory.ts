@@ -1,6 +1,13 @@
 // The types of machines that are written by hand: what the host gives, and the calls that it gets.
-import type { AnswerOf, AnyMachine, CommandOf, QueryOf, ResultOf } from '../../combined/index.ts';
+
 import type { Proposed, ReadOptions, StandardSchema, WaitOptions } from '../../contracts/index.ts';
+import type {
+  AnswerOf,
+  AnyMachine,
+  CommandOf,
+  QueryOf,
+  ResultOf,
+} from '../../machines/combined/index.ts';
 
 /**
  * Creates a `StateMachine` that is written by hand, as `() => new Total()` does. A member calls it

@@ -1,6 +1,6 @@
 // Counts the calls of one of the host's machines on this member, for the inspector and metrics.
 import type { Clock } from '../../contracts/index.ts';
-import { type MachineReply, REFUSED, THREW } from '../../defined/index.ts';
+import { type MachineReply, REFUSED, THREW } from '../../machines/defined/index.ts';
 import type { CallStats } from '../../monitor/index.ts';
 
 type CountedKind = CallStats['kind'];

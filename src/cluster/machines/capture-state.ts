@@ -1,13 +1,13 @@
 // Encodes the state of one of the host's own machines, and lets the event loop run between slices.
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../contracts/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import type {
   AnyDefinedMachine,
   CapturedState,
   CapturePurpose,
   FunctionMachine,
-} from '../../defined/index.ts';
-import { messageOf } from '../../lib/error-helpers.ts';
+} from '../../machines/defined/index.ts';
 
 /**
  * The machine from `create`. It lacks the members of `FunctionMachine` if the host has wrapped it,

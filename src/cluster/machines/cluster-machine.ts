@@ -11,7 +11,7 @@
 // The digest leaves out the states of own machines, because a node stops if it differs too often.
 // `../supervision` compares and repairs them one by one. Machines that are written by hand are the
 // exception: see `../hand-written`.
-import { contextOf } from '../../combined/index.ts';
+
 import type {
   ApplyContext,
   Clock,
@@ -23,7 +23,6 @@ import type {
   StartedMemberInfo,
   StateMachine,
 } from '../../contracts/index.ts';
-import type { AnyDefinedMachine, MachineCall } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   markParts,
@@ -33,6 +32,8 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import { KV_SINCE, type KvCommand, type KvMachine } from '../../kv/index.ts';
+import { contextOf } from '../../machines/combined/index.ts';
+import type { AnyDefinedMachine, MachineCall } from '../../machines/defined/index.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
 import type { CodePrints } from '../rules/index.ts';

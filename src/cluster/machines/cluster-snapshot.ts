@@ -4,8 +4,9 @@
 //
 // The prefix is the first block of a key snapshot whose format is 100. No `KvMachine` writes that
 // format, and each one refuses it with ERR_STORE_FORMAT instead of misreading the rest.
-import { PartsReader, packParts } from '../../combined/index.ts';
+
 import type { SnapshotSource } from '../../contracts/index.ts';
+import { PartsReader, packParts } from '../../machines/combined/index.ts';
 import type { MachineVersions } from './commands.ts';
 
 /** The length 9, and `{ format: 100 }` in MessagePack. */

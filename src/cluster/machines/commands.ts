@@ -1,8 +1,8 @@
 // The commands and queries that a cluster has besides those of a `KvMachine`. They have a `type`
 // like those, so a plain `KvMachine` refuses them as unknown, and changes nothing.
 import type { Proposer } from '../../contracts/index.ts';
-import { isCall, type MachineCall } from '../../defined/index.ts';
 import type { KvCommand, KvQuery } from '../../kv/index.ts';
+import { isCall, type MachineCall } from '../../machines/defined/index.ts';
 import type { MachineReport, MachineVersion } from '../rules/index.ts';
 
 /** The versions of own machines, by name. A list, because a name may be `__proto__`. */

@@ -2,7 +2,7 @@
 // and commands of other machines do not concern them.
 import type { Cancel, Clock, Proposer } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { type QueryFeed, SharedQueries } from '../../live-queries/index.ts';
+import { type QueryFeed, SharedQueries } from '../../machines/live-queries/index.ts';
 import type { OwnCall } from './commands.ts';
 
 export class MachineChanges {

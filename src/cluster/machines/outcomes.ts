@@ -1,7 +1,7 @@
 // Folds the outcome of each command of one machine into a hash, which members compare. It costs the
 // same for any state. The messages of errors are left out: versions of Node.js word them
 // differently.
-import { foldValue, type MachineReply, mix, REFUSED, THREW } from '../../defined/index.ts';
+import { foldValue, type MachineReply, mix, REFUSED, THREW } from '../../machines/defined/index.ts';
 import { MAX_LISTED, type MachineReport } from '../rules/index.ts';
 
 export type CallKind = 'command' | 'timer';

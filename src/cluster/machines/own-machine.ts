@@ -8,6 +8,10 @@
 // A large state is encoded in slices, and must not change meanwhile. So commands, queries and the
 // rest take turns. Only those for this machine wait, until the log brings one of them.
 import type { ApplyContext, Clock } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { isThenable } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
+import { createPrng, nextFloat } from '../../lib/prng.ts';
 import {
   type CapturePurpose,
   type MachineCall,
@@ -18,11 +22,7 @@ import {
   replyToError,
   type TimerFailure,
   withheld,
-} from '../../defined/index.ts';
-import { CoxswainError } from '../../errors.ts';
-import { isThenable } from '../../host/index.ts';
-import { messageOf } from '../../lib/error-helpers.ts';
-import { createPrng, nextFloat } from '../../lib/prng.ts';
+} from '../../machines/defined/index.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
 import { type CallKind, Outcomes } from './outcomes.ts';

@@ -2,9 +2,9 @@
 // cluster has begun, or after the last member was upgraded, so the first calls wait for that. The
 // calls themselves wait for later versions.
 import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
-import { DESCRIBE, type MachineCall, type MachineReply } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
+import { DESCRIBE, type MachineCall, type MachineReply } from '../../machines/defined/index.ts';
 import type { ClusterProposer, MachineVersions } from './commands.ts';
 import { otherKind } from './require-machine.ts';
 

@@ -1,7 +1,7 @@
 // The state that a repair brings, chunk by chunk. Timers and each `LargeMap` are decoded as they
 // arrive, so the commands after the last chunk wait only for the plain part of the state.
 import type { ApplyContext, Clock } from '../../contracts/index.ts';
-import type { SnapshotLoader } from '../../defined/index.ts';
+import type { SnapshotLoader } from '../../machines/defined/index.ts';
 import type { Instance } from './capture-state.ts';
 
 export class ReceivedState {

@@ -15,11 +15,12 @@ import {
   type Lineage,
 } from '../../http/index.ts';
 import { KvMachine } from '../../kv/index.ts';
-import { offerQueryFeed, type QueryFeed } from '../../live-queries/index.ts';
+import { offerQueryFeed, type QueryFeed } from '../../machines/live-queries/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
 import { compressed, TcpTransport } from '../../tcp/index.ts';
 import type { Backend } from '../backend.ts';
+import { Endpoints } from '../endpoints.ts';
 import { type CallerParts, handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';
 import { createMachines } from '../hand-written/create-machines.ts';
 import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
@@ -33,7 +34,6 @@ import { stderrLogger } from '../options/stderr-logger.ts';
 import { MachineFiles } from '../supervision/machine-files.ts';
 import { guardMachine, Supervisor } from '../supervision/supervisor.ts';
 import { closeNode } from './close-node.ts';
-import { Endpoints } from './endpoints.ts';
 import { machineStats } from './machine-stats.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
 import { NOT_ADDED, nodeLogger } from './node-logger.ts';

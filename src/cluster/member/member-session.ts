@@ -3,12 +3,12 @@
 // what the node leaves to a client: opening the session again, and waiting for room in its window.
 import { ClientSession } from '../../client/index.ts';
 import type { Clock, Proposed, WaitOptions } from '../../contracts/index.ts';
-import { isWithheld } from '../../defined/index.ts';
 import { CoxswainError, type ErrorCode } from '../../errors.ts';
 import { pause, whenAborted } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { Deque } from '../../lib/deque.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { isWithheld } from '../../machines/defined/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { ClusterCommand } from '../machines/commands.ts';
 

@@ -5,9 +5,9 @@ import type { Server } from 'node:http';
 import { diskError, diskSystem, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { TcpTransport } from '../../tcp/index.ts';
+import type { Endpoints } from '../endpoints.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
-import type { Endpoints } from './endpoints.ts';
 import { HttpServer } from './http-server.ts';
 import { HttpsServer } from './https-server.ts';
 

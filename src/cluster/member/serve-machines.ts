@@ -1,7 +1,11 @@
 // Describes the machines of a member for its HTTP handler.
 import type { ReadOptions } from '../../contracts/index.ts';
-import { type AnyDefinedMachine, DESCRIBE, type MachineDescription } from '../../defined/index.ts';
 import type { ServedMachine, ServedMachines } from '../../http/index.ts';
+import {
+  type AnyDefinedMachine,
+  DESCRIBE,
+  type MachineDescription,
+} from '../../machines/defined/index.ts';
 import { type CallerParts, handWrittenCalls } from '../hand-written/calls.ts';
 import { PROPOSE, READ } from '../hand-written/envelopes.ts';
 import type { HandWrittenMachine } from '../hand-written/hand-written-machine.ts';

@@ -1,8 +1,9 @@
 // Sorts the option `machines` into defined machines and factories, without calling any of them.
-import type { AnyDefinedMachine } from '../../defined/index.ts';
+
 import { checkText, invalidOption, isThenable } from '../../host/index.ts';
 import { withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
 import type { MachineFactory } from '../hand-written/machine-factory.ts';
 import type { OwnMachines } from './options.ts';
 

@@ -9,13 +9,12 @@ import {
   checkInteger,
   checkSecrets,
   checkText,
-  checkToken,
   guardLogger,
   invalidOption,
   parseAddress,
-  parseHttpUrl,
   systemClock,
 } from '../../host/index.ts';
+import { checkToken, parseHttpUrl } from '../../http/common/index.ts';
 import { type ApiHandlerOptions, checkTokens } from '../../http/index.ts';
 import { MEMORY_BYTES } from '../../kv/index.ts';
 import {

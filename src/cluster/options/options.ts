@@ -2,9 +2,9 @@
 import type { BackupStore } from '../../backups/index.ts';
 import type { ConflictResolver } from '../../conflicts/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
-import type { AnyDefinedMachine } from '../../defined/index.ts';
 import type { AccessToken } from '../../http/index.ts';
 import type { KvSettings } from '../../kv/index.ts';
+import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
 import type { RaftNodeOptions } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { CertificateSource, Certificates } from '../../tcp/index.ts';

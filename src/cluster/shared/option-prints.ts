@@ -3,7 +3,7 @@
 // A reload is how options change, so a difference is no error: the new ones take effect at the
 // takeover. But a process that means another member, or that could never run this one, is refused.
 import { CoxswainError } from '../../errors.ts';
-import { secretDigest } from '../../host/index.ts';
+import { secretDigest } from '../../http/common/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import { requireMachines } from '../machines/require-machine.ts';

@@ -1,7 +1,8 @@
 // What the processes that share a folder tell each other, and how one asks another. A reload runs
 // two releases side by side, so readers ignore fields that they do not know.
 import { type IncomingMessage, request } from 'node:http';
-import { readStream, withDeadline } from '../../host/index.ts';
+import { withDeadline } from '../../host/index.ts';
+import { readStream } from '../../http/common/index.ts';
 import { PausingClock } from '../../memory/index.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import type { Contender } from '../rules/index.ts';

@@ -9,7 +9,7 @@ import {
   connectionOf,
   type FrameworkRequest,
   RELAYED_FROM,
-} from '../../host/index.ts';
+} from '../../http/common/index.ts';
 
 /** Leaves room for the encoding, and for a server that accepts more than the usual 16 KiB. */
 export const MAX_HEADER_BYTES: number = 1024 * 1024;

@@ -9,7 +9,7 @@ import type { CoxswainError } from '../../errors.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
-import { offerQueryFeed, queryFeedOf } from '../../live-queries/index.ts';
+import { offerQueryFeed, queryFeedOf } from '../../machines/live-queries/index.ts';
 import type { Backend, ChangeFeed } from '../backend.ts';
 import type { Cluster } from '../cluster.ts';
 import { handWrittenCalls, type UntypedCalls } from '../hand-written/calls.ts';

@@ -11,17 +11,14 @@ import {
 import { CoxswainError, type Outcome } from '../../errors.ts';
 import {
   backgroundClock,
-  Connections,
   HostMistakes,
-  type NodeHandler,
-  originForm,
   pause,
   systemClock,
   whenAborted,
-  writeHead,
 } from '../../host/index.ts';
+import { Connections, type NodeHandler, originForm, writeHead } from '../../http/common/index.ts';
 import { Authenticator, isApiRequest, refuseRequest } from '../../http/index.ts';
-import { Endpoints } from '../member/endpoints.ts';
+import { Endpoints } from '../endpoints.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 import { bodyOf, describeRequest } from './relayed-request.ts';
 import type { Succession } from './succession.ts';

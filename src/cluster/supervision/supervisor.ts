@@ -2,7 +2,6 @@
 // unnoticed, and none stops the keys or another machine. It hears from the state machine what
 // happens, and takes its steps outside of `apply`, whenever one of its parts is due.
 import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
-import { replyToError } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
   type GuardReason,
@@ -12,6 +11,7 @@ import {
   Wakeup,
 } from '../../host/index.ts';
 import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
+import { replyToError } from '../../machines/defined/index.ts';
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';

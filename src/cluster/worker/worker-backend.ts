@@ -3,7 +3,7 @@
 import { createClient } from '../../client/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import type { Backend, ChangeFeed } from '../backend.ts';
-import { Endpoints } from '../member/endpoints.ts';
+import { Endpoints } from '../endpoints.ts';
 import type { WorkerSettings } from '../options/check-options.ts';
 
 export class WorkerBackend implements Backend {

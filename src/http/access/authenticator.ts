@@ -2,15 +2,15 @@
 // to the requests of any page, and URLs end up in logs.
 import type { IncomingMessage } from 'node:http';
 import type { Cancel, Clock } from '../../contracts/index.ts';
+import type { HostMistakes } from '../../host/index.ts';
+import { UpgradableRequest } from '../calls/upgradable-request.ts';
 import {
   bearerDigest,
   checkToken,
-  type HostMistakes,
   isConfidential,
   isLocalRequest,
   RELAYED_FROM,
-} from '../../host/index.ts';
-import { UpgradableRequest } from '../calls/upgradable-request.ts';
+} from '../common/index.ts';
 import type { ApiHandlerOptions } from '../options.ts';
 import { StatusError } from '../responses.ts';
 import {

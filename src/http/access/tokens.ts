@@ -1,8 +1,9 @@
 // Tokens and their rights, from an option or from a file.
 import { readFileSync } from 'node:fs';
-import { checkText, checkToken, invalidOption, secretDigest } from '../../host/index.ts';
+import { checkText, invalidOption } from '../../host/index.ts';
 import { checkArgument, isPlainObject, oneOf } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { checkToken, secretDigest } from '../common/index.ts';
 
 /** What a token may do. Each right includes those before it. */
 export type Right = 'read' | 'write' | 'admin';

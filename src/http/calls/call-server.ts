@@ -3,10 +3,10 @@
 import type { Consistency, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isJoinerClusterId } from '../../formats/index.ts';
-import type { OutgoingResponse } from '../../host/index.ts';
 import type { KvQuery } from '../../kv/index.ts';
 import { requireRight } from '../access/rights.ts';
 import { SessionProofs } from '../access/session-proofs.ts';
+import type { OutgoingResponse } from '../common/index.ts';
 import {
   type ApiExchange,
   type ApiParts,

@@ -2,7 +2,7 @@
 // the hash of the answer that it knows, and is answered as soon as one of them has another.
 import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
-import type { HashedAnswer, QueryWaiter } from '../../live-queries/index.ts';
+import type { HashedAnswer, QueryWaiter } from '../../machines/live-queries/index.ts';
 import type { Principal } from '../access/tokens.ts';
 import type { ApiParts, CallsExchange } from '../exchange.ts';
 import {

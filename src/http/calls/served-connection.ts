@@ -2,11 +2,12 @@
 // had come by `POST /v1/calls`, with the headers of the request that asked for the upgrade.
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { MessageReader } from '../../encoding/framing/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { MessageReader } from '../../framing/index.ts';
-import { backgroundClock, type RequestBudget, type Reservation } from '../../host/index.ts';
+import { backgroundClock } from '../../host/index.ts';
 import { frameError, plainView } from '../../lib/bytes.ts';
 import type { Principal } from '../access/tokens.ts';
+import type { RequestBudget, Reservation } from '../common/index.ts';
 import { type ApiParts, principalOf } from '../exchange.ts';
 import { KeyReader } from '../key-reader.ts';
 import {

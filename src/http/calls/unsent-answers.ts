@@ -1,7 +1,8 @@
 // The memory of answers to long polls that have not been sent yet. One long change wakes all polls
 // at once, and each answer is a copy. A poll that finds no room is answered without news.
-import { pause, RequestBudget, type Reservation } from '../../host/index.ts';
+import { pause } from '../../host/index.ts';
 import type { Principal } from '../access/tokens.ts';
+import { RequestBudget, type Reservation } from '../common/index.ts';
 import type { ApiParts } from '../exchange.ts';
 
 /** A poll looks for room this often before it is answered without news. */

@@ -1,6 +1,6 @@
 // The requests of a server on which clients may upgrade their connections.
 import { IncomingMessage } from 'node:http';
-import { isForwarded, RELAYED_FROM } from '../../host/index.ts';
+import { isForwarded, RELAYED_FROM } from '../common/index.ts';
 import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
 
 /**

@@ -1,5 +1,5 @@
 // The paths for keys and their history. The entity tag of a key is the revision of its last write.
-import type { OutgoingResponse } from '../../host/index.ts';
+
 import {
   type KeyCondition,
   type KeyName,
@@ -9,6 +9,7 @@ import {
 } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
+import type { OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readBody, readFields } from '../exchange.ts';
 import { badRequest, jsonResponse, StatusError } from '../responses.ts';
 import { contentOf, versionJson, versionsJson } from './contents.ts';

@@ -1,10 +1,10 @@
 // The paths for the named machines of `openCluster`. A call is made through the member's own
 // methods, which check its input, wait for its version, and apply it exactly once.
 import type { Consistency, Proposed } from '../../contracts/index.ts';
-import { replyToError } from '../../defined/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { OutgoingResponse } from '../../host/index.ts';
+import { replyToError } from '../../machines/defined/index.ts';
 import { requireNamespace, requireRight } from '../access/rights.ts';
+import type { OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
 import { badRequest, jsonResponse, StatusError } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';

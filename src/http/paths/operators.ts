@@ -1,10 +1,10 @@
 // The paths for operators: status, members, leadership, locks and backups.
 import { Writable } from 'node:stream';
 import type { MembershipChange } from '../../contracts/index.ts';
-import type { OutgoingResponse } from '../../host/index.ts';
 import { type KvResult, refusalError } from '../../kv/index.ts';
 import { ownerIn } from '../access/lease-owners.ts';
 import { namespaceOfLock, requireRight } from '../access/rights.ts';
+import type { OutgoingResponse } from '../common/index.ts';
 import { type ApiExchange, readFields } from '../exchange.ts';
 import type { ServedNode } from '../options.ts';
 import { badRequest, jsonResponse } from '../responses.ts';

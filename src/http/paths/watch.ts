@@ -6,11 +6,12 @@
 import type { IncomingMessage } from 'node:http';
 import type { Cancel } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { isOver, type OutgoingResponse, outputOf, whenAborted } from '../../host/index.ts';
+import { whenAborted } from '../../host/index.ts';
 import type { Transaction, WatchedNames } from '../../kv/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { requireKey } from '../access/rights.ts';
 import { aheadError, bytesOf, readChanges } from '../changes.ts';
+import { isOver, type OutgoingResponse, outputOf } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
 import type { EventSender } from '../long-events.ts';
 import { badRequest } from '../responses.ts';

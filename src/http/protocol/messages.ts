@@ -4,9 +4,10 @@
 // Each call and each reply is encoded on its own. So a value that cannot be encoded fails only its
 // own call, a call is sent again with the same bytes, and the size of a batch is known in advance.
 // Readers ignore fields that they do not know, so later releases can add some.
+
+import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { frameError } from '../../lib/bytes.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
-import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
 
 /** A web page cannot send this type to another origin without that origin's consent. */
 export const CALLS_TYPE = 'application/vnd.coxswain.calls';

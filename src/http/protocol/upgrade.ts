@@ -4,7 +4,7 @@
 // The connection carries the bodies of `POST /v1/calls` and of its responses, each with a message
 // header. As in HTTP/1.1, a client sends the next request only when it has the last response.
 import type { Writable } from 'node:stream';
-import { HEADER_BYTES, writeHeader } from '../../framing/index.ts';
+import { HEADER_BYTES, writeHeader } from '../../encoding/framing/index.ts';
 
 /** The value of the header `upgrade`. A web page cannot ask for it. */
 export const CALLS_PROTOCOL = 'coxswain-calls/1';

@@ -3,8 +3,9 @@
 // values and conflict records. The entry with the last chunk applies the whole transaction.
 //
 // Results must be equal on every member, whatever its release, so these messages must not change.
+
+import { MsgpackReader } from '../../encoding/msgpack/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
-import { MsgpackReader } from '../../msgpack/index.ts';
 import { SYNC_NAMESPACE } from '../commands/check-command.ts';
 import type { KvCommand, KvRefusal } from '../commands/commands.ts';
 

@@ -1,6 +1,7 @@
 // The framing of key snapshots: values in MessagePack, each with its length before it.
+
+import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { joinBytes } from '../../lib/bytes.ts';
-import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
 
 const LENGTH_BYTES = 4;
 

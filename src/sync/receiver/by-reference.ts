@@ -1,6 +1,8 @@
 // Proposes conflict records with references instead of long values. Each side of a conflict is
 // already in the same command, in the key's history, or in the previous record. So a command holds
 // at most two values: the one that was received, and the result.
+
+import { MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import type {
   ComposedContent,
   ContentPart,
@@ -9,7 +11,6 @@ import type {
   KvQuery,
   Write,
 } from '../../kv/index.ts';
-import { MsgpackWriter } from '../../msgpack/index.ts';
 import type { Version } from '../../versions/index.ts';
 import { inChunks } from './in-chunks.ts';
 import { type ConflictRecord, conflictRecords, conflictsOf } from './stored-conflict.ts';

@@ -3,9 +3,9 @@
 // limit.
 import { randomUUID } from 'node:crypto';
 import type { Proposed } from '../../contracts/index.ts';
+import { MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { KvProposer, KvResult } from '../../kv/index.ts';
-import { MsgpackWriter } from '../../msgpack/index.ts';
 
 const MAX_SLICE_BYTES = 512 * 1024;
 /** The first chunk is this short: before machine version 7, it is logged only to be refused. */

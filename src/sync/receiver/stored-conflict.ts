@@ -1,7 +1,7 @@
 // The conflict record: both sides, their common ancestor, the decision and its author.
 import type { Conflict, Resolution } from '../../conflicts/index.ts';
+import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { decodeVersion, type KvClient, type KvVersion, type ValueCodec } from '../../kv/index.ts';
-import { MsgpackReader, MsgpackWriter } from '../../msgpack/index.ts';
 import type { Version } from '../../versions/index.ts';
 import { stemsOf, withSuffix } from './derived-name.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import { onTestFinished } from 'vitest';
-import { HEADER_BYTES, MessageReader, writeHeader } from '../../../src/framing/index.ts';
+import { HEADER_BYTES, MessageReader, writeHeader } from '../../../src/encoding/framing/index.ts';
 import { CALLS_PROTOCOL, decodeValue, POLL, REQUEST } from '../../../src/http/protocol/index.ts';
 import { encodeCalls, until } from './served.ts';
 

@@ -1,7 +1,7 @@
 // One side of a connection over a fake socket. The test plays the other side, byte by byte.
 import type { MemberId } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
-import { MessageReader } from '../../../src/framing/index.ts';
+import { MessageReader } from '../../../src/encoding/framing/index.ts';
 import { joinBytes } from '../../../src/lib/bytes.ts';
 import { Connection } from '../../../src/tcp/connection.ts';
 import {

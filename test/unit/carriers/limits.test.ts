@@ -7,7 +7,7 @@ import { brotliCompressSync, constants } from 'node:zlib';
 import { HttpCarrier } from 'coxswain/carriers';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Reassembler } from '../../../src/carriers/frames.ts';
-import { RequestBudget } from '../../../src/host/http-budget.ts';
+import { RequestBudget } from '../../../src/http/common/budget.ts';
 import { askUs, curl, listen, openCarrier, SECRET, serve } from '../../support/carriers/sites.ts';
 
 const MIB = 1024 * 1024;

@@ -1,9 +1,9 @@
 import assert from 'node:assert';
 import { inspect } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { EntryStore } from '../../../src/defined/large-map/entry-store.ts';
 import { defineMachine, LargeMap, msgpackr } from '../../../src/index.ts';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
+import type { EntryStore } from '../../../src/machines/defined/large-map/entry-store.ts';
 import { howMany } from '../../support/how-many.ts';
 
 const storeOf = (map: object) => LargeMap.storeOf(map) as EntryStore;

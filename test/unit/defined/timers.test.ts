@@ -2,8 +2,8 @@
 import { combineMachines, createMemoryCluster, defineMachine, partOf } from 'coxswain';
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { PendingTimers } from '../../../src/defined/timers/timers.ts';
 import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
+import { PendingTimers } from '../../../src/machines/defined/timers/timers.ts';
 import type { Untyped } from '../../support/defined/bank.ts';
 import {
   freeAddress,

@@ -1,7 +1,7 @@
 // Messages are complete however the bytes are split, and no claimed length allocates memory.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MessageReader, writeHeader } from '../../../src/framing/index.ts';
+import { MessageReader, writeHeader } from '../../../src/encoding/framing/index.ts';
 import { joinBytes } from '../../../src/lib/bytes.ts';
 import { messageOf } from '../../../src/tcp/messages.ts';
 

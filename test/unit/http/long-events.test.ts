@@ -2,7 +2,7 @@
 import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { RequestBudget } from '../../../src/host/index.ts';
+import { RequestBudget } from '../../../src/http/common/index.ts';
 import { LongEvents } from '../../../src/http/long-events.ts';
 import { connected, served, stream, until } from '../../support/http/served.ts';
 

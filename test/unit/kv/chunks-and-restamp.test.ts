@@ -1,7 +1,7 @@
 // The commands `chunk` and `restamp`, which replication needs.
 import { type KvCommand, KvMachine, type KvResult } from 'coxswain/kv';
 import { expect, test } from 'vitest';
-import { MsgpackWriter } from '../../../src/msgpack/index.ts';
+import { MsgpackWriter } from '../../../src/encoding/msgpack/index.ts';
 
 function apply(machine: KvMachine, command: unknown, more = {}): KvResult {
   const context = { index: 9, term: 1, timeMs: 1000, machineVersion: 7, random: () => 0 };

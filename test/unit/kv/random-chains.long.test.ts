@@ -1,7 +1,7 @@
 // Under random commands, a chain of incremental snapshots restores the same state as a whole one.
 import { Random } from 'coxswain/testkit';
 import { expect, test } from 'vitest';
-import { MsgpackWriter } from '../../../src/msgpack/index.ts';
+import { MsgpackWriter } from '../../../src/encoding/msgpack/index.ts';
 import { bytesOf, LATEST, observe, restoreChain } from '../../support/kv/chains.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 import { RandomCommands } from '../../support/kv/random-commands.ts';

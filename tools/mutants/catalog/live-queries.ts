@@ -10,7 +10,7 @@ export const LIVE_QUERIES: readonly Mutant[] = [
     source: GUIDE,
     edits: [
       {
-        file: 'src/defined/watches.ts',
+        file: 'src/machines/defined/watches.ts',
         find: 'read(DESCRIBE, wait)',
         replace: "read(DESCRIBE, { ...wait, consistency: 'local' })",
       },

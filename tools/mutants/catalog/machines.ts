@@ -125,7 +125,7 @@ const ROWS: readonly Row[] = [
   [
     'unsavable-state-is-saved',
     'a snapshot stores a state without the values that it cannot hold',
-    'src/defined/slices/state-walk.ts',
+    'src/machines/defined/slices/state-walk.ts',
     'this.#fault ??= ',
     'void ',
   ],
@@ -160,7 +160,7 @@ const ROWS: readonly Row[] = [
   [
     'digest-covers-identity',
     'a restarted member differs for ever, because it holds a copy of a constant',
-    'src/defined/slices/state-walk.ts',
+    'src/machines/defined/slices/state-walk.ts',
     'this.digest.known(known);',
     'this.digest.word(known);',
   ],

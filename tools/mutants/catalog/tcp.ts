@@ -8,7 +8,7 @@ const CONNECTION = 'src/tcp/connection.ts';
 const GATE = 'src/tcp/gate.ts';
 const LANES = 'src/tcp/lanes.ts';
 const LINK = 'src/tcp/link.ts';
-const READER = 'src/framing/message-reader.ts';
+const READER = 'src/encoding/framing/message-reader.ts';
 const SECRET = 'src/tcp/shared-secret.ts';
 
 export const TCP: readonly Mutant[] = [

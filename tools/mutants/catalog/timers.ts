@@ -1,8 +1,8 @@
 // Bugs in the timers and the checked inputs of defined machines.
 import type { Mutant } from '../mutant.ts';
 
-const MACHINE = 'src/defined/function-machine.ts';
-const TIMERS = 'src/defined/timers/timers.ts';
+const MACHINE = 'src/machines/defined/function-machine.ts';
+const TIMERS = 'src/machines/defined/timers/timers.ts';
 
 type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
 
@@ -38,7 +38,7 @@ const ROWS: readonly Row[] = [
   [
     'command-overtakes-a-schema',
     'a command is sent before an earlier one whose asynchronous schema still runs',
-    'src/defined/input-checks.ts',
+    'src/machines/defined/input-checks.ts',
     '!isThenable(call) && !this.#order.isBusy',
     '!isThenable(call)',
   ],

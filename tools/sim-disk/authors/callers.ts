@@ -1,12 +1,13 @@
 // The application of a run: it calls both machines, writes keys and holds a lock, all the time.
+
+import type { CoxswainError } from '../../../src/errors.ts';
+import { KvClient, type KvMachine, type KvProposer } from '../../../src/kv/index.ts';
 import {
   isWithheld,
   type MachineCall,
   type MachineReply,
   RETURNED,
-} from '../../../src/defined/index.ts';
-import type { CoxswainError } from '../../../src/errors.ts';
-import { KvClient, type KvMachine, type KvProposer } from '../../../src/kv/index.ts';
+} from '../../../src/machines/defined/index.ts';
 import { Locks } from '../../../src/services/index.ts';
 import { ELECTION_MS, type MemberProcess } from './process.ts';
 import type { AuthorsSite } from './site.ts';

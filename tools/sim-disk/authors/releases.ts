@@ -4,7 +4,7 @@ import {
   type CommandContext,
   defineMachine,
   LargeMap,
-} from '../../../src/defined/index.ts';
+} from '../../../src/machines/defined/index.ts';
 import type { AuthorsPlan } from './plan.ts';
 
 export type Release = 'first' | 'faulty' | 'corrected';

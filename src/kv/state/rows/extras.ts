@@ -1,6 +1,7 @@
 // Decides which fields of a version do not fit into the head of a row, and encodes them.
+
+import { MsgpackWriter } from '../../../encoding/msgpack/index.ts';
 import type { Mutable } from '../../../lib/short-lived.ts';
-import { MsgpackWriter } from '../../../msgpack/index.ts';
 import { hybridTimeMs, type Stamp, type Version } from '../../../versions/index.ts';
 
 /** The head of a row holds revisions below this. */

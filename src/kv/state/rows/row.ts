@@ -1,7 +1,8 @@
 // Reads and writes one version as a row of bytes. `../kv-state.ts` has a picture of the layout.
 // Snapshots of format 6 hold plain rows as they are, so their layout must not change.
+
+import { MsgpackReader } from '../../../encoding/msgpack/index.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
-import { MsgpackReader } from '../../../msgpack/index.ts';
 import type { Version } from '../../../versions/index.ts';
 import { decodeName, MAX_NAME_BYTES, type NameBytes } from './name-bytes.ts';
 import { lengthOf } from './parted-version.ts';

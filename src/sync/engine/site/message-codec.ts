@@ -1,10 +1,11 @@
 // Encodes and decodes requests and responses. A message is a format byte, the XXH64 checksum of the
 // rest, and MessagePack, with the versions in their own block format. The checksum matters: a
 // damaged version vector would make a site skip writes that its peer never received.
+
+import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { ByteReader, ByteWriter, frameError } from '../../../lib/bytes.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
-import { MsgpackReader, MsgpackWriter } from '../../../msgpack/index.ts';
 import {
   type ChargeMemory,
   checkVersion,

@@ -2,10 +2,10 @@
 // committed there. All machines must give the same answers.
 import { isDeepStrictEqual } from 'node:util';
 import type { Codec } from '../../../contracts/index.ts';
-import { FunctionMachine, MIGRATE } from '../../../defined/index.ts';
 import { msgpack } from '../../../formats/index.ts';
 import { isThenable, silentLogger } from '../../../host/index.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
+import { FunctionMachine, MIGRATE } from '../../../machines/defined/index.ts';
 import { EntryContext, type LogSays } from '../../../node/index.ts';
 import { type SimulatedMachine, type Subject, SubjectError } from '../plan/subject.ts';
 import { show } from '../show.ts';

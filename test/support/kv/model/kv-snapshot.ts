@@ -1,5 +1,7 @@
 // Writes a KvState to a snapshot and reads it back, as length-prefixed blocks of MessagePack. The
 // state can change while the snapshot is streamed, because everything is captured at the call.
+
+import { MsgpackReader, MsgpackWriter } from '../../../../src/encoding/msgpack/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
 import { contentChecksum } from '../../../../src/kv/commands/content-checksum.ts';
 import type { KvSettings } from '../../../../src/kv/commands/settings.ts';
@@ -10,7 +12,6 @@ import type { Epochs, Lease, Pin } from '../../../../src/kv/state/records.ts';
 import { lengthOf } from '../../../../src/kv/state/rows/parted-version.ts';
 import type { StateHash } from '../../../../src/kv/state/state-hash.ts';
 import { joinBytes } from '../../../../src/lib/bytes.ts';
-import { MsgpackReader, MsgpackWriter } from '../../../../src/msgpack/index.ts';
 import { HybridClock, type HybridTime, type Version } from '../../../../src/versions/index.ts';
 import { ChangeLog } from './change-log.ts';
 import type { KeyHistory } from './history.ts';

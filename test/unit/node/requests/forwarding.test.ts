@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Transport } from '../../../../src/contracts/index.ts';
+import { Body } from '../../../../src/encoding/msgpack/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
 import type { Forward, ForwardedApplied } from '../../../../src/formats/forward-fields.ts';
 import type { FrameSource } from '../../../../src/formats/frame-codec.ts';
 import { encodeSessionClose } from '../../../../src/formats/session-entries.ts';
 import { systemClock } from '../../../../src/host/system-clock.ts';
-import { Body } from '../../../../src/msgpack/index.ts';
 import { Forwarding } from '../../../../src/node/requests/forwarding.ts';
 import { Proposals } from '../../../../src/node/requests/proposals.ts';
 import { LocalTicket } from '../../../../src/node/requests/ticket.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Proposed } from '../../../../src/contracts/index.ts';
+import { Body } from '../../../../src/encoding/msgpack/index.ts';
 import { CoxswainError, type ErrorCode, type ErrorDetails } from '../../../../src/errors.ts';
-import { Body } from '../../../../src/msgpack/index.ts';
 import { SessionCall } from '../../../../src/node/requests/session-call.ts';
 import { LocalTicket } from '../../../../src/node/requests/ticket.ts';
 

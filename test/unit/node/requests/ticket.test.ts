@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { Body } from '../../../../src/encoding/msgpack/index.ts';
 import { CoxswainError } from '../../../../src/errors.ts';
-import { Body } from '../../../../src/msgpack/index.ts';
 import {
   commandTooLarge,
   LocalTicket,

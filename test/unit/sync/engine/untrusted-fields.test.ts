@@ -2,8 +2,8 @@
 import { SyncObserver } from 'coxswain/sync';
 import { decodeVersions, encodeVersions, type Version, versionToJson } from 'coxswain/versions';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { MsgpackReader } from '../../../../src/encoding/msgpack/index.ts';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
-import { MsgpackReader } from '../../../../src/msgpack/index.ts';
 import { MemoryBudget } from '../../../../src/sync/engine/site/memory-budget.ts';
 import { MessageCodec } from '../../../../src/sync/engine/site/message-codec.ts';
 import { matcherOf } from '../../../../src/sync/stream/index.ts';

@@ -1,0 +1,133 @@
+// What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { NodeHandler } from '../carriers/index.ts';
+import { isLocalRequest, originForm } from '../http/common/index.ts';
+import {
+  type ApiHandler,
+  type Authenticator,
+  refuseUnready,
+  refuseUnreadyUpgrade,
+} from '../http/index.ts';
+import {
+  type Authorize,
+  createInspector,
+  type Inspector,
+  type InspectorOptions,
+} from '../inspector/index.ts';
+import {
+  type MetricSource,
+  machineMetrics,
+  nodeMetrics,
+  prometheusText,
+  prometheusType,
+} from '../monitor/index.ts';
+import type { MemberNode } from './member/member-proposer.ts';
+import type { Sites } from './member/sites.ts';
+
+export interface EndpointsParts {
+  readonly node: () => MemberNode | undefined;
+  readonly isLive: () => boolean;
+  /** Returns why the member is not ready, or undefined if it is. */
+  readonly obstacle: () => string | undefined;
+  readonly sites: Sites | undefined;
+  readonly backups?: () => MetricSource | undefined;
+  /** Undefined if there are no tokens. */
+  readonly tokens: Authenticator | undefined;
+  readonly isMember: boolean;
+  readonly inspected?: Pick<InspectorOptions, 'keys' | 'showValues'>;
+  readonly machines?: InspectorOptions['machines'];
+}
+
+const PLAIN_TEXT = 'text/plain; charset=utf-8';
+const ELSEWHERE = 'Only requests from this machine are accepted. The option `token` changes that.';
+const NO_TOKEN = 'Send a bearer token that is not limited to namespaces.';
+
+export class Endpoints {
+  readonly #parts: EndpointsParts;
+  readonly #isAllowed: (request: IncomingMessage) => boolean;
+  readonly #inspector: Inspector;
+  /** Undefined until the member is prepared for writes. */
+  #api: ApiHandler | undefined;
+  #isClosing = false;
+
+  constructor(parts: EndpointsParts) {
+    const { node, sites, tokens } = parts;
+    this.#parts = parts;
+    this.#isAllowed = (request) => {
+      if (tokens === undefined) return isLocalRequest(request);
+      const principal = tokens.bearerOf(request);
+      return principal !== undefined && principal.namespaces === undefined;
+    };
+    // The page shows the status and the members, which `/v1/` shows only to admins.
+    const isAdmin: Authorize = (request, scope) =>
+      scope === 'static' || tokens?.bearerOf(request)?.may === 'admin';
+    this.#inspector = createInspector({
+      nodes: () => [node() ?? []].flat(),
+      access: tokens === undefined ? 'loopback' : isAdmin,
+      sync: sites?.monitor,
+      conflicts: sites?.conflicts,
+      machines: parts.machines,
+      ...parts.inspected,
+    });
+  }
+
+  readonly handler: NodeHandler = (request, response, next) => {
+    const { sites } = this.#parts;
+    const [path = ''] = originForm(request.url ?? '').split('?', 1);
+    const [, first] = path.split('/', 2);
+    if (path === '/metrics' || first === 'inspector') this.#api?.warnIfUnguarded(request);
+    if (path === '/live' || path === '/ready' || path === '/metrics') {
+      this.#answer(path, request, response);
+    } else if (first === 'inspector') this.#inspector(request, response);
+    else if (first === 'sync' && sites !== undefined) sites.carrier.handler(request, response);
+    else if (this.#api !== undefined && first === 'v1') this.#api(request, response, next);
+    else if (this.#parts.isMember && refuseUnready(request, response)) return;
+    else if (next !== undefined) next();
+    else say(response, 404, 'Not found. The paths are /live, /ready, /metrics, /v1/, /inspector/.');
+  };
+
+  /** The listener for `upgrade`, on a server whose requests are `UpgradableRequest`s. */
+  upgrade(request: IncomingMessage, head: Uint8Array): void {
+    if (this.#api === undefined) refuseUnreadyUpgrade(request);
+    else this.#api.upgrade(request, head);
+  }
+
+  serveClients(api: ApiHandler): void {
+    this.#api = api;
+    if (this.#isClosing) api.close();
+  }
+
+  /** Ends the event streams of inspector pages and watches, and sends clients elsewhere. */
+  closeStreams(): void {
+    this.#isClosing = true;
+    this.#api?.close();
+    this.#parts.tokens?.close();
+    void this.#inspector.close();
+  }
+
+  #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
+    const { backups, isLive, machines, node, obstacle, sites, tokens } = this.#parts;
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
+    } else if (path === '/live') {
+      say(response, isLive() ? 200 : 503, isLive() ? 'live' : 'stopped');
+    } else if (path === '/ready') {
+      const why = obstacle();
+      // The reason names members and their addresses.
+      const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
+      say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
+    } else if (this.#isAllowed(request)) {
+      const monitors = [sites?.monitor ?? [], backups?.() ?? []].flat();
+      const ofNode = (own: MemberNode) =>
+        machines ? [nodeMetrics(own), machineMetrics(own, machines.read)] : nodeMetrics(own);
+      const sources = [...[node() ?? []].flat().flatMap(ofNode), ...monitors];
+      response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
+    } else if (tokens === undefined) say(response, 403, ELSEWHERE);
+    else say(response, 401, NO_TOKEN, { 'www-authenticate': 'Bearer' });
+  }
+}
+
+function say(response: ServerResponse, status: number, text: string, more = {}): void {
+  const headers = { 'content-type': PLAIN_TEXT, 'x-content-type-options': 'nosniff' };
+  response.writeHead(status, { ...headers, 'cache-control': 'no-store', ...more }).end(`${text}\n`);
+}

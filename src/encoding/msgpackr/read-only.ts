@@ -1,0 +1,70 @@
+// Values that throw when they are changed, and that the encoders accept like ordinary ones.
+//
+// `Object.freeze` is not enough: code in sloppy mode ignores a write to a frozen object, and the
+// methods of a frozen map, set or date still change it. So objects and arrays get a proxy. Maps,
+// sets and dates do not work behind a proxy, and get own properties that hide those methods.
+import { isDate, isMap } from 'node:util/types';
+import { CoxswainError } from '../../errors.ts';
+import { shownKey } from './value-paths.ts';
+
+const MARK = Symbol('read-only');
+
+const TRAPS: ProxyHandler<object> = {
+  has: (target, key) => key === MARK || key in target,
+  set: (_, key) => refuse(`setting ${shownKey(key)}`),
+  deleteProperty: (_, key) => refuse(`deleting ${shownKey(key)}`),
+  setPrototypeOf: () => refuse('setting the prototype'),
+  defineProperty(target, key, property) {
+    const isFreezing = Object.keys(property).every((name) => /^(writ|configur)able$/.test(name));
+    if (!isFreezing || !Object.hasOwn(target, key)) refuse(`defining ${shownKey(key)}`);
+    return Reflect.defineProperty(target, key, property);
+  },
+};
+
+const GUARDS = {
+  map: guardsOf(['set', 'delete', 'clear', 'getOrInsert', 'getOrInsertComputed'], Map.prototype),
+  set: guardsOf(['add', 'delete', 'clear'], Set.prototype),
+  date: guardsOf(
+    Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith('set')),
+    Date.prototype,
+  ),
+};
+
+/** Returns a view of an object or an array. Its owner can still fill the original. */
+export function readOnlyView(value: object): object {
+  return new Proxy(value, TRAPS);
+}
+
+/** Hides the methods that change a map, a set or a date. Those of its prototype still work. */
+export function guardMethods(value: object): object {
+  for (const [key, property] of guardsFor(value)) Object.defineProperty(value, key, property);
+  return Object.preventExtensions(value);
+}
+
+export function isReadOnly(value: object): boolean {
+  return MARK in value;
+}
+
+/** Returns a property that somebody has set on a map, a set or a date. */
+export function strayKeyOf(value: object): string | symbol | undefined {
+  return isReadOnly(value) ? undefined : Reflect.ownKeys(value)[0];
+}
+
+type MethodGuards = readonly (readonly [string | symbol, PropertyDescriptor])[];
+
+function guardsFor(value: object): MethodGuards {
+  if (isDate(value)) return GUARDS.date;
+  return isMap(value) ? GUARDS.map : GUARDS.set;
+}
+
+function guardsOf(methods: readonly string[], prototype: object): MethodGuards {
+  const guardOf = (name: string) => [name, { value: () => refuse(`calling ${name}()`) }] as const;
+  return [[MARK, { value: true }], ...methods.filter((name) => name in prototype).map(guardOf)];
+}
+
+function refuse(change: string): never {
+  const message =
+    `${change} would change a value from a LargeMap, which is a read-only copy; ` +
+    'use map.update(key, change), or pass a changed copy to map.set';
+  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+}

@@ -1,0 +1,84 @@
+// Limits the memory of requests in progress: their bodies, complete or not, and responses that the
+// client has not read yet. Each client name has its own quota, so one reader cannot starve the
+// peers.
+import { CoxswainError } from '../../errors.ts';
+import { systemClock } from '../../host/index.ts';
+
+const MIB = 1024 * 1024;
+/** Enough for the longest message, both compressed and decompressed, plus some others. */
+const MAX_BYTES_OF_NAME = 32 * MIB;
+const MAX_BYTES = 128 * MIB;
+/** Each name may use this much, regardless of what the others use. */
+const RESERVED_BYTES = 2 * MIB;
+/** The fixed cost of a request. It limits each name to 2,048 requests in progress. */
+const REQUEST_BYTES = 16 * 1024;
+
+interface Account {
+  bytes: number;
+  turn: Promise<void>;
+}
+
+/** The memory that one request has reserved. */
+export interface Reservation {
+  /** Throws a retryable ERR_QUEUE_FULL if these bytes exceed a limit. */
+  add(bytes: number): void;
+  /** False while a limit is exceeded. */
+  hasRoom(): boolean;
+  /** Counts bytes that already exist, such as a response. Only later requests are rejected. */
+  hold(bytes: number): void;
+  /**
+   * Runs work that decompresses a request, for one request per name and event loop turn. So each
+   * request is counted before the next one is decompressed.
+   */
+  inTurn<T>(work: () => Promise<T>): Promise<T>;
+  /** Frees the reservation. Later calls count nothing. */
+  release(): void;
+}
+
+export class RequestBudget {
+  readonly #accounts = new Map<string, Account>();
+  #bytes = 0;
+
+  /** Throws a retryable ERR_QUEUE_FULL if there is no room for another request of this name. */
+  open(name: string): Reservation {
+    const account = this.#accounts.get(name) ?? { bytes: 0, turn: Promise.resolve() };
+    let own = 0;
+    let isReleased = false;
+    const hold = (bytes: number) => {
+      if (isReleased) return;
+      own += bytes;
+      account.bytes += bytes;
+      this.#bytes += bytes;
+    };
+    const hasRoom = (bytes = 0) =>
+      account.bytes + bytes <=
+      (this.#bytes + bytes > MAX_BYTES ? RESERVED_BYTES : MAX_BYTES_OF_NAME);
+    const add = (bytes: number) => {
+      if (!hasRoom(bytes)) throw full(name);
+      hold(bytes);
+    };
+    const release = () => {
+      if (isReleased) return;
+      hold(-own);
+      isReleased = true;
+      if (account.bytes === 0) this.#accounts.delete(name);
+    };
+    const inTurn = <T>(work: () => Promise<T>) => {
+      const result = account.turn.then(work);
+      account.turn = result.then(nextTurn, nextTurn);
+      return result;
+    };
+    add(REQUEST_BYTES);
+    this.#accounts.set(name, account);
+    return { add, hasRoom, hold, inTurn, release };
+  }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => systemClock.soon(resolve));
+}
+
+function full(name: string): CoxswainError {
+  const text = `too many requests from '${name}' are in progress, or they are too large`;
+  return new CoxswainError('ERR_QUEUE_FULL', text, { retryable: true, retryAfterMs: 1000 });
+}

@@ -1,0 +1,27 @@
+// The basics of HTTP, for every server and client in the package.
+export {
+  bearerCheck,
+  bearerDigest,
+  type CallerConnection,
+  checkToken,
+  connectionOf,
+  hostOf,
+  isConfidential,
+  isForwarded,
+  isLocalRequest,
+  RELAYED_FROM,
+  secretDigest,
+} from './access.ts';
+export { type BodyLimits, readStream, readWebStream, tooLarge } from './body.ts';
+export { RequestBudget, type Reservation } from './budget.ts';
+export { Connections, sendResponse, writeHead } from './connections.ts';
+export { noAnswerFrom, readRetryAfter } from './failures.ts';
+export { type FrameworkRequest, type NodeHandler, originForm, pathUnder } from './mount.ts';
+export {
+  type HttpHeaders,
+  headersOf,
+  isOver,
+  type OutgoingResponse,
+  outputOf,
+} from './response.ts';
+export { checkAuthorities, parseHttpUrl } from './url.ts';

@@ -1,0 +1,95 @@
+// Creates a state machine and its typed calls from plain functions.
+
+import { HostMistakes, invalidOption, silentLogger } from '../../host/index.ts';
+import { createBinder } from './calls.ts';
+import { checkDefinition } from './check-definition.ts';
+import type {
+  CommandHandlers,
+  DefinedMachine,
+  MachineDefinition,
+  QueryHandlers,
+} from './definition.ts';
+import { callOf, QUERY } from './envelopes.ts';
+import { FunctionMachine } from './function-machine.ts';
+import type { InferredDefinition, Signature } from './inference.ts';
+import { checkAtOnce } from './input-checks.ts';
+import { findUnrepeatable } from './machine-code.ts';
+
+/**
+ * Defines a state machine by a state and plain functions. Snapshots, digests and the types of the
+ * calls follow from them. The state, inputs and results may hold whatever `msgpackr` encodes.
+ *
+ * Commands set `timers` with `context.after`, and an `input` schema checks the input of a call.
+ *
+ * An error that a command throws reaches its caller as a `MachineError`. Changes made before the
+ * throw stay, so check first and change afterwards.
+ *
+ * Throws ERR_INVALID_OPTION for a definition that is not accepted, such as an async command.
+ *
+ * ```ts
+ * import { createMemoryCluster, defineMachine } from 'coxswain';
+ *
+ * const Bank = defineMachine({
+ *   state: () => new Map<string, bigint>(),
+ *   commands: {
+ *     pay(accounts, { to, cents }: { to: string; cents: bigint }) {
+ *       const next = (accounts.get(to) ?? 0n) + cents;
+ *       if (next < 0n) throw new Error('not enough money');
+ *       accounts.set(to, next);
+ *       return next;
+ *     },
+ *   },
+ *   queries: { balance: (accounts, of: string) => accounts.get(of) ?? 0n },
+ * });
+ *
+ * const cluster = await createMemoryCluster({ stateMachine: Bank.create });
+ * const bank = Bank.on(await cluster.leader());
+ * await bank.pay({ to: 'shop', cents: 500n });
+ * console.log(await bank.balance('shop')); // 500n
+ * await cluster.close();
+ * ```
+ *
+ * @category Getting started
+ */
+export function defineMachine<
+  S extends object,
+  C,
+  Q = unknown,
+  T = unknown,
+  CNames extends string = never,
+  QNames extends string = never,
+  TNames extends string = never,
+  CSchemas = unknown,
+  QSchemas = unknown,
+  None extends [] = [],
+>(
+  definition: InferredDefinition<S, C, Q, T, CNames, QNames, TNames, CSchemas, QSchemas, None>,
+): DefinedMachine<{ [N in keyof C]: Signature<C[N]> }, { [N in keyof Q]: Signature<Q[N]> }, S>;
+/** This signature takes explicit type arguments. It checks neither names nor inputs of timers. */
+// With a default for any type parameter, TypeScript 5 would not infer `S` from a method `state`.
+export function defineMachine<
+  S extends object,
+  C extends CommandHandlers<S>,
+  Q extends QueryHandlers<S>,
+>(
+  definition: MachineDefinition<S, C, Q>,
+): DefinedMachine<C, string extends keyof Q ? Record<never, never> : Q, S>;
+export function defineMachine(definition: unknown): unknown {
+  const checked = checkDefinition(definition);
+  const { commands, queries, version } = checked;
+  const warning = findUnrepeatable(checked);
+  if (warning !== undefined) new HostMistakes(silentLogger).warn('unrepeatable', warning);
+  const call = (name: string, input?: unknown) => {
+    const handler = queries.get(name) ?? commands.get(name);
+    if (handler === undefined) {
+      throw invalidOption('call: name', name, [...commands.keys(), ...queries.keys()].join(', '));
+    }
+    return callOf(
+      name,
+      queries.has(name) ? QUERY : handler.since,
+      checkAtOnce(name, handler, input),
+    );
+  };
+  const create = () => new FunctionMachine(checked);
+  return { version, create, call, on: createBinder(checked) };
+}

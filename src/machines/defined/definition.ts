@@ -1,0 +1,245 @@
+// The types of `defineMachine`: what the host writes, and the calls that are inferred from it.
+import type {
+  ApplyContext,
+  Proposer,
+  ReadOptions,
+  StateMachine,
+  WaitOptions,
+} from '../../contracts/index.ts';
+import type { StandardSchema } from '../../host/index.ts';
+import type { MachineCall, MachineReply } from './envelopes.ts';
+
+/**
+ * A command or a query, alone or with settings. Calls are refused until version `since` of the
+ * machine is in force. The schema `input` checks each call in its caller; `run` gets its output.
+ *
+ * @category Defined machines
+ */
+export type Versioned<F> =
+  | F
+  | { readonly since: number; readonly input?: StandardSchema; readonly run: F }
+  | { readonly since?: number; readonly input: StandardSchema; readonly run: F };
+
+/**
+ * The commands of a defined machine, by name. Each changes the state `S` in place.
+ *
+ * @category Defined machines
+ */
+export type CommandHandlers<S> = Readonly<
+  Record<string, CommandHandler<(state: S, input: never, context: CommandContext) => unknown>>
+>;
+
+/**
+ * The timers of a defined machine, by name. Each changes the state `S` in place, as a command does.
+ *
+ * @category Defined machines
+ */
+export type TimerHandlers<S> = Readonly<
+  Record<string, (state: S, input: never, context: CommandContext) => unknown>
+>;
+
+/**
+ * What a command, a timer or a migration may depend on, and how it sets timers. `A` is the type
+ * of `after`, which `defineMachine` infers from `timers`.
+ *
+ * @category Defined machines
+ */
+export interface CommandContext<A = SetTimer> extends ApplyContext {
+  /**
+   * `after(delayMs, name, input)` runs the function `name` of `timers` once, with a copy of
+   * `input`, when `delayMs` of log time have passed. It returns the timer's id, a number from 1.
+   *
+   * Throws ERR_INVALID_OPTION for an unknown name and for a negative or endless delay, and
+   * ERR_COMMAND_ENCODING for an input that cannot be saved.
+   */
+  readonly after: A;
+  /** Cancels a timer. Returns false if it has fired or was cancelled, and for undefined. */
+  readonly cancel: (timer: number | undefined) => boolean;
+}
+
+/**
+ * The type of `context.after`, for the timers `T` with the names `N`.
+ *
+ * @category Defined machines
+ */
+export type SetTimer<N extends string = string, T = unknown> = <K extends N>(
+  delayMs: number,
+  name: K,
+  ...input: K extends keyof T ? InputOf<T[K]> : [input?: unknown]
+) => number;
+
+/**
+ * A command. With `whenFull`, it is accepted even when the state has reached its quota, so mark
+ * those that make room.
+ *
+ * @category Defined machines
+ */
+export type CommandHandler<F> =
+  | Versioned<F>
+  | {
+      readonly since?: number;
+      readonly input?: StandardSchema;
+      readonly whenFull: boolean;
+      readonly run: F;
+    };
+
+/**
+ * The queries of a defined machine, by name. They must not change the state `S`.
+ *
+ * @category Defined machines
+ */
+export type QueryHandlers<S> = Readonly<
+  Record<string, Versioned<(state: S, input: never, context: QueryContext) => unknown>>
+>;
+
+/**
+ * What a query knows besides the state and its input.
+ *
+ * @category Defined machines
+ */
+export interface QueryContext {
+  /** The version to which the state has been migrated. */
+  readonly machineVersion: number;
+}
+
+/**
+ * What `defineMachine` takes.
+ *
+ * @category Defined machines
+ */
+export interface MachineDefinition<S, C, Q> {
+  /**
+   * Creates the state of version 1: a new object, array, map or set at each call. Members replay
+   * their logs from this state, so later releases leave it as it is and use `migrate`.
+   */
+  readonly state: () => S;
+  /** The functions that change the state. They must be deterministic and synchronous. */
+  readonly commands: C & Synchronous<C>;
+  /** The functions that read the state. They must be synchronous. */
+  readonly queries?: (Q & Synchronous<Q>) | undefined;
+  /**
+   * The functions that `context.after` runs. Each timer fires once, in the order of due times and
+   * then of creation. One that throws is logged, and not repeated.
+   */
+  readonly timers?: TimerHandlers<NoInfer<S>> | undefined;
+  /** The newest version that this code supports: a whole number from 1. Default 1. */
+  readonly version?: number | undefined;
+  /**
+   * Brings the state from version `from` to the next one, at the same entry on all members. It
+   * changes the state in place or returns a new one. If it throws, the machine is suspended; on a
+   * `RaftNode`, the member stops.
+   */
+  readonly migrate?:
+    | ((state: NoInfer<S>, from: number, context: CommandContext) => Migrated<S>)
+    | undefined;
+}
+
+/**
+ * The state machine of one member, as `create` returns it.
+ *
+ * @category Defined machines
+ */
+export interface MachineInstance<S>
+  extends StateMachine<MachineCall, MachineReply, MachineCall, MachineReply> {
+  readonly version: number;
+  /** The state itself, for the invariants of tests. Only commands may change it. */
+  readonly state: S;
+  query(query: MachineCall): MachineReply;
+}
+
+/**
+ * A state machine that was defined by plain functions. `C` are its commands, `Q` its queries, and
+ * `S` is its state.
+ *
+ * @category Defined machines
+ */
+export interface DefinedMachine<C, Q, S = unknown> {
+  /** The newest version that this code supports. */
+  readonly version: number;
+  /** Creates the state machine for one member. It needs no `codec`. */
+  readonly create: () => MachineInstance<S>;
+  /** Returns a command or a query as plain data, for `stateMachineSuite` and `simulate`. */
+  call<N extends keyof (C & Q) & string>(name: N, ...input: ArgumentOf<(C & Q)[N]>): MachineCall;
+  /** Returns the commands and queries as methods that call through a node or another proposer. */
+  on(
+    proposer: Proposer<MachineCall, MachineReply, MachineCall, MachineReply>,
+  ): CommandCalls<C> & QueryCalls<Q>;
+  /** Returns the commands as methods that call through a session, which applies each one once. */
+  on(session: Pick<Proposer<MachineCall, MachineReply>, 'propose'>): CommandCalls<C>;
+}
+
+/**
+ * Any machine from `defineMachine`.
+ *
+ * @category Defined machines
+ */
+export type AnyDefinedMachine = Omit<DefinedMachine<unknown, unknown>, 'call'>;
+
+/**
+ * The commands and queries of a defined machine as `on` returns them: `CallsOf<typeof Bank>`.
+ *
+ * @category Defined machines
+ */
+export type CallsOf<M> =
+  M extends DefinedMachine<infer C, infer Q> ? CommandCalls<C> & QueryCalls<Q> : never;
+
+/**
+ * A method for each command. It takes the command's input and resolves to its result.
+ *
+ * @category Defined machines
+ */
+export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<C[N], WaitOptions> };
+
+/**
+ * A method for each query. It takes the query's input and resolves to its answer.
+ *
+ * Its `watch(input, options)` yields the result now, and again whenever it differs. The first one
+ * is linearizable, and `timeoutMs` limits only the wait for that. A slow reader gets the latest
+ * result. The watch outlasts elections and outages, and ends with `signal`, `break` or the cluster.
+ * If the query throws, the watch fails with that error.
+ *
+ * @category Defined machines
+ */
+export type QueryCalls<Q> = {
+  readonly [N in keyof Q]: CallOf<Q[N], ReadOptions> & { readonly watch: WatchOf<Q[N]> };
+};
+
+// biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` must fit
+export type Migrated<S> = NoInfer<S> | void;
+
+export type RunOf<H> = H extends { readonly run: infer F } ? F : H;
+
+type InputOf<F> = F extends (state: never, ...rest: infer P) => unknown
+  ? P extends []
+    ? [input?: undefined]
+    : [P[0]] extends [never]
+      ? [input?: undefined]
+      : undefined extends P[0]
+        ? [input?: P[0]]
+        : [input: P[0]]
+  : never;
+
+/** A caller passes what the schema accepts, if there is one. */
+export type ArgumentOf<H> = H extends { readonly input: StandardSchema<infer In, unknown> }
+  ? InputOf<(state: never, input: In) => unknown>
+  : InputOf<RunOf<H>>;
+
+type CallOf<H, O> =
+  RunOf<H> extends (...args: never) => infer R
+    ? (...args: [...ArgumentOf<H>, options?: O]) => Promise<R>
+    : never;
+
+type WatchOf<H> =
+  RunOf<H> extends (...args: never) => infer R
+    ? (...args: [...ArgumentOf<H>, options?: WaitOptions]) => AsyncGenerator<R, void, undefined>
+    : never;
+
+export type Synchronous<H> = {
+  readonly [N in keyof H]: RunOf<H[N]> extends (...args: never) => infer R
+    ? 0 extends 1 & R
+      ? unknown
+      : [Extract<R, PromiseLike<unknown>>] extends [never]
+        ? unknown
+        : 'commands and queries must not be async'
+    : unknown;
+};

@@ -1,0 +1,336 @@
+// The state machine behind `defineMachine`: it runs the host's functions on one state.
+import type {
+  ApplyContext,
+  OwnCommandContext,
+  SnapshotMeta,
+  StartedMemberInfo,
+  StateMachine,
+} from '../../contracts/index.ts';
+import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { HostMistakes, invalidOption, isThenable, silentLogger } from '../../host/index.ts';
+import { isObject } from '../../lib/check-arguments.ts';
+import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
+import {
+  isCall,
+  type MachineCall,
+  type MachineDescription,
+  type MachineReply,
+  MIGRATE,
+  QUERY,
+  REFUSED,
+  RETURNED,
+  replyOf,
+  subjectOf,
+  unwrap,
+} from './envelopes.ts';
+import { copyFirstState } from './first-state.ts';
+import type { EntryStore } from './large-map/entry-store.ts';
+import { codeOf, type MachineCode } from './machine-code.ts';
+import { isExhaustion, replyToError } from './machine-error.ts';
+import {
+  type CapturePurpose,
+  type CaptureSteps,
+  type MachineContents,
+  MachineSnapshots,
+  storesIn,
+} from './machine-snapshot.ts';
+import { SnapshotLoader } from './snapshot-loader.ts';
+import { Scheduler } from './timers/scheduler.ts';
+import type { PendingTimer } from './timers/timers.ts';
+
+export interface TimerFailure {
+  readonly error: unknown;
+}
+
+/** What `openCluster` gives a machine that it runs. */
+export interface MachineRunner {
+  readonly name: string;
+  fired(timer: string, index: number, failure: TimerFailure | undefined): void;
+}
+
+/**
+ * A leader logs at most one tick in a heartbeat. Each command fires some due timers too, so timers
+ * do not fall behind when commands set them faster than ticks fire them.
+ */
+const [TIMERS_PER_TICK, TIMERS_PER_COMMAND] = [1000, 4];
+const MALFORMED: MachineReply = [
+  REFUSED,
+  'malformed',
+  'this is no call of a defined machine; call it through on(proposer)',
+];
+
+export class FunctionMachine
+  implements StateMachine<MachineCall, MachineReply, MachineCall, MachineReply>
+{
+  readonly version: number;
+  readonly returnsCopies = true;
+  readonly ownCommand?: (context: OwnCommandContext) => MachineCall | undefined;
+  runner: MachineRunner | undefined;
+  readonly #definition: CheckedDefinition;
+  readonly #scheduler: Scheduler;
+  #mistakes = new HostMistakes(silentLogger);
+  readonly #first: Uint8Array;
+  readonly #snapshots = new MachineSnapshots();
+  /** Between two parts of a snapshot that is being restored: the maps of the first. */
+  #restoring: readonly EntryStore[] | undefined;
+  #state: unknown;
+  /** The version to which the state has been migrated. */
+  #stateVersion = 1;
+  /** The last entry that was applied. */
+  #index = 0;
+
+  /** Throws ERR_INVALID_OPTION if the first state is no object, or cannot be saved. */
+  constructor(definition: CheckedDefinition) {
+    this.#definition = definition;
+    this.#scheduler = new Scheduler(definition.timers, (call) =>
+      subjectOf(this.runner?.name, call),
+    );
+    this.version = definition.version;
+    const { state } = definition;
+    const first = copyFirstState(checkState('the result of state', state()));
+    this.#first = first.print;
+    this.#state = first.state;
+    // Queries would otherwise see the old state until somebody happens to send a command.
+    if (this.version > 1) {
+      this.ownCommand = ({ machineVersion }) =>
+        machineVersion > this.#stateVersion ? MIGRATE : undefined;
+    }
+  }
+
+  get state(): unknown {
+    return this.#state;
+  }
+
+  get pendingTimers(): number {
+    return this.#scheduler.timers.size;
+  }
+
+  get code(): MachineCode {
+    return codeOf(this.#definition, this.#first);
+  }
+
+  /** The names of the commands that may be logged when the state has reached its quota. */
+  get whenFull(): readonly string[] {
+    return [...this.#definition.commands].flatMap(([name, each]) => (each.whenFull ? [name] : []));
+  }
+
+  /** With `keepsMessages`, a session also stores the message of a built-in error. */
+  apply(call: MachineCall, context: ApplyContext, keepsMessages: boolean = false): MachineReply {
+    this.#index = context.index;
+    if (context.machineVersion > this.#stateVersion) this.#migrate(context);
+    if (!isCall(call)) return MALFORMED;
+    const [name, since, input] = call;
+    // The simulator sends some reads through the log.
+    if (since === QUERY) return this.query(call);
+    if (name === '') return [RETURNED, undefined];
+    if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);
+    const handler = this.#definition.commands.get(name);
+    // Other members may know the command and run it, so no answer would be the same on all.
+    if (handler === undefined || handler.since > this.#stateVersion) {
+      const message =
+        `the log has the command '${name}', which version ${this.#stateVersion} lacks in this ` +
+        'code; start this member with the code that sent it. A new command needs a new version ' +
+        'and since, and an old one must not be removed';
+      throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
+    }
+    this.#fireTimers(context, TIMERS_PER_COMMAND);
+    const { session } = context;
+    try {
+      const own = this.#scheduler.begin(name, context, session);
+      return this.#run(handler, input, own, session !== undefined && !keepsMessages);
+    } finally {
+      this.#scheduler.end();
+    }
+  }
+
+  query(call: MachineCall): MachineReply {
+    if (!isCall(call)) return MALFORMED;
+    const [name, , input] = call;
+    const machineVersion = this.#stateVersion;
+    const { commands, queries } = this.#definition;
+    if (name === '') {
+      const description: MachineDescription = {
+        version: machineVersion,
+        commands: [...commands.keys()],
+        since: [...commands.values()].map(({ since }) => since),
+      };
+      return [RETURNED, description];
+    }
+    const handler = queries.get(name);
+    if (handler === undefined) {
+      return [REFUSED, 'unknown', 'the state machine of this member has no such query'];
+    }
+    if (handler.since > machineVersion) return notInForce(handler.since, machineVersion);
+    return this.#run(handler, input, { machineVersion }, false);
+  }
+
+  nextDeadlineMs(): number | undefined {
+    return this.#scheduler.timers.first?.dueMs;
+  }
+
+  tick(context: ApplyContext): void {
+    // Earlier releases ignore ticks, so one for another part of a combined machine changes nothing.
+    if ((this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > context.timeMs) return;
+    this.#index = context.index;
+    if (context.machineVersion > this.#stateVersion) this.#migrate(context);
+    this.#fireTimers(context, TIMERS_PER_TICK);
+  }
+
+  memberStarted(member?: StartedMemberInfo): void {
+    if (member !== undefined) this.#mistakes = new HostMistakes(member.logger);
+  }
+
+  snapshot(): Iterable<Uint8Array> {
+    return this.#snapshots.whole({ ...this.#contents, index: this.#index }, 'snapshot');
+  }
+
+  changesSince(index: number): Iterable<Uint8Array> | undefined {
+    return this.#snapshots.changes({ ...this.#contents, index: this.#index }, index);
+  }
+
+  /** Encodes the state in slices, and never in format 1. */
+  capture(purpose: CapturePurpose): CaptureSteps {
+    return this.#snapshots.capture(this.#contents, purpose);
+  }
+
+  restore(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
+    return this.load(this.loader(meta?.hasMore), chunks);
+  }
+
+  restoreChanges(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
+    return this.load(this.loader(meta?.hasMore, this.#restoring ?? storesIn(this.#state)), chunks);
+  }
+
+  loader(hasMore: boolean = false, earlier: readonly EntryStore[] = []): SnapshotLoader {
+    return new SnapshotLoader({ supported: this.version, hasMore, earlier });
+  }
+
+  /** Replaces the state by what the loader has, after these last chunks. */
+  async load(loader: SnapshotLoader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const chunk of chunks) loader.add(chunk);
+    const contents = loader.finish();
+    this.#restoring = contents === undefined ? loader.stores : undefined;
+    if (contents === undefined) return;
+    this.#index = 0;
+    this.#state = contents.state;
+    this.#stateVersion = contents.version;
+    this.#scheduler.timers = contents.timers;
+  }
+
+  digest(): string {
+    return this.#snapshots.digest(this.#contents);
+  }
+
+  get #contents(): MachineContents {
+    return { version: this.#stateVersion, state: this.#state, timers: this.#scheduler.timers };
+  }
+
+  /** A portion is a number of timers, because a time limit would differ between members. */
+  #fireTimers(entry: ApplyContext, most: number): void {
+    const { timers } = this.#scheduler;
+    for (let left = most; left > 0; left--) {
+      const timer = timers.first;
+      if (timer === undefined || timer.dueMs > entry.timeMs) return;
+      const handler = this.#definition.timers.get(timer.name);
+      if (handler === undefined) throw lacksTimer(timer.name);
+      timers.delete(timer.id);
+      const failure = this.#fire(handler, timer, entry);
+      if (this.runner !== undefined) this.runner.fired(timer.name, entry.index, failure);
+      else if (failure !== undefined) {
+        const fields = { timer: timer.name };
+        this.#mistakes.tell('a timer threw, and is not repeated', failure.error, fields);
+      }
+    }
+  }
+
+  #fire(
+    { run }: NamedFunction,
+    timer: PendingTimer,
+    entry: ApplyContext,
+  ): TimerFailure | undefined {
+    try {
+      const context = this.#scheduler.begin(timer.name, entry, undefined);
+      if (!isPromised(run(this.#state, unwrap(timer.input), context))) return undefined;
+      return { error: new TypeError('it returned a promise; timers must be synchronous') };
+    } catch (error) {
+      if (isExhaustion(error)) throw error;
+      return { error };
+    } finally {
+      this.#scheduler.end();
+    }
+  }
+
+  #run(
+    { run }: NamedFunction,
+    wrapped: unknown,
+    context: unknown,
+    isStored: boolean,
+  ): MachineReply {
+    let input: unknown;
+    let result: unknown;
+    try {
+      input = unwrap(wrapped);
+    } catch (error) {
+      if (isExhaustion(error)) throw error;
+      return MALFORMED;
+    }
+    try {
+      result = run(this.#state, input, context);
+    } catch (error) {
+      if (isExhaustion(error)) throw error;
+      return replyToError(error, isStored);
+    }
+    if (isPromised(result)) {
+      return [REFUSED, 'result', 'it returned a promise; commands and queries must be synchronous'];
+    }
+    try {
+      return replyOf(result);
+    } catch (error) {
+      if (!(error instanceof UnsupportedValue)) throw error;
+      return [REFUSED, 'result', error.message];
+    }
+  }
+
+  #migrate(entry: ApplyContext): void {
+    const { migrate } = this.#definition;
+    try {
+      const context = this.#scheduler.begin('migrate', entry, undefined);
+      for (; this.#stateVersion < entry.machineVersion; this.#stateVersion++) {
+        const next = migrate?.(this.#state, this.#stateVersion, context);
+        if (next !== undefined) this.#state = checkState('the result of migrate', next);
+      }
+    } finally {
+      this.#scheduler.end();
+    }
+  }
+}
+
+function isPromised(result: unknown): boolean {
+  if (!isThenable(result)) return false;
+  // An unhandled rejection would end the process of every member.
+  Promise.resolve(result).catch(() => undefined);
+  return true;
+}
+
+/** The timer stays pending, because other members may have its function and run it. */
+function lacksTimer(name: string): CoxswainError {
+  const message =
+    `the timer '${name}' is due, but this code lacks it; start this member with code that has ` +
+    'it. A timer must not be removed or renamed while one is pending';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
+}
+
+function checkState(name: string, state: unknown): object {
+  if (isObject(state) && !isThenable(state)) return state;
+  const accepted = 'an object, an array, a map or a set, which commands change in place';
+  throw invalidOption(`defineMachine: ${name}`, state, accepted);
+}
+
+/** The reply is the same on a member that does not know the name. */
+function notInForce(since: number, inForce: number): MachineReply {
+  const message =
+    `it needs version ${since} of the state machine, and version ${inForce} is in force; ` +
+    'the version rises once every member runs code that has it';
+  return [REFUSED, 'version', message];
+}

@@ -1,0 +1,99 @@
+// How `defineMachine` infers the types of inputs from schemas, and of `context.after` from timers.
+//
+// The problem: TypeScript gives the functions of an object their parameters from top to bottom, and
+// then settles each type argument that those mention. Commands above `timers` would settle the
+// timers as unknown.
+//
+// The rules, which test/types/defined.test-d.ts holds:
+// - `after` has the type of a type parameter, whose constraint is resolved only when it is used.
+// - A function with a rest parameter of a generic type settles nothing. `None` is that type.
+// - Names are inferred from keys, and schemas from `input`, before any function is looked at.
+// - Until `C`, `Q` and `T` are known, `Once` hides them. TypeScript 5.2 finds no types for
+//   parameters in an intersection with a mapped type.
+//
+// One gap remains: a function whose result comes from `after` is checked at once. There the name of
+// a timer is checked, but not its input.
+import type { StandardSchema } from '../../host/index.ts';
+import type {
+  ArgumentOf,
+  CommandContext,
+  CommandHandler,
+  MachineDefinition,
+  Migrated,
+  QueryContext,
+  RunOf,
+  SetTimer,
+  Synchronous,
+  Versioned,
+} from './definition.ts';
+
+/**
+ * A {@link MachineDefinition} in the form from which all types are inferred.
+ *
+ * @category Defined machines
+ */
+export interface InferredDefinition<
+  S,
+  C,
+  Q,
+  T,
+  CNames extends string,
+  QNames extends string,
+  TNames extends string,
+  CSchemas,
+  QSchemas,
+  None extends [],
+> extends Pick<MachineDefinition<S, C, Q>, 'version'> {
+  /** TypeScript 5 learns nothing from a method here, and then tries the other signature. */
+  readonly state: (() => S) & (object extends S ? never : unknown);
+  readonly timers?:
+    | (Once<T, T & Synchronous<NotInferred<T>>> &
+        Record<TNames, CommandRun<S, never, TNames, T, None>>)
+    | undefined;
+  readonly commands: {
+    readonly [N in CNames]: CommandHandler<CommandRun<S, OutputOf<CSchemas, N>, TNames, T, None>>;
+  } & Once<C, C & Synchronous<NotInferred<C>> & WithSchemas<CSchemas>>;
+  readonly queries?:
+    | ({
+        readonly [N in QNames]: Versioned<QueryRun<S, OutputOf<QSchemas, N>, None>>;
+      } & Once<Q, Q & Synchronous<NotInferred<Q>> & WithSchemas<QSchemas>>)
+    | undefined;
+  readonly migrate?: CommandRun<NoInfer<S>, number, TNames, T, None, Migrated<S>> | undefined;
+}
+
+/** A handler as its callers see it, without the types above. */
+export type Signature<H> =
+  RunOf<H> extends (...args: never) => infer R
+    ? (state: never, ...input: ArgumentOf<H>) => R
+    : never;
+
+type CommandRun<S, In, TNames extends string, T, None extends [], R = unknown> = <
+  A extends SetTimer<TNames, T>,
+>(
+  state: S,
+  input: In,
+  context: CommandContext<A>,
+  ...none: None
+) => R;
+
+type QueryRun<S, In, None extends []> = (
+  state: S,
+  input: In,
+  context: QueryContext,
+  ...none: None
+) => unknown;
+
+type Once<X, Then> = unknown extends X ? unknown : Then;
+
+/** Like `NoInfer`, which TypeScript 5.2 lacks. */
+type NotInferred<X> = [X][X extends unknown ? 0 : never];
+
+type WithSchemas<Schemas> = {
+  readonly [N in keyof Schemas]: { readonly input?: Schemas[N] } | object;
+};
+
+type OutputOf<Schemas, N> = N extends keyof Schemas
+  ? Schemas[N] extends StandardSchema<unknown, infer Out>
+    ? Out
+    : never
+  : never;

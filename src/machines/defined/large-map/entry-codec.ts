@@ -1,0 +1,89 @@
+// One entry of a `LargeMap` as bytes. Pages and snapshots hold the same bytes.
+//
+// length u32 · the key · the value · hash 8 bytes. Key and value are items as in a slice. The hash
+// is stored because it depends on the values alone, and the bytes also on the objects they share.
+
+import { shownKey } from '../../../encoding/msgpackr/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { SliceReader } from '../slices/slice-reader.ts';
+import { SliceWriter } from '../slices/slice-writer.ts';
+import { StateWalk } from '../slices/state-walk.ts';
+import { LENGTH_BYTES } from '../slices/tags.ts';
+
+export const HASH_BYTES = 8;
+/** The buffers of a longer entry are not kept for the next one. */
+const MAX_KEPT_BYTES = 64 * 1024;
+
+/** All maps share one, since there may be many. Its results are valid until its next call. */
+class EntryEncoder {
+  #walk = new StateWalk({ isValue: true });
+  #keys = new SliceWriter();
+
+  entry(key: string, value: unknown): Buffer {
+    const walk = this.#walk;
+    try {
+      walk.add(key);
+      walk.add(value);
+      walk.finish();
+      const fault = walk.faultText(() => `map.get(${shownKey(key)})`);
+      if (fault === undefined) {
+        walk.writer.words(walk.digest.low, walk.digest.high);
+        return walk.writer.peek();
+      }
+      const details = { outcome: 'not-applied' } as const;
+      throw new CoxswainError('ERR_COMMAND_ENCODING', `LargeMap: ${fault}`, details);
+    } finally {
+      if (walk.writer.length > MAX_KEPT_BYTES) this.#walk = new StateWalk({ isValue: true });
+      else walk.reset();
+    }
+  }
+
+  key(key: string): Buffer {
+    const writer = key.length > MAX_KEPT_BYTES ? new SliceWriter() : this.#keys;
+    writer.reset();
+    writer.text(key);
+    return writer.peek();
+  }
+}
+
+const ENCODER = /* @__PURE__ */ new EntryEncoder();
+
+/** The bytes are valid until the next call. Throws ERR_COMMAND_ENCODING. */
+export function encodeEntry(key: string, value: unknown): Buffer {
+  return ENCODER.entry(key, value);
+}
+
+/** Returns the start of an entry with this key, valid until the next call. */
+export function encodeKey(key: string): Buffer {
+  return ENCODER.key(key);
+}
+
+export function decodeKey(bytes: Buffer, start: number): string {
+  return new SliceReader().read(bytes, start + LENGTH_BYTES, keyEnd(bytes, start)) as string;
+}
+
+export function decodeEntryValue(bytes: Buffer, start: number, isReadOnly: boolean): unknown {
+  const end = entryEnd(bytes, start) - HASH_BYTES;
+  return new SliceReader({ isReadOnly }).read(bytes, keyEnd(bytes, start), end);
+}
+
+export function entryEnd(bytes: Buffer, start: number): number {
+  return start + LENGTH_BYTES + bytes.readUInt32BE(start);
+}
+
+export function keyEnd(bytes: Buffer, start: number): number {
+  let [at, length] = [start + LENGTH_BYTES + 1, 0];
+  for (let shift = 0; ; shift += 7) {
+    const byte = bytes[at++] ?? 0;
+    length |= (byte & 0x7f) << shift;
+    if (byte < 0x80) return at + length;
+  }
+}
+
+export function hasSameKey(one: Buffer, start: number, other: Buffer, from: number): boolean {
+  const length = keyEnd(one, start) - start;
+  for (let at = LENGTH_BYTES; at < length; at++) {
+    if (one[start + at] !== other[from + at]) return false;
+  }
+  return true;
+}

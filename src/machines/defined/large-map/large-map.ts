@@ -1,0 +1,212 @@
+// The public face of a `LargeMap`: the interface of `Map` over an `EntryStore`.
+import type { InspectOptionsStylized } from 'node:util';
+import { invalidOption, isThenable } from '../../../host/index.ts';
+import { decodeEntryValue, decodeKey, encodeEntry, encodeKey } from './entry-codec.ts';
+import { type EntryPlace, EntryStore } from './entry-store.ts';
+
+const INSPECT = Symbol.for('nodejs.util.inspect.custom');
+const CONTENTS = Symbol('contents');
+/** Comparisons such as `deepStrictEqual` see no private fields, and would find all maps equal. */
+const DIGEST: PropertyDescriptor = {
+  enumerable: true,
+  get(this: LargeMap<unknown>) {
+    return LargeMap.storeOf(this)?.digest.join(' ');
+  },
+};
+
+/**
+ * A map from strings for the state of a defined machine, for up to millions of entries. It holds
+ * its values as bytes outside the heap, and its snapshots and digests make no command wait. It has
+ * the methods of `Map`, and iterates in the order of insertion.
+ *
+ * A value may be whatever `msgpackr` encodes. `set` stores a copy of it, and `get` returns a
+ * read-only copy: changing that throws ERR_INVALID_OPTION, as does a key that is not a string.
+ *
+ * ```ts
+ * import { LargeMap } from 'coxswain';
+ *
+ * const accounts = new LargeMap([['ann', { cents: 500n, tags: ['new'] }]]);
+ * accounts.set('bob', { cents: 0n, tags: [] });
+ * accounts.update('ann', (account) => account.tags.push('paid'));
+ * console.log(accounts.get('ann')); // { cents: 500n, tags: [ 'new', 'paid' ] }
+ * ```
+ *
+ * @category Defined machines
+ */
+export class LargeMap<V> implements Iterable<[string, V]> {
+  #store = new EntryStore();
+
+  static {
+    Object.defineProperty(LargeMap.prototype, INSPECT, { value: inspectMap });
+  }
+
+  constructor(entries?: Iterable<readonly [string, V]> | null) {
+    Object.defineProperty(this, CONTENTS, DIGEST);
+    if (entries === undefined || entries === null) return;
+    const refuse = (name: string, value: unknown) =>
+      invalidOption(`LargeMap: ${name}`, value, 'pairs of a key and a value, as for a Map');
+    if (typeof entries[Symbol.iterator] !== 'function') throw refuse('entries', entries);
+    for (const pair of entries) {
+      if (typeof pair !== 'object' || pair === null) throw refuse('an entry', pair);
+      this.set(pair[0], pair[1]);
+    }
+  }
+
+  /**
+   * Undefined for an instance of a subclass, which a restore would not bring back. The name of the
+   * class says nothing, because bundlers change it.
+   *
+   * @internal
+   */
+  static storeOf(value: object): EntryStore | undefined {
+    const isExact = Object.getPrototypeOf(value) === LargeMap.prototype;
+    return isExact && #store in value ? value.#store : undefined;
+  }
+
+  /** @internal */
+  static around(store: EntryStore): LargeMap<unknown> {
+    const map = new LargeMap<unknown>();
+    map.#store = store;
+    return map;
+  }
+
+  /** The number of entries. */
+  get size(): number {
+    return this.#store.size;
+  }
+
+  get [Symbol.toStringTag](): string {
+    return 'LargeMap';
+  }
+
+  /** Returns true if the key exists. It decodes no value. */
+  has(key: string): boolean {
+    return this.#find(key) !== undefined;
+  }
+
+  /** Returns a read-only copy of the value, or undefined. */
+  get(key: string): V | undefined {
+    const place = this.#find(key);
+    return place && (valueAt(place) as V);
+  }
+
+  /**
+   * Stores a copy of the value. A key that exists keeps its place in the order. Throws
+   * ERR_COMMAND_ENCODING, and changes nothing, if a part of the value cannot be saved.
+   */
+  set(key: string, value: V): this {
+    this.#store.set(encodeEntry(checkKey(key), value), 0);
+    return this;
+  }
+
+  /**
+   * Lets `change` modify an object in place, at any depth, and stores the result unless `change`
+   * throws. The result of `change` is ignored. Returns false if the key does not exist.
+   */
+  update(key: string, change: (value: V & object) => unknown): boolean {
+    checkFunction('update: change', change);
+    const place = this.#find(key);
+    if (place === undefined) return false;
+    const value = valueAt(place, false);
+    if (typeof value !== 'object' || value === null) {
+      const accepted = 'an object, which is changed in place; replace other values with set';
+      throw invalidOption('LargeMap: update: the value', value, accepted);
+    }
+    const result = change(value as V & object);
+    if (isThenable(result)) {
+      // An unhandled rejection would end the process of every member.
+      Promise.resolve(result).catch(() => undefined);
+      throw invalidOption('LargeMap: update: change', change, 'a synchronous function');
+    }
+    this.set(key, value as V);
+    return true;
+  }
+
+  /** Returns true if the key existed. */
+  delete(key: string): boolean {
+    return this.#store.delete(encodeKey(checkKey(key)), 0);
+  }
+
+  /** Deletes all entries. */
+  clear(): void {
+    this.#store.clear();
+  }
+
+  /** Iterates over the keys. It decodes no value. */
+  keys(): IterableIterator<string> {
+    return iterate(this.#store, keyAt);
+  }
+
+  /** Iterates over read-only copies of the values. */
+  values(): IterableIterator<V> {
+    return iterate(this.#store, (place) => valueAt(place) as V);
+  }
+
+  /** Iterates over the keys with read-only copies of their values. */
+  entries(): IterableIterator<[string, V]> {
+    return iterate(this.#store, (place) => [keyAt(place), valueAt(place) as V]);
+  }
+
+  [Symbol.iterator](): IterableIterator<[string, V]> {
+    return this.entries();
+  }
+
+  /** Calls `visit` for each entry, with a read-only copy of its value. */
+  forEach(visit: (value: V, key: string, map: this) => void, thisArg?: unknown): void {
+    checkFunction('forEach: visit', visit);
+    for (const [key, value] of this) visit.call(thisArg, value, key, this);
+  }
+
+  #find(key: string): EntryPlace | undefined {
+    return this.#store.find(encodeKey(checkKey(key)), 0);
+  }
+}
+
+function inspectMap(
+  this: LargeMap<unknown>,
+  depth: number | null,
+  options: InspectOptionsStylized,
+  inspect: (value: unknown, options: object) => string,
+): string {
+  if (depth !== null && depth < 0) return options.stylize('[LargeMap]', 'special');
+  const shown = new Map<string, unknown>();
+  for (const [key, value] of this) {
+    if (shown.size >= (options.maxArrayLength ?? Number.POSITIVE_INFINITY)) break;
+    shown.set(key, value);
+  }
+  const text = inspect(shown, { ...options, depth }).replace(/^[^{]*/, `LargeMap(${this.size}) `);
+  const more = this.size - shown.size;
+  if (more === 0) return text;
+  const separator = shown.size === 0 ? ' ' : text.endsWith('\n}') ? ',\n  ' : ', ';
+  return text.replace(/\s*\}$/, `${separator}... ${more} more$&`);
+}
+
+function iterate<T>(store: EntryStore, read: (place: EntryPlace) => T): IterableIterator<T> {
+  function* walk(): Generator<T, undefined> {
+    for (let place = store.from(0); place !== undefined; ) {
+      const sequence = place.page.sequenceAt(place.slot);
+      yield read(place);
+      place = store.from(sequence + 1);
+    }
+    return undefined;
+  }
+  // Leaving a loop early does not end the iterator of a `Map` either.
+  return Object.defineProperty(walk(), 'return', { value: undefined });
+}
+
+function keyAt({ page, slot }: EntryPlace): string {
+  return decodeKey(page.bytes, page.startOf(slot));
+}
+
+function valueAt({ page, slot }: EntryPlace, isReadOnly: boolean = true): unknown {
+  return decodeEntryValue(page.bytes, page.startOf(slot), isReadOnly);
+}
+
+function checkKey(key: unknown): string {
+  if (typeof key === 'string') return key;
+  throw invalidOption('LargeMap: the key', key, 'a string');
+}
+
+function checkFunction(name: string, value: unknown): void {
+  if (typeof value !== 'function') throw invalidOption(`LargeMap: ${name}`, value, 'a function');
+}

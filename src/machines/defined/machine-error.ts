@@ -1,0 +1,61 @@
+// How an error from a command or a query reaches its caller, who may be on another member.
+import { isNativeError } from 'node:util/types';
+import { isObject } from '../../lib/check-arguments.ts';
+import { type MachineReply, THREW } from './envelopes.ts';
+
+/**
+ * An error that a command or a query of a defined machine has thrown, with its `name`, `message`
+ * and `code`. The command ran on every member, and what it changed before the throw stays. Failures
+ * of the cluster, such as timeouts, are `CoxswainError`s instead.
+ *
+ * @category Defined machines
+ */
+export class MachineError extends Error {
+  /** The `code` of the thrown error, if that was a string or a number. */
+  readonly code: string | number | undefined;
+
+  constructor(name: string, message: string, code?: string | number) {
+    super(message);
+    this.name = name;
+    this.code = code;
+  }
+}
+
+/** Longer texts are cut, so that a reply always fits into a message and a session. */
+const MAX_TEXT_LENGTH = 4096;
+const MAX_CAUSES = 8;
+const EXHAUSTED = /call stack size exceeded|stack overflow|allocation failed|not allocate memory/i;
+/** JavaScript and Node.js throw errors with these names, and reword them in some releases. */
+const BUILT_IN = /^(Type|Range|Syntax|Reference|URI|Eval|Aggregate|Assertion|DataClone)Error$/;
+const NOT_STORED = 'a session does not store the message of a built-in error; throw an Error';
+
+/**
+ * True for a stack overflow or a failed allocation, also as the cause of another error. Other
+ * members may have had more room and finished the command.
+ */
+export function isExhaustion(thrown: unknown): boolean {
+  let error = thrown;
+  for (let count = 0; count < MAX_CAUSES && isNativeError(error); count++) {
+    if (Reflect.get(error, 'code') === 'ERR_MEMORY_ALLOCATION_FAILED') return true;
+    const isFromEngine = error.name === 'RangeError' || error.name === 'SyntaxError';
+    if (isFromEngine && EXHAUSTED.test(error.message)) return true;
+    error = error.cause;
+  }
+  return false;
+}
+
+/** A reply that `isStored` must be the same on members with different versions of Node.js. */
+export function replyToError(thrown: unknown, isStored: boolean): MachineReply {
+  if (!isObject(thrown)) return [THREW, 'Error', clip(String(thrown)), undefined];
+  const { code, message, name } = thrown as Readonly<Record<string, unknown>>;
+  const ownName = typeof name === 'string' ? clip(name) : 'Error';
+  const ownCode =
+    typeof code === 'string' ? clip(code) : typeof code === 'number' ? code : undefined;
+  if (isStored && BUILT_IN.test(ownName)) return [THREW, ownName, NOT_STORED, ownCode];
+  return [THREW, ownName, typeof message === 'string' ? clip(message) : '', ownCode];
+}
+
+/** The default codec refuses half a surrogate pair. */
+function clip(text: string): string {
+  return text.slice(0, MAX_TEXT_LENGTH).replace(/\p{Surrogate}/gu, '\uFFFD');
+}
