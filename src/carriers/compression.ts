@@ -3,9 +3,8 @@
 
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, gunzip } from 'node:zlib';
-import { tooLarge } from '../http/common/index.ts';
+import { HttpError, tooLarge } from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
-import { HttpError } from './http-error.ts';
 import type { EncodedBody } from './messages.ts';
 
 /** The maximum size of a request or response, both compressed and decompressed. */
@@ -43,7 +42,7 @@ export async function decompress(
   }
   if (encoding !== 'br') {
     const text = `the content-encoding is ${JSON.stringify(encoding)}; accepted: br, identity`;
-    throw new HttpError(415, 'ERR_FRAME', text, { headers: { 'accept-encoding': 'br' } });
+    throw new HttpError(415, 'ERR_FRAME', text, { 'accept-encoding': 'br' });
   }
   return decompressWith(decompressBrotli, bytes, maxBytes);
 }

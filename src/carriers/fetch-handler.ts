@@ -2,11 +2,12 @@
 import { systemClock } from '../host/index.ts';
 import {
   type BodyLimits,
+  HttpError,
   headersOf,
   type OutgoingResponse,
   readWebStream,
 } from '../http/common/index.ts';
-import { errorResponse, HttpError } from './http-error.ts';
+import { errorResponse } from './http-error.ts';
 import type { IncomingRequest } from './messages.ts';
 import { notFound } from './node-handler.ts';
 import { findRoute } from './routes.ts';

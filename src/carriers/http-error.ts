@@ -2,13 +2,14 @@
 // encodes an error, and `readError` decodes it.
 
 import { CoxswainError, type ErrorCode } from '../errors.ts';
-import type { HttpHeaders, OutgoingResponse } from '../http/common/index.ts';
+import { HttpError, type OutgoingResponse } from '../http/common/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 
 /** A site's errors are short. A proxy's error page may be long, and is of no use. */
 export const MAX_ERROR_BYTES: number = 64 * 1024;
 /** A message may quote a name from the request, which can be of any length. */
 const MAX_MESSAGE = 4096;
+const FAILED = 'the site failed to handle the request';
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_INVALID_OPTION: 400,
@@ -24,43 +25,15 @@ const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_QUOTA_EXCEEDED: 507,
 };
 
-export interface HttpErrorDetails {
-  readonly headers?: HttpHeaders;
-  readonly retryable?: boolean;
-}
-
-/** An error that overrides the default status for its code, and may add headers. */
-export class HttpError extends CoxswainError {
-  readonly status: number;
-  readonly headers: HttpHeaders;
-
-  constructor(
-    status: number,
-    code: ErrorCode,
-    message: string,
-    { headers = {}, retryable = false }: HttpErrorDetails = {},
-  ) {
-    super(code, message, { retryable });
-    this.status = status;
-    this.headers = headers;
-  }
-}
-
-export function unavailable(text: string): HttpError {
-  // A keep-alive connection would prevent the server from closing.
-  const headers = { connection: 'close' };
-  return new HttpError(503, 'ERR_CLOSED', text, { headers, retryable: true });
-}
-
 export function errorResponse(thrown: unknown): OutgoingResponse {
-  const error = thrown instanceof CoxswainError ? thrown : unexpected();
-  const { code, retryable, retryAfterMs } = error;
+  const isKnown = thrown instanceof CoxswainError;
+  const error = isKnown ? thrown : new HttpError(500, 'ERR_TRANSPORT', FAILED);
+  const { code, retryAfterMs } = error;
+  const retryable = error.retryable || !isKnown;
   const status = error instanceof HttpError ? error.status : (STATUSES[code] ?? otherStatus(error));
   // An internal error may name files and hosts, which must not leak to the other site.
   const isInternal = status === 500 && !(error instanceof HttpError);
-  const message = isInternal
-    ? `the site failed to handle the request: ${code}`
-    : clipped(error.message);
+  const message = isInternal ? `${FAILED}: ${code}` : clipped(error.message);
   return {
     status,
     headers: {
@@ -74,12 +47,6 @@ export function errorResponse(thrown: unknown): OutgoingResponse {
 
 function otherStatus({ retryable }: CoxswainError): number {
   return retryable ? 503 : 500;
-}
-
-function unexpected(): CoxswainError {
-  return new HttpError(500, 'ERR_TRANSPORT', 'the site failed to handle the request', {
-    retryable: true,
-  });
 }
 
 function inSeconds(ms: number): string {

@@ -4,16 +4,19 @@
 import type { SyncAnswer } from '../contracts/index.ts';
 import { backgroundClock, whenAborted } from '../host/index.ts';
 import {
+  HttpError,
   type OutgoingResponse,
   RequestBudget,
   type Reservation,
   tooLarge,
+  unavailable,
+  wrongMethod,
 } from '../http/common/index.ts';
 import { acceptsBrotli, compress, decompress, MAX_MESSAGE_BYTES } from './compression.ts';
-import { errorResponse, HttpError, unavailable } from './http-error.ts';
+import { errorResponse } from './http-error.ts';
 import type { EncodedBody, IncomingRequest } from './messages.ts';
 import { OpenCalls } from './open-calls.ts';
-import { mediaTypeOf, parseGet, parsePost, wrongMethod } from './parse-request.ts';
+import { mediaTypeOf, parseGet, parsePost } from './parse-request.ts';
 import { type Secrets, SITE_HEADER } from './secrets.ts';
 
 /** A request is rejected if no byte of its body arrives for this long. */
@@ -131,6 +134,5 @@ async function parseRequest(
 
 function stalled(): HttpError {
   const text = `the request body has stalled for ${STALL_MS} ms`;
-  const headers = { connection: 'close' };
-  return new HttpError(408, 'ERR_TIMEOUT', text, { headers, retryable: true });
+  return new HttpError(408, 'ERR_TIMEOUT', text, { connection: 'close' });
 }

@@ -3,13 +3,15 @@ import {
   type BodyLimits,
   Connections,
   type FrameworkRequest,
+  HttpError,
   type NodeHandler,
   type OutgoingResponse,
   readStream,
   sendResponse,
+  unavailable,
 } from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
-import { errorResponse, HttpError, unavailable } from './http-error.ts';
+import { errorResponse } from './http-error.ts';
 import type { EncodedBody, IncomingRequest } from './messages.ts';
 import { findRoute } from './routes.ts';
 

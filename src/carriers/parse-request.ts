@@ -1,8 +1,7 @@
 // Parses the requests that people and clients in other languages send: a GET with query parameters,
 // or a POST with JSON.
-import { CoxswainError } from '../errors.ts';
+import { badRequest, HttpError, wrongMethod } from '../http/common/index.ts';
 import { frameError } from '../lib/bytes.ts';
-import { HttpError } from './http-error.ts';
 import type { SyncRoute } from './messages.ts';
 
 interface Parameter {
@@ -102,13 +101,4 @@ function isJson(message: Uint8Array): boolean {
 
 export function mediaTypeOf(message: Uint8Array): string {
   return isJson(message) ? 'application/json' : 'application/octet-stream';
-}
-
-export function wrongMethod(allowed: string): HttpError {
-  const text = `this path accepts ${allowed}`;
-  return new HttpError(405, 'ERR_INVALID_OPTION', text, { headers: { allow: allowed } });
-}
-
-function badRequest(text: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', text);
 }

@@ -2,9 +2,8 @@
 
 import { CoxswainError } from '../errors.ts';
 import { checkSecrets, invalidOption } from '../host/index.ts';
-import { bearerDigest, secretDigest } from '../http/common/index.ts';
+import { bearerDigest, HttpError, secretDigest } from '../http/common/index.ts';
 import { isObject } from '../lib/check-arguments.ts';
-import { HttpError } from './http-error.ts';
 import { checkSite } from './site-name.ts';
 
 /** Holds the percent-encoded name of the site that sends the request or response. */
@@ -66,7 +65,7 @@ export class Secrets {
       const reason = given === undefined ? 'the request has no secret' : 'the secret is unknown';
       const text = `${reason}; accepted: 'authorization: Bearer SECRET', with the secret of a site`;
       throw new HttpError(401, 'ERR_PEER_REFUSED', text, {
-        headers: { 'www-authenticate': 'Bearer' },
+        'www-authenticate': 'Bearer',
       });
     }
     const sites = [...known].filter((site) => site !== self);

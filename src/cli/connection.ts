@@ -1,9 +1,9 @@
 // Reads from flags and variables how to reach a running cluster, and connects the client.
 import { type ClusterClient, connect } from '../client/index.ts';
 import { readVariables } from '../cluster/index.ts';
+import { CommandUsageError, type Flags, type Invocation } from '../command-line/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
-import { CommandUsageError, type Flags, type Invocation } from './command.ts';
 
 export const DEFAULT_HTTP = '127.0.0.1:7480';
 const MAX_TIMEOUT_SECONDS = 86_400;

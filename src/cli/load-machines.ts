@@ -4,8 +4,8 @@ import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { OwnMachines } from '../cluster/index.ts';
+import { CommandUsageError } from '../command-line/index.ts';
 import { isObject, isPlainObject, withMethods } from '../lib/check-arguments.ts';
-import { CommandUsageError } from './command.ts';
 
 type Exports = Readonly<Record<string, unknown>>;
 

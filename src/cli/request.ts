@@ -1,10 +1,10 @@
-// Calls the paths under /v1 for operators. Unlike `fetch`, `node:https` can trust a private CA.
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+// Requests the paths under /v1 for operators, from the first member that can answer.
+import type { IncomingMessage } from 'node:http';
+import { callsUrlOf, MemberEndpoint, type PathRequest } from '../client/index.ts';
+import type { Invocation } from '../command-line/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { noAnswerFrom, parseHttpUrl, readStream } from '../http/common/index.ts';
-import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
-import type { Invocation } from './command.ts';
+import { parseHttpUrl, readStream } from '../http/common/index.ts';
+import { CALLS_TYPE, decodeResponse, encodeValue } from '../http/protocol/index.ts';
 import { type CliConnection, connectionOf } from './connection.ts';
 import { JSON_TYPE } from './output.ts';
 
@@ -13,18 +13,11 @@ const NO_CALLS = { cluster: '', index: 0, waitMs: 1000, session: 0, floor: 0, ca
 const NO_LEADER_URL =
   "Add the leader's URL to --url, or start the members with --http-urls or COXSWAIN_HTTP_URLS";
 
-interface OperatorRequest {
-  readonly path: string;
-  /** A request with a body is a POST. */
-  readonly body?: { readonly type: string; readonly bytes: Uint8Array } | undefined;
-  readonly signal?: AbortSignal | undefined;
-}
-
 /**
  * Tries the next member only if that is safe. If a follower refuses a change, the members that it
  * knows are tried too.
  */
-export async function request(call: Invocation, sent: OperatorRequest): Promise<IncomingMessage> {
+export async function request(call: Invocation, sent: PathRequest): Promise<IncomingMessage> {
   const connection = connectionOf(call);
   const urls = new Set(connection.urls);
   let failure: CoxswainError | undefined;
@@ -35,7 +28,8 @@ export async function request(call: Invocation, sent: OperatorRequest): Promise<
       sent.signal?.throwIfAborted();
       const error = caught as CoxswainError;
       const isFollower = error.code === 'ERR_NOT_LEADER';
-      if (error.outcome === 'unknown' || !(error.retryable || isFollower)) throw error;
+      const mayOthersAnswer = error.retryable || isFollower || error.code === 'ERR_TRANSPORT';
+      if (error.outcome === 'unknown' || !mayOthersAnswer) throw error;
       if (isFollower) for (const other of await urlsKnownTo(url, connection)) urls.add(other);
       if (failure?.code !== 'ERR_NOT_LEADER') failure = error;
     }
@@ -76,51 +70,13 @@ async function urlsKnownTo(url: string, connection: CliConnection): Promise<read
   });
 }
 
-async function requestOne(
+function requestOne(
   base: string,
-  connection: CliConnection,
-  sent: OperatorRequest,
+  { ca, insecure, requestTimeoutMs, token }: CliConnection,
+  sent: PathRequest,
 ): Promise<IncomingMessage> {
-  const url = new URL(`${base.replace(/(\/v1)?\/?$/, '')}/v1/${sent.path}`);
-  const response = await send(url, connection, sent);
-  const { statusCode: status = 0 } = response;
-  if (status === 200) return response;
-  const answer = (await jsonIn(response).catch(() => undefined)) as { error?: unknown } | undefined;
-  const message = `${url} answered with the status ${status}; check --url`;
-  const outcome = sent.body === undefined ? 'not-applied' : 'unknown';
-  const details = { outcome, retryable: status >= 500 } as const;
-  throw decodeError(answer?.error) ?? new CoxswainError('ERR_TRANSPORT', message, details);
-}
-
-/** The timeout applies to each silence, because a whole backup may take much longer. */
-function send(
-  url: URL,
-  { ca, requestTimeoutMs, token }: CliConnection,
-  { body, signal }: OperatorRequest,
-): Promise<IncomingMessage> {
-  const isSecure = url.protocol === 'https:';
-  const headers = {
-    ...(token !== undefined && { authorization: `Bearer ${token}` }),
-    ...(body !== undefined && { 'content-type': body.type }),
-  };
-  const method = body === undefined ? 'GET' : 'POST';
-  const options = { method, headers, ca, signal, agent: false, timeout: requestTimeoutMs };
-  return new Promise((resolve, reject) => {
-    let mayHaveEffect = false;
-    const outgoing = (isSecure ? httpsRequest : httpRequest)(url, options, resolve);
-    outgoing.on('socket', (socket) => {
-      socket.once(isSecure ? 'secureConnect' : 'connect', () => {
-        mayHaveEffect = body !== undefined;
-      });
-    });
-    outgoing.on('timeout', () => outgoing.destroy(new Error('it timed out')));
-    outgoing.on('error', (cause: NodeJS.ErrnoException) => {
-      const message = noAnswerFrom(url, cause, false);
-      const outcome = mayHaveEffect ? 'unknown' : 'not-applied';
-      reject(new CoxswainError('ERR_TRANSPORT', message, { outcome, cause, retryable: true }));
-    });
-    outgoing.end(body?.bytes);
-  });
+  const endpoint = new MemberEndpoint(callsUrlOf(base, insecure), { ca, token, socket: undefined });
+  return endpoint.fetch(sent, requestTimeoutMs);
 }
 
 function bytesIn(response: IncomingMessage): Promise<Uint8Array> {

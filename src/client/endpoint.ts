@@ -26,6 +26,14 @@ const POST_HEADERS = ['connection', DIRECT_CONNECTION, 'content-type', CALLS_TYP
 const MAX_RETRY_AFTER_MS = 60_000;
 const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
+export interface PathRequest {
+  /** What follows `/v1/`, percent-encoded. */
+  readonly path: string;
+  /** A request with a body is a POST. */
+  readonly body?: { readonly type: string; readonly bytes: Uint8Array } | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
 export class MemberEndpoint {
   readonly url: URL;
   readonly upgraded: UpgradedPool;
@@ -84,6 +92,37 @@ export class MemberEndpoint {
     return { body, abort: () => void request.destroy() };
   }
 
+  /**
+   * Requests another path under `/v1/`, on a connection of its own, and resolves with a response
+   * that has the status 200. `silentMs` applies to each silence, as a backup may take much longer.
+   */
+  fetch({ body, path, signal }: PathRequest, silentMs: number): Promise<IncomingMessage> {
+    const content = body
+      ? ['content-type', body.type, 'content-length', `${body.bytes.length}`]
+      : [];
+    const headers = ['connection', 'close', ...content];
+    const request = this.#request(body ? 'POST' : 'GET', headers, silentMs, {
+      path: this.url.pathname.replace(/calls$/, () => path),
+      signal,
+    });
+    let mayHaveEffect = false;
+    request.on('socket', (socket) => {
+      socket.once(this.url.protocol === 'https:' ? 'secureConnect' : 'connect', () => {
+        mayHaveEffect = body !== undefined;
+      });
+    });
+    return new Promise((resolve, reject) => {
+      const fail = (error: CoxswainError) => reject(mayHaveEffect ? error : withoutEffect(error));
+      request.on('error', (cause) => fail(this.#lost(cause)));
+      request.on('timeout', () => request.destroy(new Error('it timed out')));
+      request.on('response', (response) => {
+        if (response.statusCode === 200) resolve(response);
+        else void this.#refusalIn(response).then(fail);
+      });
+      request.end(body?.bytes);
+    });
+  }
+
   /** The next request opens a new connection, unless one that is in use becomes idle first. */
   closeIdle(): void {
     this.upgraded.closeIdle();
@@ -95,12 +134,27 @@ export class MemberEndpoint {
     this.#agent.destroy();
   }
 
-  #request(method: string, more: readonly string[], timeout: number): ClientRequest {
-    const { hostname, path, port } = this.#target;
+  #request(
+    method: string,
+    more: readonly string[],
+    timeout: number,
+    { path, signal }: RequestOptions = this.#target,
+  ): ClientRequest {
+    const { hostname, port } = this.#target;
     // Node.js writes a list of headers as it is, which is much faster than an object.
     const headers = [...this.#headers, ...more] as never;
     const [agent, socketPath] = [this.#agent, this.#socket?.path];
-    return this.#send({ hostname, port, socketPath, path, method, headers, agent, timeout });
+    return this.#send({
+      hostname,
+      port,
+      socketPath,
+      path,
+      method,
+      headers,
+      agent,
+      timeout,
+      signal,
+    });
   }
 
   #lost(cause: NodeJS.ErrnoException): CoxswainError {
@@ -138,4 +192,10 @@ export class MemberEndpoint {
     }
     return new CoxswainError('ERR_TRANSPORT', message, { outcome: 'unknown', retryable });
   }
+}
+
+function withoutEffect(error: CoxswainError): CoxswainError {
+  if (error.outcome !== 'unknown') return error;
+  const { cause, code, message, retryable } = error;
+  return new CoxswainError(code, message, { outcome: 'not-applied', retryable, cause });
 }

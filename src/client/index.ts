@@ -17,4 +17,8 @@
 /** @internal */
 export { ClientSession } from './client-session.ts';
 export { type ClusterClient, connect, createClient, type RemoteFeed } from './connect.ts';
+/** @internal */
+export { MemberEndpoint, type PathRequest } from './endpoint.ts';
 export type { ConnectOptions } from './options.ts';
+/** @internal */
+export { callsUrlOf } from './options.ts';

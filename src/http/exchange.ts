@@ -5,17 +5,19 @@ import type { HostMistakes } from '../host/index.ts';
 import type { Authenticator } from './access/authenticator.ts';
 import type { Principal } from './access/tokens.ts';
 import {
+  badRequest,
   type Connections,
   type FrameworkRequest,
+  HttpError,
   type Reservation,
   readStream,
   tooLarge,
+  unavailable,
 } from './common/index.ts';
 import type { Gateway } from './gateway.ts';
 import type { KeyReader } from './key-reader.ts';
 import type { LongEvents } from './long-events.ts';
 import type { SharingParts } from './options.ts';
-import { badRequest, StatusError, unavailable } from './responses.ts';
 import type { WatcherLimit } from './watcher-limit.ts';
 
 export interface ApiParts {
@@ -64,7 +66,7 @@ export async function readBody(
 ): Promise<Uint8Array> {
   const { 'content-encoding': encoding = 'identity', 'content-length': length } = request.headers;
   if (encoding !== 'identity') {
-    throw new StatusError(415, 'ERR_INVALID_OPTION', 'send the body without content-encoding');
+    throw new HttpError(415, 'ERR_INVALID_OPTION', 'send the body without content-encoding');
   }
   // A part would be taken for the whole (RFC 9110, 14.5).
   if (request.headers['content-range'] !== undefined) {
@@ -78,7 +80,7 @@ export async function readBody(
   // A parser has read the body. Only bytes are exact: `JSON.parse` has rounded long numbers.
   if (!(request.body instanceof Uint8Array)) {
     const message = 'a body parser has read the request; mount the handler before it';
-    throw new StatusError(500, 'ERR_TRANSPORT', message);
+    throw new HttpError(500, 'ERR_TRANSPORT', message);
   }
   if (request.body.length > maxBytes) throw tooLarge('body', maxBytes);
   return request.body;

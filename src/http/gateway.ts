@@ -24,8 +24,8 @@ import {
 } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
 import { CheckedCommands } from './checked-commands.ts';
+import { badRequest } from './common/index.ts';
 import type { ApiHandlerOptions, Lineage, ServedNode } from './options.ts';
-import { badRequest } from './responses.ts';
 import { requireSchema, type ServedMachine, type ServedMachines } from './served-machines.ts';
 
 /** A query that costs nothing, for waiting until the state is current. */

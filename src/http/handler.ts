@@ -8,12 +8,15 @@ import { ServedConnection, type UpgradeParts } from './calls/served-connection.t
 import {
   Connections,
   type FrameworkRequest,
+  HttpError,
   type NodeHandler,
   type OutgoingResponse,
   originForm,
   pathUnder,
   RequestBudget,
   sendResponse,
+  unavailable,
+  wrongMethod,
 } from './common/index.ts';
 import { type ApiExchange, type ApiParts, principalOf } from './exchange.ts';
 import { Gateway } from './gateway.ts';
@@ -33,7 +36,7 @@ import {
   transferLeadership,
 } from './paths/operators.ts';
 import { forEventSource, watchKeys } from './paths/watch.ts';
-import { errorResponse, refuseUpgrade, StatusError, unavailable } from './responses.ts';
+import { errorResponse, refuseUpgrade } from './responses.ts';
 import { WatcherLimit } from './watcher-limit.ts';
 
 /** A request listener for `node:http` and `node:http2`, which is also Express middleware. */
@@ -204,14 +207,14 @@ class ApiRouter {
     const parts = this.#parts;
     if (methods === undefined) {
       const accepted = [...this.#paths.keys()].map((name) => `/v1/${name}`).join(', ');
-      throw new StatusError(404, 'ERR_INVALID_OPTION', `unknown path; accepted: ${accepted}`);
+      throw new HttpError(404, 'ERR_INVALID_OPTION', `unknown path; accepted: ${accepted}`);
     }
     const principal = principalOf(parts, request);
     parts.authenticator.warnIfUnguarded(request);
     const method = methods[request.method === 'HEAD' ? 'GET' : (request.method ?? '')];
     if (method === undefined) {
       const allow = Object.keys(methods).join(', ').replace('GET', 'GET, HEAD');
-      throw new StatusError(405, 'ERR_INVALID_OPTION', `this path accepts ${allow}`, { allow });
+      throw wrongMethod(allow);
     }
     const reservation = parts.budget.open(principal.name ?? 'this machine');
     const ended = parts.connections.ended(request, response).then(reservation.release);

@@ -9,8 +9,8 @@ import { requireLease, withoutOwner } from './access/lease-owners.ts';
 import { checkQueryRights } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
 import type { Reservation } from './common/index.ts';
+import { HttpError } from './common/index.ts';
 import { ANY_QUERY, type Gateway } from './gateway.ts';
-import { StatusError } from './responses.ts';
 
 /** A page of keys has at most this many. */
 const PAGE_KEYS = 1000;
@@ -58,7 +58,7 @@ export class KeyReader {
     const answer = await this.tryRead(query, {});
     if (answer !== undefined) return answer;
     const message = 'too many long responses are in progress; try again';
-    throw new StatusError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });
+    throw new HttpError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });
   }
 
   /** Call it when the answers have become a response, which is counted in their place. */

@@ -1,7 +1,7 @@
 // JSON responses, and the status of each error.
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
-import { CoxswainError, type ErrorCode } from '../errors.ts';
-import { type HttpHeaders, headersOf, type OutgoingResponse } from './common/index.ts';
+import type { ErrorCode } from '../errors.ts';
+import { HttpError, type HttpHeaders, headersOf, type OutgoingResponse } from './common/index.ts';
 import { encodeError, type WireError } from './protocol/index.ts';
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
@@ -21,27 +21,6 @@ const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
   ERR_QUOTA_EXCEEDED: 507,
 };
 
-/** Refuses a request with a status other than the usual one for its code. Nothing was applied. */
-export class StatusError extends CoxswainError {
-  readonly status: number;
-  readonly headers: HttpHeaders;
-
-  constructor(status: number, code: ErrorCode, message: string, headers: HttpHeaders = {}) {
-    super(code, message, { outcome: 'not-applied', retryable: status === 503 || status === 429 });
-    this.status = status;
-    this.headers = headers;
-  }
-}
-
-export function badRequest(message: string): StatusError {
-  return new StatusError(400, 'ERR_INVALID_OPTION', message);
-}
-
-export function unavailable(message: string): StatusError {
-  // A keep-alive connection would prevent the server from closing.
-  return new StatusError(503, 'ERR_CLOSED', message, { connection: 'close' });
-}
-
 export function jsonResponse(json: string, status = 200, more: HttpHeaders = {}): OutgoingResponse {
   const headers = { 'content-type': 'application/json', ...more };
   return { status, headers, body: Buffer.from(`${json}\n`) };
@@ -56,7 +35,7 @@ export function requestError(thrown: unknown): WireError {
 export function errorResponse(thrown: unknown): OutgoingResponse {
   const error = requestError(thrown);
   const json = JSON.stringify({ error });
-  if (thrown instanceof StatusError) return jsonResponse(json, thrown.status, thrown.headers);
+  if (thrown instanceof HttpError) return jsonResponse(json, thrown.status, thrown.headers);
   return jsonResponse(json, STATUSES[error.code] ?? (error.retryable ? 503 : 500));
 }
 

@@ -1,7 +1,7 @@
 // Limits the watches and claims that wait on a member, in all and for each token.
 import type { Cancel } from '../contracts/index.ts';
 import type { Principal } from './access/tokens.ts';
-import { StatusError } from './responses.ts';
+import { HttpError } from './common/index.ts';
 
 export class WatcherLimit {
   readonly #max: number;
@@ -17,7 +17,7 @@ export class WatcherLimit {
     const own = (this.#counts.get(name) ?? 0) + count;
     if (this.#total + count > this.#max || (name !== undefined && own > this.#max / 2)) {
       const message = `too many watchers: maxWatchers is ${this.#max}, and a token may use half`;
-      throw new StatusError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });
+      throw new HttpError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });
     }
     const change = (by: number) => {
       this.#total += by;

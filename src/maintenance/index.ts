@@ -21,11 +21,11 @@ export {
   scheduleBackups,
 } from '../backups/index.ts';
 export { backup } from './backup.ts';
-export { runCommandLine } from './command-line.ts';
 export { type Conversion, type ConvertOptions, convert } from './convert.ts';
 export { type DumpedEntry, type DumpOptions, dump } from './dump.ts';
 export type { Finding } from './findings.ts';
 export type { MemberStore } from './folder.ts';
+export { runCommandLine } from './log-commands.ts';
 export { type RecoverOptions, type Recovery, recover } from './recover.ts';
 export {
   type KindSummary,

@@ -111,8 +111,19 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['monitor'],
     packages: ['node:*'],
   },
+  'command-line': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
   maintenance: {
-    imports: ['backups', 'file', 'level', 'disk', 'formats', 'contracts', 'host', ...LEAVES],
+    imports: [
+      'command-line',
+      'backups',
+      'file',
+      'level',
+      'disk',
+      'formats',
+      'contracts',
+      'host',
+      ...LEAVES,
+    ],
     packages: ['node:*'],
   },
   tcp: {
@@ -266,6 +277,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   cli: {
     imports: [
+      'command-line',
       'http/common',
       'client',
       'cluster',

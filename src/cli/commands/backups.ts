@@ -1,7 +1,8 @@
 // The commands `backup` and `restore`. They import `maintenance` on use, because it loads LevelDB.
+
+import type { CliCommand, Invocation } from '../../command-line/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { parseAddress } from '../../host/index.ts';
-import type { CliCommand, Invocation } from '../command.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { shellWord } from '../output.ts';
 import { request } from '../request.ts';
@@ -45,8 +46,12 @@ export const restore: CliCommand = {
   takes: 'FILE',
   summary: 'creates the first member of a new cluster from a backup',
   flags: {
-    data: { value: 'FOLDER', help: 'the new, empty folder of that member; required' },
-    name: { value: 'NAME', help: "the new cluster's name, not that of the old one; required" },
+    data: { value: 'FOLDER', help: 'the new, empty folder of that member', isRequired: true },
+    name: {
+      value: 'NAME',
+      help: "the new cluster's name, not that of the old one",
+      isRequired: true,
+    },
     id: { value: 'ID', help: 'the id of the member; default a' },
     address: { value: 'HOST:PORT', help: 'its address for other members; default 127.0.0.1:7400' },
   },

@@ -1,9 +1,15 @@
 // The commands `import` and `export`.
 import { writeFile } from 'node:fs/promises';
+import {
+  type CliCommand,
+  CommandUsageError,
+  type Flags,
+  printTable,
+  table,
+} from '../../command-line/index.ts';
 import { type ConfigFormat, exportPieces, importKeys } from '../../config/index.ts';
-import { type CliCommand, CommandUsageError, type Flags } from '../command.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
-import { printableLines, printTable, table } from '../output.ts';
+import { printableLines } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 const FILE_FLAGS: Flags = {
@@ -15,7 +21,7 @@ export const importFile: CliCommand = {
   takes: 'FILE',
   summary: 'adds the keys of a JSON, YAML or .env file; - reads stdin',
   flags: {
-    into: { value: 'NAMESPACE[/PREFIX]', help: 'where the keys go; required' },
+    into: { value: 'NAMESPACE[/PREFIX]', help: 'where the keys go', isRequired: true },
     overwrite: { help: 'also replaces existing keys that have another value' },
     'dry-run': { help: 'shows what would change, and writes nothing' },
     reason: { value: 'TEXT', help: 'the reason, for the history' },

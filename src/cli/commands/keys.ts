@@ -1,16 +1,19 @@
 // The commands that read, write and watch keys.
-import { CoxswainError, printable } from '../../errors.ts';
-import { tooLarge } from '../../http/common/index.ts';
-import { MAX_REQUEST_BYTES } from '../../http/protocol/index.ts';
-import { byteValues, jsonValues, KvClient, type ValueCodec, type Written } from '../../kv/index.ts';
-import type { Version } from '../../versions/index.ts';
+
 import {
   type CliCommand,
   CommandUsageError,
   type Flags,
   type Invocation,
+  printTable,
+  table,
   wholeNumberIn,
-} from '../command.ts';
+} from '../../command-line/index.ts';
+import { CoxswainError, printable } from '../../errors.ts';
+import { tooLarge } from '../../http/common/index.ts';
+import { MAX_REQUEST_BYTES } from '../../http/protocol/index.ts';
+import { byteValues, jsonValues, KvClient, type ValueCodec, type Written } from '../../kv/index.ts';
+import type { Version } from '../../versions/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import {
   isJson,
@@ -18,8 +21,6 @@ import {
   jsonOf,
   preview,
   printableLines,
-  printTable,
-  table,
   textOf,
   versionLine,
 } from '../output.ts';

@@ -1,11 +1,12 @@
 // The commands that show and change the cluster itself: status, locks and members.
+
+import type { CliCommand, Invocation } from '../../command-line/index.ts';
+import { table } from '../../command-line/index.ts';
 import type { Membership } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
 import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
-import type { CliCommand, Invocation } from '../command.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { table } from '../output.ts';
 import { requestJson } from '../request.ts';
 
 type NamedLock = LockState & { readonly name: string };

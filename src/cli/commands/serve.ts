@@ -1,15 +1,20 @@
 // The command `serve`: `openCluster` and a signal handler.
 import { type ClusterBackups, type OwnMachines, openCluster } from '../../cluster/index.ts';
+import {
+  type CliCommand,
+  CommandUsageError,
+  type Flags,
+  type Invocation,
+} from '../../command-line/index.ts';
 import { printable } from '../../errors.ts';
 import { isLoopback, parseAddress } from '../../host/index.ts';
-import { type CliCommand, CommandUsageError, type Flags, type Invocation } from '../command.ts';
 import { DEFAULT_HTTP } from '../connection.ts';
 import { loadMachines } from '../load-machines.ts';
 import { shellWord } from '../output.ts';
 
 /** Each is the option of `openCluster` with the same name, in camel case. */
 const OPTIONS: Flags = {
-  data: { value: 'FOLDER', help: 'the folder of this member; required' },
+  data: { value: 'FOLDER', help: 'the folder of this member', isRequired: true },
   http: { value: 'HOST:PORT', help: `the address for clients; default ${DEFAULT_HTTP}` },
   name: { value: 'NAME', help: 'the name of the cluster' },
   id: { value: 'ID', help: 'the id of this member, one of those in --members' },

@@ -7,12 +7,12 @@ import { UpgradableRequest } from '../calls/upgradable-request.ts';
 import {
   bearerDigest,
   checkToken,
+  HttpError,
   isConfidential,
   isLocalRequest,
   RELAYED_FROM,
 } from '../common/index.ts';
 import type { ApiHandlerOptions } from '../options.ts';
-import { StatusError } from '../responses.ts';
 import {
   type Principal,
   parseTokenFile,
@@ -73,10 +73,10 @@ export class Authenticator {
     if (this.#isForSharing) return SHARING;
     if (!this.#hasTokens) {
       if (isLocalRequest(request) && !isFromPage(request)) return LOCAL;
-      throw new StatusError(403, 'ERR_ACCESS_DENIED', ELSEWHERE);
+      throw new HttpError(403, 'ERR_ACCESS_DENIED', ELSEWHERE);
     }
     if (!this.#isInsecure && !isConfidential(request)) {
-      throw new StatusError(403, 'ERR_ACCESS_DENIED', PLAIN_TEXT);
+      throw new HttpError(403, 'ERR_ACCESS_DENIED', PLAIN_TEXT);
     }
     const principal = this.bearerOf(request);
     if (principal !== undefined) return principal;
@@ -85,7 +85,7 @@ export class Authenticator {
     const message = hasToken
       ? 'the token is unknown to this member'
       : `the request has no token; ${advice}`;
-    throw new StatusError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
+    throw new HttpError(401, 'ERR_ACCESS_DENIED', message, { 'www-authenticate': 'Bearer' });
   }
 
   /**

@@ -7,6 +7,7 @@ import type { KvQuery } from '../../kv/index.ts';
 import { requireRight } from '../access/rights.ts';
 import { SessionProofs } from '../access/session-proofs.ts';
 import type { OutgoingResponse } from '../common/index.ts';
+import { badRequest, HttpError, unavailable } from '../common/index.ts';
 import {
   type ApiExchange,
   type ApiParts,
@@ -36,7 +37,6 @@ import {
   WATCH,
   type WireCall,
 } from '../protocol/index.ts';
-import { badRequest, StatusError, unavailable } from '../responses.ts';
 import { LongPolls } from './long-polls.ts';
 import { QueryPolls } from './query-polls.ts';
 import { UnsentAnswers } from './unsent-answers.ts';
@@ -81,7 +81,7 @@ export class CallServer {
     const { request } = exchange;
     if (mediaTypeOf(request.headers['content-type']) !== CALLS_TYPE) {
       const message = `this path is for coxswain/client, and takes ${CALLS_TYPE}`;
-      throw new StatusError(415, 'ERR_INVALID_OPTION', message);
+      throw new HttpError(415, 'ERR_INVALID_OPTION', message);
     }
     const body = await readBody(exchange, MAX_REQUEST_BYTES);
     const canUpgrade = request instanceof UpgradableRequest && request.isDirect;

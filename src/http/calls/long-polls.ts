@@ -6,6 +6,7 @@ import { requireLease } from '../access/lease-owners.ts';
 import { requireKey } from '../access/rights.ts';
 import type { Principal } from '../access/tokens.ts';
 import { aheadError, readChanges } from '../changes.ts';
+import { badRequest } from '../common/index.ts';
 import type { ApiParts, CallsExchange } from '../exchange.ts';
 import {
   encodeError,
@@ -17,7 +18,6 @@ import {
   RETURNED,
   type WireReply,
 } from '../protocol/index.ts';
-import { badRequest } from '../responses.ts';
 import type { UnsentAnswers } from './unsent-answers.ts';
 
 export const ANSWER_BYTES: number = 1024 * 1024;

@@ -4,6 +4,7 @@ import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
 import type { HashedAnswer, QueryWaiter } from '../../machines/live-queries/index.ts';
 import type { Principal } from '../access/tokens.ts';
+import { badRequest } from '../common/index.ts';
 import type { ApiParts, CallsExchange } from '../exchange.ts';
 import {
   type CallDecoder,
@@ -16,7 +17,6 @@ import {
   type WatchQuestion,
   type WireReply,
 } from '../protocol/index.ts';
-import { badRequest } from '../responses.ts';
 import { ANSWER_BYTES, CATCH_UP, WATCHER_BYTES } from './long-polls.ts';
 import type { UnsentAnswers } from './unsent-answers.ts';
 

@@ -16,6 +16,7 @@ export { type BodyLimits, readStream, readWebStream, tooLarge } from './body.ts'
 export { RequestBudget, type Reservation } from './budget.ts';
 export { Connections, sendResponse, writeHead } from './connections.ts';
 export { noAnswerFrom, readRetryAfter } from './failures.ts';
+export { badRequest, HttpError, unavailable, wrongMethod } from './http-error.ts';
 export { type FrameworkRequest, type NodeHandler, originForm, pathUnder } from './mount.ts';
 export {
   type HttpHeaders,

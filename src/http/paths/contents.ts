@@ -2,8 +2,8 @@
 // number that JavaScript would round keeps its digits.
 import { isUtf8 } from 'node:buffer';
 import type { Version } from '../../versions/index.ts';
+import { badRequest } from '../common/index.ts';
 import { mediaTypeOf } from '../exchange.ts';
-import { badRequest } from '../responses.ts';
 
 export interface ParsedJson {
   readonly text: string;

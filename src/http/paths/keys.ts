@@ -10,8 +10,9 @@ import {
 import type { Version } from '../../versions/index.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
+import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, readBody, readFields } from '../exchange.ts';
-import { badRequest, jsonResponse, StatusError } from '../responses.ts';
+import { jsonResponse } from '../responses.ts';
 import { contentOf, versionJson, versionsJson } from './contents.ts';
 import { keyOf, keyOrNamespaceOf, present, QueryParameters } from './request-parts.ts';
 
@@ -33,12 +34,12 @@ export async function getKeys(exchange: ApiExchange): Promise<OutgoingResponse> 
   if (version === undefined || (version.deleted && !isMeta)) {
     const what =
       which.version === undefined ? 'does not exist' : 'has no content with that version';
-    throw new StatusError(404, 'ERR_CONDITION', `the key ${name.namespace}/${name.key} ${what}`);
+    throw new HttpError(404, 'ERR_CONDITION', `the key ${name.namespace}/${name.key} ${what}`);
   }
   const etag = `"${version.revision}"`;
   const { 'if-match': wanted, 'if-none-match': cached } = exchange.request.headers;
   if (wanted !== undefined && !matches(wanted, version)) {
-    throw new StatusError(412, 'ERR_CONDITION', `the key is at revision ${etag}`, { etag });
+    throw new HttpError(412, 'ERR_CONDITION', `the key is at revision ${etag}`, { etag });
   }
   if (cached !== undefined && matches(cached, version)) {
     return { status: 304, headers: { etag }, body: new Uint8Array(0) };
@@ -124,7 +125,7 @@ async function write(exchange: ApiExchange, one: Write): Promise<OutgoingRespons
   }
   const error = refusalError(result);
   if (result.reason !== 'condition' && result.reason !== 'missing') throw error;
-  throw new StatusError(result.reason === 'missing' ? 404 : 412, error.code, error.message);
+  throw new HttpError(result.reason === 'missing' ? 404 : 412, error.code, error.message);
 }
 
 /** A precondition that cannot be checked is refused. Ignoring it would overwrite the key. */

@@ -5,8 +5,9 @@ import { CoxswainError } from '../../errors.ts';
 import { replyToError } from '../../machines/defined/index.ts';
 import { requireNamespace, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
+import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, readBody } from '../exchange.ts';
-import { badRequest, jsonResponse, StatusError } from '../responses.ts';
+import { jsonResponse } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
 import { isJsonType, parseJson } from './contents.ts';
 import { countObjects, exactJson, findInexactNumber, NotJson } from './exact-json.ts';
@@ -33,7 +34,7 @@ interface NamedCall {
 export async function getMachines(exchange: ApiExchange): Promise<OutgoingResponse> {
   const [name = '', ...rest] = exchange.segments;
   if (rest.join('') !== '') {
-    throw new StatusError(405, 'ERR_INVALID_OPTION', 'a call needs POST', { allow: 'POST' });
+    throw new HttpError(405, 'ERR_INVALID_OPTION', 'a call needs POST', { allow: 'POST' });
   }
   new QueryParameters(exchange, []);
   if (name !== '') return jsonResponse(JSON.stringify(describe(machineOf(exchange))));
@@ -111,11 +112,11 @@ async function readInput(exchange: ApiExchange): Promise<unknown> {
   if (body.length === 0) return undefined;
   if (!isJsonType(exchange.request.headers['content-type'])) {
     const message = "the input of a call is JSON; send it with 'content-type: application/json'";
-    throw new StatusError(415, 'ERR_INVALID_OPTION', message);
+    throw new HttpError(415, 'ERR_INVALID_OPTION', message);
   }
   if (countObjects(body) > MAX_OBJECTS) {
     const message = `the input has more than ${MAX_OBJECTS} objects and arrays`;
-    throw new StatusError(413, 'ERR_COMMAND_TOO_LARGE', message);
+    throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', message);
   }
   const json = parseJson(body);
   if (json === undefined) {
@@ -145,9 +146,9 @@ function errorOf(status: number, fields: object, isApplied: boolean): OutgoingRe
   return jsonResponse(JSON.stringify({ error }), status);
 }
 
-function notFound(what: string, which: string, names: readonly string[]): StatusError {
+function notFound(what: string, which: string, names: readonly string[]): HttpError {
   const list = names.length === 0 ? 'none' : names.join(', ');
-  return new StatusError(404, 'ERR_INVALID_OPTION', `${what}; ${which}: ${list}`);
+  return new HttpError(404, 'ERR_INVALID_OPTION', `${what}; ${which}: ${list}`);
 }
 
 function quoted(name: string): string {

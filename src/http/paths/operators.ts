@@ -5,9 +5,10 @@ import { type KvResult, refusalError } from '../../kv/index.ts';
 import { ownerIn } from '../access/lease-owners.ts';
 import { namespaceOfLock, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
+import { badRequest } from '../common/index.ts';
 import { type ApiExchange, readFields } from '../exchange.ts';
 import type { ServedNode } from '../options.ts';
-import { badRequest, jsonResponse } from '../responses.ts';
+import { jsonResponse } from '../responses.ts';
 import { nameIn, present, QueryParameters } from './request-parts.ts';
 
 const CHANGES = ['add', 'learners', 'promote', 'demote', 'remove', 'move', 'replace', 'ifVersion'];

@@ -3,8 +3,8 @@
 // A key comes from the raw path, and is decoded once. `new URL()` would resolve `%2e%2e`, and so
 // turn a path in one namespace into a path in another.
 import type { KeyName } from '../../kv/index.ts';
+import { badRequest } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
-import { badRequest } from '../responses.ts';
 
 /** Joins segments into one name. */
 export function nameIn(segments: readonly string[]): string {

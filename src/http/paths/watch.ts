@@ -11,10 +11,9 @@ import type { Transaction, WatchedNames } from '../../kv/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { requireKey } from '../access/rights.ts';
 import { aheadError, bytesOf, readChanges } from '../changes.ts';
-import { isOver, type OutgoingResponse, outputOf } from '../common/index.ts';
+import { badRequest, isOver, type OutgoingResponse, outputOf } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
 import type { EventSender } from '../long-events.ts';
-import { badRequest } from '../responses.ts';
 import { versionsJson } from './contents.ts';
 import { keyOrNamespaceOf, QueryParameters } from './request-parts.ts';
 

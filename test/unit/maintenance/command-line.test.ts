@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { MemoryNetwork, RaftNode } from 'coxswain';
 import { LevelStorage } from 'coxswain/level';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runCommandLine } from '../../../src/maintenance/command-line.ts';
+import { runCommandLine } from '../../../src/maintenance/log-commands.ts';
 import { bundle } from '../../support/bundle.ts';
 import { Recorder } from '../../support/cluster/recorder.ts';
 
@@ -109,7 +109,7 @@ describe('npx coxswain log', () => {
   });
 
   it.each([
-    { args: ['log', 'verify'], about: 'give the folder of one member' },
+    { args: ['log', 'verify'], about: 'FOLDER is missing' },
     { args: ['log', 'mend', 'x'], about: "there is no command 'log mend'" },
     { args: ['log', 'stat', 'x', '--from', '3'], about: '--from' },
     { args: ['log', 'backup', 'MEMBER'], about: '--to is missing' },
@@ -120,7 +120,10 @@ describe('npx coxswain log', () => {
     { args: [], about: 'the command is missing' },
     { args: ['verify', 'x'], about: "use 'log verify'" },
     { args: ['log', 'restore', 'x'], about: "use 'log recover'" },
-    { args: ['log', 'backup', 'x', 'copy'], about: '--to copy' },
+    {
+      args: ['log', 'backup', 'x', 'copy'],
+      about: "'copy' is one argument too many; expected: FOLDER, and --to NEW",
+    },
     { args: ['log', 'verify', 'dta/a'], about: 'does not exist' },
     { args: ['log', 'verify', '/dev/null'], about: 'is no regular file' },
     { args: ['log', 'x\u001b[2J\n'], about: String.raw`x\u001b[2J` },

@@ -1,16 +1,20 @@
 // What a command of `npx coxswain` declares, and what it is given.
 import { readFileSync } from 'node:fs';
-import { jsonLine } from './output.ts';
+import { jsonLine } from './table.ts';
 
 /** 0: done. 1: the key does not exist, or a condition is not met. 2: failed. 3: unknown outcome. */
 export type CommandExit = 0 | 1 | 2 | 3;
 
-/** The process, as far as commands use it. */
-export interface Terminal {
+export interface Output {
   /** Writes to stdout, and resolves when more can be written. */
-  readonly print: (output: string | Uint8Array) => Promise<void>;
+  readonly print: (text: string) => Promise<void>;
   /** Writes to stderr. */
   readonly complain: (text: string) => Promise<void>;
+}
+
+/** The process, as far as commands use it. */
+export interface Terminal extends Output {
+  readonly print: (output: string | Uint8Array) => Promise<void>;
   readonly stdin: () => AsyncIterable<Uint8Array>;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** True if stdout is a terminal. */
@@ -25,11 +29,12 @@ export interface Flag {
   /** What the help calls its value. A switch has none. */
   readonly value?: string;
   readonly help: string;
+  readonly isRequired?: true;
 }
 
 export type Flags = Readonly<Record<string, Flag>>;
 
-export interface CliCommand {
+export interface CliCommand<T extends Output = Terminal> {
   /** The arguments, such as `NAMESPACE/KEY [VALUE]`. Those in brackets are optional. */
   readonly takes: string;
   readonly summary: string;
@@ -38,18 +43,18 @@ export interface CliCommand {
   readonly notes?: string;
   /** True if it may load code of the user, whose timers and sockets must not outlast it. */
   readonly isFinal?: boolean;
-  readonly run: (call: Invocation) => Promise<CommandExit | undefined>;
+  readonly run: (call: Invocation<T>) => Promise<CommandExit | undefined>;
 }
 
 export class CommandUsageError extends Error {}
 
 /** A command as it was typed. */
-export class Invocation {
-  readonly terminal: Terminal;
+export class Invocation<T extends Output = Terminal> {
+  readonly terminal: T;
   readonly args: readonly string[];
   readonly #values: Readonly<Record<string, unknown>>;
 
-  constructor(terminal: Terminal, args: readonly string[], values: Record<string, unknown>) {
+  constructor(terminal: T, args: readonly string[], values: Record<string, unknown>) {
     this.terminal = terminal;
     this.args = args;
     this.#values = values;

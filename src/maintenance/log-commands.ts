@@ -1,0 +1,188 @@
+// The commands `coxswain log …`, which work on the folder of a stopped member.
+import {
+  type CliCommand,
+  CommandUsageError,
+  type Flags,
+  type Invocation,
+  type Output,
+  type Program,
+  runProgram,
+  table,
+} from '../command-line/index.ts';
+import { type ErrorCode, printable } from '../errors.ts';
+import { backup } from './backup.ts';
+import { convert } from './convert.ts';
+import { dump } from './dump.ts';
+import { memberFolder } from './folder.ts';
+import { ownVersion } from './own-version.ts';
+import { recover } from './recover.ts';
+import { stat } from './stat.ts';
+import type { OpenStorage } from './stored-member.ts';
+import { verify } from './verify.ts';
+import {
+  conversionText,
+  entryText,
+  json,
+  recoveryText,
+  summaryText,
+  verificationText,
+} from './wording.ts';
+
+/** 0: all is well. 1: something is damaged. 2: the command failed. */
+export type ExitCode = 0 | 1 | 2;
+
+/** Prints a text, and resolves when more can be printed. */
+export type Print = (text: string) => Promise<void>;
+
+const DAMAGES: readonly ErrorCode[] = ['ERR_STORE_CORRUPT', 'ERR_STORE_FORMAT', 'ERR_STORE_FAILED'];
+const EXIT_CODES =
+  'Exit code: 0 if all is well, 1 if something is damaged, 2 if the command failed.';
+const TO_FLAG: Flags = { to: { value: 'NEW', help: 'the new, empty folder', isRequired: true } };
+
+const RANGE_FLAGS: Flags = {
+  from: { value: 'INDEX', help: 'the first entry' },
+  until: { value: 'INDEX', help: 'stops before this entry' },
+  limit: { value: 'COUNT', help: 'the most entries to print' },
+};
+
+const verifyCommand: CliCommand<Output> = {
+  takes: 'FOLDER',
+  summary: 'reads everything, and lists all damage',
+  flags: {},
+  async run(call) {
+    const found = await verify(await folderOf(call));
+    await report(call, found, verificationText(found));
+    return found.findings.length === 0 ? 0 : 1;
+  },
+};
+
+const statCommand: CliCommand<Output> = {
+  takes: 'FOLDER',
+  summary: 'shows whose data it is, and how much of it there is',
+  flags: {},
+  async run(call) {
+    const found = await stat(await folderOf(call));
+    return report(call, found, summaryText(found));
+  },
+};
+
+const dumpCommand: CliCommand<Output> = {
+  takes: 'FOLDER',
+  summary: 'prints the entries of the log',
+  flags: RANGE_FLAGS,
+  async run(call) {
+    const range: Record<string, number> = {};
+    for (const name of Object.keys(RANGE_FLAGS).filter((flag) => call.has(flag))) {
+      range[name] = Number(call.text(name));
+      if (!Number.isNaN(range[name])) continue;
+      throw new CommandUsageError(`--${name} takes a number, not '${call.text(name)}'`);
+    }
+    for await (const entry of dump(await folderOf(call), range)) {
+      await call.terminal.print(call.has('json') ? json(entry) : entryText(entry));
+    }
+  },
+};
+
+const backupCommand: CliCommand<Output> = {
+  takes: 'FOLDER',
+  summary: 'copies the folder, as a backup for `recover`',
+  flags: TO_FLAG,
+  async run(call) {
+    const open = await folderOf(call);
+    const to = call.required('to');
+    await backup(open, to);
+    return report(call, { to }, `${printable(to)} contains a backup, which was read again\n`);
+  },
+};
+
+const recoverCommand: CliCommand<Output> = {
+  takes: 'FOLDER',
+  summary: 'creates the first member of a new cluster, when a majority is lost for good',
+  flags: {
+    ...TO_FLAG,
+    cluster: { value: 'NAME', help: "the new cluster's name", isRequired: true },
+    id: { value: 'ID', help: 'the id of its first member', isRequired: true },
+    address: { value: 'ADDRESS', help: "that member's address", isRequired: true },
+  },
+  notes: "FOLDER is a member's folder or a backup.",
+  async run(call) {
+    const open = await folderOf(call);
+    const begin = {
+      cluster: call.required('cluster'),
+      id: call.required('id'),
+      address: call.required('address'),
+    };
+    const found = await recover(open, call.required('to'), begin);
+    return report(call, found, recoveryText(found, begin));
+  },
+};
+
+const convertCommand: CliCommand<Output> = {
+  takes: 'FOLDER',
+  summary: 'moves the folder from LevelStorage to FileStorage, in place',
+  flags: { remove: { help: 'also removes the old log, which stays otherwise' } },
+  async run(call) {
+    await folderOf(call);
+    const [path = ''] = call.args;
+    const remove = call.has('remove');
+    const found = await convert(path, { remove });
+    return report(call, found, conversionText(found, path, remove));
+  },
+};
+
+const COMMANDS: ReadonlyMap<string, CliCommand<Output>> = new Map([
+  ['log verify', verifyCommand],
+  ['log stat', statCommand],
+  ['log dump', dumpCommand],
+  ['log backup', backupCommand],
+  ['log recover', recoverCommand],
+  ['log convert', convertCommand],
+]);
+
+const PROGRAM: Program<Output> = {
+  commands: COMMANDS,
+  otherNames: new Map([
+    ['restore', 'log recover'],
+    ['check', 'log verify'],
+    ['status', 'log stat'],
+    ['info', 'log stat'],
+    ['migrate', 'log convert'],
+  ]),
+  overview: () => `npx coxswain log COMMAND FOLDER [OPTIONS]
+
+Works on the folder of a member that is not running, written by FileStorage or by
+LevelStorage.
+
+${table([...COMMANDS].map(([name, { summary }]) => ['', name.slice('log '.length), summary]))}
+
+COMMAND --help explains a command, and --version prints the version of coxswain.
+${EXIT_CODES}
+`,
+  exitCodes: EXIT_CODES,
+  exitCodeOf: ({ code }) => (DAMAGES.includes(code) ? 1 : 2),
+};
+
+/**
+ * Runs a command. Results go to `print`, and errors to `complain`.
+ *
+ * @internal
+ */
+export async function runCommandLine(
+  args: readonly string[],
+  print: Print,
+  complain: Print,
+): Promise<ExitCode> {
+  if (args.slice(0, 2).some((arg) => /^(version|--version|-v)$/.test(arg))) {
+    await print(`${ownVersion()}\n`);
+    return 0;
+  }
+  return (await runProgram(PROGRAM, args, { print, complain })) as ExitCode;
+}
+
+function folderOf({ args, terminal }: Invocation<Output>): Promise<OpenStorage> {
+  return memberFolder(args[0] ?? '', terminal.complain);
+}
+
+async function report(call: Invocation<Output>, value: unknown, text: string): Promise<undefined> {
+  await call.terminal.print(call.has('json') ? json(value) : text);
+}
