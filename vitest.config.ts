@@ -1,47 +1,48 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join, sep } from 'node:path';
+// The name of a test file says where it runs. CONTRIBUTING.md has the table of suffixes.
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 
-/** Tests that only `npm run search` runs: they take long, or try the checks themselves. */
-const LONG = 'test/**/*.long.test.ts';
+const named = (suffix: string) => `test/**/*.${suffix}.test.ts`;
 
-/** Files of several seconds each. `npm run test:slow` runs them, so that `npm test` stays short. */
-const SLOW = readFileSync('test/slow-files.txt', 'utf8').trim().split('\n');
+/** Files that `npm test` leaves to another command. */
+const NOT_QUICK = ['slow', 'e2e', 'long'].map(named);
 
-/** Tests that need a PostgreSQL server. */
+/** Tests that need a process of their own, because they replace modules or run examples. */
+const ALONE = [named('alone'), 'test/examples/*.test.ts'];
+
 const DATABASES = 'test/databases/**/*.test.ts';
 
-/**
- * Tests that leave nothing behind in their process, and therefore can run one after another in the
- * same one. It loads the sources once, instead of once for each file. Tests that replace modules
- * are named `*.alone.test.ts`.
- */
-const SHARED = [
-  'chaos',
-  'cluster',
-  'contracts',
-  'docs',
-  'gates',
-  'released',
-  'scenarios',
-  'sim',
-  'unit',
-].map((folder) => `test/${folder}/**/!(*.alone|*.long).test.ts`);
+/** Finds or starts PostgreSQL, MariaDB and Redis. */
+const SERVERS = { globalSetup: 'test/databases/server.ts' };
 
-/** Random tests: `npm run search` gives them more seeds than `npm test` does. */
-const RANDOM = readdirSync('test', { recursive: true, encoding: 'utf8' })
-  .filter((name) => name.endsWith('.test.ts'))
-  .map((name) => join('test', name).replaceAll(sep, '/'))
-  .filter((path) => /\/(how-many|versions\/runs)\.ts'/.test(readFileSync(path, 'utf8')));
+/** Files run one after another in the same process, which loads the sources only once. */
+const SHARED = { isolate: false };
 
-/**
- * The slowest of them. `npm test` leaves them to `npm run search`. `npm run check` and the planted
- * bugs run them with few seeds.
- */
-const SIMULATIONS = RANDOM.filter(
-  (path) => /^test\/(sim|unit\/(testkit|sync))\//.test(path) && !/\.(long|alone)\./.test(path),
-);
+const LONG = { ...SERVERS, testTimeout: 600_000 };
+
+/** Only the search draws a fresh seed. See test/support/seed.ts. */
+const SEARCH = {
+  ...LONG,
+  env: { LONG: 'yes', TEST_SEED: process.env['TEST_SEED'] ?? String(Date.now() % 2 ** 31) },
+};
+
+const PROJECTS = {
+  // npm test
+  shared: {
+    ...SHARED,
+    include: ['test/**/*.test.ts'],
+    exclude: [...NOT_QUICK, ...ALONE, DATABASES],
+  },
+  alone: { include: ALONE, exclude: NOT_QUICK },
+  databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
+  // npm run test:slow
+  slow: { ...SHARED, ...SERVERS, include: [named('slow')] },
+  // npm run test:e2e
+  e2e: { ...LONG, include: [named('e2e')] },
+  // npm run search
+  long: { ...SEARCH, include: [named('long')] },
+  random: { ...SEARCH, include: [named('random'), named('random.*')] },
+};
 
 const source = (path: string) => fileURLToPath(new URL(`./src/${path}`, import.meta.url));
 
@@ -56,58 +57,11 @@ export default defineConfig({
     ],
   },
   test: {
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'shared',
-          include: SHARED,
-          exclude: [...SIMULATIONS, ...SLOW],
-          isolate: false,
-        },
-      },
-      {
-        extends: true,
-        test: { name: 'simulations', include: SIMULATIONS, isolate: false },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'alone',
-          include: ['test/**/*.test.ts'],
-          exclude: [LONG, DATABASES, ...SHARED],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'databases',
-          include: [DATABASES],
-          exclude: [LONG, ...SLOW],
-          isolate: false,
-          globalSetup: 'test/databases/server.ts',
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'slow',
-          include: SLOW,
-          isolate: false,
-          globalSetup: 'test/databases/server.ts',
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'long',
-          include: [LONG, ...RANDOM],
-          env: { LONG: 'yes' },
-          testTimeout: 600_000,
-          globalSetup: 'test/databases/server.ts',
-        },
-      },
-    ],
+    projects: Object.entries(PROJECTS).map(([name, test]) => ({
+      extends: true,
+      test: { name, ...test },
+    })),
+    setupFiles: 'test/support/seed-setup.ts',
     // One core less than there are would leave half of a small machine idle.
     maxWorkers: '100%',
     // Concurrent tests start processes, most of which wait for each other for a while.

@@ -13,6 +13,9 @@ import {
   startPostgres,
 } from '../support/databases/postgres-process.ts';
 import { findPrograms } from '../support/databases/postgres-programs.ts';
+import { seededRandom } from '../support/seed.ts';
+
+const random = seededRandom();
 
 const programs = findPrograms();
 if (programs === undefined) {
@@ -175,7 +178,7 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
     let count = 0;
     const write = async () => {
       while (!isOver) {
-        const id = Math.floor(Math.random() * 50);
+        const id = Math.floor(random() * 50);
         const text = `insert into account values ($1, 1)
           on conflict (id) do update set n = account.n + 1`;
         await pool.query(text, [id]).then(

@@ -3,6 +3,9 @@ import { fromMysql2, fromPg, syncTables } from 'coxswain/databases';
 import { expect, test } from 'vitest';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
+import { seededRandom } from '../support/seed.ts';
+
+const random = seededRandom();
 
 const ROWS = 20;
 
@@ -25,10 +28,10 @@ test.skipIf(server === undefined || mariadb === undefined)(
       const connection = await pool.getConnection();
       for (let count = 0; count < 300; count++) {
         await connection.query('begin');
-        const id = 1 + Math.floor(Math.random() * ROWS);
+        const id = 1 + Math.floor(random() * ROWS);
         await connection.query('update counts set n = n + 1 where id = ?', [id]);
-        await connection.query('select sleep(?)', [Math.random() < 0.1 ? 0.01 : 0]);
-        await connection.query(Math.random() < 0.1 ? 'rollback' : 'commit');
+        await connection.query('select sleep(?)', [random() < 0.1 ? 0.01 : 0]);
+        await connection.query(random() < 0.1 ? 'rollback' : 'commit');
       }
       connection.release();
     };

@@ -4,9 +4,12 @@ import { fromSqlite, type SqliteDatabase, syncTables } from 'coxswain/databases'
 import { describe, expect, test } from 'vitest';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { createFolder, hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { seededRandom } from '../support/seed.ts';
+
+const random = seededRandom();
 
 const ROWS = 2000;
-const any = () => Math.floor(Math.random() * ROWS);
+const any = () => Math.floor(random() * ROWS);
 describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ open }) => {
   test('both files are equal in the end, although one transaction in seven fails', async () => {
     const folder = createFolder();
@@ -18,7 +21,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ open }) => {
     for (let id = 0; id < ROWS; id++) put.run(id, id, 0);
     let rate = 0;
     const mayFail = () => {
-      if (Math.random() < rate) throw new Error('the process has crashed');
+      if (random() < rate) throw new Error('the process has crashed');
     };
     const faulty = (database: SqliteDatabase): SqliteDatabase => ({
       ...database,

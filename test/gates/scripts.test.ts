@@ -48,20 +48,21 @@ describe('the scripts', () => {
     ]);
   });
 
-  it('leave only files that exist to the slow tests', () => {
-    const files = readFileSync(join(REPOSITORY, 'test/slow-files.txt'), 'utf8').trim().split('\n');
-    for (const file of files) expect(statSync(join(REPOSITORY, file)).isFile()).toBe(true);
+  it('give every simulation in test:sim its first seed, and no time budget', () => {
+    for (const command of listCommands('test:sim')) {
+      expect(command).toMatch(/^npm run -s sim\S* -- --from 0 --seeds \d+$/);
+    }
   });
 
   it('look for faults that no test knows in npm run search', () => {
     const slowdown = `\${SLOWDOWN:-1}`;
     const commands = [
-      `vitest run --project=long --shard=\${SHARD:-1/1}`,
+      `vitest run --project=long --project=random --shard=\${SHARD:-1/1}`,
       `npm run -s sim -- --seeds $((300 / ${slowdown}))`,
       `npm run -s sim:disk -- --seeds $((30 / ${slowdown}))`,
       `npm run -s sim:disk -- --authors --seeds $((24 / ${slowdown}))`,
       `npm run -s sim:sites -- --seeds $((150 / ${slowdown}))`,
-      'npm run -s sim:tables -- --from 0 --seeds 200 --budget 32',
+      'npm run -s sim:tables -- --seeds 200 --budget 32',
       `npm run -s mutants -- --rotate $((64 * ${slowdown})) --budget $((240 * ${slowdown}))`,
     ];
     expect(listCommands('search')).toEqual(commands);

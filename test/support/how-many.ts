@@ -1,6 +1,6 @@
-// How much a random test tries: a little in `npm test`, and more in `npm run search`.
+// How much a random test tries: a little in CI, and more in `npm run search`.
 
-/** The project `long` in vitest.config.ts runs the files that import this one a second time. */
+/** Name the test `*.random.*`, or the search does not run it. */
 export function howMany(quick: number, long: number): number {
   return process.env['LONG'] === undefined ? quick : long;
 }

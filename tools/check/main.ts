@@ -29,5 +29,6 @@ run('biome', 'ci', '.');
 run('tsc', '-p', 'tsconfig.dev.json', '--incremental', '--tsBuildInfoFile', cache);
 run('tsx', 'tools/tidy/main.ts');
 const tests = testsFor(changed, files);
-if (tests.length > 0) run('vitest', 'run', ...tests);
+// The project `random` would run some of these files a second time, with fresh seeds.
+if (tests.length > 0) run('vitest', 'run', '--project=!random', ...tests);
 else console.log('\nno changed file has tests of its own');

@@ -130,6 +130,10 @@ const TESTS = {
   shared: ['test/unit/cluster/shared-'],
 } as const;
 
+/** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
+const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow'];
+const LONG_PROJECTS = ['random', 'e2e', 'long'];
+
 export async function runLayer(
   layer: Layer,
   root: string,
@@ -211,7 +215,8 @@ async function runTests(
     ...paths,
     '--bail=1',
     '--no-cache',
-    ...(isLong ? ['--project=long'] : ['--project=!long', `--testTimeout=${testSeconds * 1000}`]),
+    ...(isLong ? LONG_PROJECTS : QUICK_PROJECTS).map((name) => `--project=${name}`),
+    ...(isLong ? [] : [`--testTimeout=${testSeconds * 1000}`]),
     ...without.map((file) => `--exclude=${relative(root, file)}`),
     '--passWithNoTests',
     '--reporter=json',

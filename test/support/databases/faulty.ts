@@ -1,6 +1,7 @@
 // A database whose connections break now and then: before a statement, or after it, when nobody
 // can tell whether it took effect. Each break is like a crash: nothing is kept in memory after it.
 import type { SqlDatabase } from 'coxswain/databases';
+import { seededRandom } from '../seed.ts';
 
 export interface Faults {
   /** How many connections have broken. */
@@ -12,9 +13,10 @@ export interface Faults {
 }
 
 export function withFaults(database: SqlDatabase, faults: Faults): SqlDatabase {
+  const random = seededRandom();
   const mayFail = () => {
     if (faults.left !== undefined) faults.left--;
-    if (Math.random() >= faults.rate && (faults.left ?? 1) > 0) return;
+    if (random() >= faults.rate && (faults.left ?? 1) > 0) return;
     faults.count++;
     throw new Error('the connection broke');
   };

@@ -5,9 +5,12 @@ import { parseLine, toPackedRows } from '../../src/databases/postgres/copied-row
 import { joinTexts, parseTexts } from '../../src/databases/shared/packed-rows.ts';
 import { NewRows } from '../../src/databases/sink/new-rows.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
+import { seededRandom } from '../support/seed.ts';
+
+const random = seededRandom();
 
 const PARTS = ['a', ' ', '\\', '"', ',', '{', '}', '\n', '\r', '\t', '\b', '\f', '\v', '😀', 'N'];
-const pick = () => PARTS[Math.floor(Math.random() * PARTS.length)] ?? '';
+const pick = () => PARTS[Math.floor(random() * PARTS.length)] ?? '';
 const fixed = [null, '', 'NULL', 'null', '\\N', '\\.', '{}', 'a"b', '\\"', '\\\\', '"'];
 const odd = Array.from({ length: 3000 }, (_, at) =>
   at < fixed.length ? (fixed[at] ?? null) : Array.from({ length: at % 7 }, pick).join(''),

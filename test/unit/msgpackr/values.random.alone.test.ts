@@ -17,7 +17,7 @@ const codec = msgpackr<Untyped>();
 const envelopes = msgpack();
 const again = (value) => codec.decode(Uint8Array.from(codec.encode(value)));
 const asInput = (value) => unwrap(envelopes.decode(envelopes.encode(wrap(value, 'value'))));
-const RUNS = { numRuns: howMany(400, 10_000), seed: 1 };
+const RUNS = { numRuns: howMany(400, 10_000) };
 
 const text = fc.oneof(
   fc.string({ unit: fc.constantFrom('a', 'é', '😀', '\uFEFF', '\uD800', '\uDC00', '\0') }),

@@ -86,7 +86,7 @@ test('no lease ends before its time has passed under leaders, however log time j
     pass(machine, leftMs - 1);
     expect(has(machine, lease)).toBe(true);
   });
-  await fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
 test('machine version 6 gives a lease its whole time again, and so does the upgrade', async () => {

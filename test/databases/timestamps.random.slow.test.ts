@@ -7,6 +7,9 @@ import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import { howMany } from '../support/how-many.ts';
+import { seededRandom } from '../support/seed.ts';
+
+const random = seededRandom();
 
 describe.skipIf(server === undefined)('syncTables with timestamps', () => {
   let pair: Pair;
@@ -87,12 +90,12 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
     await create('crowded');
     const sync = await pair.sync(['crowded'], { capture: 'timestamps', pollMs: 1 });
     // A transaction is open for longer than the second that the bound allows for, now and then.
-    const pauses = () => (Math.random() < howMany(0, 0.03) ? 1.5 : 0.01);
+    const pauses = () => (random() < howMany(0, 0.03) ? 1.5 : 0.01);
     const write = async () => {
       const client = await pair.from.connect();
       for (let at = 0; at < howMany(10, 300); at++) {
-        const first = Math.floor(Math.random() * 5000);
-        const rest = Math.random() < 0.2 ? `select pg_sleep(${pauses()});` : '';
+        const first = Math.floor(random() * 5000);
+        const rest = random() < 0.2 ? `select pg_sleep(${pauses()});` : '';
         await client.query(`begin; ${rest}
           insert into crowded select g, ${at} from generate_series(${first}, ${first + 99}) g
           on conflict (id) do update set v = excluded.v; ${rest} commit`);

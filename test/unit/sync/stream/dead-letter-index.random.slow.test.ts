@@ -37,5 +37,5 @@ test('the index follows dead letters that come and go, also as of earlier revisi
       }
     },
   );
-  await fc.assert(property, { numRuns: howMany(30, 300), seed: 1 });
+  await fc.assert(property, { numRuns: howMany(30, 300) });
 });

@@ -12,7 +12,7 @@ test('a diff contains both texts, also when they are too long to compare', () =>
     const diff = diffLines(before, after);
     expect([without('+', diff), without('-', diff)]).toEqual([before, after]);
   });
-  fc.assert(property, { seed: 1, examples: [[long('a'), long('b')]] });
+  fc.assert(property, { examples: [[long('a'), long('b')]] });
 });
 
 test('a diff marks only the lines that have changed', () => {
@@ -24,6 +24,6 @@ test('JSON is indented like JSON.stringify does it, and keeps long numbers', () 
   const property = fc.property(fc.jsonValue({ maxDepth: 4 }), (value) => {
     expect(jsonLines(JSON.stringify(value)).join('\n')).toBe(JSON.stringify(value, undefined, 2));
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
   expect(jsonLines('[1795292668348461057]')[1]).toBe('  1795292668348461057');
 });

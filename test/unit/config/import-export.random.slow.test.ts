@@ -212,7 +212,6 @@ describe('exportKeys', () => {
     ),
   );
   const runs = {
-    seed: Number(process.env['SEED'] ?? 1),
     numRuns: Number(process.env['RUNS'] ?? 60),
   };
   let count = 0;

@@ -11,7 +11,7 @@ test('JsonWriter writes what canonicalJson does, for random values', () => {
   const strings = ['binary', 'binary-ascii'] as const;
   const values = fc.oneof(...strings.map((stringUnit) => fc.jsonValue({ stringUnit })));
   const property = fc.property(values, (value) => written(value) === canonicalJson(value));
-  fc.assert(property, { numRuns: 500, seed: 1 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test.each<[string, unknown]>([

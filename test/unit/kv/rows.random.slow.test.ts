@@ -68,7 +68,7 @@ test('a version comes back from its row with every field, and with the same kind
     const brief = ({ content, ...rest }) => [rest, content?.constructor, content?.join()];
     expect(read.map(brief)).toStrictEqual(versions.map(brief));
   });
-  fc.assert(property, { numRuns: 30, seed: 1 });
+  fc.assert(property, { numRuns: 30 });
 });
 
 test('the longest name, content and checksum fit into one row', () => {

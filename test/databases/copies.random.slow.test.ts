@@ -6,10 +6,13 @@ import { type Faults, withFaults } from '../support/databases/faulty.ts';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import { howMany } from '../support/how-many.ts';
+import { seededRandom } from '../support/seed.ts';
+
+const random = seededRandom();
 
 const ROWS = howMany(1000, 10_000);
 const TRANSACTIONS = howMany(30, 1000);
-const key = () => 1 + Math.floor(Math.random() * ROWS);
+const key = () => 1 + Math.floor(random() * ROWS);
 
 /** Each transaction changes a few rows, and some are open for a while. */
 async function write(pool: pg.Pool, transactions: number): Promise<void> {
@@ -17,7 +20,7 @@ async function write(pool: pg.Pool, transactions: number): Promise<void> {
   for (let at = 0; at < transactions; at++) {
     await client.query('begin');
     for (let changes = 0; changes < 1 + (at % 3); changes++) {
-      const kind = Math.random();
+      const kind = random();
       if (kind < 0.6) {
         await client.query("update busy set v = nextval('versions') where id = $1", [key()]);
       } else if (kind < 0.8) {
