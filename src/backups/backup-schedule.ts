@@ -25,6 +25,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import type { Metric, MetricSource, Reading, Readings } from '../monitor/index.ts';
 import { backupName, type NamedBackup, parseBackupName } from './backup-name.ts';
 import type { BackupStore } from './backup-store.ts';
@@ -124,7 +125,7 @@ class Schedule implements BackupSchedule {
   async run(until: { readonly signal: AbortSignal }): Promise<void> {
     checkArgument('run: signal', until?.signal, SIGNAL);
     if (this.#isRunning) {
-      throw new CoxswainError('ERR_INVALID_OPTION', 'run: this schedule is running already');
+      throw invalidArgument('run: this schedule is running already');
     }
     const { signal } = until;
     const { everyMs } = this.#options;

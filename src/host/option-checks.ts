@@ -1,8 +1,14 @@
-// Checks that many options need. Each error names the option, its value and what is accepted.
+// Checks for nested options, whose errors show a refused list or object with its contents. That
+// needs `node:util`, which `lib/check-arguments.ts` may not import. The wording is the same.
 import { inspect } from 'node:util';
 import type { Member } from '../contracts/index.ts';
 import type { CoxswainError } from '../errors.ts';
-import { isPlainObject, withoutCredentials } from '../lib/check-arguments.ts';
+import {
+  isObject,
+  isPlainObject,
+  withMethods,
+  withoutCredentials,
+} from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** An error shows at most this many characters of the refused value. */
@@ -37,7 +43,7 @@ function withoutSecrets(value: unknown, depth: number): unknown {
 }
 
 export function checkObject(name: string, value: unknown): void {
-  if (typeof value !== 'object' || value === null) throw invalidOption(name, value, 'an object');
+  if (!isObject(value)) throw invalidOption(name, value, 'an object');
 }
 
 export function checkText(name: string, value: unknown, maxBytes: number): void {
@@ -58,12 +64,8 @@ export function checkBoolean(name: string, value: unknown): void {
 
 export function checkFunctions(name: string, value: unknown, methods: readonly string[]): void {
   checkObject(name, value);
-  const missing = methods.filter(
-    (method) => typeof Reflect.get(value as object, method) !== 'function',
-  );
-  if (missing.length > 0) {
-    throw invalidOption(name, value, `an object with the methods ${methods.join(', ')}`);
-  }
+  const { accepted, accepts } = withMethods(...methods);
+  if (!accepts(value)) throw invalidOption(name, value, accepted);
 }
 
 /** Throws ERR_INVALID_OPTION unless `member` is an { id, address }. */

@@ -1,7 +1,7 @@
 // Notices a state machine that is given to two running members. Each member would apply every
 // command to it, so each command would count twice.
 import type { Cancel } from '../contracts/index.ts';
-import { CoxswainError } from '../errors.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 
 const MEMBERS = new WeakMap<object, Set<{ readonly id: string }>>();
 const EXCLUSIVE = new WeakMap<object, string>();
@@ -33,7 +33,7 @@ export function claimMachine(machine: object, id: string, warn: (message: string
       'each command would be applied to it twice. Create one for each member';
     if (name === undefined) continue;
     const message = `${shared}, as in stateMachine: () => ${name}.create()`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    throw invalidArgument(message);
   }
   if (shared !== undefined) warn(shared);
   const member = { id };

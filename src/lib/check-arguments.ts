@@ -84,8 +84,12 @@ export function oneOf(...choices: readonly string[]): Rule {
  * Throws ERR_INVALID_OPTION, which names the call, the argument, its value and what is accepted.
  */
 export function checkArgument(name: string, value: unknown, { accepted, accepts }: Rule): void {
-  if (accepts(value)) return;
-  throw invalidArgument(`${name} is ${textOf(value)}; accepted: ${accepted}`);
+  if (!accepts(value)) throw wrongArgument(name, value, accepted);
+}
+
+/** The error of `checkArgument`, for a check that has no rule. */
+export function wrongArgument(name: string, value: unknown, accepted: string): CoxswainError {
+  return invalidArgument(`${name} is ${textOf(value)}; accepted: ${accepted}`);
 }
 
 /**

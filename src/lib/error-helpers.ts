@@ -14,3 +14,20 @@ export function wasClosed(what: string): CoxswainError {
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
+
+export function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+/**
+ * Describes the failure of a connection in one line. When a host name has several addresses, the
+ * error is a list of errors, and its own message is empty.
+ */
+export function reasonOf(cause: unknown): string {
+  if (typeof cause !== 'object' || cause === null) return String(cause);
+  const { code, errors, message, name } = cause as Partial<AggregateError & { code: unknown }>;
+  if (message) return message;
+  if (Array.isArray(errors) && errors.length > 0)
+    return [...new Set(errors.map(reasonOf))].join(', ');
+  return String(code ?? name ?? cause);
+}

@@ -9,6 +9,7 @@ import {
   systemClock,
 } from '../host/index.ts';
 import { checkKnown, MAX_TIMER_MS } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import {
   type Limits,
   type NodeStatus,
@@ -337,5 +338,5 @@ function leadsIn({ role, term }: NodeStatus, highest: number): boolean {
 
 function invalidMember(id: MemberId, accepted: string): CoxswainError {
   const message = `member is ${JSON.stringify(id)}; accepted: one ${accepted}`;
-  return new CoxswainError('ERR_INVALID_OPTION', message);
+  return invalidArgument(message);
 }

@@ -47,7 +47,7 @@ export {
 export { checkMachine } from './options/check-machine.ts';
 export type { OptionChanges } from './options/configuring.ts';
 export {
-  checkOptions as checkNodeOptions,
+  checkNodeOptions,
   defaultLimits,
   type LeaseOptions,
   type Limits,

@@ -36,7 +36,7 @@ import type { NodeStatus } from './observe/status.ts';
 import { checkChange } from './options/change-checks.ts';
 import type { OptionChanges } from './options/configuring.ts';
 import { checkConsistency } from './options/consistency-checks.ts';
-import { type CheckedOptions, checkOptions, type RaftNodeOptions } from './options/options.ts';
+import { type CheckedOptions, checkNodeOptions, type RaftNodeOptions } from './options/options.ts';
 import type { Successor } from './requests/handover-call.ts';
 import type { LeaderWork } from './requests/leaderships.ts';
 import type { Wait } from './requests/requests.ts';
@@ -156,7 +156,7 @@ export class RaftNode<C, R, Q = never, A = never>
   static async open<C, R, Q, A>(
     options: RaftNodeOptions<C, R, Q, A>,
   ): Promise<RaftNode<C, R, Q, A>> {
-    const checked = checkOptions(options);
+    const checked = checkNodeOptions(options);
     const warn = (message: string) => new HostMistakes(checked.logger).warn('machine', message);
     const release = claimMachine(options.stateMachine, checked.id, warn);
     try {

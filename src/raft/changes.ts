@@ -1,6 +1,7 @@
 // Computes the next configuration from a change, and checks that the step is safe (§6; thesis
 // §4.3). When a leader may make a change is in reconfiguring.ts.
-import { CoxswainError } from '../errors.ts';
+import type { CoxswainError } from '../errors.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import {
   type Configuration,
   createConfiguration,
@@ -67,7 +68,7 @@ export function changed(config: Configuration, change: MembersChange): Configura
   }
   if (target.voters.size === 0) {
     const message = 'changeMembers: no voter would be left; accepted: a change that keeps one';
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    throw invalidArgument(message);
   }
   return transition(config, target);
 }
@@ -189,5 +190,5 @@ function refused(
   const names = [...among].join(', ');
   const choice = names === '' ? accepted : `${accepted}, of ${names}`;
   const message = `${what} is ${JSON.stringify(id)}; accepted: ${choice}`;
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(message);
 }

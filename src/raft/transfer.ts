@@ -1,6 +1,7 @@
 // Leadership transfer (thesis §3.10): the leader takes no more proposals, waits until the target
 // holds its whole log, and tells it to campaign at once.
-import { CoxswainError } from '../errors.ts';
+
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { isVoter, otherVoters } from './configuration.ts';
 import type { Transfer } from './events.ts';
 import type { MemberId } from './member-id.ts';
@@ -21,7 +22,7 @@ export function planTransfer(state: RaftState, to: MemberId | undefined): Member
   if (chosen !== undefined && others.includes(chosen)) return chosen;
   const accepted = others.length === 0 ? 'nobody: it is the only voter' : others.join(', ');
   const message = `transferLeadership: to is ${JSON.stringify(to)}; accepted: ${accepted}`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(message);
 }
 
 /** A second call replaces the first. */

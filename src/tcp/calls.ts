@@ -3,12 +3,12 @@
 import type { Socket } from 'node:net';
 import type { MemberId, Peer } from '../contracts/index.ts';
 import { parseAddress } from '../host/index.ts';
+import { reasonOf } from '../lib/error-helpers.ts';
 import { type CallParts, OutgoingCall } from './call.ts';
 import { Connection } from './connection.ts';
 import { Gate } from './gate.ts';
 import { placesOf } from './link.ts';
 import type { TcpSettings } from './options.ts';
-import { reasonOf } from './reason.ts';
 import { closeWith, lost, type Secured } from './security.ts';
 
 export interface CallsParts extends Pick<CallParts, 'linkOf' | 'lost' | 'receive' | 'self'> {

@@ -3,6 +3,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { connect, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import type { MemberId } from '../contracts/index.ts';
+import { messageOf } from '../lib/error-helpers.ts';
 import { ready, type Secured, type Security } from './security.ts';
 import { acceptTls } from './tls-server.ts';
 
@@ -66,7 +67,7 @@ function refusalOf(socket: TLSSocket, id: MemberId, isMember: MemberCheck): stri
     // Only true counts. An async `isMember` returns a promise, which would let everybody in.
     return isMember(id, certificate) === true ? undefined : `its certificate does not name ${id}`;
   } catch (cause) {
-    return `its certificate could not be checked: ${(cause as Error).message}`;
+    return `its certificate could not be checked: ${messageOf(cause)}`;
   }
 }
 

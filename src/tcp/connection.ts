@@ -6,6 +6,7 @@ import type { Cancel, Clock, Lane, MemberId } from '../contracts/index.ts';
 import { MessageReader } from '../encoding/framing/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { frameError } from '../lib/bytes.ts';
+import { reasonOf } from '../lib/error-helpers.ts';
 import { FrameWriter } from './frame-writer.ts';
 import {
   decodeHello,
@@ -19,7 +20,6 @@ import {
   printable,
   type TcpMessageKind,
 } from './messages.ts';
-import { reasonOf } from './reason.ts';
 
 export interface ConnectionSettings {
   readonly clock: Clock;

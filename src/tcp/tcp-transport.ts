@@ -11,11 +11,11 @@ import type {
 } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { type Address, invalidOption, parseAddress } from '../host/index.ts';
+import { reasonOf } from '../lib/error-helpers.ts';
 import { isRefusalOfNamesake } from './call.ts';
 import { Calls, PLAIN_HOSTS } from './calls.ts';
 import { type PeerStatus, TcpLink } from './link.ts';
 import { checkTcpOptions, type TcpSettings, type TcpTransportOptions } from './options.ts';
-import { reasonOf } from './reason.ts';
 import { lost, NOT_SHOWN } from './security.ts';
 
 /** What exists between `open` and `close`. */

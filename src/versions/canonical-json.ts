@@ -1,8 +1,9 @@
 // Canonical JSON (RFC 8785). Equal values give equal text and bytes, whatever the order of their
 // keys, so checksums of them can be compared.
-import { CoxswainError } from '../errors.ts';
+import type { CoxswainError } from '../errors.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** A value that JSON can hold. */
 export type JsonValue =
@@ -97,5 +98,5 @@ function kindOf(value: unknown): string {
 
 function refused(what: string): CoxswainError {
   const message = `${what}; accepted: values that JSON can hold`;
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(message);
 }

@@ -1,6 +1,6 @@
 // Version vectors: which writes of which site are known. A site numbers its own writes without a
 // gap, so one number for each site is enough.
-import { CoxswainError } from '../errors.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 
 /**
  * `name@epoch`. A site that was restored from a backup gets a new epoch, so its dots are new, too.
@@ -36,7 +36,7 @@ export function createSiteId(name: string, epoch: string): SiteId {
   const site = `${name}@${epoch}`;
   if (isSiteId(site)) return site;
   const message = `the id of a site is '${site}'; accepted: name@epoch, 1 to 60 characters each`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(message);
 }
 
 /** The part of a site's id that stays the same when its epoch changes. */

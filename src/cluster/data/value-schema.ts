@@ -16,6 +16,7 @@ import {
   withDeadline,
 } from '../../host/index.ts';
 import type { KvVersion, ValueCodec } from '../../kv/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 
 /** It is a promise only if the schema is asynchronous. */
 export type MaybeAsync<T> = T | Promise<T>;
@@ -69,7 +70,7 @@ export class ValueSchema<In, Out> {
     const subject = `version ${version.version} of ${this.#namespace}/${key} fails the schema`;
     const passed = (output: Out) => ({ ...version, content: output });
     const failed = (cause: unknown) => {
-      const error = new CoxswainError('ERR_VERSION_RECORD', (cause as Error).message, { cause });
+      const error = new CoxswainError('ERR_VERSION_RECORD', messageOf(cause), { cause });
       return { ...version, content: undefined, error };
     };
     const checked = attempt(() => this.readValue(subject, content));

@@ -1,6 +1,5 @@
 // Calls the factories in the option `machines`, and refuses the machines that cannot share a log.
 
-import { CoxswainError } from '../../errors.ts';
 import { invalidOption, SCHEMA } from '../../host/index.ts';
 import { isObject, withMethods } from '../../lib/check-arguments.ts';
 import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
@@ -42,7 +41,7 @@ async function productOf(name: string, factory: MachineFactory): Promise<unknown
     return await factory();
   } catch (cause) {
     const message = `the factory in machines.${name} threw: ${messageOf(cause)}`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied', cause });
+    throw invalidArgument(message, cause);
   }
 }
 

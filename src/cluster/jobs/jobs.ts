@@ -11,6 +11,7 @@ import {
   type Rules,
   TEXT,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { type GrantFeed, Locks } from '../../services/index.ts';
 import type { Backend } from '../backend.ts';
 import { Job, type JobWork } from './job.ts';
@@ -93,7 +94,7 @@ export class Jobs {
       if (inEachSite || peers.length === 0) return true;
       const choice = `pass { site: '${own}' } to run it in one, or { inEachSite: true }`;
       const message = `every: with peers, each site would run the job '${name}': ${choice}`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+      throw invalidArgument(message);
     }
     if (inEachSite) throw invalidOption('every: site', site, 'none, together with inEachSite');
     if (site === own || peers.includes(site)) return site === own;

@@ -2,6 +2,7 @@
 // which come with Node.js, and so may differ between processes.
 import { Cron } from 'croner';
 import { invalidOption } from '../../host/index.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 
 /** Times are in ms since 1970. */
 export interface JobSchedule {
@@ -53,7 +54,7 @@ function cronSchedule(pattern: string, timezone: string, nowMs: number): JobSche
     // By croner's default, a list of hours is skipped or doubled when the clocks change.
     cron = new Cron(pattern, { timezone, fixedTimeRule: 'no-wildcard' });
   } catch (error) {
-    throw refused(pattern, (error as Error).message);
+    throw refused(pattern, messageOf(error));
   }
   const next = (ms: number) => cron.nextRun(new Date(ms))?.getTime() ?? Number.POSITIVE_INFINITY;
   if (cron.getOnce() !== null) throw refused(pattern, 'for a single run, use locks.once');

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { diskError, diskSystem, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
@@ -36,7 +37,7 @@ export async function listenForHttp(
   try {
     await once(server.listen(http), 'listening');
   } catch (cause) {
-    const text = `could not listen at ${http.host}:${http.port}: ${(cause as Error).message}`;
+    const text = `could not listen at ${http.host}:${http.port}: ${messageOf(cause)}`;
     throw portError(`${text}. Stop the process that has this port, or change http`, cause);
   }
   return server.on('error', (err) => logger.error({ err }, 'the HTTP server failed'));

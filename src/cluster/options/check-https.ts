@@ -1,6 +1,6 @@
 // Checks the option `https`.
 import { createSecureContext } from 'node:tls';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 import type { ClusterOptions, ServerCertificate } from './options.ts';
 
 /** Returns a function that reads the current certificate. Both throw ERR_INVALID_OPTION. */
@@ -18,9 +18,7 @@ export function checkHttps({ http, https }: ClusterOptions): (() => ServerCertif
       return { cert, key };
     } catch (error) {
       const accepted = 'a certificate and its private key, as the contents of PEM files';
-      throw invalidArgument(
-        `https cannot be used: ${(error as Error).message}; accepted: ${accepted}`,
-      );
+      throw invalidArgument(`https cannot be used: ${messageOf(error)}; accepted: ${accepted}`);
     }
   };
   read();

@@ -5,7 +5,6 @@
 import { resolve } from 'node:path';
 import { createClient } from '../../client/index.ts';
 import type { Clock, Logger, WaitOptions } from '../../contracts/index.ts';
-import type { CoxswainError } from '../../errors.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import { wasClosed } from '../../lib/error-helpers.ts';
@@ -135,20 +134,20 @@ export class SharedBackend implements Backend {
     succession.isClosing = true;
     this.#handler.beginClosing();
     // A member that has not become ready by now must not keep the host's requests waiting.
-    if (!succession.wasPrepared) this.#endCalls(closed());
+    if (!succession.wasPrepared) this.#endCalls(wasClosed('the cluster'));
     else if (succession.held !== undefined) void this.#closePortIfAlone();
   }
 
   async close(): Promise<void> {
     this.beginClosing();
-    const deadline = { clock: systemClock, ms: LOCKS_GRACE_MS, late: closed };
+    const deadline = { clock: systemClock, ms: LOCKS_GRACE_MS, late: () => wasClosed('the cluster') };
     const releasing = () => this.#client.feed.beginClosing();
     // A lock that is not released expires.
     await withDeadline({ ...deadline, closing: this.#ending.signal }, releasing).catch(() => {});
     await this.#client.close();
     await this.#succession.stop();
     await this.#running;
-    this.#succession.waits.close(closed());
+    this.#succession.waits.close(wasClosed('the cluster'));
     await closeServer(this.#server);
     await this.#sockets.close();
     this.#isLive = false;
@@ -195,8 +194,4 @@ export class SharedBackend implements Backend {
     this.#succession.waits.look();
     void this.#client.close();
   }
-}
-
-function closed(): CoxswainError {
-  return wasClosed('the cluster');
 }

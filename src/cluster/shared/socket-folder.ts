@@ -26,7 +26,7 @@ import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { diskError, diskSystem, type FolderLock, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 
 const SUBFOLDER = 'processes';
 const HOLDER = 'holder';
@@ -90,7 +90,7 @@ export class SocketFolder {
       await rename(join(this.#path, early), join(this.#path, this.name));
     } catch (cause) {
       const message =
-        `could not listen at a socket in ${this.#path}: ${(cause as Error).message}. ` +
+        `could not listen at a socket in ${this.#path}: ${messageOf(cause)}. ` +
         'The option shared needs a local disk';
       throw new CoxswainError('ERR_TRANSPORT', message, { cause });
     }

@@ -2,7 +2,7 @@
 import type { ColumnValue } from '../../contracts/index.ts';
 import { systemClock } from '../../host/index.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
-import { messageOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import type {
   SqlConnection,
   SqlDatabase,
@@ -171,7 +171,7 @@ class MysqlConnection implements SqlConnection {
     } catch (error) {
       const state: unknown = Reflect.get(Object(error), 'sqlState');
       // The driver has names of its own in `code`; this folder expects the standard's.
-      throw Object.assign(new Error(messageOf(error), { cause: error }), { code: state });
+      throw Object.assign(new Error(reasonOf(error), { cause: error }), { code: state });
     }
   }
 

@@ -1,5 +1,7 @@
 // MariaDB and MySQL as the target of `SqlSink`.
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+
+import { reasonOf } from '../../lib/error-helpers.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
@@ -26,7 +28,7 @@ const TRANSIENT = [1203, 1226, 1461];
 function blameMysql(error: unknown): WriteFault | undefined {
   const [code, number = 0] = [sqlStateOf(error), errorNumberOf(error)];
   if (code === undefined || TRANSIENT.includes(number)) return undefined;
-  const message = messageOf(error);
+  const message = reasonOf(error);
   if (UNIQUE.includes(number)) return { kind: 'unique', code, message };
   if (REFERENCE.includes(number)) return { kind: 'reference', code, message };
   // Warnings become errors of the class 01.

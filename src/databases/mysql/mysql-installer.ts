@@ -2,8 +2,8 @@
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { messageOf } from '../shared/database-error.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { errorNumberOf } from './from-mysql2.ts';
@@ -166,7 +166,7 @@ export class MysqlInstaller {
       if (errorNumberOf(error) === undefined) throw error;
       const fact = 'outdated triggers remain until the next start';
       const risk = 'with them, renaming a key column may make writes fail';
-      logger.warn({}, `${database.label}: ${fact}; ${risk}: ${messageOf(error)}`);
+      logger.warn({}, `${database.label}: ${fact}; ${risk}: ${reasonOf(error)}`);
     }
     return undefined;
   }

@@ -1,6 +1,7 @@
 // Reads the present rows of a table of MariaDB or MySQL, by key or page by page.
 import type { Change, ColumnValue, PageQuery, Row } from '../../contracts/index.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import { deleteOf, findInAnySpelling, type KeyTuple, putOf } from '../shared/key-spellings.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
@@ -141,7 +142,7 @@ async function readAround(
     if (keys.length === 1) {
       const row = deleteOf(reading.table.shape, first);
       // The target keeps such a row, and a sweep has nothing to list.
-      if (!reading.isMissing) reading.unreadable.add(row, `${sqlStateOf(error)}`, messageOf(error));
+      if (!reading.isMissing) reading.unreadable.add(row, `${sqlStateOf(error)}`, reasonOf(error));
       return [];
     }
   }

@@ -3,7 +3,8 @@
 
 import type { ColumnValue, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import { filterCondition } from '../shared/row-filter.ts';
 import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
@@ -179,6 +180,6 @@ async function checkReading(
     // An aggregate, collations that do not match, and a parameter have no class of their own.
     const isWrong = /^(21|22|42)/.test(sqlStateOf(error) ?? '');
     if (!isWrong && ![1111, 1210, 1267, 1525, 1835].includes(number)) throw error;
-    throw refuse(`cannot be read; correct its option where: ${messageOf(error)}`);
+    throw refuse(`cannot be read; correct its option where: ${reasonOf(error)}`);
   }
 }

@@ -1,6 +1,7 @@
 // Removes the readers of streams that are not coming back. In MariaDB and MySQL, each reader has
 // triggers of its own, so an abandoned one adds a change record to every write of the application.
-import { messageOf } from '../shared/database-error.ts';
+
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import type { SqlRows } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
@@ -68,7 +69,7 @@ export class OtherReaders {
       this.#stuck.add(id);
       const fact = `the triggers of the abandoned stream "${stream}" cannot be dropped yet`;
       const plan = 'their change records are discarded meanwhile';
-      logger.warn({ stream }, `${database.label}: ${fact}; ${plan}: ${messageOf(error)}`);
+      logger.warn({ stream }, `${database.label}: ${fact}; ${plan}: ${reasonOf(error)}`);
     }
   }
 }

@@ -3,8 +3,8 @@
 import type { RejectedRow, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, Wakeup, whenAborted } from '../../host/index.ts';
+import { invalidArgument, reasonOf, wasClosed } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { messageOf } from '../shared/database-error.ts';
 import type { AllTables, TableMapping } from '../shared/table-options.ts';
 import {
   CUT_OVER_RULES,
@@ -146,10 +146,7 @@ export class TableSync implements AsyncDisposable {
     try {
       await source.watch?.(() => this.#idle.wake(), signal);
     } catch (error) {
-      logger.warn(
-        { stream },
-        `notifications are unavailable; polling instead: ${messageOf(error)}`,
-      );
+      logger.warn({ stream }, `notifications are unavailable; polling instead: ${reasonOf(error)}`);
     }
   }
 
@@ -224,7 +221,7 @@ export class TableSync implements AsyncDisposable {
     const known =
       error instanceof CoxswainError
         ? error
-        : new CoxswainError('ERR_INVARIANT', messageOf(error), { cause: error });
+        : new CoxswainError('ERR_INVARIANT', reasonOf(error), { cause: error });
     const { code, message } = known;
     const isFinal = FINAL.includes(code);
     this.#status.fail(isFinal ? 'stopped' : 'retrying', code, message);
@@ -342,7 +339,7 @@ export class TableSync implements AsyncDisposable {
     const { clock, firstPhase, probes, sink, source, tables } = this.#parts;
     if (sink.findDifferent === undefined) {
       const message = `${call}: the target cannot be compared: its sink has no findDifferent`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message);
+      throw invalidArgument(message);
     }
     // A table may have just been corrected.
     this.#reopening = { atMs: 0, count: 0 };
@@ -373,7 +370,7 @@ export class TableSync implements AsyncDisposable {
     signal: AbortSignal,
     isStrict = false,
   ): Promise<T> {
-    if (this.#closing.signal.aborted) return Promise.reject(closed());
+    if (this.#closing.signal.aborted) return Promise.reject(wasClosed('the replication'));
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
     return this.#requests.add(work, signal, isStrict);
   }
@@ -426,16 +423,12 @@ export class TableSync implements AsyncDisposable {
 
   /** Ends the replication. It resumes from its cursor when it is started again. */
   async close(): Promise<void> {
-    this.#closing.abort(closed());
-    this.#requests.rejectAll(closed());
+    this.#closing.abort(wasClosed('the replication'));
+    this.#requests.rejectAll(wasClosed('the replication'));
     await this.#running;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-function closed(): CoxswainError {
-  return new CoxswainError('ERR_CLOSED', 'the replication was closed');
 }

@@ -3,8 +3,9 @@
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { list, SCHEMA } from '../shared/sql-text.ts';
 import { inTransaction } from '../shared/transaction.ts';
@@ -281,7 +282,7 @@ export class CaptureInstaller {
     } catch (error) {
       signal.throwIfAborted();
       const fact = `the triggers on ${tables.join(', ')} remain until uninstall()`;
-      this.#warn(`${fact}: ${messageOf(error)}`);
+      this.#warn(`${fact}: ${reasonOf(error)}`);
     }
   }
 

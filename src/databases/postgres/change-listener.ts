@@ -5,8 +5,8 @@ import { randomUUID } from 'node:crypto';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, whenAborted } from '../../host/index.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { messageOf } from '../shared/database-error.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
 import { CHANNEL } from './trigger-ddl.ts';
@@ -39,7 +39,7 @@ export class ChangeListener {
       try {
         await withConnection(database, signal, (each) => this.#listen(each, wake, signal));
       } catch (error) {
-        if (!signal.aborted) this.#warn(messageOf(error));
+        if (!signal.aborted) this.#warn(reasonOf(error));
       }
       const delayMs = retryDelayMs(++this.#failures, RETRY, Math.random());
       await pause(clock, delayMs, signal);

@@ -1,6 +1,8 @@
 // Classifies PostgreSQL's errors by their SQLSTATE: caused by a row, by a table, or transient.
 // https://www.postgresql.org/docs/current/errcodes-appendix.html
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+
+import { reasonOf } from '../../lib/error-helpers.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import type { WriteFault } from '../sink/dialect.ts';
 
 /** Errors of the connection, the transaction or the server, and those of Node.js, such as EPIPE. */
@@ -14,5 +16,5 @@ export function faultOf(code: string, message: string): WriteFault {
 
 export function blamePostgres(error: unknown): WriteFault | undefined {
   const code = sqlStateOf(error);
-  return code === undefined || TRANSIENT.test(code) ? undefined : faultOf(code, messageOf(error));
+  return code === undefined || TRANSIENT.test(code) ? undefined : faultOf(code, reasonOf(error));
 }

@@ -1,6 +1,7 @@
 // Reads the present rows of a PostgreSQL table, by key or page by page.
 import type { Change, PageQuery, Row } from '../../contracts/index.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import {
   deleteOf,
   type KeyTuple,
@@ -120,7 +121,7 @@ export async function readAround(
   const cast = await attempt(connection, () => connection.query(`select ${casts}`, first));
   const gone = deleteOf(table.shape, first);
   if ('error' in cast) return isRecorded ? [] : [gone];
-  const message = messageOf(read.error);
+  const message = reasonOf(read.error);
   const tooLong = TOO_LONG.exec(message)?.[1];
   // The target keeps such a row, and a sweep has nothing to list.
   if (reading.isMissing) return [];

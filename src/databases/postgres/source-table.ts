@@ -1,7 +1,8 @@
 // Describes a table of a source in PostgreSQL, and refuses one that cannot be followed.
 import type { TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import { filterCondition } from '../shared/row-filter.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { list, quoteName, quoteText } from '../shared/sql-text.ts';
@@ -164,6 +165,6 @@ async function checkCondition(
   } catch (error) {
     if (!/^(08P01|0A|22|3F|42)/.test(sqlStateOf(error) ?? '')) throw error;
     await connection.query('rollback to savepoint condition');
-    throw wrong(messageOf(error));
+    throw wrong(reasonOf(error));
   }
 }

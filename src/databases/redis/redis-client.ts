@@ -1,7 +1,7 @@
 // The part of a Redis client that the sink and the source use, and the names of their keys.
 import { CoxswainError } from '../../errors.ts';
 import { systemClock, withDeadline } from '../../host/index.ts';
-import { messageOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 
 /** A client of the package `ioredis`. */
 export interface RedisClient {
@@ -48,7 +48,7 @@ export function callRedis(
     try {
       return await redis.call(command, ...values);
     } catch (error) {
-      const message = `Redis: ${messageOf(error)}`;
+      const message = `Redis: ${reasonOf(error)}`;
       const retryable = !/WRONGTYPE|NOAUTH|NOPERM|unknown command/i.test(message);
       throw new CoxswainError('ERR_DATABASE', message, { retryable, cause: error });
     }

@@ -16,9 +16,9 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { asError, reasonOf } from '../../lib/error-helpers.ts';
 import type { TableSync } from '../pipeline/table-sync.ts';
 import type { PgClient } from '../postgres/from-pg.ts';
-import { messageOf } from '../shared/database-error.ts';
 import type { HostPool, HostWork } from './host-transaction.ts';
 import { ServerLink } from './server-link.ts';
 
@@ -237,7 +237,7 @@ async function readFrom<Client extends PgClient, T>(
       await server.undo(client);
     }
   } catch (error) {
-    return { error: error instanceof Error ? error : new Error(String(error)) };
+    return { error: asError(error) };
   }
 }
 
@@ -255,6 +255,6 @@ function rowsOf(value: unknown): unknown {
 }
 
 function refuse(reason: unknown): never {
-  const message = typeof reason === 'string' ? reason : messageOf(reason);
+  const message = typeof reason === 'string' ? reason : reasonOf(reason);
   throw new CoxswainError('ERR_DATABASE', message, { outcome: 'not-applied', retryable: true });
 }

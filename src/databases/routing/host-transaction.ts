@@ -1,8 +1,9 @@
 // Runs the application's work in a transaction, on a connection from its own driver, and reports
 // whether the transaction was committed.
 import { CoxswainError } from '../../errors.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import type { PgClient, PgQuery, PgResult } from '../postgres/from-pg.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 
 /**
  * A `pg.Pool`. Its `connect` has two signatures, and TypeScript only infers the type of its clients
@@ -45,7 +46,7 @@ export async function commit(
   after: string,
 ): Promise<readonly unknown[]> {
   const results = await runStatements(client, `commit; ${after}`).catch((error: unknown) => {
-    throw new CoxswainError('ERR_DATABASE', `${label}: not committed: ${messageOf(error)}`, {
+    throw new CoxswainError('ERR_DATABASE', `${label}: not committed: ${reasonOf(error)}`, {
       outcome: isRefusal(error) ? 'not-applied' : 'unknown',
       retryable: /^40(?!003)/.test(sqlStateOf(error) ?? ''),
       cause: error,

@@ -17,6 +17,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import type { PgClient } from '../postgres/from-pg.ts';
 import {
   includes,
@@ -26,7 +27,7 @@ import {
   type WalPosition,
   writeToken,
 } from '../postgres/wal-position.ts';
-import { messageOf, sqlStateOf } from '../shared/database-error.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import type { HostPool, HostWork } from './host-transaction.ts';
 import { type FoundServer, ServerLink } from './server-link.ts';
 import { WalSamples } from './wal-samples.ts';
@@ -165,7 +166,7 @@ export class ReadWriteRouter<Client extends PgClient> {
         if (client !== undefined) return { client, server };
         reason = `${server.label}: it is read-only`;
       } catch (error) {
-        reason = messageOf(error);
+        reason = reasonOf(error);
       }
       if (this.#primary === server) this.#primary = undefined;
     }
@@ -244,7 +245,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     work: HostWork<Client, T>,
   ): Promise<{ readonly value: T; readonly state: ServerState } | string> {
     const askedAt = this.#clock.now();
-    const opened = await server.beginReading(server === this.#primary).catch(messageOf);
+    const opened = await server.beginReading(server === this.#primary).catch(reasonOf);
     if (typeof opened === 'string') return opened;
     const { client, state } = opened;
     if (!this.#canServe(state, needs)) {
@@ -261,7 +262,7 @@ export class ReadWriteRouter<Client extends PgClient> {
       // A standby cancels a query that reads rows which the primary has removed since.
       const isCancelled = !state.isPrimary && sqlStateOf(error) === '40001';
       if (isConnected && !isCancelled) throw error;
-      return `${server.label}: ${messageOf(error)}`;
+      return `${server.label}: ${reasonOf(error)}`;
     }
   }
 
@@ -295,7 +296,7 @@ export class ReadWriteRouter<Client extends PgClient> {
     const reasons: string[] = [];
     const found: (FoundServer & { readonly server: ServerLink<Client> })[] = [];
     const query = async (server: ServerLink<Client>) => {
-      const result = await server.find().catch(messageOf);
+      const result = await server.find().catch(reasonOf);
       if (typeof result === 'string') reasons.push(result);
       else found.push({ ...result, server });
     };

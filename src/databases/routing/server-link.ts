@@ -1,9 +1,9 @@
 // One server of a `ReadWriteRouter`. It acquires connections from the server's pool, and learns
 // from each whether the server is currently a primary or a standby.
 import type { Cancel, Clock } from '../../contracts/index.ts';
+import { asError, reasonOf } from '../../lib/error-helpers.ts';
 import { labelOf, type PgClient } from '../postgres/from-pg.ts';
 import { READ_STATE, readState, type ServerState } from '../postgres/wal-position.ts';
-import { messageOf } from '../shared/database-error.ts';
 import { commit, type HostPool, type HostWork, runStatements } from './host-transaction.ts';
 
 /** After a failure, a server is only used as a last resort for this long. */
@@ -136,7 +136,7 @@ export class ServerLink<Client extends PgClient> {
       }
     } catch (error) {
       this.#restUntil = this.#clock.now() + REST_MS;
-      throw new Error(`${this.label}: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${this.label}: ${reasonOf(error)}`, { cause: error });
     }
   }
 
@@ -167,5 +167,5 @@ export class ServerLink<Client extends PgClient> {
 }
 
 function toError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
+  return asError(error);
 }

@@ -2,7 +2,7 @@
 import type { Batch, Change, ColumnValue, Row, TableShape } from '../../contracts/index.ts';
 import { invalidOption } from '../../host/index.ts';
 import { isPlainObject, type Rule } from '../../lib/check-arguments.ts';
-import { messageOf } from './database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 
 /** The column that a value comes from. */
 export interface ConvertedColumn {
@@ -164,7 +164,7 @@ function convertRow(row: Row, converters: readonly ColumnConverter[]): Row | str
       const text = textOf(converter(value, column));
       if (text !== value) result = { ...result, [column.name]: text };
     } catch (error) {
-      return `convert failed for ${column.table}.${column.name}: ${messageOf(error ?? 'null')}`;
+      return `convert failed for ${column.table}.${column.name}: ${reasonOf(error ?? 'null')}`;
     }
   }
   return result;

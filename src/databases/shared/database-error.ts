@@ -1,5 +1,6 @@
 // Errors of a database, as errors of this library.
 import { CoxswainError } from '../../errors.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import type { SqlDatabase } from './sql-database.ts';
 
 /** The SQLSTATE of an error; undefined if the server did not send it, as for a lost connection. */
@@ -12,18 +13,11 @@ export function sqlStateOf(error: unknown): string | undefined {
 export function databaseError(database: SqlDatabase, error: unknown): CoxswainError {
   if (error instanceof CoxswainError) return error;
   const state = sqlStateOf(error);
-  const reason = messageOf(error) + (state === undefined ? '' : ` (SQLSTATE ${state})`);
+  const reason = reasonOf(error) + (state === undefined ? '' : ` (SQLSTATE ${state})`);
   // A role that lacks a right, or a column that is gone, needs a person.
   const retryable = !/^(28|3D|42)/.test(state ?? '');
   return new CoxswainError('ERR_DATABASE', `${database.label}: ${reason}`, {
     retryable,
     cause: error,
   });
-}
-
-export function messageOf(error: unknown): string {
-  // Node.js reports a refused connection as an AggregateError without a message.
-  const [first]: unknown[] = error instanceof AggregateError ? error.errors : [];
-  const { message = '' } = (first ?? error) as Partial<Error>;
-  return message === '' ? String(error) : message;
 }

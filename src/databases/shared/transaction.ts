@@ -1,6 +1,7 @@
 // Acquires a connection for the duration of some work, and always releases it.
 import { CoxswainError } from '../../errors.ts';
 import { whenAborted } from '../../host/index.ts';
+import { asError } from '../../lib/error-helpers.ts';
 import { databaseError, sqlStateOf } from './database-error.ts';
 import type { SqlConnection, SqlDatabase } from './sql-database.ts';
 
@@ -21,7 +22,7 @@ export async function withConnection<T>(
     connection.release();
     return result;
   } catch (error) {
-    connection?.release(error instanceof Error ? error : new Error(String(error)));
+    connection?.release(asError(error));
     signal.throwIfAborted();
     throw databaseError(database, error);
   } finally {

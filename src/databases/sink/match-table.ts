@@ -2,6 +2,7 @@
 // statement that corrects the target.
 import type { SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect } from './dialect.ts';
 import type {
@@ -178,7 +179,7 @@ export function refuseOverlap(
     if (isSource(table) || taken.has(id)) {
       const reason = isSource(table) ? 'is itself a source' : 'is the target of two tables';
       const message = `syncTables: the target of ${table.name}, ${id}, ${reason}`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+      throw invalidArgument(message);
     }
     taken.add(id);
   }

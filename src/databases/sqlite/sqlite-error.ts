@@ -2,8 +2,8 @@
 import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import { messageOf } from '../shared/database-error.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 
 /** Result codes, which `node:sqlite` reports as numbers. https://sqlite.org/rescode.html */
@@ -42,7 +42,7 @@ export function sqliteCodeOf(error: unknown): string | undefined {
 function isBusy(error: unknown): boolean {
   return (
     /^SQLITE_(BUSY|LOCKED)/.test(sqliteCodeOf(error) ?? '') ||
-    /within a transaction|busy executing/.test(messageOf(error))
+    /within a transaction|busy executing/.test(reasonOf(error))
   );
 }
 
@@ -71,7 +71,7 @@ export async function inSqlite<T>(
 function sqliteError(database: SqliteDatabase, error: unknown): CoxswainError {
   if (error instanceof CoxswainError) return error;
   const code = sqliteCodeOf(error);
-  const reason = messageOf(error) + (code === undefined ? '' : ` (${code})`);
+  const reason = reasonOf(error) + (code === undefined ? '' : ` (${code})`);
   // A file that cannot be written, or is no database, needs a person.
   const retryable = !/^SQLITE_(ERROR|READONLY|CORRUPT|CANTOPEN|NOTADB)/.test(code ?? '');
   return new CoxswainError('ERR_DATABASE', `${database.label}: ${reason}`, {

@@ -1,7 +1,7 @@
 // Reads present rows of a table of SQLite, as changes for the sink.
 import type { Change, ColumnValue, PageQuery, Row, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { messageOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { deleteOf, numberIn, textSpellings } from '../shared/key-spellings.ts';
 import { filterColumns, filterCondition } from '../shared/row-filter.ts';
 import { hashText, list, quoteName } from '../shared/sql-text.ts';
@@ -131,7 +131,7 @@ function readCondition(
     connection.select(text, [0n]);
   } catch (error) {
     if (/^SQLITE_(BUSY|LOCKED|IOERR|CORRUPT)/.test(sqliteCodeOf(error) ?? '')) throw error;
-    throw wrong(messageOf(error));
+    throw wrong(reasonOf(error));
   }
   return condition;
 }
@@ -182,7 +182,7 @@ function readAround(
     } catch (error) {
       const code = codeOfUnreadable(error);
       if (code === undefined) throw error;
-      unreadable.add(deleteOf(table.shape, texts), code, messageOf(error));
+      unreadable.add(deleteOf(table.shape, texts), code, reasonOf(error));
       return [];
     }
   });

@@ -1,6 +1,6 @@
 // The catalog of a target in SQLite, and the statements that correct it.
 
-import { messageOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { list, quoteName } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
 import {
@@ -46,7 +46,7 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
     } catch (error) {
       // A file that is read-only is no fault of this table.
       if (sqliteCodeOf(error) !== 'SQLITE_ERROR') throw error;
-      return `cannot be written (${messageOf(error)}); correct or drop its triggers`;
+      return `cannot be written (${reasonOf(error)}); correct or drop its triggers`;
     }
     // If only the source distinguishes 'a' from 'A', one row would replace the other.
     const loose = keyIndexOf(table).find(({ collation, name }) => {

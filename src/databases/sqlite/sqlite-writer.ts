@@ -1,7 +1,7 @@
 // The statements that write and compare rows in SQLite, one row at a time.
 
 import type { Row } from '../../contracts/index.ts';
-import { messageOf } from '../shared/database-error.ts';
+import { reasonOf } from '../../lib/error-helpers.ts';
 import { list } from '../shared/sql-text.ts';
 import { keyText } from '../shared/steps.ts';
 import type { KeyPage, RefusedRow, RowWriter, TableStep, WriteFault } from '../sink/dialect.ts';
@@ -27,7 +27,7 @@ import { type ExactValue, RawText, readExact } from './sqlite-values.ts';
 type SqliteStep = TableStep<SqliteStoredColumn>;
 
 export function blameSqlite(error: unknown): WriteFault | undefined {
-  const [code = '', message] = [sqliteCodeOf(error), messageOf(error)];
+  const [code = '', message] = [sqliteCodeOf(error), reasonOf(error)];
   if (/^SQLITE_CONSTRAINT_(UNIQUE|PRIMARYKEY)/.test(code)) return { kind: 'unique', code, message };
   if (/^SQLITE_(CONSTRAINT|MISMATCH|TOOBIG)/.test(code)) return { kind: 'value', code, message };
   return code === 'SQLITE_ERROR' ? { kind: 'table', code, message } : undefined;
@@ -76,7 +76,7 @@ export class SqliteWriter implements RowWriter<SqliteStoredColumn> {
         // Otherwise the next rows would be written without the cursor.
         if (blameSqlite(error) === undefined || !this.#connection.hasEnded()) throw error;
         this.#fatal.set(idOf(row), error);
-        throw new Error(`a trigger has ended the transaction: ${messageOf(error)}`);
+        throw new Error(`a trigger has ended the transaction: ${reasonOf(error)}`);
       }
     };
   }

@@ -1,9 +1,15 @@
 // Changes the settings of the KvMachines of a running cluster.
 import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import { isPlainObject } from '../../lib/check-arguments.ts';
+import {
+  checkArgument,
+  checkOptions,
+  isPlainObject,
+  WAIT,
+  withMethods,
+  wrongArgument,
+} from '../../lib/check-arguments.ts';
 import { checkCommand } from '../commands/check-command.ts';
-import { checkMethods, checkOptions, refused, WAIT_OPTIONS } from '../commands/check-options.ts';
 import type { KvSettings } from '../commands/settings.ts';
 import { type KvProposer, refusalError } from './propose-writes.ts';
 
@@ -23,11 +29,15 @@ export async function changeSettings(
   settings: Partial<KvSettings>,
   wait: WaitOptions = {},
 ): Promise<void> {
-  checkMethods('changeSettings: proposer', proposer, ['propose']);
+  checkArgument('changeSettings: proposer', proposer, withMethods('propose'));
   if (!isPlainObject(settings)) {
-    throw refused('changeSettings: settings', settings, 'an object such as { keepVersions: 5 }');
+    throw wrongArgument(
+      'changeSettings: settings',
+      settings,
+      'an object such as { keepVersions: 5 }',
+    );
   }
-  checkOptions('changeSettings', wait, WAIT_OPTIONS);
+  checkOptions('changeSettings', wait, WAIT);
   const command = { type: 'configure', settings } as const;
   checkCommand(command);
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {

@@ -2,6 +2,7 @@
 // when it is over, however many attempts fail in between.
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { asError } from '../../lib/error-helpers.ts';
 
 /** A shorter outage is an election, and not worth a line. */
 const OUTAGE_MS = 2500;
@@ -45,7 +46,7 @@ export class FailureLog {
 
   /** Sets `error`, and logs it like `note`. */
   report(kind: string, what: string, error: unknown): void {
-    this.error = error instanceof Error ? error : new Error(String(error));
+    this.error = asError(error);
     this.note(kind, what, this.error);
   }
 

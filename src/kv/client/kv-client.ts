@@ -4,25 +4,18 @@ import { CoxswainError } from '../../errors.ts';
 import { Interrupt, Interruptible } from '../../host/index.ts';
 import {
   ANYTHING,
-  checkOptions as checkRules,
+  checkArgument,
+  checkOptions,
   type Rules,
   TEXT,
+  WAIT,
   withMethods,
+  wrongArgument,
 } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { Mutable } from '../../lib/short-lived.ts';
 import type { Version } from '../../versions/index.ts';
 import { checkCommand } from '../commands/check-command.ts';
-import {
-  checkMethods,
-  checkOptions,
-  checkText,
-  GET_OPTIONS,
-  READ_OPTIONS,
-  refused,
-  WAIT_OPTIONS,
-  WRITE_OPTIONS,
-} from '../commands/check-options.ts';
 import type {
   Condition,
   KvQuery,
@@ -30,6 +23,13 @@ import type {
   Write,
   WriteCommand,
 } from '../commands/commands.ts';
+import {
+  GET_OPTIONS,
+  HISTORY_OPTIONS,
+  LIST_OPTIONS,
+  WATCH_OPTIONS,
+  WRITE_OPTIONS,
+} from '../commands/option-rules.ts';
 import type { WatchedNames } from '../machine/watchers.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
 import { Pages, readHistory } from './pages.ts';
@@ -177,9 +177,9 @@ export class KvClient<V, Input = V> {
    * it.
    */
   constructor(options: KvClientOptions<V>) {
-    checkRules('KvClient', options, OPTIONS);
-    checkMethods('KvClient: proposer', options.proposer, ['propose', 'read']);
-    checkText('KvClient: namespace', options.namespace);
+    checkOptions('KvClient', options, OPTIONS);
+    checkArgument('KvClient: proposer', options.proposer, withMethods('propose', 'read'));
+    checkArgument('KvClient: namespace', options.namespace, TEXT);
     const { codec = jsonValues<V>() } = options;
     this.#options = options;
     this.#codec = codec;
@@ -212,7 +212,7 @@ export class KvClient<V, Input = V> {
    * the key. Rejects with ERR_VERSION_RECORD when the content cannot be decoded.
    */
   async get(key: string, options: GetOptions = {}): Promise<Version<V> | undefined> {
-    checkText('get: key', key);
+    checkArgument('get: key', key, TEXT);
     checkOptions('get', options, GET_OPTIONS);
     const { revision, version, ...wait } = options;
     const query: Mutable<GetQuery> = { type: 'get', namespace: this.#options.namespace, key };
@@ -248,14 +248,14 @@ export class KvClient<V, Input = V> {
    * Rejects with ERR_QUEUE_FULL when there are too many leases.
    */
   async grant(ttlMs: number, options: WaitOptions = {}): Promise<number> {
-    checkOptions('grant', options, WAIT_OPTIONS);
+    checkOptions('grant', options, WAIT);
     checkCommand({ type: 'grant', ttlMs });
     return grantLease(this.#options.proposer, ttlMs, options);
   }
 
   /** Resets a lease to its full TTL. Rejects with ERR_CONDITION when it has ended. */
   async renew(lease: number, options: WaitOptions = {}): Promise<void> {
-    checkOptions('renew', options, WAIT_OPTIONS);
+    checkOptions('renew', options, WAIT);
     checkCommand({ type: 'renew', lease });
     const ended = await renewLeases(this.#options.proposer, [lease], options);
     if (ended.length > 0) throw refusalError({ reason: 'no-lease', lease });
@@ -263,7 +263,7 @@ export class KvClient<V, Input = V> {
 
   /** Ends a lease and deletes its keys. Does nothing if it has ended before. */
   async revoke(lease: number, options: WaitOptions = {}): Promise<void> {
-    checkOptions('revoke', options, WAIT_OPTIONS);
+    checkOptions('revoke', options, WAIT);
     checkCommand({ type: 'revoke', lease });
     await revokeLease(this.#options.proposer, lease, options);
   }
@@ -273,8 +273,8 @@ export class KvClient<V, Input = V> {
    * has an `error`.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<readonly KvVersion<V>[]> {
-    checkText('history: key', key);
-    checkOptions('history', options, ['before', 'after', 'limit', ...READ_OPTIONS]);
+    checkArgument('history: key', key, TEXT);
+    checkOptions('history', options, HISTORY_OPTIONS);
     const { after, before, limit = 100, ...wait } = options;
     const range = given({ after, before });
     const query = { type: 'history', ...this.#name(key), limit, ...range } as const;
@@ -292,8 +292,8 @@ export class KvClient<V, Input = V> {
     const interrupt = new Interrupt(signal);
     const pages = new Pages({ proposer, namespace, prefix, revision, read }, interrupt);
     const check = () => {
-      checkText('list: prefix', prefix);
-      checkOptions('list', options, ['revision', ...READ_OPTIONS]);
+      checkArgument('list: prefix', prefix, TEXT);
+      checkOptions('list', options, LIST_OPTIONS);
     };
     const codec = this.#codec;
     async function* versions(): AsyncGenerator<KvVersion<V>, void, undefined> {
@@ -333,7 +333,7 @@ export class KvClient<V, Input = V> {
     const { machine, namespace } = KvClient.partsOf(this, 'watch');
     const { proposer } = this.#options;
     const watched = checkWatched(what);
-    checkOptions('watch', options, ['after', 'sendInitialEvents', ...READ_OPTIONS]);
+    checkOptions('watch', options, WATCH_OPTIONS);
     const { after, sendInitialEvents = false, signal, ...read } = options;
     if (sendInitialEvents && after !== undefined) {
       throw invalidArgument("watch: use either 'after' or 'sendInitialEvents', not both");
@@ -367,7 +367,7 @@ export class KvClient<V, Input = V> {
   ): Promise<Written> {
     const { by, namespace, proposer } = this.#options;
     const write = this.#writeOf(call, key, value);
-    if (typeof key !== 'string') checkText(`${call}: key`, key);
+    if (typeof key !== 'string') checkArgument(`${call}: key`, key, TEXT);
     if (options !== undefined) checkOptions(call, options, WRITE_OPTIONS);
     // Each field is assigned: spreading optional ones would take longer than all the rest.
     const { condition, ifRevision, labels, lease, reason, signal, timeoutMs } = options ?? {};
@@ -391,13 +391,14 @@ export class KvClient<V, Input = V> {
     const { namespace } = this.#options;
     if (call === 'delete') return { namespace, key, delete: true };
     if (call === 'rollback') {
-      if (value === undefined) throw refused('rollback: version', value, 'a number');
+      if (value === undefined) throw wrongArgument('rollback: version', value, 'a number');
       return { namespace, key, rollbackTo: value as number };
     }
     const { contentType } = this.#codec;
     const encoded: unknown = this.#codec.encode(value as V);
     // A write without content would delete the key.
-    if (!isBytes(encoded)) throw refused('the encoded value', encoded, 'bytes from the codec');
+    if (!isBytes(encoded))
+      throw wrongArgument('the encoded value', encoded, 'bytes from the codec');
     const content = ownBytes(encoded);
     return contentType === undefined
       ? { namespace, key, content }
@@ -410,7 +411,7 @@ export class KvClient<V, Input = V> {
 }
 
 function checkWatched(what: Watched): WatchedNames {
-  checkRules('watch', what, { key: TEXT, prefix: TEXT });
+  checkOptions('watch', what, { key: TEXT, prefix: TEXT });
   const { key, prefix }: { readonly key?: string; readonly prefix?: string } = what;
   if ((key === undefined) === (prefix === undefined)) {
     throw invalidArgument("watch: give either a 'key' or a 'prefix'");

@@ -1,8 +1,14 @@
 // Proposes a transaction to a KvMachine, and turns a refusal into an error.
 import type { Proposer, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import {
+  checkArgument,
+  checkOptions,
+  WAIT,
+  withMethods,
+  wrongArgument,
+} from '../../lib/check-arguments.ts';
 import { checkCommand } from '../commands/check-command.ts';
-import { checkMethods, checkOptions, refused, WAIT_OPTIONS } from '../commands/check-options.ts';
 import type {
   KvAnswer,
   KvCommand,
@@ -49,8 +55,8 @@ export async function proposeWrites(
   command: Omit<KvCommand & { readonly type: 'write' }, 'type'>,
   wait: WaitOptions = {},
 ): Promise<WrittenTransaction> {
-  checkMethods('proposeWrites: proposer', proposer, ['propose']);
-  checkOptions('proposeWrites', wait, WAIT_OPTIONS);
+  checkArgument('proposeWrites: proposer', proposer, withMethods('propose'));
+  checkOptions('proposeWrites', wait, WAIT);
   const checked = commandOf(command);
   checkCommand(checked);
   const { index, result } = await proposer.propose(checked, wait);
@@ -63,7 +69,7 @@ export async function proposeWrites(
  */
 function commandOf(command: Omit<WriteCommand, 'type'>): WriteCommand {
   if (typeof command !== 'object' || command === null) {
-    throw refused('proposeWrites: the transaction', command, 'an object with writes');
+    throw wrongArgument('proposeWrites: the transaction', command, 'an object with writes');
   }
   const { writes } = command;
   const own = Array.isArray(writes) ? writes.map(writeOf) : writes;

@@ -1,8 +1,8 @@
 // Converts values to bytes and back.
 import { CoxswainError } from '../../errors.ts';
+import { wrongArgument } from '../../lib/check-arguments.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import type { JsonValue, Version } from '../../versions/index.ts';
-import { refused } from '../commands/check-options.ts';
 import { JsonWriter } from './json-writer.ts';
 
 const writer = new JsonWriter();
@@ -33,7 +33,7 @@ export function jsonValues<V>(): ValueCodec<V> {
     returnsCopies: true,
     encode: (value) => {
       // A version whose content is undefined deletes the key.
-      if (value === undefined) throw refused('value', value, 'values that JSON can hold');
+      if (value === undefined) throw wrongArgument('value', value, 'values that JSON can hold');
       return writer.write(value as JsonValue);
     },
     decode: ({ buffer, byteLength, byteOffset }) => {

@@ -3,7 +3,8 @@
 // call.
 //
 // Results must be equal on every member, whatever its release, so these messages must not change.
-import { CoxswainError } from '../../errors.ts';
+
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { isSiteId } from '../../versions/index.ts';
 import type { Condition, KeyName, KvCommand, Received, Write } from './commands.ts';
 import {
@@ -60,7 +61,7 @@ const NEWEST = 9;
 export function checkCommand(command: KvCommand): void {
   const fault = findFault(command, NEWEST);
   if (fault === undefined) return;
-  throw new CoxswainError('ERR_INVALID_OPTION', `refused: ${fault}`, { outcome: 'not-applied' });
+  throw invalidArgument(`refused: ${fault}`);
 }
 
 /** Returns why a command is invalid, or undefined if it is valid. From machine version 2 on. */

@@ -1,6 +1,7 @@
 // Validates queries. If a misspelt field were ignored, the caller would get the result of a
 // different query.
-import { CoxswainError } from '../../errors.ts';
+
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { KvQuery } from './commands.ts';
 import { unknownFieldInQuery } from './fields.ts';
 
@@ -12,7 +13,7 @@ const NUMBERS = ['revision', 'version', 'before', 'after', 'limit'] as const;
 export function checkQuery(query: KvQuery): void {
   const fault = findFault(query);
   if (fault === undefined) return;
-  throw new CoxswainError('ERR_INVALID_OPTION', `refused: ${fault}`, { outcome: 'not-applied' });
+  throw invalidArgument(`refused: ${fault}`);
 }
 
 function findFault(query: KvQuery): string | undefined {

@@ -22,6 +22,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { asError } from '../../lib/error-helpers.ts';
 import { isRefusal } from '../client/failure-log.ts';
 import { KeyFollower } from '../client/key-follower.ts';
 import { KvClient } from '../client/kv-client.ts';
@@ -215,7 +216,7 @@ export class KeyIndex<V> implements Disposable {
       entries.set(key, deleted ? [] : termsIn(this.#terms(content as V, key)));
     } catch (thrown) {
       entries.set(key, []);
-      entries.skipped.set(key, thrown instanceof Error ? thrown : new Error(String(thrown)));
+      entries.skipped.set(key, asError(thrown));
       const message = `a KeyIndex of '${this.#namespace}' lacks keys; see its property skipped`;
       this.#mistakes.tell(message, thrown);
     }

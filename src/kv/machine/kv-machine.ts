@@ -12,7 +12,6 @@ import { assert } from '../../lib/assert.ts';
 import { checkArgument, FUNCTION } from '../../lib/check-arguments.ts';
 import { type Checksum, loadChecksum } from '../../lib/checksum.ts';
 import type { SiteLog } from '../../versions/index.ts';
-import { checkChangeArguments, checkGrantArguments } from '../commands/check-options.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type {
   KeyName,
@@ -24,6 +23,7 @@ import type {
   WriteCommand,
 } from '../commands/commands.ts';
 import { KV_SINCE, NEWEST_KV_VERSION } from '../commands/machine-versions.ts';
+import { checkChangeArguments, checkGrantArguments } from '../commands/option-rules.ts';
 import { checkSettings, defined, initialSettings, type KvSettings } from '../commands/settings.ts';
 import { shortenWrite } from '../commands/short-write.ts';
 import { growthOf } from '../quota/growth.ts';

@@ -2,6 +2,8 @@
 // versions. A refusal becomes the result of the command.
 //
 // Results must be equal on every member, whatever its release, so these messages must not change.
+
+import { messageOf } from '../../lib/error-helpers.ts';
 import { hybridTimeMs, isUsualVersion, type Version } from '../../versions/index.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { Condition, KvCommand, KvRefusal, Write, WriteCommand } from '../commands/commands.ts';
@@ -162,7 +164,7 @@ function checkedVersion(
   try {
     version = isOwn && isUsualVersion(input) ? input : checkReceived(input, now.machineVersion);
   } catch (error) {
-    return (error as Error).message;
+    return messageOf(error);
   }
   const { checksum, checksumAlgorithm, content, stamp } = version;
   if (contentChecksum(content, checksumAlgorithm, state.checksum) !== checksum) {

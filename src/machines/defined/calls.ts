@@ -98,7 +98,7 @@ class MachineCaller {
   async query(name: string, since: number, input: unknown, given?: ReadOptions) {
     if (!this.#canRead) {
       const message = `${name}: a session answers no queries; call it on the node`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+      throw invalidArgument(message);
     }
     const call = callOf(name, QUERY, input, this.#target.machineName);
     const startMs = given === undefined ? 0 : systemClock.now();
@@ -149,7 +149,7 @@ class MachineCaller {
     } catch (cause) {
       if (!(cause instanceof CoxswainError)) {
         const message = `${name}: the state machine behind this proposer is not from defineMachine`;
-        throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied', cause });
+        throw invalidArgument(message, cause);
       }
       if (cause.outcome === 'not-applied') throw cause;
       const details = { outcome: 'not-applied', retryable: cause.retryable, cause } as const;

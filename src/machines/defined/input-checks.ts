@@ -4,7 +4,6 @@
 // A schema may be asynchronous. Commands must be sent in the order in which they were called, so
 // while one is being checked, later ones wait behind it, with or without a schema of their own.
 import type { ReadOptions, WaitOptions } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
 import {
   andThen,
   checkBySchema,
@@ -17,6 +16,7 @@ import {
 import { ANYTHING, WAIT } from '../../lib/check-arguments.ts';
 import type { NamedFunction } from './check-definition.ts';
 import { callOf, type MachineCall, subjectOf } from './envelopes.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
 type SendCall = (call: MachineCall, options?: WaitOptions) => Promise<unknown>;
@@ -78,7 +78,7 @@ export function checkAtOnce(
   if (!isThenable(checked)) return checked;
   Promise.resolve(checked).catch(() => undefined);
   const message = `call: the schema of '${name}' is asynchronous, so use on(proposer) instead`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(message);
 }
 
 function inTime<T>(subject: string, checking: PromiseLike<T>, given: ReadOptions = {}): Promise<T> {

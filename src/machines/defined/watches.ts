@@ -105,5 +105,5 @@ function cannotWatch(subject: string): CoxswainError {
   const message =
     `${subject}: this proposer does not report changes; call it through openCluster, a ` +
     'RaftNode, a part of one, or a client from connect';
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(message);
 }

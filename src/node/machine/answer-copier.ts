@@ -2,6 +2,7 @@
 // part of its state. Plain data, collections, bytes, errors and instances of ordinary classes are
 // copied. Objects that are more than data, such as streams, are passed on as they are.
 import { types } from 'node:util';
+import { isObject } from '../../lib/check-arguments.ts';
 
 /**
  * Objects that are nested deeper than this are copied later, so that the stack does not overflow.
@@ -189,10 +190,6 @@ function copyFlat(source: object): object | undefined {
   const copy: Record<string, unknown> = { ...source };
   for (const key in copy) if (isObject(copy[key])) return undefined;
   return Object.getOwnPropertySymbols(copy).length === 0 ? copy : undefined;
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null;
 }
 
 /** True for a frozen object that can be shared, because nothing in it can change. */

@@ -15,6 +15,7 @@ import {
 } from '../../formats/index.ts';
 import { invalidOption, whenAborted } from '../../host/index.ts';
 import { withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 export interface BackupParts {
   readonly storage: Storage;
@@ -48,7 +49,7 @@ export function watchTarget(target: BackupTarget): AbortSignal {
   if (stream.errored) failure.abort(stream.errored);
   if (stream.writableEnded) {
     const message = 'backup: the stream has ended already; pass a new one for each backup';
-    failure.abort(new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' }));
+    failure.abort(invalidArgument(message));
   }
   // This also tells of a stream that is closed without an error, as when a client hangs up.
   finished(stream, { readable: false }, (error) => error && failure.abort(error));

@@ -3,7 +3,8 @@
 // once.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { StateMachine } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+import type { CoxswainError } from '../../errors.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { isPending } from './is-pending.ts';
 
 type CalledMachine = StateMachine<never, unknown, never, unknown>;
@@ -174,5 +175,5 @@ function refusal(what: string, method: Method): CoxswainError {
   const message =
     `${what}: called inside ${method} of the state machine, which would wait for itself; ` +
     `call it from elsewhere, or once ${method} is done`;
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(message);
 }

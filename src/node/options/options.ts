@@ -279,7 +279,7 @@ export const knownOptions: readonly string[] = [
 const SNAPSHOT_STORE = ['save', 'latest', 'read', 'receive', 'prune', 'close'] as const;
 
 /** Throws ERR_INVALID_OPTION, which names the option, its value and what is accepted. */
-export function checkOptions<C, R, Q, A>(
+export function checkNodeOptions<C, R, Q, A>(
   options: RaftNodeOptions<C, R, Q, A>,
 ): CheckedOptions<C, R, Q, A> {
   checkObject('options', options);

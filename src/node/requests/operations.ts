@@ -7,6 +7,7 @@ import type {
   MembershipChange,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   type Configuration,
   heirOf,
@@ -180,7 +181,7 @@ export class Operations {
     const count = membersOf(config).length;
     if (count <= maxMembers) return config;
     const message = `changeMembers: ${count} members; accepted: limits.maxMembers, ${maxMembers}`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    throw invalidArgument(message);
   }
 }
 

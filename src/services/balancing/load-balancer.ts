@@ -5,6 +5,7 @@ import type { Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
 import { checkArgument, checkOptions, FUNCTION, isObject } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { createPrng, nextFloat, type Prng } from '../../lib/prng.ts';
 import { isServing, isWell } from '../registry/fitness.ts';
 import type { Judge, NodeInfo } from '../registry/node-info.ts';
@@ -152,7 +153,7 @@ export class LoadBalancer {
     if (key !== undefined) return hashText(key);
     const { strategy } = this.#options;
     const message = `the strategy ${strategy} needs a 'key' for each call`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    throw invalidArgument(message);
   }
 
   #isDue(): boolean {

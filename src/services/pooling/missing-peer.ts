@@ -1,6 +1,7 @@
 // The error for a missing optional peer dependency. Such a package is imported on first use, so
 // that the rest of `coxswain/services` works without it.
-import { CoxswainError } from '../../errors.ts';
+
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { codeOf } from '../resilience/waiting.ts';
 
 /** In a CommonJS bundle, `import()` has become `require`, which has a code of its own. */
@@ -18,6 +19,6 @@ export function missingPeer(
   return (cause) => {
     if (!NOT_FOUND.includes(codeOf(cause))) throw cause;
     const message = `${call} needs the package ${name}: npm install ${name}@${version}`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { cause, outcome: 'not-applied' });
+    throw invalidArgument(message, cause);
   };
 }

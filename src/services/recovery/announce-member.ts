@@ -1,6 +1,7 @@
 // Lists a member of a cluster in the registry, with its role.
 import { CoxswainError } from '../../errors.ts';
 import { checkArgument, withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { NodeRegistration } from '../registry/node-record.ts';
 import type { Registration } from '../registry/registration.ts';
@@ -75,5 +76,5 @@ function addressOf(node: AnnouncedNode): string {
   const self = [...voters, ...learners].find(({ id }) => id === node.id);
   if (self !== undefined) return self.address;
   const message = `announceMember: '${node.id}' is not a member yet: pass its address`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(message);
 }

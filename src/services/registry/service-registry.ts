@@ -12,6 +12,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   checkRegistration,
   checkService,
@@ -110,7 +111,7 @@ export class ServiceRegistry implements AsyncDisposable {
     if (known !== undefined) return known;
     if (!this.#parts.canWatch) {
       const message = "view: give the 'machine' of a member in this process to the ServiceRegistry";
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+      throw invalidArgument(message);
     }
     const view = new ServiceView(service, this.#parts);
     this.#views.set(service, view);

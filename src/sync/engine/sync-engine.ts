@@ -14,7 +14,7 @@ import {
 } from '../../host/index.ts';
 import { checkOptions, wholeNumber } from '../../lib/check-arguments.ts';
 import { loadChecksum } from '../../lib/checksum.ts';
-import { wasClosed } from '../../lib/error-helpers.ts';
+import { invalidArgument, wasClosed } from '../../lib/error-helpers.ts';
 import { checkAddresses } from '../connection/index.ts';
 import { checkWait } from '../receiver/check-calls.ts';
 import { ConflictCounter } from '../receiver/conflict-counter.ts';
@@ -148,7 +148,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
       const message = isSelf
         ? `addPeer: '${peer.site}' is this site itself`
         : `addPeer: the peer '${peer.site}' already exists`;
-      throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+      throw invalidArgument(message);
     }
     this.#peers.set(peer.site, peer);
     if (this.#running !== undefined) this.#link(peer, this.#running.parts);
@@ -465,7 +465,7 @@ export class SyncEngine extends HostEmitter<SyncEvents> implements AsyncDisposab
     if (this.#peers.has(site)) return;
     const names = [...this.#peers.keys()].join(', ');
     const message = `${call}: there is no peer '${site}'; the peers are: ${names}`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    throw invalidArgument(message);
   }
 
   #ready(call: string): Running {

@@ -1,6 +1,6 @@
 // Histories: what clients asked for, and what they were told. Every checker reads a run in this
 // form. This file also checks that a history is complete.
-import { CoxswainError } from '../../errors.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 
 /**
  * What became of an operation, as far as its client knows.
@@ -60,7 +60,7 @@ export function checkHistory(history: History): void {
   history.forEach((operation, place) => {
     const fault = findFault(operation);
     if (fault === undefined) return;
-    throw new CoxswainError('ERR_INVALID_OPTION', `operation ${place} of the history: ${fault}`);
+    throw invalidArgument(`operation ${place} of the history: ${fault}`);
   });
 }
 

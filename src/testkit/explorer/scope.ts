@@ -1,7 +1,7 @@
 // The scope of an exploration: everything that a few members can do within these limits.
-import { CoxswainError } from '../../errors.ts';
 import { checkBoolean, checkFunctions, checkInteger } from '../../host/index.ts';
 import { checkKnown } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import {
   type MemberId,
   type MembersChange,
@@ -181,7 +181,7 @@ export function checkScope(scope: Scope): void {
   checkFunctions('scope', scope, ['step']);
   if (scope.preVotes === 'free' || scope.preVotes === 'instant') return;
   const message = `scope.preVotes is ${String(scope.preVotes)}; accepted: 'free' or 'instant'`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message);
+  throw invalidArgument(message);
 }
 
 /** Each change is remembered by a bit. */
@@ -199,7 +199,7 @@ function checkChanges({ changes, members }: Scope): void {
     if (typeof id === 'string' && id.length === 1 && id >= 'a' && placeOf(id) < members) continue;
     const last = idOf(members - 1);
     const message = `scope.changes names ${JSON.stringify(id)}; accepted: a to ${last}`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message);
+    throw invalidArgument(message);
   }
 }
 

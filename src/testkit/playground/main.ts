@@ -9,6 +9,7 @@ import { PageModel } from '../../inspector/page/model.ts';
 import { type Chosen, ring } from '../../inspector/page/ring.ts';
 import { storiesOf } from '../../inspector/page/stories.ts';
 import { type PageClusterView, viewOf } from '../../inspector/page/view.ts';
+import { messageOf } from '../../lib/error-helpers.ts';
 import { type PlaygroundRun, readRun, writeRun } from './address.ts';
 import { storiesOfDeeds } from './deeds.ts';
 import { drawFlight, LEGEND } from './flights.ts';
@@ -75,7 +76,7 @@ class Playground {
     try {
       run = readRun(location.hash);
     } catch (error) {
-      this.#problem = `This link cannot be shown: ${(error as Error).message}.`;
+      this.#problem = `This link cannot be shown: ${messageOf(error)}.`;
     }
     this.#begin(run ?? TALES[0] ?? ownRun());
   }

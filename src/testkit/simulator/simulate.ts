@@ -8,7 +8,7 @@
 import { drawPlan } from './plan/draw-plan.ts';
 import { type Minimized, minimizePlan } from './plan/minimize.ts';
 import { faultFamilies, type Plan, withMembers, withoutFamily } from './plan/plan.ts';
-import { checkOptions, type SimulateOptions } from './plan/simulate-options.ts';
+import { checkSimulateOptions, type SimulateOptions } from './plan/simulate-options.ts';
 import { type RunReport, run } from './run.ts';
 import { type RunLine, traceTo } from './trace.ts';
 import type { Witness } from './witness.ts';
@@ -66,7 +66,7 @@ export function simulateWith<C, R, M>(
 }
 
 function planOf<C, R, M>(options: SimulateOptions<C, R, M>): Plan {
-  checkOptions(options);
+  checkSimulateOptions(options);
   const { durationMs, faults = faultFamilies, members, plan: given, seed, workload } = options;
   let plan = given ?? drawPlan(seed);
   for (const family of faultFamilies) {

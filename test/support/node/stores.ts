@@ -2,7 +2,7 @@
 import type { LogWrite } from '../../../src/contracts/index.ts';
 import { decodeIdentity, type StoreIdentity } from '../../../src/formats/identity.ts';
 import { MemoryNetwork, MemoryStorage } from '../../../src/memory/index.ts';
-import { checkOptions } from '../../../src/node/options/options.ts';
+import { checkNodeOptions } from '../../../src/node/options/options.ts';
 import { type Startup, startUp } from '../../../src/node/startup/startup.ts';
 
 export const members = ['c', 'a', 'b'].map((id) => ({ id, address: `${id}:1` }));
@@ -18,7 +18,7 @@ const stateMachine = {
 export function start(storage: MemoryStorage, changes: object = {}): Promise<Startup> {
   const own = { cluster: 'orders', id: 'a', address: 'a:1', bootstrap: members, seed: 5 };
   const transport = new MemoryNetwork().transport('a');
-  return startUp(checkOptions({ ...own, stateMachine, storage, transport, ...changes }));
+  return startUp(checkNodeOptions({ ...own, stateMachine, storage, transport, ...changes }));
 }
 
 /** The store of a member that was started so and stopped, with `writes` done to it. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reasonOf } from '../../../src/tcp/reason.ts';
+import { reasonOf } from '../../../src/lib/error-helpers.ts';
 
 test('the reason names both addresses of a host when both refuse', () => {
   const parts = ['connect ECONNREFUSED ::1:7401', 'connect ECONNREFUSED 127.0.0.1:7401'];

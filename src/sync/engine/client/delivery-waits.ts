@@ -5,9 +5,10 @@
 // have applied the write itself first: compared with a log that lacks the write, every peer looks
 // up to date.
 import type { Clock, WaitOptions } from '../../../contracts/index.ts';
-import { CoxswainError } from '../../../errors.ts';
+import type { CoxswainError } from '../../../errors.ts';
 import { pause, type Waits } from '../../../host/index.ts';
 import type { KvProposer } from '../../../kv/index.ts';
+import { invalidArgument, messageOf } from '../../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../../lib/retry-delay.ts';
 import { METADATA_NAMESPACE } from '../../stream/index.ts';
 import type { PeerLink, SyncPeerStatus } from './peer-link.ts';
@@ -114,7 +115,7 @@ export class DeliveryWaits {
         this.#polled.set(link, undefined);
       } catch (error) {
         failures++;
-        this.#polled.set(link, (error as Error).message);
+        this.#polled.set(link, messageOf(error));
       }
       waits.look();
     }
@@ -138,5 +139,5 @@ function hasReached(link: PeerLink, revision: number, since: number): boolean {
 
 function unknownRevision(sent: number, revision: number): CoxswainError {
   const message = `waitForAll: sent is ${sent}, but this site is only at revision ${revision}`;
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(message);
 }

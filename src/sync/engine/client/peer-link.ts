@@ -1,6 +1,7 @@
 // Replication with one peer: runs its push and pull streams, and derives its status and lag.
 import type { SyncCarrier } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { FailureDetector, SiteConnection } from '../../connection/index.ts';
 import {
   type BatchLimits,
@@ -476,5 +477,5 @@ export class PeerLink {
 
 export function noAddress(call: string, site: string): CoxswainError {
   const message = `${call}: '${site}' has no address, so this site cannot send requests to it`;
-  return new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  return invalidArgument(message);
 }

@@ -2,6 +2,7 @@
 // outcomes back as events.
 import type { Cancel, Clock } from '../../../contracts/index.ts';
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
 import {
   createStream,
   type Lag,
@@ -109,7 +110,7 @@ export class StreamDriver {
     const known =
       error instanceof CoxswainError
         ? error
-        : new CoxswainError('ERR_TRANSPORT', (error as Error).message, { cause: error });
+        : new CoxswainError('ERR_TRANSPORT', messageOf(error), { cause: error });
     const lag = this.#work.lag();
     if (SHRINK_ERRORS.includes(known.code) && this.#maxKeys > 1) {
       this.#maxKeys = Math.ceil(this.#maxKeys / 2);

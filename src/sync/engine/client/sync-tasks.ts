@@ -4,6 +4,7 @@ import type { Clock, WaitOptions } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import type { Waits } from '../../../host/index.ts';
 import { checkArgument, checkOptions, oneOf, TEXT } from '../../../lib/check-arguments.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { checkWait } from '../../receiver/check-calls.ts';
 import {
   isEnded,
@@ -161,7 +162,7 @@ export class SyncTasks {
     const run = this.#runs.get(id);
     if (run !== undefined) return run;
     const message = `${call}: there is no task '${id}' in this process`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+    throw invalidArgument(message);
   }
 
   #makeRoom(): void {

@@ -3,6 +3,7 @@
 import { CoxswainError } from '../../../errors.ts';
 import { contentChecksum, type Received, type Write } from '../../../kv/index.ts';
 import { checkArgument, checkOptions, TEXT } from '../../../lib/check-arguments.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { checkVersion, type Version, versionFromJson } from '../../../versions/index.ts';
 import type { Reception } from '../../receiver/version-planner.ts';
 import { type DeadLetter, METADATA_NAMESPACE } from '../../stream/index.ts';
@@ -125,7 +126,7 @@ function deadLetterIn({ metadata }: LocalSite, call: string, id: string): DeadLe
   const deadLetter = metadata.deadLetters.read(id);
   if (deadLetter !== undefined) return deadLetter;
   const message = `${call}: no dead letter has the id '${id}'; it may already have been applied`;
-  throw new CoxswainError('ERR_INVALID_OPTION', message, { outcome: 'not-applied' });
+  throw invalidArgument(message);
 }
 
 /** Undefined if one of its fields is malformed. */

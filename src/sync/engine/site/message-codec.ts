@@ -6,6 +6,7 @@ import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts
 import { CoxswainError } from '../../../errors.ts';
 import { ByteReader, ByteWriter, frameError } from '../../../lib/bytes.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
 import {
   type ChargeMemory,
   checkVersion,
@@ -119,7 +120,7 @@ export class MessageCodec {
       const message = this.#reader.read(bytes.subarray(PREFIX_BYTES));
       return format === COMPARE_FORMAT ? fromCompareList(message) : message;
     } catch (cause) {
-      throw frameError(`a message from another site is damaged: ${(cause as Error).message}`);
+      throw frameError(`a message from another site is damaged: ${messageOf(cause)}`);
     }
   }
 
@@ -142,6 +143,6 @@ function checkFound(versions: readonly Version[]): void {
   try {
     for (const version of versions) if (!isUsualVersion(version)) checkVersion(version);
   } catch (cause) {
-    throw frameError(`a response to a consistency check is damaged: ${(cause as Error).message}`);
+    throw frameError(`a response to a consistency check is damaged: ${messageOf(cause)}`);
   }
 }

@@ -3,6 +3,7 @@
 import { CoxswainError } from '../../../errors.ts';
 import { contentChecksum, DEFAULT_SITE, type Write } from '../../../kv/index.ts';
 import { encodeUtf8 } from '../../../lib/encodings.ts';
+import { messageOf } from '../../../lib/error-helpers.ts';
 import {
   checkVersion,
   faultOfLimits,
@@ -118,7 +119,7 @@ export function faultOf(
   try {
     if (!isUsualVersion(version)) checkVersion(version);
   } catch (error) {
-    return { reason: 'type', message: (error as Error).message };
+    return { reason: 'type', message: messageOf(error) };
   }
   const excess = faultOfLimits(version);
   if (excess !== undefined) return { reason: 'type', message: excess };

@@ -1,7 +1,8 @@
 // Makes a failing run smaller while it breaks the same rule: shorter, and with fewer members,
 // families of faults, faults, clients and calls. Each trial is a whole run. The random choices in a
 // run do not depend on each other, so little changes when something is left out.
-import { CoxswainError } from '../../../errors.ts';
+
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import type { RunReport } from '../run.ts';
 import { faultFamilies, type Plan, withMembers, withoutFamily } from './plan.ts';
 import type { Only } from './simulate-options.ts';
@@ -72,7 +73,7 @@ class Minimizer<C, R> {
     this.#kind = kindOf(this.#report);
     if (this.#kind !== '') return;
     const message = `minimize: seed ${start.plan.seed} does not fail`;
-    throw new CoxswainError('ERR_INVALID_OPTION', message);
+    throw invalidArgument(message);
   }
 
   tryPlan(change: (plan: Plan) => Plan): boolean {

@@ -1,8 +1,9 @@
 // The options of `simulate`, and their checks. An error names the option, its value and what is
 // accepted.
-import { CoxswainError } from '../../../errors.ts';
+import type { CoxswainError } from '../../../errors.ts';
 import { checkBoolean, checkFunctions, checkInteger, checkObject } from '../../../host/index.ts';
 import { checkKnown } from '../../../lib/check-arguments.ts';
+import { invalidArgument } from '../../../lib/error-helpers.ts';
 import { type FaultFamily, faultFamilies, type Plan } from './plan.ts';
 import type { Subject } from './subject.ts';
 
@@ -39,7 +40,7 @@ const SUBJECT = ['machine', 'workload', 'invariant', 'model', 'codec'];
 const WORKLOAD = ['next', 'isRead', 'clients', 'retry', 'concurrency'];
 
 /** Checks the options. Throws ERR_INVALID_OPTION. */
-export function checkOptions<C, R, M>(options: SimulateOptions<C, R, M>): void {
+export function checkSimulateOptions<C, R, M>(options: SimulateOptions<C, R, M>): void {
   checkObject('the options of simulate', options);
   checkKnown('', options, [...OPTIONS, ...SUBJECT]);
   const { durationMs, members, only, plan, seed } = options;
@@ -92,5 +93,5 @@ function checkIds(name: string, ids: unknown): void {
 }
 
 function invalid(message: string): CoxswainError {
-  return new CoxswainError('ERR_INVALID_OPTION', `simulate: ${message}`);
+  return invalidArgument(`simulate: ${message}`);
 }

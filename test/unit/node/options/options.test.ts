@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { CoxswainError } from '../../../../src/errors.ts';
 import { MemoryNetwork, MemoryStorage } from '../../../../src/memory/index.ts';
 import {
-  checkOptions,
+  checkNodeOptions,
   defaultLimits,
   type RaftNodeOptions,
 } from '../../../../src/node/options/options.ts';
@@ -28,8 +28,8 @@ const valid: Options = {
   transport: new MemoryNetwork().transport('a'),
 };
 
-function check(changes: object): ReturnType<typeof checkOptions<number, number, never, never>> {
-  return checkOptions({ ...valid, ...changes } as Options);
+function check(changes: object): ReturnType<typeof checkNodeOptions<number, number, never, never>> {
+  return checkNodeOptions({ ...valid, ...changes } as Options);
 }
 
 function refusal(changes: object): CoxswainError {
@@ -171,7 +171,7 @@ describe('an option that is not accepted', () => {
 
   it('is named also when all options are missing', () => {
     for (const options of [undefined, null, 'options', 5]) {
-      expect(() => checkOptions(options as unknown as Options)).toThrow(/^options is /);
+      expect(() => checkNodeOptions(options as unknown as Options)).toThrow(/^options is /);
     }
   });
 
@@ -268,7 +268,7 @@ describe('options that are accepted', () => {
 
   it('are not changed', () => {
     const options = Object.freeze({ ...valid, limits: Object.freeze({ maxAppendBytes: 9 }) });
-    checkOptions(options);
+    checkNodeOptions(options);
     expect(options.limits).toEqual({ maxAppendBytes: 9 });
   });
 });

@@ -1,0 +1,77 @@
+// The rules for the options of KvClient's methods. If a misspelt `ifRevision` were ignored, a
+// conditional write would happen unconditionally.
+import {
+  BOOLEAN,
+  checkArgument,
+  FUNCTION,
+  isPlainObject,
+  type Rule,
+  type Rules,
+  TEXT,
+  WAIT,
+  wholeNumber,
+} from '../../lib/check-arguments.ts';
+
+const REVISION: Rule = wholeNumber(0);
+const FROM_ZERO: Rule = {
+  accepted: 'a number from 0',
+  accepts: (value) => typeof value === 'number' && value >= 0,
+};
+const LEASE: Rule = { accepted: 'the number of a lease', accepts: REVISION.accepts };
+
+export const READ_OPTIONS: Rules = {
+  // The member that answers the read checks the level.
+  consistency: {
+    accepted: "a level such as 'linearizable'",
+    accepts: (value) => typeof value === 'string' || isPlainObject(value),
+  },
+  ...WAIT,
+};
+export const LIST_OPTIONS: Rules = { revision: FROM_ZERO, ...READ_OPTIONS };
+export const GET_OPTIONS: Rules = { revision: FROM_ZERO, version: FROM_ZERO, ...READ_OPTIONS };
+export const HISTORY_OPTIONS: Rules = {
+  before: FROM_ZERO,
+  after: REVISION,
+  limit: FROM_ZERO,
+  ...READ_OPTIONS,
+};
+export const WATCH_OPTIONS: Rules = {
+  after: REVISION,
+  sendInitialEvents: BOOLEAN,
+  ...READ_OPTIONS,
+};
+export const WRITE_OPTIONS: Rules = {
+  ifRevision: REVISION,
+  // The check of the command looks at the fields.
+  condition: {
+    accepted: 'the condition of a held lock, as in { condition: held.condition }',
+    accepts: (value) => isPlainObject(value) && 'lock' in value,
+  },
+  labels: { accepted: 'strings by name', accepts: areLabels },
+  lease: LEASE,
+  reason: TEXT,
+  ...WAIT,
+};
+
+/**
+ * Checks the arguments of `changeAfter` and `onChange`. A string would compare as a much later
+ * revision.
+ */
+export function checkChangeArguments(
+  call: string,
+  watched: { readonly name: string; readonly isPrefix: boolean },
+  revision: number,
+): void {
+  checkArgument(`${call}: revision`, revision, REVISION);
+  checkArgument(`${call}: name`, watched?.name, TEXT);
+}
+
+/** Checks the arguments of `onGrant`. */
+export function checkGrantArguments(lease: number, wake: unknown): void {
+  checkArgument('onGrant: lease', lease, LEASE);
+  checkArgument('onGrant: wake', wake, FUNCTION);
+}
+
+function areLabels(value: unknown): boolean {
+  return isPlainObject(value) && Object.values(value).every(TEXT.accepts);
+}
