@@ -5,16 +5,17 @@ import { SCHEMA, withDeadline } from '../host/index.ts';
 import { KvClient } from '../kv/index.ts';
 import { ANYTHING, checkArgument, checkOptions, FUNCTION } from '../lib/check-arguments.ts';
 import type { AnyDefinedMachine } from '../machines/defined/index.ts';
+import { offerQueryFeed, queryFeedOf } from '../machines/live-queries/index.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
 import type { Backend, ChangeFeed } from './backend.ts';
 import type { Cluster, KeysSchemaOptions } from './cluster.ts';
 import { closingFeed } from './data/closing-feed.ts';
 import { type LiveContext, type LiveKeys, LiveMap, type LiveOptions } from './data/live-keys.ts';
 import { SchemaClient } from './data/schema-client.ts';
-import { watchableProposer } from './data/watchable-proposer.ts';
 import { WriteOrder } from './data/write-order.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, Jobs } from './jobs/jobs.ts';
+import { OwnProposer } from './machines/own-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
 
@@ -176,4 +177,18 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
       if (this.#fault === undefined) logger.warn({}, message);
     });
   }
+}
+
+/** The proposer of a defined machine. Its live queries end when the cluster begins to close. */
+function watchableProposer(
+  machine: string,
+  { clock, logger, proposer }: Backend,
+  closing: AbortSignal,
+): OwnProposer {
+  const own = new OwnProposer(machine, proposer, clock);
+  const feed = queryFeedOf(proposer);
+  if (feed === undefined) return own;
+  const open = (call: unknown) => feed.open({ type: 'machine', machine, call });
+  offerQueryFeed(own, { clock, logger, closing, open });
+  return own;
 }

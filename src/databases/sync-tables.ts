@@ -2,18 +2,21 @@
 import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { guardLogger, silentLogger, systemClock } from '../host/index.ts';
 import { checkArgument, checkOptions } from '../lib/check-arguments.ts';
-import { createProbe } from './create-probe.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
+import { MysqlProbe } from './mysql/mysql-probe.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
 import { type CheckedSetup, checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
 import { TableSync } from './pipeline/table-sync.ts';
+import { PostgresProbe } from './postgres/postgres-probe.ts';
 import { TableReader } from './postgres/table-reader.ts';
 import { selectTables, type TableSelection } from './select-tables.ts';
+import type { DatabaseProbe } from './shared/database-probe.ts';
 import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
 import { SqlSink } from './sink/sql-sink.ts';
+import { SqliteProbe } from './sqlite/sqlite-probe.ts';
 import {
   REQUIRED_RULES,
   SYNC_TABLES_RULES,
@@ -110,4 +113,14 @@ export async function assembleStream(
     }),
   });
   return { sync, checked };
+}
+
+/** Returns undefined for a source or sink that is not a database. */
+function createProbe(
+  side: SyncTablesOptions['from' | 'to'],
+  clock: Clock,
+): DatabaseProbe | undefined {
+  if ('transact' in side) return new SqliteProbe(side, clock);
+  if (!('connect' in side)) return undefined;
+  return isMysqlDatabase(side) ? new MysqlProbe(side) : new PostgresProbe(side);
 }

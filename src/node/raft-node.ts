@@ -40,7 +40,7 @@ import { type CheckedOptions, checkNodeOptions, type RaftNodeOptions } from './o
 import type { Successor } from './requests/handover-call.ts';
 import type { LeaderWork } from './requests/leaderships.ts';
 import type { Wait } from './requests/requests.ts';
-import type { SessionRelay } from './requests/session-relay.ts';
+import type { SessionRelay } from './requests/session-requests.ts';
 import { conditionOf, type WaitCondition } from './requests/wait-condition.ts';
 import { type Startup, startUp } from './startup/startup.ts';
 

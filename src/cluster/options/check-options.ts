@@ -1,6 +1,7 @@
 // Merges the options of `openCluster` with the variables, checks them, and fills in the defaults.
 // It opens nothing, so a refusal leaves nothing behind.
 
+import { createSecureContext } from 'node:tls';
 import type { ConnectOptions } from '../../client/index.ts';
 import { type ConflictResolver, checkResolver } from '../../conflicts/index.ts';
 import type { Clock, Logger, Member } from '../../contracts/index.ts';
@@ -26,19 +27,18 @@ import {
   MAX_TIMER_MS,
   type Rules,
 } from '../../lib/check-arguments.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 import { PausingClock } from '../../memory/index.ts';
 import { MAX_PARTS } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
 import type { TcpTransportOptions } from '../../tcp/index.ts';
 import { isSiteId } from '../../versions/index.ts';
 import { type BackupSettings, checkBackups } from './check-backups.ts';
-import { checkHttps } from './check-https.ts';
 import { checkMachines, type MachineSettings } from './check-machines.ts';
 import { checkNode } from './check-node.ts';
 import { checkShared } from './check-shared.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
-import type { ClusterNodeOptions, ClusterOptions } from './options.ts';
+import type { ClusterNodeOptions, ClusterOptions, ServerCertificate } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
 import { type Environment, readVariables, VARIABLE_OPTIONS, variableOf } from './variables.ts';
 
@@ -290,4 +290,26 @@ function sitesOf(options: ClusterOptions, nameOf: NameOf): SiteSettings {
   const resolver = options.resolver as SiteSettings['resolver'];
   if (resolver !== undefined) checkResolver('resolver', resolver);
   return { site, isNamed, peers, secrets, namespaces, resolver, insecure };
+}
+
+/** Returns a function that reads the current certificate. Both throw ERR_INVALID_OPTION. */
+function checkHttps({ http, https }: ClusterOptions): (() => ServerCertificate) | undefined {
+  if (https === undefined) return undefined;
+  if (http === undefined)
+    throw invalidArgument('https needs a port: set the option http or COXSWAIN_HTTP');
+  const read = (): ServerCertificate => {
+    try {
+      const { cert, key, ...others } = typeof https === 'function' ? https() : https;
+      const [unknown] = Object.keys(others);
+      if (unknown !== undefined) throw new Error(`it has no field ${unknown}`);
+      if (!cert?.length || !key?.length) throw new Error('cert or key is empty');
+      createSecureContext({ cert, key });
+      return { cert, key };
+    } catch (error) {
+      const accepted = 'a certificate and its private key, as the contents of PEM files';
+      throw invalidArgument(`https cannot be used: ${messageOf(error)}; accepted: ${accepted}`);
+    }
+  };
+  read();
+  return read;
 }

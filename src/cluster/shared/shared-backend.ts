@@ -140,7 +140,11 @@ export class SharedBackend implements Backend {
 
   async close(): Promise<void> {
     this.beginClosing();
-    const deadline = { clock: systemClock, ms: LOCKS_GRACE_MS, late: () => wasClosed('the cluster') };
+    const deadline = {
+      clock: systemClock,
+      ms: LOCKS_GRACE_MS,
+      late: () => wasClosed('the cluster'),
+    };
     const releasing = () => this.#client.feed.beginClosing();
     // A lock that is not released expires.
     await withDeadline({ ...deadline, closing: this.#ending.signal }, releasing).catch(() => {});

@@ -22,6 +22,7 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
+import { openCursor } from '../shared/source-cursor.ts';
 import { KeyRows } from './key-rows.ts';
 import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
@@ -142,7 +143,7 @@ export class KvSource implements ChangeSource {
   async read(signal: AbortSignal): Promise<ChangedRows> {
     await this.#catchUp(signal);
     // The rest is synchronous, so all rows come from the same state.
-    const cursor = this.#opened();
+    const cursor = openCursor(this.#cursor);
     const loss = this.#findLoss(cursor);
     // The stream is reopened, and `open` decides whether to copy the tables again.
     if (loss !== undefined) throw new CoxswainError('ERR_DATABASE', `keys: ${loss}`);
@@ -171,11 +172,6 @@ export class KvSource implements ChangeSource {
       }
     }
     return { revision, versions: [...changed.values()] };
-  }
-
-  #opened(): KvCursor {
-    if (this.#cursor !== undefined) return this.#cursor;
-    throw new CoxswainError('ERR_INVARIANT', 'the source is used before it is open');
   }
 
   /** @internal */

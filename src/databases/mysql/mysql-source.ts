@@ -23,6 +23,8 @@ import type {
 import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { PageSize } from '../shared/page-size.ts';
+import { keysIn } from '../shared/row-name.ts';
+import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
 import type { SqlConnection, SqlDatabase, SqlResult } from '../shared/sql-database.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
@@ -148,8 +150,7 @@ export class MysqlSource implements ChangeSource {
     options: DescribeOptions = {},
   ): Promise<OpenedSource> {
     const { database } = this.#options;
-    const known = cursor === undefined ? undefined : readCursor(cursor);
-    if (cursor !== undefined && known === undefined) throw this.#lost('another source wrote it');
+    const known = storedCursor(database, cursor, readCursor);
     const reader = known?.mysqlReader ?? randomBytes(8).toString('hex');
     const done = await withConnection(database, signal, async (connection) => {
       await createTables(connection);
@@ -164,7 +165,7 @@ export class MysqlSource implements ChangeSource {
       withConnection(database, signal, (each) => removeReader(each, reader)).catch(() => undefined);
     if (typeof done === 'string') {
       await abandon();
-      throw this.#lost(done);
+      throw changesLost(database, done);
     }
     try {
       const { incomplete, layouts, traits } = await this.#install(reader, known, options, signal);
@@ -181,7 +182,7 @@ export class MysqlSource implements ChangeSource {
   }
 
   #write(cursor: MysqlCursor): string {
-    const { traits } = this.#opened();
+    const { traits } = openCursor(this.#cursor);
     return JSON.stringify({ ...cursor, traits, unreadable: this.#unreadable.stored });
   }
 
@@ -262,7 +263,7 @@ export class MysqlSource implements ChangeSource {
     const skipped = locked.map(({ shape }) => `and tab <> ${quoteMysqlText(shape.name)}`);
     const select = `select cast(id as char), tab, row_key,
         cast(timestampdiff(microsecond, at, now(6)) / 1000 as char) from coxswain_change
-      where reader = '${this.#opened().mysqlReader}' ${skipped.join(' ')} order by id`;
+      where reader = '${openCursor(this.#cursor).mysqlReader}' ${skipped.join(' ')} order by id`;
     const recorded = (await connection.query(`${select} limit ${limit + 1}`)).rows;
     const rows = recorded.slice(0, limit);
     const newest = this.#backlog.isLongAfter(recorded.length <= limit)
@@ -285,7 +286,7 @@ export class MysqlSource implements ChangeSource {
   }
 
   async #deleteDelivered(connection: SqlConnection): Promise<MysqlCursor> {
-    const cursor = this.#opened();
+    const cursor = openCursor(this.#cursor);
     // A server that was restored between two polls has broken no connection that was in use.
     const stored = await readDone(connection, cursor.mysqlReader);
     if (stored !== cursor.done) throw this.#stale('the database is not as this reader has left it');
@@ -339,7 +340,7 @@ export class MysqlSource implements ChangeSource {
     return withConnection(this.#options.database, signal, async (connection) => {
       const changes: (readonly Change[])[] = [];
       for (const table of this.#tables) {
-        const own = keys.filter((each) => each.table === table.shape.name).map(({ key }) => key);
+        const own = keysIn(table.shape.name, keys);
         const reading = { connection, table, unreadable: this.#unreadable, isMissing };
         changes.push(await lookUpMysql(reading, own));
       }
@@ -352,7 +353,7 @@ export class MysqlSource implements ChangeSource {
   }
 
   async #checkLayout(connection: SqlConnection): Promise<void> {
-    const known = this.#opened();
+    const known = openCursor(this.#cursor);
     const definitions = await readDefinitions(connection, this.#tables);
     // Any statement may have corrected a table that is suspended.
     const isWhole = this.#tables.length === this.#mappings().length;
@@ -369,12 +370,12 @@ export class MysqlSource implements ChangeSource {
       throw this.#stale(`table ${altered} or its triggers have been altered`);
     }
     this.#definitions = definitions;
-    this.#cursor = { ...this.#opened(), traits: now.traits };
+    this.#cursor = { ...openCursor(this.#cursor), traits: now.traits };
   }
 
   async release(cursor: string, signal: AbortSignal): Promise<string> {
     const { database } = this.#options;
-    const { mysqlReader } = this.#opened();
+    const { mysqlReader } = openCursor(this.#cursor);
     await withConnection(database, signal, async (connection) => {
       await this.#deleteDelivered(connection);
       await this.#checkLayout(connection);
@@ -385,13 +386,13 @@ export class MysqlSource implements ChangeSource {
       await connection.query(text, [mysqlReader]);
     });
     await this.#others.tidy(mysqlReader, signal);
-    return this.#write(readCursor(cursor) ?? this.#opened());
+    return this.#write(readCursor(cursor) ?? openCursor(this.#cursor));
   }
 
   /** Notes that this stream has taken the place of the streams that have stored these cursors. */
   replace(cursors: readonly string[], signal: AbortSignal): Promise<void> {
     const readers = cursors.flatMap((cursor) => readCursor(cursor)?.mysqlReader ?? []);
-    return this.#others.replace(this.#opened().mysqlReader, readers, signal);
+    return this.#others.replace(openCursor(this.#cursor).mysqlReader, readers, signal);
   }
 
   /** Returns an error that makes the stream reopen. `open` then decides what has to be copied. */
@@ -407,19 +408,9 @@ export class MysqlSource implements ChangeSource {
 
   /** Each reader has triggers of its own, so they are known once the stream is open. */
   async ddl(): Promise<string> {
-    this.#opened();
+    openCursor(this.#cursor);
     const statements = [...MYSQL_TABLES, ...this.#triggers.map(({ statement }) => statement)];
     return `delimiter //\n${statements.join('//\n')}//\ndelimiter ;\n`;
-  }
-
-  #lost(reason: string): CoxswainError {
-    const message = `${this.#options.database.label}: changes since the last batch are lost`;
-    return new CoxswainError('ERR_COMPACTED', `${message}: ${reason}`);
-  }
-
-  #opened(): MysqlCursor {
-    if (this.#cursor !== undefined) return this.#cursor;
-    throw new CoxswainError('ERR_REJECTED', 'the stream has not been started');
   }
 }
 

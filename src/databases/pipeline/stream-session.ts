@@ -4,6 +4,7 @@ import type {
   Batch,
   Change,
   ChangedRows,
+  ChangeSource,
   Clock,
   Logger,
   RowKey,
@@ -26,9 +27,13 @@ import { countPacked, type PackedBatch, unpackChanges } from '../shared/packed-r
 import { findVictims } from './cascade-victims.ts';
 import { CopyPages, type CopyPagesParts, type RowsToWrite } from './copy-pages.ts';
 import { LockedTables } from './locked-tables.ts';
-import { readRowBatches } from './read-rows.ts';
 import { RetrySchedule } from './retry-schedule.ts';
 import type { StatusKeeper } from './sync-status.ts';
+
+const KEYS_PER_READ = 500;
+/** Rows that wait for each other can only be written together, so batches are large. */
+const MAX_BATCH_ROWS = 50_000;
+const MAX_BATCH_LENGTH = 32 * 1024 * 1024;
 
 export interface SessionParts extends CopyPagesParts {
   readonly clock: Clock;
@@ -349,4 +354,25 @@ async function both<One, Other>(
 ): Promise<readonly [One, Other]> {
   await Promise.allSettled([one, other]);
   return [await one, await other];
+}
+
+async function* readRowBatches(
+  source: Pick<ChangeSource, 'readRows'>,
+  keys: readonly RowKey[],
+  signal: AbortSignal,
+): AsyncGenerator<readonly Change[], void, undefined> {
+  let batch: Change[] = [];
+  let length = 0;
+  for (let at = 0; at < keys.length; at += KEYS_PER_READ) {
+    for (const change of await source.readRows(keys.slice(at, at + KEYS_PER_READ), signal)) {
+      batch.push(change);
+      if (change.type !== 'put') continue;
+      for (const value of Object.values(change.row)) length += value?.length ?? 0;
+    }
+    if (batch.length < MAX_BATCH_ROWS && length < MAX_BATCH_LENGTH) continue;
+    yield batch;
+    batch = [];
+    length = 0;
+  }
+  if (batch.length > 0) yield batch;
 }

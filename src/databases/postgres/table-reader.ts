@@ -13,6 +13,7 @@ import type {
 import { CoxswainError } from '../../errors.ts';
 import { findInAnySpelling, type KeyTuple } from '../shared/key-spellings.ts';
 import type { CopiedPage } from '../shared/packed-rows.ts';
+import { keysIn } from '../shared/row-name.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { BEGIN_READING, quoteName } from '../shared/sql-text.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
@@ -294,7 +295,7 @@ export abstract class TableReader {
       const changes: (readonly Change[])[] = [];
       for (const table of this.tables) {
         const { shape } = table;
-        const own = keys.filter((each) => each.table === shape.name).map(({ key }) => key);
+        const own = keysIn(shape.name, keys);
         if (own.length > 0) read.add(table);
         const spell = (text: string, at: number) => {
           const column = table.key[at];

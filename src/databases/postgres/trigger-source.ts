@@ -15,6 +15,7 @@ import type {
 import { CoxswainError } from '../../errors.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { type PackedBatch, unpackChanges } from '../shared/packed-rows.ts';
+import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { BEGIN_READING, BEGIN_WRITING, quoteText, SCHEMA } from '../shared/sql-text.ts';
 import type { TableMapping } from '../shared/table-options.ts';
@@ -181,8 +182,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   ): Promise<OpenedSource> {
     const { database, tables } = this;
     this.#records.reset();
-    const known = cursor === undefined ? undefined : readCursor(cursor);
-    if (cursor !== undefined && known === undefined) throw this.#lost('another source wrote it');
+    const known = storedCursor(database, cursor, readCursor);
     await this.#installer.install(tables, signal);
     this.#followed = tables;
     const opened = await inTransaction(database, BEGIN_WRITING, signal, async (connection) => {
@@ -205,7 +205,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
       return typeof next === 'string' ? next : { ...next, changed, traits };
     });
     // Not within the transaction, which removes the reader of a lost cursor.
-    if (typeof opened === 'string') throw this.#lost(opened);
+    if (typeof opened === 'string') throw changesLost(database, opened);
     const { captures } = opened.cursor;
     this.#cursor = opened.cursor;
     this.#passing = undefined;
@@ -291,19 +291,18 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     return this.#followed.map(({ catalog }) => catalog.sql);
   }
 
-  #lost(reason: string): CoxswainError {
-    const message = `${this.database.label}: changes since the last batch are lost`;
-    return new CoxswainError('ERR_COMPACTED', `${message}: ${reason}`);
-  }
-
   async read(signal: AbortSignal): Promise<ChangedRows & PackedBatch> {
-    if (this.#opened().page === undefined && !(await this.#poll(signal))) {
-      return { changes: [], to: this.#write(this.#opened()), isComplete: true, ageMs: 0 };
+    if (openCursor(this.#cursor).page === undefined && !(await this.#poll(signal))) {
+      return { changes: [], to: this.#write(openCursor(this.#cursor)), isComplete: true, ageMs: 0 };
     }
     const { cursor, isPassing, ...rows } = await this.#readUnlocked(this.#followed, false, signal);
     this.#passing = isPassing ? cursor : undefined;
     if (!isPassing) this.#cursor = cursor;
-    return { ...rows, isComplete: rows.isComplete && !isPassing, to: this.#write(this.#opened()) };
+    return {
+      ...rows,
+      isComplete: rows.isComplete && !isPassing,
+      to: this.#write(openCursor(this.#cursor)),
+    };
   }
 
   /**
@@ -316,7 +315,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     signal: AbortSignal,
   ): Promise<CapturedBatch & { readonly isPassing: boolean }> {
     const isPassing = tables !== this.#followed;
-    const from = (isPassing ? this.#passing : undefined) ?? this.#opened();
+    const from = (isPassing ? this.#passing : undefined) ?? openCursor(this.#cursor);
     let queried: ReadonlySet<PostgresSourceTable> = new Set();
     try {
       const batch = await this.inSnapshot(signal, (connection, read) => {
@@ -336,7 +335,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   /** Returns true if there is something to read. Otherwise it moves the cursor forward. */
   async #poll(signal: AbortSignal): Promise<boolean> {
     const text = `${POLL}, ${this.isDurable()}`;
-    const values = [this.#opened().snapshot, this.#names()];
+    const values = [openCursor(this.#cursor).snapshot, this.#names()];
     const { rows } = await withConnection(this.database, signal, (each) =>
       each.query(text, values),
     );
@@ -350,7 +349,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
       await this.makeDurable(signal);
       this.#idleFlushAt = now + IDLE_FLUSH_MS;
     }
-    this.#cursor = { ...this.#opened(), snapshot: String(snapshot) };
+    this.#cursor = { ...openCursor(this.#cursor), snapshot: String(snapshot) };
     return false;
   }
 
@@ -392,7 +391,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   }
 
   async #checkLayout(connection: SqlConnection): Promise<void> {
-    const { captures } = this.#opened();
+    const { captures } = openCursor(this.#cursor);
     const now = await this.#readCaptures(connection);
     const altered = Object.keys(now).find((name) => now[name] !== captures[name]);
     if (altered !== undefined) throw this.stale(`the triggers of ${altered} have been altered`);
@@ -400,7 +399,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   }
 
   async release(cursor: string, signal: AbortSignal): Promise<string> {
-    const stored = readCursor(cursor) ?? this.#opened();
+    const stored = readCursor(cursor) ?? openCursor(this.#cursor);
     const { reader, snapshot } = stored;
     const { database } = this;
     const text = `update ${SCHEMA}.reader set snapshot = $2::pg_snapshot, seen_at = now(),
@@ -421,7 +420,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
       this.#idleReaders.report(others);
       return Number(rows[0]?.[0]);
     });
-    this.#cursor = { ...this.#opened(), released };
+    this.#cursor = { ...openCursor(this.#cursor), released };
     for (let rounds = 0; rounds < MAX_PRUNE_ROUNDS; rounds++) {
       const prune = PRUNE.join(';');
       const { count } = await inTransaction(database, 'begin', signal, (each) => each.query(prune));
@@ -434,11 +433,6 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   async #measure(signal: AbortSignal): Promise<void> {
     const { rows } = await withConnection(this.database, signal, (each) => each.query(SIZE));
     this.#retainedBytes = Number(rows[0]?.[0] ?? 0);
-  }
-
-  #opened(): TriggerCursor {
-    if (this.#cursor !== undefined) return this.#cursor;
-    throw new CoxswainError('ERR_INVARIANT', 'the source is used before it is open');
   }
 
   async ddl(signal: AbortSignal): Promise<string> {

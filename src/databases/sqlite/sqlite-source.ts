@@ -24,6 +24,8 @@ import { silentLogger } from '../../host/index.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
+import { keysIn } from '../shared/row-name.ts';
+import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
 import { type DescribedTables, suspend } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
@@ -158,8 +160,7 @@ export class SqliteSource implements ChangeSource {
     stream: string,
     signal: AbortSignal,
   ): Promise<OpenedSource> {
-    const known = cursor === undefined ? undefined : readCursor(cursor);
-    if (cursor !== undefined && known === undefined) throw this.#lost('another source wrote it');
+    const known = storedCursor(this.#options.database, cursor, readCursor);
     const opened = await this.#run('write', signal, (connection) => {
       const captures = this.#install(connection);
       const names = this.#tables.map(({ name }) => name);
@@ -168,7 +169,7 @@ export class SqliteSource implements ChangeSource {
         : this.#begin(connection, stream, JSON.stringify(names));
       return typeof next === 'string' ? next : { ...next, captures };
     });
-    if (typeof opened === 'string') throw this.#lost(opened);
+    if (typeof opened === 'string') throw changesLost(this.#options.database, opened);
     const traits = Object.fromEntries(
       this.#tables.map(({ mapping }) => [mapping.name, [mappingTrait(mapping)]]),
     );
@@ -272,11 +273,6 @@ export class SqliteSource implements ChangeSource {
     return 'this database or the target was restored to an older state';
   }
 
-  #lost(reason: string): CoxswainError {
-    const message = `${this.#options.database.label}: changes since the last batch are lost`;
-    return new CoxswainError('ERR_COMPACTED', `${message}: ${reason}`);
-  }
-
   async read(signal: AbortSignal): Promise<ChangedRows> {
     const { cursor, version, ...read } = await this.#run('read', signal, (each) =>
       this.#read(each),
@@ -290,7 +286,7 @@ export class SqliteSource implements ChangeSource {
     readonly cursor: SqliteCursor;
     readonly version: unknown;
   } {
-    const cursor = this.#opened();
+    const cursor = openCursor(this.#cursor);
     const version = this.#checkSchema(connection);
     const newest = this.#readNewest(connection);
     const text = `select id as c0, tab as c1, (julianday('now') - at) * 86400000 as c2
@@ -350,7 +346,7 @@ export class SqliteSource implements ChangeSource {
   #checkSchema(connection: SqliteConnection): unknown {
     const version = connection.select('pragma schema_version')[0]?.[0];
     if (version === this.#schemaVersion) return version;
-    const { captures } = this.#opened();
+    const { captures } = openCursor(this.#cursor);
     const { tables } = this.#readTables(connection, { isPartial: true });
     const isSame = tables.every((table) => {
       const capture = readCapture(connection, table.catalog);
@@ -386,9 +382,7 @@ export class SqliteSource implements ChangeSource {
     return this.#run('read', signal, (connection) => {
       if (this.#cursor !== undefined) this.#checkSchema(connection);
       return this.#tables.flatMap((table) =>
-        keys
-          .filter((each) => each.table === table.shape.name)
-          .flatMap(({ key }) => readByKey(connection, table, key)),
+        keysIn(table.shape.name, keys).flatMap((key) => readByKey(connection, table, key)),
       );
     });
   }
@@ -399,7 +393,7 @@ export class SqliteSource implements ChangeSource {
   }
 
   async release(cursor: string, signal: AbortSignal): Promise<string> {
-    const { note, sqliteReader } = readCursor(cursor) ?? this.#opened();
+    const { note, sqliteReader } = readCursor(cursor) ?? openCursor(this.#cursor);
     await this.#run('write', signal, (connection) => {
       this.#checkSchema(connection);
       const text = `update ${READER} set released = ?, seen_at = julianday('now') where id = ?`;
@@ -432,11 +426,6 @@ export class SqliteSource implements ChangeSource {
 
   ddl(signal: AbortSignal): Promise<string> {
     return this.#run('read', signal, (each) => `${this.#preparation(each, true).join(';\n')};\n`);
-  }
-
-  #opened(): SqliteCursor {
-    if (this.#cursor !== undefined) return this.#cursor;
-    throw new CoxswainError('ERR_REJECTED', 'the stream has not been started');
   }
 }
 

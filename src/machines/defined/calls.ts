@@ -7,6 +7,7 @@ import type { Proposer, ReadOptions, WaitOptions } from '../../contracts/index.t
 import { CoxswainError } from '../../errors.ts';
 import { pause, systemClock, type WaitingVersion } from '../../host/index.ts';
 import { checkArgument, checkOptions, WAIT, withMethods } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { CheckedDefinition } from './check-definition.ts';
 import {
   callOf,

@@ -14,9 +14,9 @@ import {
   withWaitOptions,
 } from '../../host/index.ts';
 import { ANYTHING, WAIT } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { NamedFunction } from './check-definition.ts';
 import { callOf, type MachineCall, subjectOf } from './envelopes.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
 
 export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
 type SendCall = (call: MachineCall, options?: WaitOptions) => Promise<unknown>;

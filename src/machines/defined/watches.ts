@@ -1,8 +1,9 @@
 // `query.watch()`: the live queries of a defined machine, through one proposer.
 import type { Proposer, WaitOptions } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+import type { CoxswainError } from '../../errors.ts';
 import { checkBySchema, isThenable, pause, type StandardSchema } from '../../host/index.ts';
 import { checkOptions, WAIT } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import { type QueryFeed, QueryWatch, queryFeedOf, ReadBarrier } from '../live-queries/index.ts';
 import {
   callOf,

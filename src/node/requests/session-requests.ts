@@ -1,13 +1,42 @@
 // Opens sessions, and begins and ends the calls that are made in them.
 import type { Proposed, Session, WaitOptions } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
-import { Body, encodeSessionOpen } from '../../formats/index.ts';
-import type { RaftState, Sessions } from '../../raft/index.ts';
+import {
+  Body,
+  CopyRoom,
+  decodeCopy,
+  encodeSessionClose,
+  encodeSessionOpen,
+  type SessionAnswer,
+} from '../../formats/index.ts';
+import type { RaftState, SequenceName, Sessions } from '../../raft/index.ts';
+import type { NodeStatus } from '../observe/status.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import { NodeSession } from './node-session.ts';
 import type { Requests, Wait } from './requests.ts';
 import { SessionCall, type SessionQuestion } from './session-call.ts';
-import { createRelay, type SessionRelay } from './session-relay.ts';
+
+/**
+ * The sessions of clients in other processes. Such a client numbers its commands itself, and may
+ * send the same one through any member, so a member keeps nothing about it but the log's table.
+ *
+ * @internal
+ */
+export interface SessionRelay<C, R> {
+  /** Resolves with the id of a new session. */
+  open(options: WaitOptions): Promise<number>;
+  /** The outcome of an error is that of this call alone, not of others with the same name. */
+  propose(name: SequenceName, command: C, options: WaitOptions): Promise<Proposed<R>>;
+  /** The result of the command with this name, if this member has applied it and still has that. */
+  recall(name: SequenceName): Proposed<R> | undefined;
+  close(session: number, options: WaitOptions): Promise<void>;
+  /** Throws ERR_COMMAND_TOO_LARGE if `propose` would. */
+  checkLength(command: C): void;
+  /** The fields of the status that go into each response. A whole status is too costly for that. */
+  standing(): Pick<NodeStatus, 'applied' | 'cluster' | 'role' | 'running'>;
+}
+
+const NO_RESULT = new Uint8Array(0);
 
 export interface SessionRequestsParts<C, R> {
   readonly requests: Requests<C, R>;
@@ -34,12 +63,43 @@ export class SessionRequests<C, R> {
     return new NodeSession(id, { checkWait, requests, results, calls: this });
   }
 
+  /** The relay's methods throw for invalid arguments, and when the node has ended. */
   relay(checkWait: CheckWait, standing: SessionRelay<C, R>['standing']): SessionRelay<C, R> {
-    const { options, requests } = this.#parts;
-    const parts = { checkWait, requests, results: options.codec.result, calls: this };
-    const open = async (wait: WaitOptions) =>
-      this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', wait));
-    return createRelay(parts, { open, standing }, this.#parts.sessions);
+    const { requests, sessions } = this.#parts;
+    const { codec } = this.#parts.options;
+    const room = new CopyRoom();
+    // The bytes belong to the session table.
+    const proposedOf = ({ index, result = NO_RESULT, term }: Omit<SessionAnswer, 'applied'>) => {
+      return { result: decodeCopy(codec.result, result, room), index, term };
+    };
+    const read = (answer: Proposed<unknown>) => proposedOf(answer.result as SessionAnswer);
+    return {
+      open: async (options) =>
+        this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', options)),
+      standing,
+      checkLength: (command) => void requests.encode(command),
+      propose: (name, command, options) => {
+        const wait = checkWait('propose', options);
+        const body = requests.inSession(name, requests.encode(command));
+        const entry = { kind: 'session-command', body } as const;
+        return this.call(
+          { entry, sequence: undefined, read, onEnd: nothing, isRelayed: true },
+          wait,
+        );
+      },
+      recall: ({ sequence, session }) => {
+        const kept = sessions.table.open.get(session)?.kept.get(sequence);
+        return kept?.result && proposedOf(kept);
+      },
+      close: (session, options) => {
+        const entry = {
+          kind: 'session-close',
+          body: Body.of(encodeSessionClose(session)),
+        } as const;
+        const wait = checkWait('close', options);
+        return this.call({ entry, sequence: undefined, read: nothing, onEnd: nothing }, wait);
+      },
+    };
   }
 
   /** Its answer is the id of the new session. */
@@ -47,12 +107,7 @@ export class SessionRequests<C, R> {
     // Another member than the leader sends this as well: the leader puts in limits of its own.
     const body = Body.of(encodeSessionOpen(this.#parts.options.sessions));
     const read = ({ index }: Proposed<unknown>) => index;
-    return {
-      entry: { kind: 'session-open', body },
-      sequence: undefined,
-      read,
-      onEnd: () => undefined,
-    };
+    return { entry: { kind: 'session-open', body }, sequence: undefined, read, onEnd: nothing };
   }
 
   failAll(error: CoxswainError): void {
@@ -73,4 +128,8 @@ export class SessionRequests<C, R> {
       call.attempt();
     });
   }
+}
+
+function nothing(): undefined {
+  return undefined;
 }

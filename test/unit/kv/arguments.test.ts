@@ -152,7 +152,7 @@ test('KvMachine refuses to watch from a revision that is a string, or no key', a
 test.each<[RegExp, ...unknown[]]>([
   [/proposer is undefined/, undefined, {}],
   [/settings is undefined/, 'proposer'],
-  [/settings is an object.*keepVersions: 5/, 'proposer', [5]],
+  [/settings is a list.*keepVersions: 5/, 'proposer', [5]],
   [/no 'keepVersion'/, 'proposer', { keepVersion: 5 }],
   [/no option 'timeout'/, 'proposer', {}, { timeout: 5 }],
 ])('changeSettings rejects when an argument is wrong: %s', async (message, given, ...rest) => {

@@ -3,7 +3,7 @@
 // in production is common here.
 
 import { drawSnapshots } from './draw-snapshots.ts';
-import { drawStalls, drawTuneRate } from './draw-stalls.ts';
+import type { StallsPlan } from './plan.ts';
 import {
   type AimedPlan,
   type ChangesPlan,
@@ -173,4 +173,17 @@ function drawChanges(
     wipeRate: perTimeout * maybe(0.3),
     asFirst: draw.pick([0, 0.5, 1]),
   };
+}
+
+/** These are drawn separately, so that everything else in a seed stays the same. */
+function drawStalls(seed: number): StallsPlan {
+  const draw = new Random(seed, 'plan of stalls');
+  // With a low limit, every member is stalled most of the time.
+  return { bound: draw.chance(ABSENT) ? 0 : draw.pick([0.2, 0.5, 1, 1, 3]) };
+}
+
+/** How often options change, per simulated second. */
+function drawTuneRate(seed: number, electionMinMs: number): number {
+  const draw = new Random(seed, 'plan of tuning');
+  return draw.chance(ABSENT) ? 0 : (1000 / electionMinMs) * 0.5 * draw.unit() ** 2;
 }

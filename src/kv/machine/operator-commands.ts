@@ -1,0 +1,53 @@
+// Applies the commands that write no key: `skip`, `configure` and `pin`.
+
+import type { KvCommand } from '../commands/commands.ts';
+import { KV_SINCE } from '../commands/machine-versions.ts';
+import { defined } from '../commands/settings.ts';
+import { ChangeLog } from '../state/change-log.ts';
+import { nameOf } from '../state/key-name.ts';
+import type { KvState } from '../state/kv-state.ts';
+import { ownContent } from '../state/rows/row.ts';
+import { configureSite } from './epochs.ts';
+import type { Watchers } from './watchers.ts';
+
+type PinCommand = KvCommand & { readonly type: 'pin' };
+
+type ConfigureCommand = KvCommand & { readonly type: 'configure' };
+
+/**
+ * A restored cluster leaves out the revisions that it may have given out before the restore.
+ *
+ * The change log has no gaps, so it begins again at `to`. Unlike a compaction, this removes no
+ * version: after a restore, operators need the histories, also those of deleted keys.
+ */
+export function skipRevisions(state: KvState, watchers: Watchers, to: number): void {
+  const { hash, log, revision, rows, tombstones } = state;
+  if (to <= revision) return;
+  const mark = log.hashes?.last ?? 0;
+  for (let id = log.shiftUpTo(revision); id !== undefined; id = log.shiftUpTo(revision)) {
+    if (rows.table.isDeleted(id)) tombstones.hold(id);
+  }
+  state.revision = to;
+  state.log = new ChangeLog(hash, rows, to);
+  state.log.hashFrom({ revision: to, mark });
+  watchers.notifyAll(to);
+}
+
+export function configure(state: KvState, { adopts, settings: changes }: ConfigureCommand): void {
+  const { adopted, machineVersion, settings } = state;
+  const given = defined(changes);
+  if (adopts !== undefined) {
+    if (adopts !== adopted.count) return;
+    state.adopted = { count: adopts + 1, settings: { ...adopted.settings, ...given } };
+  }
+  const next = { ...settings, ...given };
+  const site =
+    machineVersion < KV_SINCE.epochs ? next.site : configureSite(state, next.site, adopts === 0);
+  state.configure({ ...next, site });
+}
+
+export function pin(state: KvState, { tag, version: number, ...key }: PinCommand): void {
+  const version = state.versionOf(nameOf(key), number);
+  if (version === undefined) return;
+  state.pins.put(nameOf(key), { tag, version: { ...version, content: ownContent(version) } });
+}
