@@ -1,4 +1,4 @@
-// As random.test.ts, for sessions: nothing is applied twice, however often it is sent; what a call
+// Random faults, for sessions: nothing is applied twice, however often it is sent; what a call
 // or an outcome has said of a command is so, on every machine, for ever.
 import type { CoxswainError, Session, SessionOutcome } from 'coxswain';
 import { expect, test } from 'vitest';

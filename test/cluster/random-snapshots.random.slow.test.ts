@@ -1,4 +1,4 @@
-// As random-sessions.test.ts, with snapshots every few entries: members crash, lose their stores
+// Random faults, with snapshots every few entries: members crash, lose their stores
 // and come back; machines and stores are slow. Nothing that was acknowledged is lost or doubled.
 
 import type { CoxswainError, Session } from 'coxswain';

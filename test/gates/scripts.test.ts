@@ -74,13 +74,31 @@ describe('the scripts', () => {
     expect(listCommands('prepare')).toEqual(['node tools/prepare/main.js']);
   });
 
-  it('are what CI runs, after a clean install, and what the README says', () => {
-    const path = join(REPOSITORY, '.ci/run');
-    const text = readFileSync(path, 'utf8');
-    expect(statSync(path).mode & 0o111).toBe(0o111);
-    expect(text).toMatch(/^set -euo pipefail$/m);
-    expect(text).toMatch(/^stage npm ci$.*^stage npm test$.*^stage npm run search$/ms);
-    expect(text).toMatch(/^stage npm run verify\nstage npm run test:slow$/m);
+  it('are in the README', () => {
     expect(readFileSync(join(REPOSITORY, 'README.md'), 'utf8')).toMatch(/\bnpm test\b/);
+  });
+});
+
+describe('CI', () => {
+  const read = (path: string) => readFileSync(join(REPOSITORY, path), 'utf8');
+
+  it.each([
+    ['ci.yml', '.ci/run'],
+    ['search.yml', '.ci/search'],
+  ])('calls from %s the script %s, which installs and stops at a failure', (workflow, script) => {
+    expect(read(`.github/workflows/${workflow}`)).toContain(`- run: ${script}\n`);
+    expect(statSync(join(REPOSITORY, script)).mode & 0o111).toBe(0o111);
+    expect(read(script)).toMatch(/^set -euo pipefail$.*^install_all$/ms);
+  });
+
+  it('runs the same stages for every commit, and leaves the search to the night', () => {
+    expect(read('.ci/run').match(/(?<=^ *stage )npm .*/gm)).toEqual([
+      'npm test',
+      'npm run verify',
+      'npm run test:slow',
+      'npm run test:e2e',
+      'npm run test:sim',
+    ]);
+    expect(read('.ci/search')).toMatch(/^stage npm run search$/m);
   });
 });

@@ -5,7 +5,7 @@ const SOURCE = /^src\/(?<folder>.+)\/(?<name>[^/]+)\.ts$/;
 /** Says whether the checked-in playground is older than the sources that are bundled in it. */
 const PLAYGROUND = 'test/docs/playground.test.ts';
 
-/** `test/unit` mirrors `src`: lease.ts has lease.test.ts, and perhaps lease-random.test.ts. */
+/** `test/unit` mirrors `src`: lease.ts has lease.test.ts, and perhaps lease.random.test.ts. */
 export function testsFor(changed: readonly string[], files: readonly string[]): readonly string[] {
   const tests = new Set(changed.filter((path) => path.endsWith('.test.ts')));
   if (changed.some((path) => path.startsWith('src/'))) tests.add(PLAYGROUND);

@@ -21,7 +21,6 @@ const options = {
   requests: { type: 'string' },
   from: { type: 'string' },
   seed: { type: 'string' },
-  help: { type: 'boolean' },
 } as const;
 
 const PROGRESS_EVERY_MS = 10_000;
@@ -35,10 +34,6 @@ const REQUESTS_A_SEED = 300;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
-  if (values.help === true) {
-    console.log(usage);
-    return 0;
-  }
   const numberOf = (name: 'frames' | 'from' | 'messages' | 'requests' | 'seed') =>
     wholeNumber(name, values[name]);
   const [frames = 1_000_000, seed] = [numberOf('frames'), numberOf('seed')];

@@ -30,7 +30,6 @@ const options = {
   canary: { type: 'boolean' },
   listed: { type: 'boolean' },
   authors: { type: 'boolean' },
-  help: { type: 'boolean' },
 } as const;
 
 const FLAGGED: Readonly<Record<'listed' | 'authors', FlaggedSimulation>> = {
@@ -47,10 +46,6 @@ const LAST_LINES = 50;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
-  if (values.help === true) {
-    console.log(usage);
-    return 0;
-  }
   const numberOf = (name: 'seeds' | 'from' | 'seed' | 'ends') => wholeNumber(name, values[name]);
   const canary = values.canary === true;
   const seed = numberOf('seed');

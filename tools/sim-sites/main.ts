@@ -15,17 +15,12 @@ const options = {
   from: { type: 'string' },
   failures: { type: 'string' },
   seed: { type: 'string' },
-  help: { type: 'boolean' },
 } as const;
 
 const PROGRESS_EVERY_MS = 10_000;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
-  if (values.help === true) {
-    console.log(usage);
-    return 0;
-  }
   const numberOf = (name: 'seeds' | 'from' | 'seed' | 'failures') =>
     wholeNumber(name, values[name]);
   const seed = numberOf('seed');

@@ -50,17 +50,12 @@ const options = {
   'two-way': flag,
   build: text,
   servers: text,
-  help: flag,
 } as const;
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof options }>>['values'];
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options });
-  if (values.help === true) {
-    console.log(usage);
-    return 0;
-  }
   const modes = (['seeds', 'seed', 'minimize', 'plan'] as const).filter((name) => name in values);
   if (modes.length > 1) throw new UsageError(`--${modes.join(' and --')} exclude each other`);
   const seed = wholeNumber('seed', values.seed) ?? wholeNumber('minimize', values.minimize);

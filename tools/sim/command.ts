@@ -20,6 +20,7 @@ export async function runCommand(
 ): Promise<void> {
   // A reader that stops early, such as `head`, has seen enough.
   process.stdout.on('error', () => process.exit(0));
+  if (process.argv.includes('--help')) return console.log(usage);
   try {
     process.exitCode = await main();
   } catch (error) {

@@ -23,15 +23,10 @@ const options = {
   minimize: { type: 'string' },
   export: { type: 'string' },
   canary: { type: 'boolean' },
-  help: { type: 'boolean' },
 } as const;
 
 function main(): number {
   const { values } = parseArgs({ options });
-  if (values.help === true) {
-    console.log(usage);
-    return 0;
-  }
   const numberOf = (name: 'seeds' | 'from' | 'minutes' | 'seed' | 'minimize') =>
     wholeNumber(name, values[name]);
   const canary = values.canary === true;
