@@ -15,7 +15,7 @@ import { SchemaClient } from './data/schema-client.ts';
 import { WriteOrder } from './data/write-order.ts';
 import type { JobWork } from './jobs/job.ts';
 import { type EveryOptions, Jobs } from './jobs/jobs.ts';
-import { OwnProposer } from './machines/own-proposer.ts';
+import { CustomProposer } from './machines/custom-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
 
@@ -184,8 +184,8 @@ function watchableProposer(
   machine: string,
   { clock, logger, proposer }: Backend,
   closing: AbortSignal,
-): OwnProposer {
-  const own = new OwnProposer(machine, proposer, clock);
+): CustomProposer {
+  const own = new CustomProposer(machine, proposer, clock);
   const feed = queryFeedOf(proposer);
   if (feed === undefined) return own;
   const open = (call: unknown) => feed.open({ type: 'machine', machine, call });

@@ -1,5 +1,5 @@
-// What a `Cluster` stands on. Keys, locks, services, jobs and own machines need only a proposer and
-// a feed of changes, so they do not know whether a node runs in this process.
+// What a `Cluster` stands on. Keys, locks, services, jobs and custom machines need only a proposer
+// and a feed of changes, so they do not know whether a node runs in this process.
 import type { Clock, Logger, WaitOptions } from '../contracts/index.ts';
 import type { KvProposer, WatchedMachine } from '../kv/index.ts';
 import type { GrantFeed } from '../services/index.ts';
@@ -9,7 +9,7 @@ import type { ClusterProposer } from './machines/commands.ts';
 export type ChangeFeed = WatchedMachine & GrantFeed;
 
 export interface Backend {
-  /** Takes the commands of keys, and those of own machines. */
+  /** Takes the commands of keys, and those of custom machines. */
   readonly proposer: KvProposer & ClusterProposer;
   readonly feed: ChangeFeed;
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 /**
  * A whole member in one call: {@link openCluster} gives keys, locks, services, recurring jobs, your
- * own machines, other sites, probes and metrics. It is built from the other entry points.
+ * custom machines, other sites, probes and metrics. It is built from the other entry points.
  *
  * ```ts
  * import { openCluster } from 'coxswain/cluster';

@@ -70,7 +70,7 @@ export interface PeerReach {
   readonly fault: string | undefined;
   /**
    * True when the peer belongs to a cluster that has the same name, but began with other members.
-   * A first member that learns this does not found its cluster.
+   * A first member that learns this does not bootstrap its cluster.
    */
   readonly isInOtherCluster?: boolean;
 }

@@ -13,7 +13,7 @@ import { postgresInspector } from './postgres/postgres-inspector.ts';
 import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase, type SqlDatabase } from './shared/sql-database.ts';
 import { readTableOptions } from './shared/table-options.ts';
-import { TWO_WAY_PREFIX } from './sink/register.ts';
+import { TWO_WAY_PREFIX } from './sink/registry.ts';
 import { SqlSink } from './sink/sql-sink.ts';
 import { type AssembledStream, assembleStream } from './sync-tables.ts';
 import { SYNC_TABLES_RULES, type SyncTablesOptions } from './sync-tables-options.ts';

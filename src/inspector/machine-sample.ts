@@ -1,4 +1,4 @@
-// Builds the samples of the host's own machines. Their verdicts are worded on the server, which
+// Builds the samples of the custom machines. Their verdicts are worded on the server, which
 // keeps the page's script small.
 import type { CallStats, MachineStats } from '../monitor/index.ts';
 import type { CallSample, MachineSample, TruncatedList } from './messages.ts';

@@ -179,11 +179,11 @@ export interface ProcessReport {
   /** The open ones, the latest first. */
   readonly conflicts?: TruncatedList<ConflictSample> | undefined;
   readonly alerts?: AlertsSample | undefined;
-  /** The host's own machines. Earlier releases neither send nor read them. */
+  /** The custom machines. Earlier releases neither send nor read them. */
   readonly machines?: TruncatedList<MachineSample> | undefined;
 }
 
-/** One of the host's own machines on one member. Unknown values are undefined. */
+/** A custom machine on one member. Unknown values are undefined. */
 export interface MachineSample extends Pick<CardSample, 'level' | 'text' | 'todo'> {
   readonly name: string;
   readonly member: string;

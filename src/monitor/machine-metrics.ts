@@ -1,4 +1,4 @@
-// The metrics of the host's own machines in `openCluster`, as a source for the exporters.
+// The metrics of the custom machines in `openCluster`, as a source for the exporters.
 import { type MetricLabels, type MonitoredNode, memberLabels } from './member-labels.ts';
 import type { MetricSource } from './metric.ts';
 import { type MonitorPart, type MonitorRow, metricsOf, row } from './monitors/monitor-table.ts';

@@ -47,7 +47,7 @@ import { Reads } from './requests/reads.ts';
 import { Requests, type Wait } from './requests/requests.ts';
 import { SessionRequests } from './requests/session-requests.ts';
 import { type Ticket, ticketError } from './requests/ticket.ts';
-import { FoundingGate } from './startup/founding-gate.ts';
+import { BootstrapGate } from './startup/bootstrap-gate.ts';
 import { coreOptions, forsake, type Startup } from './startup/startup.ts';
 import { StoreRecord } from './startup/store-record.ts';
 import { Turns } from './turns.ts';
@@ -371,7 +371,7 @@ function createBasics<C, R, Q, A>(
     record,
     codec: new FrameCodec(identity, (clusterId) => record.joined(clusterId)),
     queue,
-    gate: new FoundingGate({ state, queue, transport }),
+    gate: new BootstrapGate({ state, queue, transport }),
     window: new LogWindow(state.log.last + 1, limits),
     proposals: new Proposals(limits),
     outcomes: given.verifyContinuously ? new OutcomeLog() : undefined,

@@ -100,7 +100,7 @@ const BACKUP_MS = 3_600_000;
  * const node = await RaftNode.open({
  *   ...self,
  *   cluster: 'orders',
- *   bootstrap: [self], // all founding members
+ *   bootstrap: [self], // all first members
  *   stateMachine: await KvMachine.create(),
  *   storage: await FileStorage.open('./data'),
  *   transport: new TcpTransport({ secret: 'a random string that all members share' }),

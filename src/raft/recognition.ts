@@ -186,7 +186,8 @@ function isAdded({ configs }: RaftState, id: MemberId): boolean {
 export function receiveGreetingReply(state: RaftState, from: MemberId, reply: GreetingReply): void {
   const { admitted, greeted } = state.recognition;
   if (reply.incarnation !== state.incarnation || (admitted && !isOnlyMember(state))) return;
-  if (!reply.known) throw admitted ? foundedTwice(state.id, from) : identityTaken(state.id, from);
+  if (!reply.known)
+    throw admitted ? bootstrappedTwice(state.id, from) : identityTaken(state.id, from);
   greeted.add(from);
   if (admitted) return;
   if (greeted.size * 2 > otherVoters(state.config, state.id).length) admit(state);
@@ -243,7 +244,7 @@ function identityTaken(id: MemberId, by: MemberId): CoxswainError {
   );
 }
 
-function foundedTwice(id: MemberId, by: MemberId): CoxswainError {
+function bootstrappedTwice(id: MemberId, by: MemberId): CoxswainError {
   return new CoxswainError(
     'ERR_IDENTITY_TAKEN',
     `member ${by} knows ${id} with another store. The store of ${id} was empty, and started a ` +

@@ -10,7 +10,7 @@ import {
 } from '../support/databases/places.ts';
 
 describe.each(KINDS.filter((kind) => kind !== 'sqlite' && has('postgres', kind)))(
-  'a stream without an entry in the register of %s',
+  'a stream without an entry in the registry of %s',
   (kind) => {
     let from: Place;
     let to: Place;
@@ -29,12 +29,12 @@ describe.each(KINDS.filter((kind) => kind !== 'sqlite' && has('postgres', kind))
       await from.run(schema('numeric(20, 10)', 'timestamp'));
       await to.run(schema('decimal(5, 2)', kind === 'postgres' ? 'timestamp(1)' : 'datetime(1)'));
       await (await streams.start(from, to, ['sums'])).close();
-      // That build has the same tables and the same row for the cursor, but no register.
-      await to.run(`delete from ${cursors} where stream like 'coxswain register%'`);
+      // That build has the same tables and the same row for the cursor, but no registry.
+      await to.run(`delete from ${cursors} where stream like 'coxswain registry%'`);
       await from.run(`alter table sums drop constraint sums_up_fkey;
         insert into sums values (1, -9.995, '2024-01-01 10:00:00.14', 'a', null),
           (2, 1, null, 'a' || repeat(' ', 14), null), (3, 1, null, 'a', 9)`);
-      for (const _ of ['first start', 'with the register']) {
+      for (const _ of ['first start', 'with the registry']) {
         const sync = await streams.start(from, to, ['sums']);
         await sync.retry();
         expect(await rejectedKeys(sync)).toEqual(['2', '3']);

@@ -6,13 +6,13 @@ import { FileStorage } from 'coxswain/file';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClusterMachine } from '../../src/cluster/machines/cluster-machine.ts';
-import { OwnProposer } from '../../src/cluster/machines/own-proposer.ts';
+import { CustomProposer } from '../../src/cluster/machines/custom-proposer.ts';
 import { allReady, listOf, open } from '../support/front-door/members.ts';
 import { ledgerOf } from './cluster.ts';
 import { MADE_MS, MEMBERS, readContents, SITE } from './contents.ts';
 import { unpack } from './unpack.ts';
 
-test('own machines, and the records of members and jobs, open from a folder of 0.2', async () => {
+test('custom machines, and the records of members and jobs, open from a 0.2 folder', async () => {
   const data = join(unpack('cluster-0.2'), 'a');
   const Ledger = ledgerOf(2);
   const node = await RaftNode.open({
@@ -25,7 +25,7 @@ test('own machines, and the records of members and jobs, open from a folder of 0
   });
   onTestFinished(() => node.close());
   const keys = (namespace: string) => new KvClient({ proposer: node, namespace });
-  const ledger = Ledger.on(new OwnProposer('ledger', node, systemClock));
+  const ledger = Ledger.on(new CustomProposer('ledger', node, systemClock));
   const local = { consistency: 'local' } as const;
   const notes = await ledger.notes(undefined, local);
   expect(notes).toEqual(['release 1', 'migrated', 'release 2']);
@@ -35,7 +35,7 @@ test('own machines, and the records of members and jobs, open from a folder of 0
   expect(records?.content.members).toContainEqual({ id: 'c', isJoining: false, stores: [] });
 });
 
-test('the folders of plain KvMachines open with openCluster, and get an own machine', async () => {
+test('folders of plain KvMachines open with openCluster, and get a custom machine', async () => {
   const [root, member] = [unpack('file-1'), await listOf('abc')];
   const common = { name: 'members', site: SITE.split('@')[0], machines: { ledger: ledgerOf(1) } };
   // The leases in the folders are still running on that day.

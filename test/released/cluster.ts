@@ -1,4 +1,4 @@
-// The own machine in the folder that make-cluster.ts has written.
+// The custom machine in the folder that make-cluster.ts has written.
 import { defineMachine } from 'coxswain';
 
 export const ledgerOf = (version: number) =>

@@ -4,7 +4,7 @@ import { combineMachines, MemoryNetwork, partOf, RaftNode, systemClock } from 'c
 import { FileStorage } from 'coxswain/file';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { ClusterMachine } from '../../src/cluster/machines/cluster-machine.ts';
-import { OwnProposer } from '../../src/cluster/machines/own-proposer.ts';
+import { CustomProposer } from '../../src/cluster/machines/custom-proposer.ts';
 import { ledgerOf } from './cluster.ts';
 
 export const KINDS = ['cluster', 'combined'] as const;
@@ -29,6 +29,6 @@ export async function openMember(root: string, kind: (typeof KINDS)[number]) {
   });
   const isCluster = kind === 'cluster';
   const keys = new KvClient({ proposer: isCluster ? node : partOf(node, 'kv'), namespace: 'app' });
-  const own = isCluster ? new OwnProposer('ledger', node, systemClock) : partOf(node, 'ledger');
+  const own = isCluster ? new CustomProposer('ledger', node, systemClock) : partOf(node, 'ledger');
   return { node, kv, keys, ledger: Ledger.on(own) };
 }

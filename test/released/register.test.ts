@@ -1,4 +1,4 @@
-// The tables of a target as 0.2 left them, with the register entry of the stream 'Büro'. That
+// The tables of a target as 0.2 left them, with the registry entry of the stream 'Büro'. That
 // stream replicated `orders` with `where: { v: 'a' }` and `writeAs: 'replica'`.
 import { readFileSync } from 'node:fs';
 import { fromSqlite, syncTables } from 'coxswain/databases';
@@ -7,7 +7,7 @@ import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const stored = JSON.parse(readFileSync(new URL('register-0.2.json', import.meta.url), 'utf8'));
 
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('a register from 0.2, with $name', ({ open }) => {
+describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name', ({ open }) => {
   function restore() {
     const [source, target] = [open(':memory:'), open(':memory:')];
     source.exec(stored.statements[0]);

@@ -1,4 +1,4 @@
-// The own machine in the folders that make-supervised.ts has written.
+// The custom machine in the folders that make-supervised.ts has written.
 import { defineMachine } from 'coxswain';
 
 /** Has every kind of value that a state can hold, and more items than one slice. */

@@ -11,7 +11,7 @@ import {
 } from '../../machines/defined/index.ts';
 import { AnswerCopier } from '../../node/index.ts';
 import type { ClusterProposer } from '../machines/commands.ts';
-import { OwnProposer } from '../machines/own-proposer.ts';
+import { CustomProposer } from '../machines/custom-proposer.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';
 import type { HandWrittenMachine } from './hand-written-machine.ts';
 
@@ -42,7 +42,7 @@ export function handWrittenCalls(
 class HandWrittenCaller {
   readonly #name: string;
   readonly #parts: CallerParts;
-  readonly #target: OwnProposer;
+  readonly #target: CustomProposer;
   readonly #local: Pick<HandWrittenMachine, 'check'> | undefined;
   readonly #envelopes: Envelopes;
   readonly #order = new SendOrder();
@@ -51,7 +51,7 @@ class HandWrittenCaller {
   constructor(name: string, parts: CallerParts, local?: Pick<HandWrittenMachine, 'check'>) {
     this.#name = name;
     this.#parts = parts;
-    this.#target = new OwnProposer(name, parts.proposer, parts.clock, true);
+    this.#target = new CustomProposer(name, parts.proposer, parts.clock, true);
     this.#local = local;
     this.#envelopes = new Envelopes(name);
   }

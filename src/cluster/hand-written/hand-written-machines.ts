@@ -8,7 +8,7 @@ import type { ApplyContext, Committed, Quota, StartedMemberInfo } from '../../co
 import { isThenable } from '../../host/index.ts';
 import type { AnyMachine } from '../../machines/combined/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
-import type { ClusterCommand, MachineVersions, OwnCall } from '../machines/commands.ts';
+import type { ClusterCommand, CustomCall, MachineVersions } from '../machines/commands.ts';
 import { endUnused } from './create-machines.ts';
 import { type Eventually, HandWrittenMachine, isProposal } from './hand-written-machine.ts';
 
@@ -109,7 +109,7 @@ export class HandWrittenMachines {
     return undefined;
   }
 
-  ownCommand(members: number): OwnCall | undefined {
+  ownCommand(members: number): CustomCall | undefined {
     for (const each of this.inForce) {
       const call = each.ownCommand(members);
       if (call !== undefined) return { type: 'machine', machine: each.name, call };
@@ -183,7 +183,7 @@ export class HandWrittenMachines {
     while (until < entries.length && this.#batcherOf(entries[until] as Entry) === machine) until++;
     const calls = entries.slice(from, until).map(({ command, context }) => {
       this.onChange(context.index);
-      return { command: (command as OwnCall).call, context };
+      return { command: (command as CustomCall).call, context };
     });
     return machine.applyBatch(calls);
   }

@@ -1,4 +1,4 @@
-// Encodes the state of one of the host's own machines, and lets the event loop run between slices.
+// Encodes the state of a custom machine, and lets the event loop run between slices.
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../contracts/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';

@@ -1,16 +1,16 @@
-// The state machine of `openCluster`: a `KvMachine`, and beside it the host's own machines.
+// The state machine of `openCluster`: a `KvMachine`, and beside it the custom machines.
 //
 // The problem: a cluster that began with keys alone gets a machine of its own a year later, one
 // member at a time. Meanwhile old and new members must agree on every result, digest and snapshot.
 // `combineMachines` cannot do that, because it wraps every command and has its own snapshot format.
 //
-// The rule: until an own machine is in force, this is a `KvMachine` in every byte. The machines in
-// force and their versions are replicated state, which a command changes. The leader logs that
+// The rule: until a custom machine is in force, this is a `KvMachine` in every byte. The machines
+// in force and their versions are replicated state, which a command changes. The leader logs that
 // command once every member has announced that its code has those versions.
 //
-// The digest leaves out the states of own machines, because a node stops if it differs too often.
-// `../supervision` compares and repairs them one by one. Machines that are written by hand are the
-// exception: see `../hand-written`.
+// The digest leaves out the states of custom machines, because a node stops if it differs too
+// often. `../supervision` compares and repairs them one by one. Machines that are written by hand
+// are the exception: see `../hand-written`.
 
 import type {
   ApplyContext,
@@ -48,9 +48,9 @@ import {
   type MachineVersions,
   type SupervisionCommand,
 } from './commands.ts';
+import { CustomMachine, type CustomMachineParts, type MachineObserver } from './custom-machine.ts';
 import { MachineChanges } from './machine-changes.ts';
 import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
-import { type MachineObserver, OwnMachine, type OwnMachineParts } from './own-machine.ts';
 import { processGauge } from './process-gauge.ts';
 import { lacksVersion, requireMachines } from './require-machine.ts';
 
@@ -72,7 +72,7 @@ export interface ClusterMachineOptions {
 export class ClusterMachine
   implements StateMachine<ClusterCommand, unknown, ClusterQuery, unknown>
 {
-  /** The version in the log is that of the keys. Own machines have theirs in the state. */
+  /** The version in the log is that of the keys. Custom machines have theirs in the state. */
   readonly version: number;
   readonly returnsCopies: boolean;
   /** The versions that this code supports. */
@@ -89,10 +89,10 @@ export class ClusterMachine
   progressMs: number = Number.NEGATIVE_INFINITY;
   readonly #keys: KvMachine;
   readonly #defined: ReadonlyMap<string, AnyDefinedMachine>;
-  readonly #parts: OwnMachineParts;
+  readonly #parts: CustomMachineParts;
   readonly #quota: MachineQuota;
   /** Sorted by name, so that every member calls them in the same order. */
-  #inForce: readonly OwnMachine[] = [];
+  #inForce: readonly CustomMachine[] = [];
   /** The highest version of the keys that an entry or a snapshot has shown. */
   #logVersion = 1;
 
@@ -142,11 +142,11 @@ export class ClusterMachine
     return [...defined, ...this.handWritten.versions];
   }
 
-  get inForce(): readonly OwnMachine[] {
+  get inForce(): readonly CustomMachine[] {
     return this.#inForce;
   }
 
-  find(name: string): OwnMachine | undefined {
+  find(name: string): CustomMachine | undefined {
     return this.#inForce.find((own) => own.name === name);
   }
 
@@ -245,7 +245,7 @@ export class ClusterMachine
   }
 
   /** How many calls of this machine may be in the log, and not applied yet. */
-  maxUnapplied(own: OwnMachine): number {
+  maxUnapplied(own: CustomMachine): number {
     return this.#quota.maxUnapplied(own, this.#inForce);
   }
 
@@ -272,7 +272,7 @@ export class ClusterMachine
     return this.#withOwn(this.#keys.snapshot(), undefined);
   }
 
-  /** Each part has the whole state of the own machines that cannot tell their changes. */
+  /** Each part has the whole state of the custom machines that cannot tell their changes. */
   changesSince(index: number): SnapshotSource | Promise<SnapshotSource> | undefined {
     this.#deferIfObstructed();
     const keys = this.#keys.changesSince(index);
@@ -309,7 +309,7 @@ export class ClusterMachine
     return [this.#keys, ...this.#inForce.map(({ machine }) => machine)];
   }
 
-  #quotasOf(own: OwnMachine): readonly Quota[] {
+  #quotasOf(own: CustomMachine): readonly Quota[] {
     const quotas = this.#quota.quotasOf(own, this.#inForce);
     return own.machine.quotas === undefined ? quotas : [...quotas, ...own.machine.quotas()];
   }
@@ -391,10 +391,10 @@ export class ClusterMachine
     own.change(migrate, contextOf(context, version));
   }
 
-  #create(name: string, version: number, from: number): OwnMachine {
+  #create(name: string, version: number, from: number): CustomMachine {
     const machine = this.#require(name, version).create() as Instance;
     machine.memberStarted?.();
-    return Object.assign(new OwnMachine(name, machine, from, this.#parts), { version });
+    return Object.assign(new CustomMachine(name, machine, from, this.#parts), { version });
   }
 
   /** Throws ERR_VERSION_UNSUPPORTED, which stops the member, if this code lacks that version. */
@@ -405,7 +405,7 @@ export class ClusterMachine
   }
 }
 
-async function* chunksOf(capture: ReturnType<OwnMachine['capture']>): AsyncIterable<Uint8Array> {
+async function* chunksOf(capture: ReturnType<CustomMachine['capture']>): AsyncIterable<Uint8Array> {
   const captured = await capture;
   if (captured === undefined || captured.fault !== undefined) throw new SnapshotDeferred();
   yield* captured.chunks;

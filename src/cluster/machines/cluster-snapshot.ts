@@ -1,5 +1,5 @@
-// The snapshot of a cluster in which own machines are in force: a prefix, and then named parts in
-// the format of combined machines. The parts are `versions` as JSON, `keys`, and `machine/NAME`.
+// The snapshot of a cluster in which custom machines are in force: a prefix, and then named parts
+// in the format of combined machines. The parts are `versions` as JSON, `keys`, and `machine/NAME`.
 // An incremental snapshot may have `changes/NAME` in place of the whole state of a machine.
 //
 // The prefix is the first block of a key snapshot whose format is 100. No `KvMachine` writes that

@@ -5,17 +5,17 @@ import type { KvCommand, KvQuery } from '../../kv/index.ts';
 import { isCall, type MachineCall } from '../../machines/defined/index.ts';
 import type { MachineReport, MachineVersion } from '../rules/index.ts';
 
-/** The versions of own machines, by name. A list, because a name may be `__proto__`. */
+/** The versions of custom machines, by name. A list, because a name may be `__proto__`. */
 export type MachineVersions = readonly MachineVersion[];
 
-/** A command or a query for one of the host's own machines. */
-export interface OwnCall {
+/** A command or a query for a custom machine. */
+export interface CustomCall {
   readonly type: 'machine';
   readonly machine: string;
   readonly call: MachineCall;
 }
 
-/** Brings own machines into force, or raises their versions. It never lowers one. */
+/** Brings custom machines into force, or raises their versions. It never lowers one. */
 export interface RaiseMachines {
   readonly type: 'raise-machines';
   readonly versions: MachineVersions;
@@ -65,8 +65,8 @@ export interface VersionsQuery {
   readonly type: 'machine-versions';
 }
 
-export type ClusterCommand = KvCommand | OwnCall | RaiseMachines | SupervisionCommand;
-export type ClusterQuery = KvQuery | OwnCall | VersionsQuery;
+export type ClusterCommand = KvCommand | CustomCall | RaiseMachines | SupervisionCommand;
+export type ClusterQuery = KvQuery | CustomCall | VersionsQuery;
 export type ClusterProposer = Proposer<ClusterCommand, unknown, ClusterQuery, unknown>;
 
 export function areVersions(given: unknown): given is MachineVersions {
@@ -90,18 +90,18 @@ export function isSupervision(command: ClusterCommand): command is SupervisionCo
   return type !== undefined && SUPERVISION.has(type);
 }
 
-export function isOwnCall(command: unknown): command is OwnCall {
-  const { call, machine, type } = (command ?? {}) as Partial<OwnCall>;
+export function isCustomCall(command: unknown): command is CustomCall {
+  const { call, machine, type } = (command ?? {}) as Partial<CustomCall>;
   return type === 'machine' && typeof machine === 'string' && isCall(call);
 }
 
 /** How the default codec begins a map of three fields, of which the first is `type: 'machine'`. */
-const OWN_CALL_START = Buffer.from('\xde\x00\x03\xa4type\xa7machine', 'latin1');
+const CUSTOM_CALL_START = Buffer.from('\xde\x00\x03\xa4type\xa7machine', 'latin1');
 
 /** Tells the calls of this library from the commands of keys, without decoding them. */
-export function beginsOwnCall(bytes: Uint8Array, at: number): boolean {
-  for (let place = OWN_CALL_START.length - 1; place >= 0; place--) {
-    if (bytes[at + place] !== OWN_CALL_START[place]) return false;
+export function beginsCustomCall(bytes: Uint8Array, at: number): boolean {
+  for (let place = CUSTOM_CALL_START.length - 1; place >= 0; place--) {
+    if (bytes[at + place] !== CUSTOM_CALL_START[place]) return false;
   }
   return true;
 }
@@ -110,9 +110,9 @@ export function beginsOwnCall(bytes: Uint8Array, at: number): boolean {
 const HEAD_STRINGS = 4;
 const [SHORT_STRING, LIST_OF_THREE, MAX_SHORT_NUMBER] = [0xa0, 0x93, 0x7f];
 
-/** The length of an encoded `OwnCall` up to its input; 0 if a name or the version is long. */
+/** The length of an encoded `CustomCall` up to its input; 0 if a name or the version is long. */
 export function headBytesOfCall(bytes: Uint8Array, at: number): number {
-  let end = at + OWN_CALL_START.length;
+  let end = at + CUSTOM_CALL_START.length;
   for (let left = HEAD_STRINGS; left > 0; left--) {
     if (left === 1 && bytes[end++] !== LIST_OF_THREE) return 0;
     const token = bytes[end] ?? 0;

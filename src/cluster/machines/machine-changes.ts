@@ -3,7 +3,7 @@
 import type { Cancel, Clock, Proposer } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type QueryFeed, SharedQueries } from '../../machines/live-queries/index.ts';
-import type { OwnCall } from './commands.ts';
+import type { CustomCall } from './commands.ts';
 
 export class MachineChanges {
   /** By machine. Each has one feed, and so at most one subscriber. */
@@ -18,7 +18,7 @@ export class MachineChanges {
     for (const changed of this.#subscribers.values()) changed();
   }
 
-  /** Creates the feed for queries of the type `OwnCall`. Call it once. */
+  /** Creates the feed for queries of the type `CustomCall`. Call it once. */
   feed(
     machines: Iterable<string>,
     reader: Pick<Proposer<never, unknown, never, unknown>, 'read'>,
@@ -34,7 +34,7 @@ export class MachineChanges {
       feeds.set(machine, new SharedQueries(reader as never, changes));
     }
     const open: QueryFeed['open'] = (query) => {
-      const { machine } = query as OwnCall;
+      const { machine } = query as CustomCall;
       const feed = feeds.get(machine);
       if (feed !== undefined) return feed.open(query);
       const message = `the option machines of this member has no machine '${machine}' to watch`;

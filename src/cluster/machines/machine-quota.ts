@@ -1,4 +1,4 @@
-// Keeps the states of the host's own machines within the memory of their process.
+// Keeps the states of the custom machines within the memory of their process.
 //
 // The problem: a command of 30 bytes may add a megabyte to a state, and only a walk over the whole
 // state tells its size. That is too slow for each command.
@@ -13,7 +13,7 @@
 // A walk cannot see everything: a short piece of a long text may keep all of it in memory. So while
 // the heap of the process is nearly full, for whatever reason, no machine may grow.
 import type { Clock, Quota } from '../../contracts/index.ts';
-import type { Measurement, OwnMachine } from './own-machine.ts';
+import type { CustomMachine, Measurement } from './custom-machine.ts';
 
 export interface MemorySize {
   readonly heapBytes: number;
@@ -68,7 +68,7 @@ type QuotaAdvice = Readonly<Record<'heap' | 'fullHeap' | 'memory' | 'log', strin
 export class MachineQuota {
   readonly #gauge: MemoryGauge;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #growths = new WeakMap<OwnMachine, StateGrowth>();
+  readonly #growths = new WeakMap<CustomMachine, StateGrowth>();
   readonly #advice = new Map<string, QuotaAdvice>();
   #limits: MemorySize | undefined;
   /** While the heap is nearly full: how much of it each machine may take, by its name. */
@@ -81,7 +81,7 @@ export class MachineQuota {
   }
 
   /** Also begins a measurement if one is due. */
-  quotasOf(own: OwnMachine, all: readonly OwnMachine[]): readonly Quota[] {
+  quotasOf(own: CustomMachine, all: readonly CustomMachine[]): readonly Quota[] {
     if (this.#ceilings && this.#clock.now() >= this.#lookedMs + LOOK_AGAIN_MS) this.#look(all);
     if (this.#isDue(own, all)) void own.capture('digest');
     const advice = this.#adviceOn(own);
@@ -97,7 +97,7 @@ export class MachineQuota {
   }
 
   /** How many commands may be logged before the state has to be looked at again. */
-  maxUnapplied(own: OwnMachine, all: readonly OwnMachine[]): number {
+  maxUnapplied(own: CustomMachine, all: readonly CustomMachine[]): number {
     const growth = this.#growthOf(own, all);
     const { perCommand } = growth;
     if (growth.unapplied?.commands === own.commands) return growth.unapplied.most;
@@ -112,7 +112,7 @@ export class MachineQuota {
     return growth.unapplied.most;
   }
 
-  #adviceOn(own: OwnMachine): QuotaAdvice {
+  #adviceOn(own: CustomMachine): QuotaAdvice {
     const known = this.#advice.get(own.name);
     if (known !== undefined) return known;
     const advice = adviceOn(own);
@@ -120,7 +120,7 @@ export class MachineQuota {
     return advice;
   }
 
-  #isDue(own: OwnMachine, all: readonly OwnMachine[]): boolean {
+  #isDue(own: CustomMachine, all: readonly CustomMachine[]): boolean {
     const { commands, measured } = own;
     if (own.isBusy || own.suspension !== undefined || commands === measured?.commands) return false;
     if (measured === undefined) return true;
@@ -140,7 +140,7 @@ export class MachineQuota {
   }
 
   /** By how much the process has grown since the measurement. Nothing without new commands. */
-  #grownSince(growth: StateGrowth, commands: number, all: readonly OwnMachine[]): MemorySize {
+  #grownSince(growth: StateGrowth, commands: number, all: readonly CustomMachine[]): MemorySize {
     if (growth.lookedAt === commands) return NOTHING;
     const used = this.#look(all);
     const lowest = combine(growth.lowest ?? used, used, Math.min);
@@ -149,10 +149,10 @@ export class MachineQuota {
     return combine(used, lowest, (now, then) => now - then);
   }
 
-  #look(all: readonly OwnMachine[]): MemorySize {
+  #look(all: readonly CustomMachine[]): MemorySize {
     const used = this.#gauge.used();
     const share = used.heapBytes / this.#limitsOfProcess().heapBytes;
-    const ceilingOf = ({ measured }: OwnMachine) =>
+    const ceilingOf = ({ measured }: CustomMachine) =>
       SLACK * sizeOf(measured).heapBytes + SLACK_BYTES;
     if (share < RELIEVED) this.#ceilings = undefined;
     else if (share >= NEARLY_FULL) {
@@ -167,7 +167,7 @@ export class MachineQuota {
     return this.#limits;
   }
 
-  #growthOf(own: OwnMachine, all: readonly OwnMachine[]): StateGrowth {
+  #growthOf(own: CustomMachine, all: readonly CustomMachine[]): StateGrowth {
     const { measured } = own;
     const known = this.#growths.get(own);
     if (known !== undefined && known.measured === measured) return known;
@@ -190,7 +190,7 @@ export class MachineQuota {
     return growth;
   }
 
-  #limitOf(own: OwnMachine, all: readonly OwnMachine[], kind: MemoryKind): number {
+  #limitOf(own: CustomMachine, all: readonly CustomMachine[], kind: MemoryKind): number {
     const bytes = this.#limitsOfProcess()[kind];
     const shared = Math.max((bytes - BASE[kind]) / 4, bytes / 16);
     const ceiling = (kind === 'heapBytes' && this.#ceilings?.get(own.name)) || shared;
@@ -221,7 +221,7 @@ function quotaOf(name: string, usedBytes: number, limitBytes: number, advice: st
   return { name, usedBytes, limitBytes, advice };
 }
 
-function adviceOn({ machine, name }: OwnMachine): QuotaAdvice {
+function adviceOn({ machine, name }: CustomMachine): QuotaAdvice {
   const allowed = machine.whenFull ?? [];
   const room =
     allowed.length === 0

@@ -1,4 +1,4 @@
-// Reads the memory of this process, for the quota of the host's own machines.
+// Reads the memory of this process, for the quota of the custom machines.
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { readMemoryLimits } from '../../kv/index.ts';
 import type { MemoryGauge, MemorySize } from './machine-quota.ts';

@@ -4,8 +4,8 @@ import type { MachineStats } from '../../monitor/index.ts';
 import { PROPOSE, READ } from '../hand-written/envelopes.ts';
 import type { HandWrittenMachine } from '../hand-written/hand-written-machine.ts';
 import type { ClusterMachine } from '../machines/cluster-machine.ts';
+import type { CustomMachine } from '../machines/custom-machine.ts';
 import { sizeOf } from '../machines/machine-quota.ts';
-import type { OwnMachine } from '../machines/own-machine.ts';
 import type { Supervisor } from '../supervision/supervisor.ts';
 
 export function machineStats(
@@ -33,7 +33,7 @@ export function machineStats(
   return all.sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-function stateOf(own: OwnMachine | undefined): MachineStats['state'] {
+function stateOf(own: CustomMachine | undefined): MachineStats['state'] {
   if (own === undefined) return 'waiting';
   if (own.suspension !== undefined) return 'suspended';
   if (own.isOutvoted) return 'outvoted';

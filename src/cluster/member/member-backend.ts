@@ -311,8 +311,9 @@ export class MemberBackend implements Backend {
   }
 
   /**
-   * The names have the incarnation of the store, so a member that founds its cluster again after it
-   * has lost its disk cannot push out the earlier backups. The id of the cluster would be the same.
+   * The names have the incarnation of the store, so a member that bootstraps its cluster again
+   * after it has lost its disk cannot push out the earlier backups. The id of the cluster would be
+   * the same.
    */
   #startBackups(node: MemberNode, incarnation: string | undefined): void {
     const { backups, clock, logger } = this.#settings;

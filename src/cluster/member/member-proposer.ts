@@ -1,7 +1,7 @@
 // The proposer of a member, from the first moment on. There may be no node yet, and a node must not
 // take writes before the member has been prepared. Until then calls wait, each for its own time.
 // It also repeats a write that was surely not applied because its leader stepped down. The calls
-// of own machines go through a session.
+// of custom machines go through a session.
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, Waits } from '../../host/index.ts';

@@ -1,4 +1,4 @@
-// The session in which a member sends the calls of the host's own machines, so that each is applied
+// The session in which a member sends the calls of the custom machines, so that each is applied
 // exactly once, as a worker's is. The node repeats a command while the leader changes. This adds
 // what the node leaves to a client: opening the session again, and waiting for room in its window.
 import { ClientSession } from '../../client/index.ts';

@@ -50,8 +50,8 @@ export async function closeServer(server: Server | undefined): Promise<void> {
 
 /**
  * A node sets up its store before it listens. If the port were taken, a cluster would have been
- * founded by a start that failed. Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT, or an error of
- * the folder.
+ * bootstrapped by a start that failed. Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT, or an error
+ * of the folder.
  *
  * Workers of node:cluster try the port while they hold the folder's lock. Programs rely on
  * ERR_STORE_LOCKED there, and the probe of one worker must not take the port from the winner.

@@ -9,7 +9,7 @@ import {
 import { type CallerParts, handWrittenCalls } from '../hand-written/calls.ts';
 import { PROPOSE, READ } from '../hand-written/envelopes.ts';
 import type { HandWrittenMachine } from '../hand-written/hand-written-machine.ts';
-import { OwnProposer } from '../machines/own-proposer.ts';
+import { CustomProposer } from '../machines/custom-proposer.ts';
 
 type ServedCall = (input: unknown, options: ReadOptions) => Promise<unknown>;
 
@@ -30,7 +30,7 @@ function serveDefined(
   machine: AnyDefinedMachine,
   { clock, proposer }: CallerParts,
 ): ServedMachine {
-  const calls = machine.on(new OwnProposer(name, proposer, clock)) as Record<string, ServedCall>;
+  const calls = machine.on(new CustomProposer(name, proposer, clock)) as Record<string, ServedCall>;
   const { commands } = machine.create().query(DESCRIBE)[1] as MachineDescription;
   const names = Object.keys(calls);
   return {

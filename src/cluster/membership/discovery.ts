@@ -1,10 +1,10 @@
-// Finds out whether a process with an empty store founds a cluster or joins one. It asks the others
-// on its list before any node exists, so the store stays empty until the answer is known, and a
-// mistake in the list can be corrected by a restart. `rules/founding.ts` decides.
+// Finds out whether a process with an empty store bootstraps a cluster or joins one. It asks the
+// others on its list before any node exists, so the store stays empty until the answer is known,
+// and a mistake in the list can be corrected by a restart. `rules/bootstrap.ts` decides.
 import type { Identity, Member, Transport } from '../../contracts/index.ts';
 import { joinerClusterId, PROTOCOL_VERSION } from '../../formats/index.ts';
 import { Wakeup } from '../../host/index.ts';
-import { decideFounding } from '../rules/index.ts';
+import { decideBootstrap } from '../rules/index.ts';
 import { AnnouncingTransport } from './announcing-transport.ts';
 import { ANNOUNCEMENT_POLLS, type MemberList } from './member-list.ts';
 
@@ -46,7 +46,7 @@ export class Discovery {
   }
 
   /** Resolves with the decision, or with undefined when `signal` aborts. Closes the transport. */
-  async decide(signal: AbortSignal): Promise<'found' | 'join' | undefined> {
+  async decide(signal: AbortSignal): Promise<'bootstrap' | 'join' | undefined> {
     const { clock, listed, logger, pollMs, self } = this.#list;
     let pauseMs = FIRST_WARNING_POLLS * pollMs;
     let warnAtMs = clock.now() + pauseMs;
@@ -87,8 +87,8 @@ export class Discovery {
     return `this member's folder is empty, and ${rule}: ${reasons.join('; ')}`;
   }
 
-  #decision(): ReturnType<typeof decideFounding> {
-    return decideFounding(this.#list.self.id, this.#list.listed, this.#heard());
+  #decision(): ReturnType<typeof decideBootstrap> {
+    return decideBootstrap(this.#list.self.id, this.#list.listed, this.#heard());
   }
 
   #heard(): ReturnType<AnnouncingTransport['heard']> {

@@ -1,5 +1,5 @@
 // Runs on every member. On the leader, it carries out the steps that `rules/growth.ts` plans, and
-// raises the versions of own machines.
+// raises the versions of custom machines.
 import type { Membership } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { Wakeup } from '../../host/index.ts';

@@ -50,11 +50,11 @@ export async function startMember<N extends ListedNode>(
     throw error;
   };
   const stored = await storeCall('load', () => storage.log.load()).catch(closeAfter);
-  const open = (how: 'found' | 'join') =>
+  const open = (how: 'bootstrap' | 'join') =>
     openListed(options, preloaded(storage, stored), how).catch(closeAfter);
   if (stored.meta !== undefined || listed.length === 1) {
     // On a store with data, `join` has no effect, while `bootstrap` refuses a longer list.
-    const node = await open(stored.meta === undefined ? 'found' : 'join');
+    const node = await open(stored.meta === undefined ? 'bootstrap' : 'join');
     return { node: Promise.resolve(node), hadData: stored.last.index > 0, discovery: undefined };
   }
   const discovery = new Discovery(options, createTransport());
@@ -70,7 +70,7 @@ export async function startMember<N extends ListedNode>(
 async function openListed<N extends ListedNode>(
   options: StartOptions<N>,
   storage: Storage,
-  how: 'found' | 'join',
+  how: 'bootstrap' | 'join',
 ): Promise<N> {
   const { clock, createTransport, listed, name, openNode, self, signal } = options;
   const wakeup = new Wakeup(clock);
@@ -83,7 +83,7 @@ async function openListed<N extends ListedNode>(
     announce: (identity) => node && { ...announcementOf(node, identity), machines, code },
     changed: wakeup.wake,
   });
-  const begin = how === 'found' ? { bootstrap: listed } : { join: true };
+  const begin = how === 'bootstrap' ? { bootstrap: listed } : { join: true };
   node = await openNode({ cluster: name, ...self, ...begin, storage, transport });
   const reconciler = new Reconciler({ list: options, node, transport, wakeup });
   void Promise.resolve(options.writable).then(() => reconciler.run(signal));

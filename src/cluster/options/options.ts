@@ -118,7 +118,7 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /** The HTTP URLs of all members, in the same forms as `urls`. Clients learn them from any one. */
   readonly httpUrls?: string | readonly string[] | undefined;
   /**
-   * The host's own machines: results of `defineMachine`, and factories such as `() => new Total()`
+   * The custom machines: results of `defineMachine`, and factories such as `() => new Total()`
    * for a `StateMachine` that is written by hand. A later release may add some, but must not remove
    * or rename any.
    */
@@ -131,7 +131,7 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   readonly settings?: Partial<Omit<KvSettings, 'site'>> | undefined;
   /**
    * The memory that this process may use, in bytes, at least 16 MiB. The keys may take about a
-   * third of it, and own machines a quarter. Default: the limit of the container, or else the
+   * third of it, and custom machines a quarter. Default: the limit of the container, or else the
    * memory of the machine.
    */
   readonly memoryBytes?: number | undefined;

@@ -7,7 +7,7 @@ export interface ListedMember {
   readonly address: string;
 }
 
-/** One of the host's own machines. Only one that is written by hand has the third item. */
+/** A custom machine. Only one that is written by hand has the third item. */
 export type MachineVersion = readonly [
   name: string,
   version: number,
@@ -16,20 +16,21 @@ export type MachineVersion = readonly [
 
 export interface Announcement {
   /**
-   * - `empty`: its store is empty, and it has not decided whether to found a cluster or join one.
+   * - `empty`: its store is empty, and it has not decided whether to bootstrap a cluster or join
+   *   one.
    * - `founding`: it is a first member of a cluster that has not begun yet.
    * - `member`: it belongs to a cluster, or knows of one and waits to be added.
    */
   readonly phase: 'empty' | 'founding' | 'member';
   /** Its address in its own list. */
   readonly address: string;
-  /** The ids with which it would found a cluster, or has founded one. */
+  /** The ids with which it would bootstrap a cluster, or has bootstrapped one. */
   readonly founders: readonly string[];
   /** The incarnation of its store. Undefined while the store is empty. */
   readonly store?: string | undefined;
   /** True if its store was created to join a cluster, and not together with one. */
   readonly isJoiner: boolean;
-  /** The versions of the host's own machines that its code has. */
+  /** The versions of the custom machines that its code has. */
   readonly machines?: readonly MachineVersion[];
   /** The code of those machines. Earlier releases do not announce it. */
   readonly code?: readonly (readonly [name: string, prints: CodePrints])[];

@@ -1,4 +1,4 @@
-// Compares two releases of one of the host's own machines: that which has written a folder and that
+// Compares two releases of a custom machine: that which has written a folder and that
 // which opens it, or those of two members.
 
 /** The code of a defined machine, by fingerprints. */

@@ -1,4 +1,4 @@
-// Decides what follows from the members' reports about one of the host's own machines.
+// Decides what follows from the members' reports about a custom machine.
 //
 // The problem: a, b and c apply the same commands, but one command reads a setting that c lacks. Or
 // it stores `Date.now()`, and all three differ.

@@ -1,4 +1,5 @@
 export type { Announcement, MachineVersion } from './announcement.ts';
+export { decideBootstrap } from './bootstrap.ts';
 export {
   areCodePrints,
   type CodePrints,
@@ -13,7 +14,6 @@ export {
   type MachineReport,
   type StateVerdict,
 } from './comparison.ts';
-export { decideFounding } from './founding.ts';
 export { type LeaderView, type MemberRecord, type MembersStep, planMembers } from './growth.ts';
 export { planVersions, versionIn } from './machine-versions.ts';
 export { type Contender, chooseSuccessor } from './succession.ts';

@@ -1,4 +1,4 @@
-// Decides which versions of the host's own machines come into force: the highest ones that the code
+// Decides which versions of the custom machines come into force: the highest ones that the code
 // of every member has. A member that is silent may run older code, so it defers the upgrade.
 //
 // The digest of a machine that is written by hand counts while the code of every member has one. A

@@ -13,7 +13,7 @@ export class SharedProposer implements ClusterProposer {
   readonly #guarded: SelfCallGuard;
 
   constructor(client: ClusterClient, succession: Succession) {
-    // The member takes the calls of own machines as well, which the client's types cannot say.
+    // The member takes the calls of custom machines as well, which the client's types cannot say.
     const target = client as unknown as ClusterProposer;
     const explained = {
       propose: (command: ClusterCommand, options?: WaitOptions) =>

@@ -10,9 +10,9 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CheckMachines } from '../machines/commands.ts';
+import type { CustomMachine, Measurement } from '../machines/custom-machine.ts';
 import { sizeOf } from '../machines/machine-quota.ts';
 import type { OutcomeWindow } from '../machines/outcomes.ts';
-import type { Measurement, OwnMachine } from '../machines/own-machine.ts';
 import type { MachineReport } from '../rules/index.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
@@ -70,7 +70,7 @@ export class MachineChecks {
     const { clock, machine } = this.#parts;
     if (troubled.length === 0) this.#recheckMs = FIRST_RECHECK_MS;
     const nowMs = clock.now();
-    const dueOf = (own: OwnMachine) => {
+    const dueOf = (own: CustomMachine) => {
       if (this.#urgent.has(own.name)) return nowMs;
       const isChanged = status.role === 'leader' && this.#undigested.has(own.name);
       const pauseMs = isChanged ? CHECK_MS : troubled.includes(own.name) ? this.#recheckMs : NEVER;
@@ -150,7 +150,7 @@ export class MachineChecks {
 }
 
 /** True if a query may have changed this state, and it is cheap to find that out. */
-export function isWorthALook({ commands, isTrusted, measured, queries }: OwnMachine): boolean {
+export function isWorthALook({ commands, isTrusted, measured, queries }: CustomMachine): boolean {
   const isQueried = measured?.commands === commands && measured.queries < queries;
   return isQueried && isSmall(measured) && isTrusted;
 }
@@ -161,13 +161,13 @@ function isSmall(measured: Measurement | undefined): boolean {
 }
 
 /** When the next digest of this machine keeps all of them within their share of the time. */
-export function nextWalkMs({ measured }: OwnMachine): number {
+export function nextWalkMs({ measured }: CustomMachine): number {
   return measured === undefined ? 0 : measured.endedMs + PAUSE_FACTOR * measured.tookMs;
 }
 
 /** Everything up to the first `await` happens at the entry of the check. */
 async function reportOn(
-  own: OwnMachine,
+  own: CustomMachine,
   window: Omit<OutcomeWindow, 'commands'>,
   hasDigest: boolean,
 ): Promise<MachineReport> {

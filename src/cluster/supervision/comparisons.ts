@@ -2,7 +2,7 @@
 // member does that by itself, with the same entries.
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { CheckMachines, ReportMachines } from '../machines/commands.ts';
-import type { OwnMachine } from '../machines/own-machine.ts';
+import type { CustomMachine } from '../machines/custom-machine.ts';
 import {
   callLabel,
   compareStates,
@@ -159,7 +159,7 @@ export class Comparisons {
     }
   }
 
-  #compareStates(own: OwnMachine, index: number, round: OpenRound): void {
+  #compareStates(own: CustomMachine, index: number, round: OpenRound): void {
     const { historyUpTo, self, wake } = this.#parts;
     const { name } = own;
     const reports = round.reports.get(name) ?? new Map<string, MachineReport>();

@@ -1,4 +1,4 @@
-// The files about the host's own machines in a member's folder. Earlier releases ignore them.
+// The files about the custom machines in a member's folder. Earlier releases ignore them.
 //
 //   machines.json                  the code that ran last, and the versions in force
 //   lost/NAME.first, NAME.last     states that a repair has replaced

@@ -1,4 +1,4 @@
-// Logs what is wrong with the host's own machines. A mistake in a command shows again at every
+// Logs what is wrong with the custom machines. A mistake in a command shows again at every
 // comparison, so each subject is logged at most once a minute.
 import type { Clock, Logger } from '../../contracts/index.ts';
 

@@ -3,7 +3,7 @@
 import { CoxswainError } from '../../errors.ts';
 import type { WaitingVersion } from '../../host/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
-import type { OwnCall } from '../machines/commands.ts';
+import type { CustomCall } from '../machines/commands.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { type Announcement, findCodeChanges, versionIn } from '../rules/index.ts';
 import { NEVER, type SupervisionParts } from './parts.ts';
@@ -45,7 +45,7 @@ export class PeerCode {
   }
 
   /** A member that is down, or runs an earlier release of this library, holds up nothing. */
-  refusalOf({ call: [name, since], machine }: OwnCall): CoxswainError | undefined {
+  refusalOf({ call: [name, since], machine }: CustomCall): CoxswainError | undefined {
     const known = this.#known.get(machine) ?? [];
     if (this.#havers.get(machine)?.get(name) === known.length) return undefined;
     // Such a call is a query or a migration, or is refused by every member alike.

@@ -8,7 +8,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import type { CapturedState } from '../machines/capture-state.ts';
 import type { MachineChunk, RepairMachine } from '../machines/commands.ts';
-import type { OwnMachine } from '../machines/own-machine.ts';
+import type { CustomMachine } from '../machines/custom-machine.ts';
 import { ReceivedState } from '../machines/received-state.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
@@ -134,7 +134,7 @@ export class Repairs {
   async #send(
     machine: string,
     repair: number,
-    capture: ReturnType<OwnMachine['capture']>,
+    capture: ReturnType<CustomMachine['capture']>,
   ): Promise<void> {
     const { chunkBytes, clock, node, notices, signal } = this.#parts;
     this.#sending.add(machine);
@@ -164,7 +164,7 @@ export class Repairs {
   }
 
   async #replace(
-    own: OwnMachine,
+    own: CustomMachine,
     received: ReceivedState,
     source: string,
     context: ApplyContext,

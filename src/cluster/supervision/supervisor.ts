@@ -1,4 +1,4 @@
-// Watches over the host's own machines on one member, so that no mistake of their author goes
+// Watches over the custom machines on one member, so that no mistake of their author goes
 // unnoticed, and none stops the keys or another machine. It hears from the state machine what
 // happens, and takes its steps outside of `apply`, whenever one of its parts is due.
 import type { ApplyContext, Clock, Logger } from '../../contracts/index.ts';
@@ -16,13 +16,13 @@ import type { ComparisonStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ClusterMachine, ClusterObserver } from '../machines/cluster-machine.ts';
 import {
-  beginsOwnCall,
+  beginsCustomCall,
   headBytesOfCall,
-  isOwnCall,
+  isCustomCall,
   type SupervisionCommand,
 } from '../machines/commands.ts';
+import type { CustomMachine } from '../machines/custom-machine.ts';
 import type { CallKind } from '../machines/outcomes.ts';
-import type { OwnMachine } from '../machines/own-machine.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 import { callLabel } from '../rules/index.ts';
 import { isWorthALook, MachineChecks, nextWalkMs } from './checks.ts';
@@ -68,12 +68,12 @@ export function guardMachine(machine: ClusterMachine): void {
     isComparable: () => machine.handWritten.isComparable,
     waitingVersions: () => supervisor()?.waiting() ?? [],
     snapshotObstacle: () => machine.snapshotObstacle(),
-    isGuarded: beginsOwnCall,
+    isGuarded: beginsCustomCall,
     headBytes: headBytesOfCall,
-    quotaOf: (command) => machine.reachedQuota(isOwnCall(command) ? command.machine : undefined),
+    quotaOf: (command) => machine.reachedQuota(isCustomCall(command) ? command.machine : undefined),
     refusalOf: (command) => supervisor()?.refusalOf(command),
     maxUnapplied: (command) => {
-      const own = isOwnCall(command) ? machine.find(command.machine) : undefined;
+      const own = isCustomCall(command) ? machine.find(command.machine) : undefined;
       return own === undefined ? Number.POSITIVE_INFINITY : machine.maxUnapplied(own);
     },
   };
@@ -93,7 +93,7 @@ export class Supervisor implements ClusterObserver {
   /** By machine: how many results it had withheld when this member last did not lead. */
   readonly #withheld = new Map<string, number>();
   /** By machine: its latest measurement. */
-  readonly #measured = new WeakMap<OwnMachine, OwnMachine['measured']>();
+  readonly #measured = new WeakMap<CustomMachine, CustomMachine['measured']>();
   #lookMs = NEVER;
   #handoverMs = 0;
 
@@ -177,13 +177,13 @@ export class Supervisor implements ClusterObserver {
 
   /** Why this leader does not log the command. */
   refusalOf(command: unknown): CoxswainError | undefined {
-    if (!isOwnCall(command)) return undefined;
+    if (!isCustomCall(command)) return undefined;
     const own = this.#parts.machine.find(command.machine);
     if (own === undefined) return undefined;
     return own.isTrusted ? this.#peers.refusalOf(command) : (this.failureOf(own) ?? own.distrust());
   }
 
-  failureOf({ name, suspension }: OwnMachine): CoxswainError | undefined {
+  failureOf({ name, suspension }: CustomMachine): CoxswainError | undefined {
     const isRecent = this.#parts.clock.now() < (this.#suspendedMs.get(name) ?? 0) + PATIENCE_MS;
     const hasSoundPeers = this.#comparisons.soundPeers(name).length > 0;
     if (suspension === undefined || isRecent || hasSoundPeers) return undefined;
@@ -191,7 +191,7 @@ export class Supervisor implements ClusterObserver {
     return new CoxswainError('ERR_STATE_MACHINE', message, { outcome: 'not-applied' });
   }
 
-  called(own: OwnMachine, kind: CallKind | 'query', name: string, index: number): void {
+  called(own: CustomMachine, kind: CallKind | 'query', name: string, index: number): void {
     if (kind === 'query') {
       if (this.#lookMs !== NEVER) return;
       this.#lookMs = this.#parts.clock.now() + LOOK_MS;
@@ -205,7 +205,7 @@ export class Supervisor implements ClusterObserver {
     this.#snapshots.replayed(own.name, `has run the edited ${label} at entry ${index}`);
   }
 
-  timerFailed({ name: machine }: OwnMachine, timer: string, index: number, err: unknown): void {
+  timerFailed({ name: machine }: CustomMachine, timer: string, index: number, err: unknown): void {
     const message =
       `the timer '${timer}' of the machine '${machine}' threw at entry ${index}, and is not ` +
       `repeated: ${replyToError(err, false)[2]}`;
@@ -213,7 +213,7 @@ export class Supervisor implements ClusterObserver {
     this.#parts.notices.tell('error', `timer ${machine} ${timer}`, fields, message);
   }
 
-  suspended({ name }: OwnMachine, err: CoxswainError): void {
+  suspended({ name }: CustomMachine, err: CoxswainError): void {
     const { clock, notices } = this.#parts;
     const message =
       `${err.message}. Keys and other machines go on. It is repaired if another member has its ` +
@@ -224,7 +224,7 @@ export class Supervisor implements ClusterObserver {
     this.#checks.hurry(name);
   }
 
-  measured(own: OwnMachine): void {
+  measured(own: CustomMachine): void {
     const { measured, name: machine } = own;
     const before = this.#measured.get(own);
     const { notices } = this.#parts;
@@ -283,7 +283,7 @@ export class Supervisor implements ClusterObserver {
     const { clock, machine } = this.#parts;
     const always = Math.min(this.#snapshots.step(), this.#lookForChanges());
     if (status.machineVersion < KV_SINCE.supervision) return Math.min(always, clock.now() + 1000);
-    const isTroubled = ({ isTrusted, name }: OwnMachine) =>
+    const isTroubled = ({ isTrusted, name }: CustomMachine) =>
       !isTrusted || this.#comparisons.isUnequal(name);
     const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);
     const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
@@ -316,14 +316,14 @@ export class Supervisor implements ClusterObserver {
   #handOver({ followers, role, voters, electionTimeoutMs }: NodeStatus): number {
     const { clock, machine, node } = this.#parts;
     const { inForce } = machine;
-    const owes = (own: OwnMachine) => own.withheld > (this.#withheld.get(own.name) ?? 0);
+    const owes = (own: CustomMachine) => own.withheld > (this.#withheld.get(own.name) ?? 0);
     if (role !== 'leader') for (const own of inForce) this.#withheld.set(own.name, own.withheld);
     const unfit = role === 'leader' ? inForce.filter((own) => !own.isTrusted || owes(own)) : [];
     if (unfit.length === 0) return NEVER;
     if (clock.now() < this.#handoverMs) return this.#handoverMs;
     const target = followers.find(({ id, silentMs }) => {
       const isLive = voters.includes(id) && silentMs < electionTimeoutMs[0];
-      const isSound = (own: OwnMachine) =>
+      const isSound = (own: CustomMachine) =>
         this.#comparisons.soundPeers(own.name).includes(id) ||
         (!unfit.includes(own) && !this.#comparisons.isUnequal(own.name));
       return isLive && inForce.every(isSound);

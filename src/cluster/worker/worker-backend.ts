@@ -23,7 +23,7 @@ export class WorkerBackend implements Backend {
   /** Waits for no member. Throws ERR_INVALID_OPTION. */
   constructor({ clock, connect, logger, peers, site }: WorkerSettings) {
     this.#client = createClient(connect);
-    // Members take the calls of own machines as well, which the client's types cannot say.
+    // Members take the calls of custom machines as well, which the client's types cannot say.
     this.proposer = this.#client as unknown as Backend['proposer'];
     this.feed = this.#client.feed;
     this.clock = clock;

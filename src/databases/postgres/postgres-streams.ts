@@ -3,7 +3,7 @@ import type { Batch, ColumnValue } from '../../contracts/index.ts';
 import type { SqlConnection, SqlParameter, SqlResult } from '../shared/sql-database.ts';
 import { hashText, quoteText, SCHEMA } from '../shared/sql-text.ts';
 import type { StoredCursor, StoredRejection, StreamStore } from '../sink/dialect.ts';
-import { toAscii } from '../sink/register.ts';
+import { toAscii } from '../sink/registry.ts';
 import type { CursorRows } from '../sink/schema.ts';
 import { tryQuery } from './postgres-attempt.ts';
 

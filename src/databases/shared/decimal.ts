@@ -19,7 +19,7 @@ export function decimalOf(text: string): string | undefined {
 /** No database has a number with more digits in a key. */
 const MAX_POWER = 1000;
 
-/** A number that is plain already. Most are, so they are not taken apart. */
+/** The fast path: most numbers are plain already. */
 const PLAIN = /^(?!-0$)-?(?:0|[1-9]\d{0,99})(?:\.\d{0,99}[1-9])?$/;
 
 /** Without an exponent or needless zeros: 1.5 for 150e-2. Undefined if it is no number. */

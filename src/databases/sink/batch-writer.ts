@@ -4,10 +4,10 @@ import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
 import { Attempts, type RowRefusal, regroup } from './attempts.ts';
 import type { SinkDialect, SinkSession, TableLink, TableStep, WriteFault } from './dialect.ts';
+import { salvage } from './salvage.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 import { runningTriggers } from './write-mode.ts';
-import { writePossible } from './write-possible.ts';
 
 /** The number of rejected rows, by the name of their table. */
 export type RejectedCounts = ReadonlyMap<string, number>;
@@ -62,7 +62,7 @@ export function* writeSteps<Column extends StoredColumn>(
     const budget = MIN_RETRIES + RETRIES_PER_ROW * count;
     const attempts = new Attempts(writer, (error) => dialect.blame(error), budget);
     const context = { attempts, mode, links: mode === 'origin' ? links : [] };
-    const refused = yield* writePossible(context, fitting);
+    const refused = yield* salvage(context, fitting);
     // A refused statement may have had nothing to do, such as deleting a key that cannot exist.
     const open = new Set<Row>();
     for (const step of regroup(refused)) {

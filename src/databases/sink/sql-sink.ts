@@ -22,35 +22,30 @@ import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect, SinkSession } from './dialect.ts';
-import { refuseSameNames, sourceTables } from './match-table.ts';
 import {
-  objectToBrokenConstraints,
-  objectToRivals,
-  objectToRounding,
-  objectToTables,
-} from './objections.ts';
+  createTables,
+  type IntrospectedSource,
+  type Introspection,
+  introspect,
+  loadInstalledRegistry,
+  loadRegistry,
+  refuseLoops,
+  targetName,
+} from './introspect.ts';
+import { refuseSameNames, sourceTables } from './match-table.ts';
+import { checkConstraints, checkRivals, checkRounding, checkTables } from './preflight.ts';
 import {
   entryName,
   type Feed,
   findFormerLists,
   findRivals,
   NO_STREAMS,
-  type Register,
+  type Registry,
   writeEntry,
-} from './register.ts';
+} from './registry.ts';
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
 import { StreamWriter } from './stream-writer.ts';
-import {
-  createTables,
-  loadInstalledRegister,
-  loadRegister,
-  refuseLoops,
-  type Survey,
-  type SurveyedSource,
-  surveyTarget,
-  targetName,
-} from './survey.ts';
 import { type SinkWork, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
@@ -76,7 +71,7 @@ interface KnownStream {
   readonly name: string;
   /** Undefined for a new stream. */
   readonly mode: WriteMode | undefined;
-  /** See `RegisterEntry.rounds`. */
+  /** See `RegistryEntry.rounds`. */
   readonly rounds: boolean;
 }
 
@@ -84,8 +79,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   readonly supports: { readonly refusedRows: boolean } = { refusedRows: true };
   readonly #dialect: SinkDialect<Column>;
   readonly #options: SqlSinkOptions;
-  #survey: Survey<Column> | undefined;
-  #register: Register = NO_STREAMS;
+  #schema: Introspection<Column> | undefined;
+  #registry: Registry = NO_STREAMS;
   #stream: KnownStream | undefined;
   #brokenConstraints: readonly string[] = [];
   #writer: StreamWriter<Column> | undefined;
@@ -104,33 +99,33 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return {
       wanted: this.#options.writeAs,
       stored: this.#stream?.mode,
-      replicaRemedy: this.#survey?.replicaRemedy,
-      tables: this.#survey?.tables ?? [],
+      replicaRemedy: this.#schema?.replicaRemedy,
+      tables: this.#schema?.tables ?? [],
     };
   }
 
   /** They are complete once `hasCursor` or `open` has named the stream. */
   get objections(): readonly string[] {
-    if (this.#survey === undefined) return [];
+    if (this.#schema === undefined) return [];
     const dialect = this.#dialect;
     const facts = this.#modeFacts;
     const rivals = this.#options.keepsRows
       ? []
-      : objectToRivals(dialect, this.#survey, this.#register, this.#stream?.name);
+      : checkRivals(dialect, this.#schema, this.#registry, this.#stream?.name);
     const triggers = objectToMode(dialect.label, chooseMode(facts), facts);
     return [
       ...triggers,
       ...this.#brokenConstraints,
       ...rivals,
-      ...objectToTables(dialect, this.#survey),
-      ...objectToRounding(dialect, this.#survey),
+      ...checkTables(dialect, this.#schema),
+      ...checkRounding(dialect, this.#schema),
     ];
   }
 
   /** A replica runs no cascades. */
   get cascades(): readonly Cascade[] {
     if ((this.#writer?.mode ?? chooseMode(this.#modeFacts)) === 'replica') return [];
-    const links = this.#survey?.links.filter(({ foreignKey }) => foreignKey.onDelete !== 'refuse');
+    const links = this.#schema?.links.filter(({ foreignKey }) => foreignKey.onDelete !== 'refuse');
     return (links ?? []).map((link) => ({
       parent: link.parent.name,
       child: link.child.name,
@@ -143,23 +138,23 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   async prepare(description: SourceDescription, signal: AbortSignal): Promise<readonly string[]> {
     const dialect = this.#dialect;
-    const [survey, register] = await this.#inspect(description, signal);
-    refuseLoops(dialect.label, survey, survey.source.catalog, this.#options.isTwoWay);
-    if (this.#options.writeAs === 'replica' && survey.replicaRemedy !== undefined) {
+    const [schema, registry] = await this.#inspect(description, signal);
+    refuseLoops(dialect.label, schema, schema.source.catalog, this.#options.isTwoWay);
+    if (this.#options.writeAs === 'replica' && schema.replicaRemedy !== undefined) {
       const problem = `${dialect.label}: this role may not write as a replica`;
-      throw new CoxswainError('ERR_SCHEMA', `${problem}; ${survey.replicaRemedy}`);
+      throw new CoxswainError('ERR_SCHEMA', `${problem}; ${schema.replicaRemedy}`);
     }
-    this.#survey = survey;
-    this.#register = register;
-    this.#writer?.use(survey);
-    return survey.tables.map(({ name }) => name);
+    this.#schema = schema;
+    this.#registry = registry;
+    this.#writer?.use(schema);
+    return schema.tables.map(({ name }) => name);
   }
 
   /** Reads the catalogs of both databases, at the same time where that is possible. */
   async #inspect(
     description: SourceDescription,
     signal: AbortSignal,
-  ): Promise<readonly [Survey<Column>, Register]> {
+  ): Promise<readonly [Introspection<Column>, Registry]> {
     const dialect = this.#dialect;
     const reading = this.#inspectSource(description, signal);
     const ended = Promise.allSettled([reading]);
@@ -176,9 +171,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       );
       return await dialect.transact('inspect', signal, function* (session) {
         const found = yield* wait(session.catalog.readTables(names));
-        const register = yield* loadRegister(session.streams);
+        const registry = yield* loadRegistry(session.streams);
         const source = early ?? (yield* wait(reading));
-        return [yield* surveyTarget(dialect, session, source, found), register] as const;
+        return [yield* introspect(dialect, session, source, found), registry] as const;
       });
     } finally {
       await ended;
@@ -188,7 +183,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   async #inspectSource(
     description: SourceDescription,
     signal: AbortSignal,
-  ): Promise<SurveyedSource> {
+  ): Promise<IntrospectedSource> {
     const names = description.tables.map(({ name }) => name);
     const catalog = await this.#options.source?.readCatalog(names, signal);
     const rounds = this.#stream?.rounds ?? false;
@@ -199,16 +194,16 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   /** Reads what is stored about the stream. Returns true if it has a cursor. */
   async #lookUp(stream: string, signal: AbortSignal): Promise<boolean> {
-    const [stored, register] = await this.#dialect.transact('read', signal, function* (session) {
+    const [stored, registry] = await this.#dialect.transact('read', signal, function* (session) {
       const { streams } = session;
       if (!(yield* wait(streams.isInstalled()))) return [undefined, NO_STREAMS] as const;
       const row = yield* wait(streams.readCursor(stream, false));
-      return [row, yield* loadInstalledRegister(streams)] as const;
+      return [row, yield* loadInstalledRegistry(streams)] as const;
     });
     const hasCursor = stored?.cursor !== undefined;
     const wasRounding = this.#stream?.rounds ?? false;
-    this.#learn(stream, hasCursor, register);
-    const description = this.#survey?.source.description;
+    this.#learn(stream, hasCursor, registry);
+    const description = this.#schema?.source.description;
     if (description !== undefined && this.#stream?.rounds !== wasRounding) {
       await this.prepare(description, signal);
     }
@@ -222,16 +217,16 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     // This may read whole tables of the source, which is not worth a warning.
     this.#brokenConstraints = hasCursor
       ? []
-      : await objectToBrokenConstraints(this.#dialect, facts, source, signal);
+      : await checkConstraints(this.#dialect, facts, source, signal);
     return hasCursor;
   }
 
   /** Earlier builds have always written as the origin, and have rounded. */
-  #learn(name: string, hasCursor: boolean, register: Register): void {
-    const entry = register.entries.find(({ stream }) => stream === name);
+  #learn(name: string, hasCursor: boolean, registry: Registry): void {
+    const entry = registry.entries.find(({ stream }) => stream === name);
     const rounds = hasCursor && (entry === undefined || entry.rounds === true);
     this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined, rounds };
-    this.#register = register;
+    this.#registry = registry;
   }
 
   async open(
@@ -241,13 +236,13 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   ): Promise<StreamPosition> {
     const dialect = this.#dialect;
     if (this.#stream?.name !== stream) await this.#lookUp(stream, signal);
-    const survey = this.#survey;
-    if (survey === undefined) throw misuse('open', 'prepare');
+    const schema = this.#schema;
+    if (schema === undefined) throw misuse('open', 'prepare');
     await this.#install(signal);
     const { position, writer } = await dialect.transact('origin', signal, (session) =>
-      this.#claim(session, survey, stream, fencingToken),
+      this.#claim(session, schema, stream, fencingToken),
     );
-    if (position.cursor === undefined) await this.#refuseNewLoop(survey, stream, signal);
+    if (position.cursor === undefined) await this.#refuseNewLoop(schema, stream, signal);
     this.#writer = writer;
     return position;
   }
@@ -274,7 +269,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   *#claim(
     session: SinkSession<Column>,
-    survey: Survey<Column>,
+    schema: Introspection<Column>,
     stream: string,
     token: number | undefined,
   ): SinkWork<{ readonly position: StreamPosition; readonly writer: StreamWriter<Column> }> {
@@ -286,9 +281,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const claim = decideClaim({ database, stream }, stored?.fence ?? 0, { token, takeOver });
     yield* wait(streams.setFence(stream, claim.fencingToken));
     const cursor = stored?.cursor;
-    this.#learn(stream, cursor !== undefined, yield* loadInstalledRegister(streams));
+    this.#learn(stream, cursor !== undefined, yield* loadInstalledRegistry(streams));
     const mode = chooseMode(this.#modeFacts);
-    const feeds = this.#feedsOf(survey, stream);
+    const feeds = this.#feedsOf(schema, stream);
     const entry = writeEntry({
       stream,
       writeAs: writeAs ?? this.#stream?.mode ?? mode,
@@ -297,28 +292,32 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     });
     yield* wait(streams.addCursor(entryName(stream)));
     yield* wait(streams.setProgress(entryName(stream), entry));
-    const writer = new StreamWriter(this.#dialect, survey, { claim, mode, keepsRows, logger });
+    const writer = new StreamWriter(this.#dialect, schema, { claim, mode, keepsRows, logger });
     const rejected = yield* writer.countRejected(session);
     const isRefilled = this.#options.createTables === true && cursor !== undefined;
     const progress = isRefilled
-      ? yield* copyEmptyTables(session, survey, stored?.progress)
+      ? yield* copyEmptyTables(session, schema, stored?.progress)
       : stored?.progress;
     return { writer, position: { fencingToken: claim.fencingToken, cursor, progress, rejected } };
   }
 
-  /** A suspended table still has the rows of this stream, so it stays in the register. */
-  #feedsOf(survey: Survey<Column>, stream: string): readonly Feed[] {
-    const feeds = [...survey.feeds.values()];
+  /** A suspended table still has the rows of this stream, so it stays in the registry. */
+  #feedsOf(schema: Introspection<Column>, stream: string): readonly Feed[] {
+    const feeds = [...schema.feeds.values()];
     if (feeds.length === this.#options.tables.length) return feeds;
-    const before = this.#register.entries.find((entry) => entry.stream === stream)?.feeds ?? [];
+    const before = this.#registry.entries.find((entry) => entry.stream === stream)?.feeds ?? [];
     return feeds.concat(before.filter(({ table }) => !feeds.some((each) => each.table === table)));
   }
 
   /** Each of two opposite streams that start at once registers first, and then looks again. */
-  async #refuseNewLoop(survey: Survey<Column>, stream: string, signal: AbortSignal): Promise<void> {
+  async #refuseNewLoop(
+    schema: Introspection<Column>,
+    stream: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const catalog = await this.#options.source?.readCatalog([], signal);
     try {
-      refuseLoops(this.#dialect.label, survey, catalog, this.#options.isTwoWay);
+      refuseLoops(this.#dialect.label, schema, catalog, this.#options.isTwoWay);
     } catch (error) {
       await this.forget(stream, signal);
       throw error;
@@ -327,10 +326,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   /** Returns the cursors of the streams whose place this one has taken. Call it after `open`. */
   async readReplacedCursors(signal: AbortSignal): Promise<readonly string[]> {
-    if (this.#survey === undefined) throw misuse('readReplacedCursors', 'prepare');
-    const { feeds, source } = this.#survey;
+    if (this.#schema === undefined) throw misuse('readReplacedCursors', 'prepare');
+    const { feeds, source } = this.#schema;
     const { database } = source.description;
-    const former = findFormerLists(this.#register, this.#stream?.name, database, [
+    const former = findFormerLists(this.#registry, this.#stream?.name, database, [
       ...feeds.values(),
     ]);
     const cursors: string[] = [];
@@ -347,35 +346,35 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const writer = this.#writer;
     if (writer === undefined) throw misuse('apply', 'open');
     const rejected = await writer.apply(batch, signal);
-    this.#survey = writer.survey;
+    this.#schema = writer.schema;
     return rejected;
   }
 
   /** A sweep would delete the rows of another source, so a table that has two shows no keys. */
   async readKeys(query: PageQuery, signal: AbortSignal): Promise<readonly Row[]> {
-    const table = this.#survey?.byName.get(query.table);
-    const feed = this.#survey?.feeds.get(query.table);
+    const table = this.#schema?.byName.get(query.table);
+    const feed = this.#schema?.feeds.get(query.table);
     if (table === undefined || feed === undefined) return [];
     const stream = this.#stream?.name;
-    // In this order, the register has every stream whose rows were read.
-    const [keys, register] = await this.#dialect.transact('read', signal, function* (session) {
+    // In this order, the registry has every stream whose rows were read.
+    const [keys, registry] = await this.#dialect.transact('read', signal, function* (session) {
       const page = yield* wait(session.rows.readKeys(table, query));
-      return [page, yield* loadRegister(session.streams)] as const;
+      return [page, yield* loadRegistry(session.streams)] as const;
     });
-    const rivals = findRivals(register, stream, feed);
+    const rivals = findRivals(registry, stream, feed);
     if (rivals.length === 0) return keys;
     this.#writer?.warnOfRivals(table, rivals);
     return [];
   }
 
   async readLastKey(name: string, signal: AbortSignal): Promise<Row | undefined> {
-    const table = this.#survey?.byName.get(name);
+    const table = this.#schema?.byName.get(name);
     if (table === undefined) return undefined;
     return this.#dialect.transact('read', signal, ({ rows }) => wait(rows.readLastKey(table)));
   }
 
   findDifferent(changes: readonly Change[], signal: AbortSignal): Promise<readonly RowKey[]> {
-    const steps = planSteps(this.#survey?.tables ?? [], changes);
+    const steps = planSteps(this.#schema?.tables ?? [], changes);
     return this.#dialect.transact('read', signal, function* ({ rows }) {
       const keys: RowKey[] = [];
       for (const step of steps.filter(({ type }) => type !== 'truncate')) {
@@ -390,7 +389,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   }
 
   readRejected(stream: string, signal: AbortSignal): Promise<readonly RejectedRow[]> {
-    const tables = this.#survey?.tables ?? [];
+    const tables = this.#schema?.tables ?? [];
     return this.#dialect.transact('read', signal, function* ({ streams }) {
       if (!(yield* wait(streams.isInstalled()))) return [];
       return rejectedRows(tables, yield* wait(streams.readRejected(stream)));
@@ -408,7 +407,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       const stored = yield* wait(streams.readCursor(stream, true));
       yield* wait(streams.removeStream(stream));
       yield* wait(streams.removeStream(entryName(stream)));
-      const { entries, unregistered } = yield* loadRegister(streams);
+      const { entries, unregistered } = yield* loadRegistry(streams);
       if (entries.length + unregistered.length === 0) yield* wait(streams.uninstall());
       return stored?.cursor;
     });
@@ -418,7 +417,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 /** A table that was dropped and created again has lost its rows, which no change brings back. */
 function* copyEmptyTables<Column extends StoredColumn>(
   { rows }: SinkSession<Column>,
-  { tables }: Survey<Column>,
+  { tables }: Introspection<Column>,
   progress: string | undefined,
 ): SinkWork<string | undefined> {
   const empty: string[] = [];

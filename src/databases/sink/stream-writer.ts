@@ -15,11 +15,11 @@ import { planSteps } from '../shared/steps.ts';
 import type { RowRefusal } from './attempts.ts';
 import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from './batch-writer.ts';
 import type { SinkDialect, SinkSession, WriteFault } from './dialect.ts';
+import { type Introspection, introspect, loadRegistry } from './introspect.ts';
 import { NewRows } from './new-rows.ts';
-import { findRivals, guessRivals } from './register.ts';
+import { findRivals, guessRivals } from './registry.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
-import { loadRegister, type Survey, surveyTarget } from './survey.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface StreamWriterOptions {
@@ -37,12 +37,16 @@ export class StreamWriter<Column extends StoredColumn> {
   readonly #newRows = new NewRows();
   /** The tables whose other sources were mentioned in the log. */
   readonly #warned = new Set<string>();
-  #survey: Survey<Column>;
+  #schema: Introspection<Column>;
   #rejected: RejectedCounts = new Map();
 
-  constructor(dialect: SinkDialect<Column>, survey: Survey<Column>, options: StreamWriterOptions) {
+  constructor(
+    dialect: SinkDialect<Column>,
+    schema: Introspection<Column>,
+    options: StreamWriterOptions,
+  ) {
     this.#dialect = dialect;
-    this.#survey = survey;
+    this.#schema = schema;
     this.#options = options;
   }
 
@@ -50,12 +54,12 @@ export class StreamWriter<Column extends StoredColumn> {
     return this.#options.mode;
   }
 
-  get survey(): Survey<Column> {
-    return this.#survey;
+  get schema(): Introspection<Column> {
+    return this.#schema;
   }
 
-  use(survey: Survey<Column>): void {
-    this.#survey = survey;
+  use(schema: Introspection<Column>): void {
+    this.#schema = schema;
   }
 
   *countRejected({ streams }: SinkSession<Column>): SinkWork<number> {
@@ -65,13 +69,13 @@ export class StreamWriter<Column extends StoredColumn> {
   }
 
   #total(): number {
-    return this.#survey.tables.reduce((sum, { name }) => sum + (this.#rejected.get(name) ?? 0), 0);
+    return this.#schema.tables.reduce((sum, { name }) => sum + (this.#rejected.get(name) ?? 0), 0);
   }
 
   /** Returns the number of rejected rows. */
   async apply(batch: AnyBatch, signal: AbortSignal): Promise<number> {
     const { copied } = batch;
-    const table = copied && this.#survey.byName.get(copied.table);
+    const table = copied && this.#schema.byName.get(copied.table);
     if (copied !== undefined && table !== undefined && copied.count > 0) {
       if (await this.#applyCopied(batch, table, copied, signal)) return this.#total();
       const page = this.#dialect.packCopied?.(copied);
@@ -133,17 +137,17 @@ export class StreamWriter<Column extends StoredColumn> {
     const attempt = async (isCareful: boolean) => {
       const work = (session: SinkSession<Column>) => this.#write(session, batch, isCareful);
       // A deferred constraint may still refuse the commit, so nothing is counted before it.
-      const { rejected, survey } = await dialect.transact(this.mode, signal, work);
+      const { rejected, schema } = await dialect.transact(this.mode, signal, work);
       this.#rejected = rejected;
-      this.#survey = survey;
+      this.#schema = schema;
     };
     try {
       await attempt(false);
     } catch (error) {
       if (this.#blame(error).kind === 'table') {
-        const { source } = this.#survey;
-        const work = (session: SinkSession<Column>) => surveyTarget(dialect, session, source);
-        this.#survey = await dialect.transact('inspect', signal, work);
+        const { source } = this.#schema;
+        const work = (session: SinkSession<Column>) => introspect(dialect, session, source);
+        this.#schema = await dialect.transact('inspect', signal, work);
       }
       await attempt(true);
     }
@@ -161,30 +165,31 @@ export class StreamWriter<Column extends StoredColumn> {
     session: SinkSession<Column>,
     batch: AnyBatch,
     isCareful: boolean,
-  ): SinkWork<{ readonly rejected: RejectedCounts; readonly survey: Survey<Column> }> {
+  ): SinkWork<{ readonly rejected: RejectedCounts; readonly schema: Introspection<Column> }> {
     const dialect = this.#dialect;
     const { claim, mode } = this.#options;
     yield* this.#move(session, batch);
     const names = new Set([...batch.changes, ...(batch.packed ?? [])].map(({ table }) => table));
-    const touched = this.#survey.tables.filter(({ name }) => names.has(name));
+    const touched = this.#schema.tables.filter(({ name }) => names.has(name));
     const isStale = yield* this.#isStale(session, touched);
-    const { source } = this.#survey;
-    const survey = isStale ? yield* surveyTarget(dialect, session, source) : this.#survey;
-    const { changes, packed } = this.#choosePacked(survey, batch, isCareful);
-    const steps = planSteps(survey.tables, yield* this.#withoutSharedTruncates(session, changes));
+    const { source } = this.#schema;
+    const schema = isStale ? yield* introspect(dialect, session, source) : this.#schema;
+    const { changes, packed } = this.#choosePacked(schema, batch, isCareful);
+    const steps = planSteps(schema.tables, yield* this.#withoutSharedTruncates(session, changes));
     const { arbiter } = session;
     const chosen = arbiter ? yield* wait(arbiter.choose(steps, changes)) : steps;
-    const plan = { dialect, mode, links: survey.links, steps: chosen, isCareful };
+    const plan = { dialect, mode, links: schema.links, steps: chosen, isCareful };
     const refusals = yield* writeSteps(session, plan);
     if (arbiter) yield* wait(arbiter.record(chosen, new Set(refusals.map(({ row }) => row))));
-    yield* writePacked(session, survey.tables, packed);
-    // A table that a new survey finds fault with is suspended, instead of rejecting its rows.
+    yield* writePacked(session, schema.tables, packed);
+    // A table that a new introspection finds fault with is suspended, instead of rejecting its
+    // rows.
     if (refusals.some(({ fault }) => fault.kind === 'table')) {
-      yield* surveyTarget(dialect, session, source);
+      yield* introspect(dialect, session, source);
     }
-    const all = refusals.concat(refusedEarlier(survey, batch));
+    const all = refusals.concat(refusedEarlier(schema, batch));
     const rejected = yield* updateRejected(session, claim.stream, this.#rejected, steps, all);
-    return { rejected, survey };
+    return { rejected, schema };
   }
 
   *#move({ streams }: SinkSession<Column>, batch: Batch): SinkWork<void> {
@@ -200,12 +205,12 @@ export class StreamWriter<Column extends StoredColumn> {
   ): SinkWork<boolean> {
     if (tables.length === 0) return false;
     const layouts = yield* wait(catalog.readLayouts(tables));
-    return tables.some(({ name }, at) => layouts[at] !== this.#survey.layouts.get(name));
+    return tables.some(({ name }, at) => layouts[at] !== this.#schema.layouts.get(name));
   }
 
   /** Rows of both forms need one order, so either all packed rows are unpacked, or none. */
   #choosePacked(
-    { byName }: Survey<Column>,
+    { byName }: Introspection<Column>,
     { changes, packed = [] }: AnyBatch,
     isCareful: boolean,
   ): { readonly changes: readonly Change[]; readonly packed: readonly PackedRows[] } {
@@ -228,14 +233,14 @@ export class StreamWriter<Column extends StoredColumn> {
   ): SinkWork<readonly Change[]> {
     if (!changes.some(({ type }) => type === 'truncate')) return changes;
     const { claim, keepsRows } = this.#options;
-    const { byName, feeds, source } = this.#survey;
-    const register = yield* loadRegister(streams);
+    const { byName, feeds, source } = this.#schema;
+    const registry = yield* loadRegistry(streams);
     return changes.filter((change) => {
       const [table, feed] = [byName.get(change.table), feeds.get(change.table)];
       if (change.type !== 'truncate' || table === undefined || feed === undefined) return true;
       const { database } = source.description;
-      const guessed = keepsRows ? guessRivals(register, claim.stream, database, feed.table) : [];
-      const rivals = [...findRivals(register, claim.stream, feed), ...guessed];
+      const guessed = keepsRows ? guessRivals(registry, claim.stream, database, feed.table) : [];
+      const rivals = [...findRivals(registry, claim.stream, feed), ...guessed];
       if (rivals.length === 0) return true;
       this.#warn(table, rivals, 'the truncate of its source was skipped');
       return false;
@@ -258,7 +263,7 @@ export class StreamWriter<Column extends StoredColumn> {
 
 /** The rows that have failed before they reached the sink. */
 function refusedEarlier<Column extends StoredColumn>(
-  { byName }: Survey<Column>,
+  { byName }: Introspection<Column>,
   { refused = [] }: Batch,
 ): readonly RowRefusal<Column>[] {
   return refused.flatMap(({ code, key, message, table: name }): RowRefusal<Column>[] => {

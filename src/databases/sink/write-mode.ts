@@ -89,7 +89,7 @@ export function objectToMode(
   facts: ModeFacts,
 ): readonly string[] {
   const { replicaRemedy, stored, tables, wanted } = facts;
-  const objections = tables.flatMap((table) => objectToTriggers(table, mode, facts));
+  const objections = tables.flatMap((table) => checkTriggers(table, mode, facts));
   if (replicaRemedy !== undefined && wanted === undefined && stored === 'replica') {
     const problem = 'the stream wrote as a replica, and this role can only write as the origin';
     objections.push(`${problem}; pass writeAs: 'origin', or ${replicaRemedy}`);
@@ -106,7 +106,7 @@ export function objectToMode(
   return objections.map((objection) => `${database}: ${objection}`);
 }
 
-function objectToTriggers(
+function checkTriggers(
   table: TargetTable,
   mode: WriteMode,
   { replicaRemedy, tables, wanted }: ModeFacts,

@@ -8,7 +8,7 @@ import type { CatalogTable } from '../postgres/catalog.ts';
 import { quoteBody } from '../postgres/trigger-ddl.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list, quoteName, quoteText, SCHEMA } from '../shared/sql-text.ts';
-import { TWO_WAY_PREFIX } from '../sink/register.ts';
+import { TWO_WAY_PREFIX } from '../sink/registry.ts';
 import { nextVersion, type TwoWayRule } from './row-version.ts';
 import { CREATE_VERSIONS, hashKey, VERSIONS } from './version-table.ts';
 

@@ -1,4 +1,4 @@
-// The machines tab: each of the host's own machines, with its figures and its calls.
+// The machines tab: each of the custom machines, with its figures and its calls.
 import { html, type TemplateResult } from 'lit-html';
 import type { CallSample, MachineSample } from '../messages.ts';
 import { banner } from './banner.ts';

@@ -1,5 +1,5 @@
 // The settings of a KvMachine. They affect its state, so they are replicated with it. A member's
-// start options only matter when a cluster is founded.
+// start options only matter when a cluster is bootstrapped.
 //
 // A KvMachine returns the messages about invalid settings as the result of a command. Results must
 // be equal on every member, whatever its release, so these messages must not change. Nor must the

@@ -45,7 +45,7 @@ export class HistoryHashes {
 
   push(row: RowCursor): void {
     const version = row.isPlain ? undefined : row.version();
-    const site = version?.stamp.dot.site ?? row.traits.site;
+    const site = version?.stamp.dot.site ?? row.attributes.site;
     if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
     this.append(nextHash(this.last, this.#hash, row, version));
   }

@@ -6,15 +6,15 @@
 //
 //   0       4        6             8        12         18       24    30       36        40     48
 //   ┌───────┬────────┬─────────────┬────────┬──────────┬────────┬─────┬────────┬─────────┬──────┬──
-//   │ owner │ length │ name length │ traits │ revision │ number │ dot │ parent │ created │ time │
+//   │ owner │ length │ name length │ attrs. │ revision │ number │ dot │ parent │ created │ time │
 //   └───────┴────────┴─────────────┴────────┴──────────┴────────┴─────┴────────┴─────────┴──────┴──
 //   48         56
 //   ┬──────────┬───────────────┬─────────┬────────────────────────────────────┐
 //   │ checksum │ namespace/key │ content │ extras, such as labels, if any     │
 //   ┴──────────┴───────────────┴─────────┴────────────────────────────────────┘
 //
-// `traits` is the number of the fields that many versions share, such as author and content type.
-// Rows are appended to slabs of up to 256 KiB. The indexes hold only numbers:
+// `attrs.` is the number of the attributes that many versions share: author, content type, and
+// more. Rows are appended to slabs of up to 256 KiB. The indexes hold only numbers:
 //
 //   name ─ hash index ─┐                        slab 7 ┌────────┬──────┬────────┬────────┬╌╌╌╌╌┐
 //                      ├─ id ───── address table ─────▶│ a, v 1 │ free │ b, v 1 │ a, v 2 │     ╎

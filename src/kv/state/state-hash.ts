@@ -37,29 +37,29 @@ export class StateHash {
   row(sign: Sign, row: RowCursor): void {
     if (!row.isPlain || this.loose !== undefined) return this.version(sign, row.version());
     const mixer = this.#mixer;
-    const { dot, nameAt, parent, traits } = row;
+    const { dot, nameAt, parent, attributes } = row;
     const { bytes } = row.slab;
     mixer.begin(VERSION);
     if (!row.isAscii) mixer.text(row.key);
-    else mixer.ascii(bytes, nameAt + traits.namespace.length + 1, nameAt + row.nameBytes);
-    mixer.text(traits.namespace);
+    else mixer.ascii(bytes, nameAt + attributes.namespace.length + 1, nameAt + row.nameBytes);
+    mixer.text(attributes.namespace);
     mixer.number(row.number);
     mixer.number(row.revision);
-    mixer.number(traits.deleted ? -1 : row.contentBytes);
-    mixer.number(traits.deleted ? 1 : 0);
+    mixer.number(attributes.deleted ? -1 : row.contentBytes);
+    mixer.number(attributes.deleted ? 1 : 0);
     mixer.digits(bytes, row.checksumAt);
-    mixer.text(traits.checksumAlgorithm);
-    mixer.text(traits.contentType);
-    mixer.text(traits.kind);
+    mixer.text(attributes.checksumAlgorithm);
+    mixer.text(attributes.contentType);
+    mixer.text(attributes.kind);
     mixer.number(row.createdAt);
-    mixer.text(traits.createdBy);
-    mixer.text(traits.reason);
+    mixer.text(attributes.createdBy);
+    mixer.text(attributes.reason);
     mixer.number(0);
     mixer.number(parent === 0 ? 0 : 1);
-    if (parent !== 0) this.#mixDot(traits.site, parent);
-    this.#mixDot(traits.site, dot);
+    if (parent !== 0) this.#mixDot(attributes.site, parent);
+    this.#mixDot(attributes.site, dot);
     mixer.digits(bytes, row.timeAt);
-    this.#mixDot(traits.site, dot);
+    this.#mixDot(attributes.site, dot);
     this.#change(sign);
   }
 

@@ -20,12 +20,12 @@ import {
   type WriteOrigin,
 } from './new-version.ts';
 import { COUNTED_OVERHEAD_BYTES, type Retention } from './retention.ts';
+import type { Attributes } from './rows/attributes.ts';
 import { fitsCreatedAt } from './rows/extras.ts';
 import { NO_KEY } from './rows/hash-index.ts';
 import { lengthOf, withParts } from './rows/parted-version.ts';
 import { RowCursor } from './rows/row.ts';
 import { fitsRow } from './rows/row-store.ts';
-import type { Traits } from './rows/traits.ts';
 import type { StateParts } from './state-parts.ts';
 
 const NO_CONTENT = new Uint8Array(0);
@@ -99,7 +99,7 @@ export class VersionWriter {
       return this.#add(rows.find(stored), stored, actual);
     }
     if (!stored.matchesChecksum(checksum)) return this.restore(stored.version());
-    const { deleted, namespace } = stored.traits;
+    const { deleted, namespace } = stored.attributes;
     const known = rows.findRow(stored);
     this.#count(known, namespace, deleted ? undefined : stored.contentBytes);
     hash.row(1, stored);
@@ -122,7 +122,7 @@ export class VersionWriter {
     if (!fitsCreatedAt(origin.timeMs, clock.ms)) return false;
     if (id === NO_KEY) return true;
     const previous = rows.latest(id);
-    const isOwn = previous.isPlain && previous.traits.site === settings.site;
+    const isOwn = previous.isPlain && previous.attributes.site === settings.site;
     return isOwn && previous.isBefore(clock.ms, clock.counter);
   }
 
@@ -130,7 +130,7 @@ export class VersionWriter {
     const { checksum, clock, hash, rows, settings } = this.#state;
     const { content, namespace } = write;
     const deleted = content === undefined;
-    const traits: Traits = {
+    const attributes: Attributes = {
       namespace,
       site: settings.site,
       createdBy: write.by ?? origin.by,
@@ -146,7 +146,7 @@ export class VersionWriter {
     const parent = previous?.dot ?? 0;
     const revision = ++this.#state.revision;
     this.#count(known, namespace, content?.length);
-    const id = rows.pushBlank(known, write.key, traits, content?.length ?? 0);
+    const id = rows.pushBlank(known, write.key, attributes, content?.length ?? 0);
     const row = rows.latest(id);
     row.writeCounts(revision, number, revision, parent);
     row.writeTime(clock.ms, clock.counter);

@@ -10,7 +10,7 @@ import type { EventQueue } from '../event-queue.ts';
 import type { ClockWarnings } from '../observe/clock-warnings.ts';
 import type { Delegates } from '../requests/delegates.ts';
 import type { Forwarding } from '../requests/forwarding.ts';
-import type { FoundingGate } from '../startup/founding-gate.ts';
+import type { BootstrapGate } from '../startup/bootstrap-gate.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 
 export interface InboxParts {
@@ -18,7 +18,7 @@ export interface InboxParts {
   readonly logger: Logger;
   readonly warnings: Pick<ClockWarnings, 'look'>;
   readonly queue: Pick<EventQueue, 'wake'>;
-  readonly gate: Pick<FoundingGate, 'receive'>;
+  readonly gate: Pick<BootstrapGate, 'receive'>;
   readonly delegates: Pick<Delegates, 'receive'>;
   readonly forwarding: Pick<Forwarding, 'receive'>;
   readonly upkeep: Pick<MachineUpkeep, 'receive'>;

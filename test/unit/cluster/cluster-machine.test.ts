@@ -38,7 +38,7 @@ async function* byteByByte(bytes: Uint8Array) {
   for (const byte of bytes) yield Uint8Array.of(byte);
 }
 
-test('until an own machine is in force, the machine equals a plain KvMachine', async () => {
+test('until a custom machine is in force, the machine equals a plain KvMachine', async () => {
   const [plain, machine] = [await KvMachine.create(), await create({ bank: Bank })];
   for (const command of [write, { type: 'machine', machine: 'bank', call: ['pay', 1, 0] }, null]) {
     expect(machine.apply(command, context)).toEqual(plain.apply(command, context));
@@ -47,7 +47,7 @@ test('until an own machine is in force, the machine equals a plain KvMachine', a
   expect(await bytesOf(machine)).toEqual(await bytesOf(plain));
 });
 
-test('a snapshot restores own machines, and a plain one removes them', async () => {
+test('a snapshot restores custom machines, and a plain one removes them', async () => {
   const [from, to] = [await create({ bank: Bank }), await create({ bank: NewBank })];
   from.apply(write, context);
   const plain = await bytesOf(from);
@@ -179,7 +179,7 @@ test('code that lacks a version in force refuses the log and the snapshot', asyn
   expect(() => older.apply(raise(2), context)).toThrow('machines has version 1');
 });
 
-test('every optional method of a StateMachine reaches keys and own machines', async () => {
+test('every optional method of a StateMachine reaches keys and custom machines', async () => {
   const contract = readFileSync('src/contracts/state-machine.ts', 'utf8');
   const [body] = /export interface StateMachine<.*?\n}/s.exec(contract);
   const optional = [...body.matchAll(/^ {2}(?:readonly )?(\w+)\?/gm)].map(([, name]) => name);
@@ -207,7 +207,7 @@ test('every optional method of a StateMachine reaches keys and own machines', as
     for (const type of ['get', 'machine']) machine[name]({ ...context, type, machine: 'bank' });
   }
   for (const part of [keys, own]) {
-    // The supervision compares own machines, so the node's digest leaves them out.
+    // The supervision compares custom machines, so the node's digest leaves them out.
     const uncalled = methods.filter((name) => part[name].mock.calls.length === 0);
     expect(uncalled).toEqual(part === own ? ['digest'] : []);
   }

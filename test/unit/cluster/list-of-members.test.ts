@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ListedWorld, REPLACE_AFTER_MS } from '../../support/front-door/listed-world.ts';
 
-async function founded(ids: string) {
+async function bootstrapped(ids: string) {
   const world = new ListedWorld();
   await world.start(ids, ids);
   const leader = await world.untilVoters(ids);
@@ -36,7 +36,7 @@ test('members with different lists found nothing until the wrong list is correct
 });
 
 test('a list that grows from one to five starts no second cluster', async () => {
-  const { world } = await founded('a');
+  const { world } = await bootstrapped('a');
   await world.stop('a');
   await world.start('bcde', 'abcde');
   await world.clock.advance(5000);
@@ -47,14 +47,14 @@ test('a list that grows from one to five starts no second cluster', async () => 
 });
 
 test('a listed member that never starts is not added, and delays nobody', async () => {
-  const { world } = await founded('a');
+  const { world } = await bootstrapped('a');
   await world.stop('a');
   await world.start('abc', 'abcd');
   expect((await world.untilVoters('abc')).status().learners).toEqual([]);
 });
 
 test('a leader with a shorter list removes nobody', async () => {
-  const { world } = await founded('abc');
+  const { world } = await bootstrapped('abc');
   await world.stop('abc');
   for (const id of 'abc') await world.start(id, id);
   await world.clock.advance(2 * REPLACE_AFTER_MS);
@@ -62,7 +62,7 @@ test('a leader with a shorter list removes nobody', async () => {
 });
 
 test('a lost store is replaced only after it has been silent for replaceAfterMs', async () => {
-  const { world, leader, other } = await founded('abc');
+  const { world, leader, other } = await bootstrapped('abc');
   const { version } = leader.members();
   await world.stop(other);
   world.stores.delete(other);
@@ -74,7 +74,7 @@ test('a lost store is replaced only after it has been silent for replaceAfterMs'
 });
 
 test('the next leader completes a replacement that was interrupted after the removal', async () => {
-  const { world, leader, other } = await founded('abc');
+  const { world, leader, other } = await bootstrapped('abc');
   await world.stop(other);
   world.stores.delete(other);
   await world.start(other, 'abc');
@@ -89,7 +89,7 @@ test('the next leader completes a replacement that was interrupted after the rem
 });
 
 test('two members that lost their stores wait for the third, and found nothing', async () => {
-  const { world } = await founded('abc');
+  const { world } = await bootstrapped('abc');
   await world.stop('abc');
   for (const id of 'bc') world.stores.delete(id);
   await world.start('abc', 'abc');
@@ -99,7 +99,7 @@ test('two members that lost their stores wait for the third, and found nothing',
 });
 
 test('two stores under one id do not replace each other in turn', async () => {
-  const { world, other } = await founded('abc');
+  const { world, other } = await bootstrapped('abc');
   const replaced = [];
   for (let round = 0; round < 2; round++) {
     await world.stop(other);
@@ -120,7 +120,7 @@ test('two stores under one id do not replace each other in turn', async () => {
 });
 
 test('an empty process with the same id and another address does not replace it', async () => {
-  const { world, leader, other } = await founded('abc');
+  const { world, leader, other } = await bootstrapped('abc');
   const { version } = leader.members();
   await world.stop(other);
   world.stores.delete(other);
@@ -131,7 +131,7 @@ test('an empty process with the same id and another address does not replace it'
 });
 
 test('a removed member that is still listed returns only by changeMembers', async () => {
-  const { world, leader, other } = await founded('abc');
+  const { world, leader, other } = await bootstrapped('abc');
   await world.settled(leader.removeMember(other));
   await world.stop('abc');
   world.stores.delete(other);
@@ -144,7 +144,7 @@ test('a removed member that is still listed returns only by changeMembers', asyn
 });
 
 test('new addresses in the list become the addresses of the members', async () => {
-  const { world } = await founded('abc');
+  const { world } = await bootstrapped('abc');
   await world.stop('abc');
   await world.start('abc', 'abc', { a: 'a2', b: 'b2', c: 'c2' });
   const { committed } = (await world.untilVoters('abc')).members();
@@ -152,7 +152,7 @@ test('new addresses in the list become the addresses of the members', async () =
 });
 
 test('two clusters of one that are given a common list stay apart, and both say so', async () => {
-  const { world } = await founded('a');
+  const { world } = await bootstrapped('a');
   await world.start('b', 'b');
   await world.stop('ab');
   await world.start('ab', 'ab');
@@ -162,7 +162,7 @@ test('two clusters of one that are given a common list stay apart, and both say 
   expect(world.warnings.join()).toContain('b: a is listed, but belongs to another cluster');
 });
 
-test('a wrong address in one list defers founding until it is corrected', async () => {
+test('a wrong address in one list defers bootstrapping until it is corrected', async () => {
   const world = new ListedWorld();
   await world.start('b', 'ab');
   await world.start('a', 'ab', { b: 'typo' });

@@ -1,4 +1,4 @@
-// The pure rules for a host's own machines: whose state holds, and which changes of code are named.
+// The pure rules for a custom machines: whose state holds, and which changes of code are named.
 import { defineMachine } from 'coxswain';
 import { expect, test, vi } from 'vitest';
 import { Outcomes } from '../../../src/cluster/machines/outcomes.ts';

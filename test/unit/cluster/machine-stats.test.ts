@@ -1,4 +1,4 @@
-// What the inspector and `/metrics` of `openCluster` say about the host's own machines.
+// What the inspector and `/metrics` of `openCluster` say about the custom machines.
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { onManualClock } from '../../support/front-door/members.ts';

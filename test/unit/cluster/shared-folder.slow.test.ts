@@ -51,7 +51,7 @@ test('the newest process takes over the member, and one that is closing comes la
   expect(lines.filter((line) => !line.includes('stall'))).toEqual([]);
 });
 
-test('processes that open a new folder at the same moment found one cluster', async () => {
+test('processes that open a new folder at the same moment bootstrap one cluster', async () => {
   const { join, options } = await sharedFolder();
   const all = await Promise.all(range(5).map(() => join()));
   const written = await Promise.all(all.map((each) => each.keys('app').set('count', 0)));

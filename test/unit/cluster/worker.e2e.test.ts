@@ -42,7 +42,7 @@ describe.each(['member', 'worker'])('a %s from openCluster', (kind) => {
     await until(() => expect(live.get('beta')).toBe(2));
   });
 
-  test('takes locks, calls own machines and runs jobs', async () => {
+  test('takes locks, calls custom machines and runs jobs', async () => {
     const { cluster } = await opened();
     const pay = () => cluster.machines.bank.pay({ to: 'shop', cents: 5n });
     const paid = await Promise.all([1, 2, 3].map(() => cluster.locks.run('flags/pay', pay)));

@@ -7,9 +7,9 @@ import type { RowWriter, TableStep } from '../../../src/databases/sink/dialect.t
 import {
   entryName,
   findRivals,
-  readRegister,
+  readRegistry,
   writeEntry,
-} from '../../../src/databases/sink/register.ts';
+} from '../../../src/databases/sink/registry.ts';
 import { roundDecimal } from '../../../src/databases/sink/rounding.ts';
 import type { StoredColumn, TargetTable } from '../../../src/databases/sink/schema.ts';
 import { runSync } from '../../../src/databases/sink/work.ts';
@@ -29,17 +29,17 @@ test('a decimal is rounded half away from zero', () => {
   expect(rounded.map(Number)).toEqual([10, -0.01, 1, 1.5, Number.NaN]);
 });
 
-test('an entry of the register counts only while its stream has a cursor', () => {
+test('an entry of the registry counts only while its stream has a cursor', () => {
   const feed = { table: 't', source: 'north', filter: '', upstream: [] };
   const entry = [
     entryName('ñ'),
     writeEntry({ stream: 'ñ', writeAs: 'origin', feeds: [feed] }),
   ] as const;
   const rivals = (...streams: readonly string[]) => {
-    const register = readRegister(
+    const registry = readRegistry(
       new Map([entry, ...streams.map((name) => [name, '[]'] as const)]),
     );
-    return findRivals(register, 'other', { ...feed, source: 'south' });
+    return findRivals(registry, 'other', { ...feed, source: 'south' });
   };
   expect([rivals('ñ', 'other'), rivals('other')]).toEqual([['ñ'], []]);
 });

@@ -83,7 +83,7 @@ test.each([
   ['a length beyond the block', 4, 255],
   ['a name that is longer than the row', 6, 200],
   ['the mark of an object', 7, 0x80],
-  ['unknown traits', 8, 1],
+  ['unknown attributes', 8, 1],
 ])('a row with %s is refused as corrupt', async (_, offset, byte) => {
   const site = await TestMachine.create();
   site.set('key', 'text');

@@ -2,10 +2,10 @@
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { AttributeTable, attributesOf } from '../../../src/kv/state/rows/attributes.ts';
 import { NO_KEY } from '../../../src/kv/state/rows/hash-index.ts';
 import { RowStore } from '../../../src/kv/state/rows/row-store.ts';
 import { Slabs } from '../../../src/kv/state/rows/slabs.ts';
-import { TraitsTable, traitsOf } from '../../../src/kv/state/rows/traits.ts';
 import { Random } from '../../../src/testkit/index.ts';
 import { TestMachine } from '../../support/kv/machine.ts';
 
@@ -122,15 +122,15 @@ test('compaction keeps the slabs within a quarter more than the live rows', () =
   expect(bytes()).toBeLessThanOrEqual(256 * 1024);
 });
 
-test('traits that no row uses any more are dropped', () => {
-  const table = new TraitsTable();
-  const kept = table.acquire(traitsOf(PLAIN));
+test('attributes that no row uses any more are dropped', () => {
+  const table = new AttributeTable();
+  const kept = table.acquire(attributesOf(PLAIN));
   for (let lease = 0; lease < 100; lease++) {
-    table.release(table.acquire(traitsOf({ ...PLAIN, createdBy: `lease ${lease}` })));
-    table.release(table.acquire(traitsOf(PLAIN)));
+    table.release(table.acquire(attributesOf({ ...PLAIN, createdBy: `lease ${lease}` })));
+    table.release(table.acquire(attributesOf(PLAIN)));
   }
-  expect(table.all).toEqual([traitsOf(PLAIN), undefined]);
-  expect(table.acquire(traitsOf(PLAIN))).toBe(kept);
+  expect(table.all).toEqual([attributesOf(PLAIN), undefined]);
+  expect(table.acquire(attributesOf(PLAIN))).toBe(kept);
 });
 
 test('a restore refuses a snapshot that lacks some of its latest versions', async () => {

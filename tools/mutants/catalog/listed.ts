@@ -1,25 +1,25 @@
-// Bugs in how a list of members founds, grows and repairs a cluster.
+// Bugs in how a list of members bootstraps, grows and repairs a cluster.
 import type { Mutant } from '../mutant.ts';
 
-const FOUNDING = 'src/cluster/rules/founding.ts';
+const BOOTSTRAP = 'src/cluster/rules/bootstrap.ts';
 const GROWTH = 'src/cluster/rules/growth.ts';
 
 export const LISTED: readonly Mutant[] = [
   {
-    name: 'majority-of-the-list-founds',
-    bug: 'empty members found a cluster although some listed members are silent',
+    name: 'majority-of-the-list-bootstraps',
+    bug: 'empty members bootstrap a cluster although some listed members are silent',
     source: 'atomix/copycat#51, hashicorp/raft#122',
     edits: [
       {
-        file: FOUNDING,
+        file: BOOTSTRAP,
         find: 'silent.length + disagreeing.length === 0',
         replace: '2 * (silent.length + disagreeing.length) < listed.length',
       },
     ],
   },
   {
-    name: 'longer-list-founds-a-second-cluster',
-    bug: 'the new members of a longer list ask nobody, and found a cluster of their own',
+    name: 'longer-list-bootstraps-a-second-cluster',
+    bug: 'the new members of a longer list ask nobody, and bootstrap a cluster of their own',
     source: 'hashicorp/consul#1311',
     edits: [
       {
@@ -28,7 +28,7 @@ export const LISTED: readonly Mutant[] = [
         replace: 'true',
       },
       {
-        file: 'src/node/startup/founding-gate.ts',
+        file: 'src/node/startup/bootstrap-gate.ts',
         find: 'const UNANIMOUS_VOTERS = 3;',
         replace: 'const UNANIMOUS_VOTERS = 99;',
       },

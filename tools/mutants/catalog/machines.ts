@@ -1,7 +1,7 @@
-// Bugs in how `openCluster` supervises the host's own machines.
+// Bugs in how `openCluster` supervises the custom machines.
 import type { Mutant } from '../mutant.ts';
 
-const OWN = 'src/cluster/machines/own-machine.ts';
+const OWN = 'src/cluster/machines/custom-machine.ts';
 const SUPERVISOR = 'src/cluster/supervision/supervisor.ts';
 const SNAPSHOTS = 'src/cluster/supervision/early-snapshots.ts';
 const QUOTA = 'src/cluster/machines/machine-quota.ts';

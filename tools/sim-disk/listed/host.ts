@@ -21,7 +21,7 @@ export interface HostSite {
   readonly list: readonly MemberId[];
   resolve(id: MemberId): string;
   say(what: string, member: string, detail?: string): void;
-  /** It logs that it founds, joins, adds or replaces. */
+  /** It logs that it bootstraps, joins, adds or replaces. */
   decides(host: Host): void;
   applied(host: Host, index: number, command: unknown): void;
   wrote(host: Host, batch: LogWrite): void;

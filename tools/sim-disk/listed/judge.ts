@@ -17,7 +17,10 @@ import { ELECTION_MS, REPLACE_AFTER_MS } from './plan.ts';
 
 /** A store that has followed for this long has surely been heard, and before a removal began. */
 const HEALTHY_MS = 4 * ELECTION_MS;
-/** Stands for the store with which a member founded the cluster. The first entry has no numbers. */
+/**
+ * Stands for the store with which a member bootstrapped the cluster. The first entry has no
+ * numbers.
+ */
 const FIRST_STORE = 0;
 
 interface WrittenConfiguration {

@@ -2,12 +2,12 @@
 // an object for each. All other versions are objects, as in earlier formats.
 //
 // Equal states must give equal bytes, so nothing that differs between members is written: a row's
-// owner is 0, its traits are numbered within the block, and `isBuffer` is left out.
+// owner is 0, its attributes are numbered within the block, and `isBuffer` is left out.
 import { CoxswainError } from '../../../errors.ts';
 import type { Version } from '../../../versions/index.ts';
+import type { Attributes } from './attributes.ts';
 import { HEAD_BYTES, RowCursor } from './row.ts';
 import { Slab } from './slabs.ts';
-import type { Traits } from './traits.ts';
 
 /** The target size of a block. */
 export const BLOCK_BYTES: number = 128 * 1024;
@@ -16,10 +16,11 @@ export const BLOCK_OVERHEAD_BYTES = 256;
 /** The length of a row is a u16. */
 const MAX_ROW_BYTES = 0xffff;
 
-type StoredTraits = Omit<Traits, 'isBuffer'>;
+type StoredAttributes = Omit<Attributes, 'isBuffer'>;
 
 export interface RowBlock {
-  readonly traits: readonly StoredTraits[];
+  /** The attributes, under the name that snapshots have for them. */
+  readonly traits: readonly StoredAttributes[];
   /** In order. Bytes are consecutive rows, without padding. */
   readonly versions: readonly (Uint8Array | Version)[];
 }
@@ -41,9 +42,9 @@ export function* toRowBlocks(rows: Iterable<RowCursor>): Generator<RowBlock, voi
 export function* fromRowBlock(block: RowBlock): Generator<RowCursor | Version, void, undefined> {
   const runs = block.versions.filter((each) => each instanceof Uint8Array);
   const isBuffer = Buffer.isBuffer(runs[0]);
-  const traits = block.traits.map((stored) => withBytesKind(stored, isBuffer));
+  const attributes = block.traits.map((stored) => withBytesKind(stored, isBuffer));
   const slab = new Slab(runs.reduce((longest, { length }) => Math.max(longest, length), 0));
-  const row = new RowCursor({ slabs: [slab], traits, objects: new Map() });
+  const row = new RowCursor({ slabs: [slab], attributes, objects: new Map() });
   for (const each of block.versions) {
     if (!(each instanceof Uint8Array)) {
       yield each;
@@ -51,7 +52,7 @@ export function* fromRowBlock(block: RowBlock): Generator<RowCursor | Version, v
     }
     slab.bytes.set(each);
     for (row.at = 0; row.at < each.length; row.at += row.length) {
-      if (!isValid(row, each.length - row.at, traits.length)) {
+      if (!isValid(row, each.length - row.at, attributes.length)) {
         throw new CoxswainError('ERR_STORE_CORRUPT', 'the key snapshot has a malformed version');
       }
       yield row;
@@ -64,20 +65,20 @@ class BlockBuilder {
   readonly #slab: Slab;
   readonly #target: RowCursor;
   readonly #versions: (Uint8Array | Version)[] = [];
-  readonly #traits: StoredTraits[] = [];
-  readonly #numbers = new Map<Traits, number>();
-  /** Traits that differ only in `isBuffer` get the same number. */
+  readonly #attributes: StoredAttributes[] = [];
+  readonly #numbers = new Map<Attributes, number>();
+  /** Attributes that differ only in `isBuffer` get the same number. */
   readonly #numbersByText = new Map<string, number>();
   #runStart = 0;
 
   constructor(slab: Slab) {
     this.#slab = slab;
-    this.#target = new RowCursor({ slabs: [slab], traits: [], objects: new Map() });
+    this.#target = new RowCursor({ slabs: [slab], attributes: [], objects: new Map() });
   }
 
   add(row: RowCursor): void {
     if (row.isPlain) {
-      this.#target.writeCopy(row, 0, this.#numberOf(row.traits));
+      this.#target.writeCopy(row, 0, this.#numberOf(row.attributes));
       this.#target.at += row.length;
       this.bytes += row.length;
     } else {
@@ -89,7 +90,7 @@ class BlockBuilder {
 
   end(): RowBlock {
     this.#endRun();
-    return { traits: this.#traits, versions: this.#versions };
+    return { traits: this.#attributes, versions: this.#versions };
   }
 
   #endRun(): void {
@@ -98,22 +99,22 @@ class BlockBuilder {
     this.#runStart = end;
   }
 
-  #numberOf(traits: Traits): number {
-    let number = this.#numbers.get(traits);
+  #numberOf(attributes: Attributes): number {
+    let number = this.#numbers.get(attributes);
     if (number !== undefined) return number;
-    const { isBuffer: _, ...stored } = withBytesKind(traits, false);
+    const { isBuffer: _, ...stored } = withBytesKind(attributes, false);
     const text = JSON.stringify(stored);
-    number = this.#numbersByText.get(text) ?? this.#traits.push(stored) - 1;
-    this.#numbers.set(traits, number);
+    number = this.#numbersByText.get(text) ?? this.#attributes.push(stored) - 1;
+    this.#numbers.set(attributes, number);
     this.#numbersByText.set(text, number);
     return number;
   }
 }
 
 /** Lists every field, so that their order is fixed. */
-function withBytesKind(traits: StoredTraits, isBuffer: boolean): Traits {
+function withBytesKind(attributes: StoredAttributes, isBuffer: boolean): Attributes {
   const { checksumAlgorithm, contentType, createdBy, deleted, kind, namespace, reason, site } =
-    traits;
+    attributes;
   return {
     namespace,
     site,
@@ -127,7 +128,9 @@ function withBytesKind(traits: StoredTraits, isBuffer: boolean): Traits {
   };
 }
 
-function isValid(row: RowCursor, leftBytes: number, traits: number): boolean {
+function isValid(row: RowCursor, leftBytes: number, attributes: number): boolean {
   if (leftBytes < HEAD_BYTES || row.length > leftBytes) return false;
-  return row.isPlain && row.length >= HEAD_BYTES + row.nameBytes && row.traitsNumber < traits;
+  return (
+    row.isPlain && row.length >= HEAD_BYTES + row.nameBytes && row.attributesNumber < attributes
+  );
 }

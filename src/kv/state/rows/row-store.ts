@@ -5,6 +5,7 @@ import type { Version } from '../../../versions/index.ts';
 import { SYNC_NAMESPACE } from '../../commands/check-command.ts';
 import type { KeyName } from '../../commands/commands.ts';
 import { AddressTable } from './address-table.ts';
+import { type Attributes, AttributeTable, attributesOf } from './attributes.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { encodeExtras, parentOf } from './extras.ts';
 import { HashIndex, NO_KEY } from './hash-index.ts';
@@ -23,7 +24,6 @@ import {
 } from './row.ts';
 import { Slabs } from './slabs.ts';
 import { type Deletions, SortedIndex } from './sorted-index.ts';
-import { type Traits, TraitsTable, traitsOf } from './traits.ts';
 
 /** Longer extras stay objects: the versions of a transaction then share their labels. */
 const MAX_EXTRAS_BYTES = 512;
@@ -32,11 +32,11 @@ export class RowStore {
   readonly table: AddressTable = new AddressTable();
   readonly changed: ChangedKeys = new ChangedKeys();
   readonly #slabs = new Slabs();
-  readonly #traits = new TraitsTable();
+  readonly #attributes = new AttributeTable();
   readonly #objects = new Map<number, Version>();
   readonly #memory: RowMemory = {
     slabs: this.#slabs.all,
-    traits: this.#traits.all,
+    attributes: this.#attributes.all,
     objects: this.#objects,
   };
   readonly #row = new RowCursor(this.#memory);
@@ -63,9 +63,9 @@ export class RowStore {
     return this.#slabs.liveBytes;
   }
 
-  /** An estimate for the traits, and for the versions that are objects. */
+  /** An estimate for the attributes, and for the versions that are objects. */
   get heapBytes(): number {
-    return this.#traits.heapBytes + this.#objectHeapBytes;
+    return this.#attributes.heapBytes + this.#objectHeapBytes;
   }
 
   /** The id of a key, or NO_KEY. */
@@ -120,20 +120,20 @@ export class RowStore {
   }
 
   /** Like `push`, for a plain row of which the caller writes everything but the name. */
-  pushBlank(id: number, key: string, traits: Traits, contentBytes: number): number {
-    this.#name.setKey(traits.namespace, key);
-    const number = this.#traits.acquire(traits);
+  pushBlank(id: number, key: string, attributes: Attributes, contentBytes: number): number {
+    this.#name.setKey(attributes.namespace, key);
+    const number = this.#attributes.acquire(attributes);
     const address = this.#allocate(this.#ownerOf(id), 0, number, contentBytes);
-    return this.#link(id, address, traits.deleted);
+    return this.#link(id, address, attributes.deleted);
   }
 
   /** Like `push`, for a plain row from a snapshot. The last lookup must be `findRow` for it. */
   pushCopy(id: number, source: RowCursor): number {
-    const { traits } = source;
+    const { attributes } = source;
     const owner = this.#ownerOf(id);
     const address = this.#slabs.allocate(owner, source.length);
-    this.#row.moveTo(address).writeCopy(source, owner, this.#traits.acquire(traits));
-    return this.#link(id, address, traits.deleted);
+    this.#row.moveTo(address).writeCopy(source, owner, this.#attributes.acquire(attributes));
+    return this.#link(id, address, attributes.deleted);
   }
 
   /** Replaces a version by one with the same name, revision and number. */
@@ -185,8 +185,12 @@ export class RowStore {
   }
 
   #frozenCursor(): RowCursor {
-    const { objects, slabs, traits } = this.#memory;
-    return new RowCursor({ slabs: [...slabs], traits: [...traits], objects: new Map(objects) });
+    const { objects, slabs, attributes } = this.#memory;
+    return new RowCursor({
+      slabs: [...slabs],
+      attributes: [...attributes],
+      objects: new Map(objects),
+    });
   }
 
   #probeKey(id: number): RowCursor {
@@ -205,8 +209,8 @@ export class RowStore {
     const { content, stamp } = version;
     const extrasBytes = extras === undefined ? 0 : extras.length + EXTRAS_LENGTH_BYTES;
     const flags = extras === undefined ? 0 : HAS_EXTRAS;
-    const traits = this.#traits.acquire(traitsOf(version));
-    const address = this.#allocate(owner, flags, traits, (content?.length ?? 0) + extrasBytes);
+    const attributes = this.#attributes.acquire(attributesOf(version));
+    const address = this.#allocate(owner, flags, attributes, (content?.length ?? 0) + extrasBytes);
     const row = this.#row;
     row.writeCounts(version.revision, version.version, stamp.dot.revision, parentOf(version));
     row.writeDigits(row.timeAt, stamp.hlc);
@@ -227,11 +231,11 @@ export class RowStore {
   }
 
   /** Allocates a row for the name in `#name`, and moves the cursor to it. */
-  #allocate(owner: number, flags: number, traits: number, bytes: number): number {
+  #allocate(owner: number, flags: number, attributes: number, bytes: number): number {
     const name = this.#name;
     assert(name.length <= MAX_NAME_BYTES, 'the name of a key fits into a row');
     const address = this.#slabs.allocate(owner, HEAD_BYTES + name.length + bytes);
-    this.#row.moveTo(address).writeName(name, flags, traits);
+    this.#row.moveTo(address).writeName(name, flags, attributes);
     return address;
   }
 
@@ -251,7 +255,7 @@ export class RowStore {
     if (row.isObject) {
       this.#countObject(-1, row.version());
       this.#objects.delete(row.revision);
-    } else this.#traits.release(row.traitsNumber);
+    } else this.#attributes.release(row.attributesNumber);
     this.#slabs.free(address);
   }
 

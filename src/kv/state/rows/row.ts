@@ -4,10 +4,10 @@
 import { MsgpackReader } from '../../../encoding/msgpack/index.ts';
 import type { Checksum } from '../../../lib/checksum.ts';
 import type { Version } from '../../../versions/index.ts';
+import type { Attributes } from './attributes.ts';
 import { decodeName, MAX_NAME_BYTES, type NameBytes } from './name-bytes.ts';
 import { lengthOf } from './parted-version.ts';
 import { LENGTH, OWNER, offsetOf, type Slab, slabOf } from './slabs.ts';
-import type { Traits } from './traits.ts';
 
 /** A version with a longer content stays an object: compaction would copy much, to save little. */
 export const MAX_ROW_CONTENT_BYTES: number = 4 * 1024;
@@ -16,8 +16,10 @@ export const HEAD_BYTES = 56;
 /** u16: the length of the name, with the flags in its top bits. */
 const NAME_BYTES = 6;
 /** u32 */
-const TRAITS = 8;
-/** u48 each. The dot and the parent are revisions of the site in the traits. Parent 0 is none. */
+const ATTRIBUTES = 8;
+/**
+ * u48 each. The dot and the parent are revisions of the site in the attributes. Parent 0 is none.
+ */
 const [REVISION, NUMBER, DOT, PARENT] = [12, 18, 24, 30];
 /** i32: `createdAt`, as its distance from the hybrid time. */
 const CREATED = 36;
@@ -35,7 +37,7 @@ export const IS_OBJECT = 0x8000;
 /** Everything that rows refer to. */
 export interface RowMemory {
   readonly slabs: readonly (Slab | undefined)[];
-  readonly traits: readonly (Traits | undefined)[];
+  readonly attributes: readonly (Attributes | undefined)[];
   /** The versions that are not stored as bytes, by revision. */
   readonly objects: ReadonlyMap<number, Version>;
 }
@@ -73,15 +75,15 @@ export class RowCursor {
   }
 
   get isDeletion(): boolean {
-    return this.isObject ? this.version().deleted : this.traits.deleted;
+    return this.isObject ? this.version().deleted : this.attributes.deleted;
   }
 
-  get traitsNumber(): number {
-    return this.slab.view.getUint32(this.at + TRAITS, true);
+  get attributesNumber(): number {
+    return this.slab.view.getUint32(this.at + ATTRIBUTES, true);
   }
 
-  get traits(): Traits {
-    return this.#memory.traits[this.traitsNumber] as Traits;
+  get attributes(): Attributes {
+    return this.#memory.attributes[this.attributesNumber] as Attributes;
   }
 
   get revision(): number {
@@ -136,7 +138,7 @@ export class RowCursor {
   /** The key without its namespace. Not for a row whose version is an object. */
   get key(): string {
     const { nameAt } = this;
-    const skipped = this.traits.namespace.length + 1;
+    const skipped = this.attributes.namespace.length + 1;
     if (!this.isAscii) return this.name.slice(skipped);
     return this.slab.bytes.toString('latin1', nameAt + skipped, nameAt + this.nameBytes);
   }
@@ -148,7 +150,7 @@ export class RowCursor {
 
   /** True if the content of a plain row has the checksum that the row stores. */
   matchesChecksum(checksum: Checksum): boolean {
-    if (this.traits.checksumAlgorithm !== 'xxh64') return false;
+    if (this.attributes.checksumAlgorithm !== 'xxh64') return false;
     return checksum(this.#content(false), 0n) === this.slab.view.getBigUint64(this.checksumAt);
   }
 
@@ -171,8 +173,8 @@ export class RowCursor {
   /** Creates new objects at each call. The content is a view, which retains the whole slab. */
   version(): Version {
     if (this.isObject) return this.#memory.objects.get(this.revision) as Version;
-    const { parent, traits } = this;
-    const { site } = traits;
+    const { parent, attributes } = this;
+    const { site } = attributes;
     const { bytes } = this.slab;
     const dot = { site, revision: this.dot };
     const ctx: Record<string, number> = {};
@@ -180,38 +182,38 @@ export class RowCursor {
     const digits = bytes.toString('hex', this.timeAt, this.checksumAt + 8);
     const version: { -readonly [Field in keyof Version]: Version[Field] } = {
       key: this.key,
-      namespace: traits.namespace,
+      namespace: attributes.namespace,
       version: this.number,
       revision: this.revision,
-      content: traits.deleted ? undefined : this.#content(traits.isBuffer),
-      contentType: traits.contentType,
-      deleted: traits.deleted,
+      content: attributes.deleted ? undefined : this.#content(attributes.isBuffer),
+      contentType: attributes.contentType,
+      deleted: attributes.deleted,
       checksum: digits.slice(16),
-      checksumAlgorithm: traits.checksumAlgorithm,
-      kind: traits.kind,
+      checksumAlgorithm: attributes.checksumAlgorithm,
+      kind: attributes.kind,
       parents: parent === 0 ? [] : [{ site, revision: parent }],
       createdAt: this.createdAt,
-      createdBy: traits.createdBy,
+      createdBy: attributes.createdBy,
       stamp: { dot, ctx, hlc: digits.slice(0, 16) },
     };
-    if (traits.reason !== undefined) version.reason = traits.reason;
+    if (attributes.reason !== undefined) version.reason = attributes.reason;
     if (this.isPlain) return version;
     const extras = bytes.subarray(this.#end - this.#extrasBytes, this.#end - EXTRAS_LENGTH_BYTES);
     return Object.assign(version, reader.read(extras));
   }
 
-  /** Copies a whole row to this place, with another owner and another number for its traits. */
-  writeCopy(source: RowCursor, owner: number, traits: number): void {
+  /** Copies a whole row to this place, with another owner and another number for its attributes. */
+  writeCopy(source: RowCursor, owner: number, attributes: number): void {
     const { bytes, view } = this.slab;
     bytes.set(new Uint8Array(source.slab.memory, source.at, source.length), this.at);
     view.setUint32(this.at + OWNER, owner, true);
-    view.setUint32(this.at + TRAITS, traits, true);
+    view.setUint32(this.at + ATTRIBUTES, attributes, true);
   }
 
-  writeName({ bytes, isAscii, length }: NameBytes, flags: number, traits: number): void {
+  writeName({ bytes, isAscii, length }: NameBytes, flags: number, attributes: number): void {
     const { bytes: target, view } = this.slab;
     view.setUint16(this.at + NAME_BYTES, length | flags | (isAscii ? 0 : IS_WIDE), true);
-    view.setUint32(this.at + TRAITS, traits, true);
+    view.setUint32(this.at + ATTRIBUTES, attributes, true);
     // For a few bytes, a loop is faster than a view and `set`.
     for (let at = 0, to = this.nameAt; at < length; at++) target[to + at] = bytes[at] as number;
   }

@@ -1,4 +1,4 @@
-// The register of a target says which stream writes which table, from which source, and in which
+// The registry of a target says which stream writes which table, from which source, and in which
 // mode. It reveals two sources for one table, and streams that form a loop.
 //
 // Each stream has its entry in a second row of the table of cursors. A table of its own would need
@@ -19,7 +19,7 @@ export interface Feed {
   readonly upstream: readonly string[];
 }
 
-export interface RegisterEntry {
+export interface RegistryEntry {
   readonly stream: string;
   readonly writeAs: WriteMode;
   /** Whether the stream was begun by a build that let the target round values. */
@@ -27,18 +27,18 @@ export interface RegisterEntry {
   readonly feeds: readonly Feed[];
 }
 
-export interface Register {
-  readonly entries: readonly RegisterEntry[];
+export interface Registry {
+  readonly entries: readonly RegistryEntry[];
   /** Streams that only earlier builds have opened. */
   readonly unregistered: readonly string[];
 }
 
-export const NO_STREAMS: Register = { entries: [], unregistered: [] };
+export const NO_STREAMS: Registry = { entries: [], unregistered: [] };
 
 /** The names of the two streams of two-way tables begin with this. Only they may form a loop. */
 export const TWO_WAY_PREFIX = 'coxswain two-way ';
 
-const PREFIX = 'coxswain register ';
+const PREFIX = 'coxswain registry ';
 
 /** The name of the row that holds the entry of a stream. */
 export function entryName(stream: string): string {
@@ -55,7 +55,7 @@ export function addressOf(database: string, table: string): string {
 }
 
 /** The JSON has only ASCII characters, which every encoding of a database can store. */
-export function writeEntry(entry: RegisterEntry): string {
+export function writeEntry(entry: RegistryEntry): string {
   return toAscii(JSON.stringify(entry));
 }
 
@@ -65,13 +65,13 @@ export function toAscii(text: string): string {
   return text.replace(/[^ -~]/g, escaped);
 }
 
-export function readRegister(rows: CursorRows): Register {
+export function readRegistry(rows: CursorRows): Registry {
   const streams = new Set([...rows.keys()].filter((name) => !isEntryName(name)));
-  const entries: RegisterEntry[] = [];
+  const entries: RegistryEntry[] = [];
   for (const [name, text] of rows) {
     if (!isEntryName(name) || text === undefined) continue;
     // A dialect may store a long name as its start and its hash.
-    const entry: RegisterEntry = JSON.parse(text);
+    const entry: RegistryEntry = JSON.parse(text);
     const hash = name.slice(PREFIX.length);
     const stored = streams.has(entry.stream)
       ? entry.stream
@@ -81,15 +81,15 @@ export function readRegister(rows: CursorRows): Register {
   return { entries, unregistered: [...streams] };
 }
 
-/** The addresses of all tables whose rows reach `table`, by the register of its database. */
-export function upstreamOf({ entries }: Register, table: string): readonly string[] {
+/** The addresses of all tables whose rows reach `table`, by the registry of its database. */
+export function upstreamOf({ entries }: Registry, table: string): readonly string[] {
   const feeds = entries.flatMap((entry) => entry.feeds.filter((feed) => feed.table === table));
   return [...new Set(feeds.flatMap(({ source, upstream }) => [source, ...upstream]))];
 }
 
 /** The other streams that write other rows than `feed` into the same table. */
 export function findRivals(
-  { entries }: Register,
+  { entries }: Registry,
   stream: string | undefined,
   feed: Feed,
 ): readonly string[] {
@@ -105,7 +105,7 @@ export function findRivals(
  * for the source `database`. Such a name is made from a list of tables, so they are former lists.
  */
 export function findFormerLists(
-  { entries }: Register,
+  { entries }: Registry,
   stream: string | undefined,
   database: string,
   feeds: readonly Feed[],
@@ -122,7 +122,7 @@ export function findFormerLists(
  * names are known, which list the source and the tables unless the host has chosen the name.
  */
 export function guessRivals(
-  { unregistered }: Register,
+  { unregistered }: Registry,
   stream: string | undefined,
   database: string,
   table: string,

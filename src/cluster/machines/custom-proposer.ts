@@ -1,6 +1,6 @@
-// The proposer behind the calls of one own machine. A machine comes into force a moment after its
-// cluster has begun, or after the last member was upgraded, so the first calls wait for that. The
-// calls themselves wait for later versions.
+// The proposer behind the calls of one custom machine. A machine comes into force a moment after
+// its cluster has begun, or after the last member was upgraded, so the first calls wait for that.
+// The calls themselves wait for later versions.
 import type { Clock, Proposed, Proposer, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
@@ -13,7 +13,9 @@ const MACHINE_WAIT_MS = 2000;
 const FIRST_PAUSE_MS = 5;
 const REPAIR_MS = 50;
 
-export class OwnProposer implements Proposer<MachineCall, MachineReply, MachineCall, MachineReply> {
+export class CustomProposer
+  implements Proposer<MachineCall, MachineReply, MachineCall, MachineReply>
+{
   readonly #machine: string;
   readonly #proposer: ClusterProposer;
   readonly #clock: Clock;

@@ -1,21 +1,22 @@
-// Reasons to refuse a new stream that do not concern triggers; those are in `write-mode.ts`.
+// Preflight checks: each returns its reasons to refuse a new stream. The checks of triggers are in
+// `write-mode.ts`.
 import type { SinkDialect } from './dialect.ts';
-import { findRivals, type Register, TWO_WAY_PREFIX } from './register.ts';
+import type { Introspection } from './introspect.ts';
+import { findRivals, type Registry, TWO_WAY_PREFIX } from './registry.ts';
 import type { SourceInspector, StoredColumn } from './schema.ts';
-import type { Survey } from './survey.ts';
 import { chooseMode, type ModeFacts } from './write-mode.ts';
 
 type ObjectingDialect = Pick<SinkDialect<StoredColumn>, 'label' | 'proposeForget'>;
 
 /** A table with two sources cannot be swept: nothing says from which source a row has come. */
-export function objectToRivals(
+export function checkRivals(
   { label, proposeForget }: ObjectingDialect,
-  { feeds }: Pick<Survey<StoredColumn>, 'feeds'>,
-  register: Register,
+  { feeds }: Pick<Introspection<StoredColumn>, 'feeds'>,
+  registry: Registry,
   stream: string | undefined,
 ): readonly string[] {
   return [...feeds.values()].flatMap((feed) =>
-    findRivals(register, stream, feed).map((rival) => {
+    findRivals(registry, stream, feed).map((rival) => {
       const problem = `table ${feed.table} has another source, by the stream ${rival}`;
       const isTwoWay = [stream, rival].some((name) => name?.startsWith(TWO_WAY_PREFIX));
       const keep = isTwoWay
@@ -28,9 +29,9 @@ export function objectToRivals(
 }
 
 /** Returns the objections that the dialect has found in the catalog of the target. */
-export function objectToTables(
+export function checkTables(
   { label }: ObjectingDialect,
-  { tables }: Pick<Survey<StoredColumn>, 'tables'>,
+  { tables }: Pick<Introspection<StoredColumn>, 'tables'>,
 ): readonly string[] {
   return tables.flatMap(({ stored: { id, objection } }) =>
     objection === undefined ? [] : [`${label}: table ${id} ${objection}`],
@@ -38,7 +39,7 @@ export function objectToTables(
 }
 
 /** A constraint that is `not valid` spares the old rows of the source, but not their copies. */
-export async function objectToBrokenConstraints(
+export async function checkConstraints(
   { label }: ObjectingDialect,
   facts: ModeFacts,
   source: SourceInspector | undefined,
@@ -62,9 +63,9 @@ export async function objectToBrokenConstraints(
 }
 
 /** Only a stream that has a cursor rounds, so these are always warnings. */
-export function objectToRounding<Column extends StoredColumn>(
+export function checkRounding<Column extends StoredColumn>(
   { findNarrowType, label }: SinkDialect<Column>,
-  { tables }: Survey<Column>,
+  { tables }: Introspection<Column>,
 ): readonly string[] {
   return tables.flatMap(({ columns, sql }) =>
     columns.flatMap((column) => {

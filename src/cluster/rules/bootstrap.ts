@@ -1,31 +1,32 @@
-// Decides what a process with an empty store does: found a cluster, join one, or wait.
+// Decides what a process with an empty store does: bootstrap a cluster, join one, or wait.
 //
 // The problem: a store is empty on the first day, after the list of members has grown, and after a
-// disk was lost. Only the first case may found a cluster, and the process cannot tell which it is.
+// disk was lost. Only the first case may bootstrap a cluster, and the process cannot tell which it
+// is.
 //
-// The obvious answer is to found one when a majority of the list is empty. But four new members of
-// a list that grew from one to five are a majority, and the fifth has all the data.
+// The obvious answer is to bootstrap one when a majority of the list is empty. But four new members
+// of a list that grew from one to five are a majority, and the fifth has all the data.
 //
 // The rule: one member of an existing cluster is enough to join it. To found one, every listed
 // member must say that it has no cluster either, and that it has the same list.
 import type { Announcement, ListedMember } from './announcement.ts';
 
-export type FoundingDecision =
-  | { readonly type: 'found' }
+export type BootstrapDecision =
+  | { readonly type: 'bootstrap' }
   | { readonly type: 'join'; readonly through: string }
   | {
       readonly type: 'wait';
       readonly silent: readonly ListedMember[];
-      /** The members that would found the cluster with other ids, or are at another address. */
+      /** The members that would bootstrap the cluster with other ids, or are at another address. */
       readonly disagreeing: readonly ListedMember[];
     };
 
 /** `heard` has the recent announcements, by the id of their sender. */
-export function decideFounding(
+export function decideBootstrap(
   self: string,
   listed: readonly ListedMember[],
   heard: ReadonlyMap<string, Announcement>,
-): FoundingDecision {
+): BootstrapDecision {
   for (const [through, { phase }] of heard)
     if (phase === 'member') return { type: 'join', through };
   const others = listed.filter(({ id }) => id !== self);
@@ -36,6 +37,6 @@ export function decideFounding(
     if (own !== address) return true;
     return founders.length !== listed.length || listed.some((one) => !founders.includes(one.id));
   });
-  if (silent.length + disagreeing.length === 0) return { type: 'found' };
+  if (silent.length + disagreeing.length === 0) return { type: 'bootstrap' };
   return { type: 'wait', silent, disagreeing };
 }

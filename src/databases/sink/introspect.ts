@@ -20,11 +20,11 @@ import {
   addressOf,
   type Feed,
   NO_STREAMS,
-  type Register,
-  readRegister,
+  type Registry,
+  readRegistry,
   TWO_WAY_PREFIX,
   upstreamOf,
-} from './register.ts';
+} from './registry.ts';
 import type {
   SourceCatalog,
   SourceTable,
@@ -34,14 +34,14 @@ import type {
 } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 
-export interface SurveyedSource {
+export interface IntrospectedSource {
   readonly description: SourceDescription;
   readonly catalog: SourceCatalog | undefined;
   readonly tables: readonly SourceTable[];
 }
 
-export interface Survey<Column extends StoredColumn> {
-  readonly source: SurveyedSource;
+export interface Introspection<Column extends StoredColumn> {
+  readonly source: IntrospectedSource;
   /** See `SourceCatalog.identity`. */
   readonly identity: string;
   /** Parents come before their children. */
@@ -59,12 +59,12 @@ export interface Survey<Column extends StoredColumn> {
  * Throws ERR_SCHEMA if a table cannot take the rows of its source. `known` is the result of
  * `readTables`, if this transaction has called it already.
  */
-export function* surveyTarget<Column extends StoredColumn>(
+export function* introspect<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
   session: SinkSession<Column>,
-  source: SurveyedSource,
+  source: IntrospectedSource,
   known?: readonly (StoredTable<Column> | undefined)[],
-): SinkWork<Survey<Column>> {
+): SinkWork<Introspection<Column>> {
   const { catalog } = session;
   const found = known ?? (yield* wait(catalog.readTables(source.tables.map(targetName))));
   const missing = source.tables.filter((_, at) => found[at] === undefined);
@@ -160,10 +160,10 @@ function linksOf<Column extends StoredColumn>(
 }
 
 function feedsOf(
-  { catalog, description }: SurveyedSource,
+  { catalog, description }: IntrospectedSource,
   tables: readonly TargetTable[],
 ): ReadonlyMap<string, Feed> {
-  const register = readRegister(catalog?.cursors ?? new Map());
+  const registry = readRegistry(catalog?.cursors ?? new Map());
   const feedOf = ({ from, stored }: TargetTable): Feed => {
     const id = from.native?.id ?? from.shape.fullName;
     const { where } = from.mapping;
@@ -172,7 +172,7 @@ function feedsOf(
       table: stored.id,
       source: addressOf(catalog?.identity ?? description.database, id),
       filter: terms === undefined ? '' : hashText(JSON.stringify(terms)),
-      upstream: upstreamOf(register, id),
+      upstream: upstreamOf(registry, id),
     };
   };
   return new Map(tables.map((table) => [table.name, feedOf(table)]));
@@ -184,18 +184,18 @@ function feedsOf(
  */
 export function refuseLoops(
   database: string,
-  { identity, tables }: Pick<Survey<StoredColumn>, 'identity' | 'tables'>,
+  { identity, tables }: Pick<Introspection<StoredColumn>, 'identity' | 'tables'>,
   catalog: SourceCatalog | undefined,
   isTwoWay = false,
 ): void {
-  const register = readRegister(catalog?.cursors ?? new Map());
-  const others = register.entries.filter(
+  const registry = readRegistry(catalog?.cursors ?? new Map());
+  const others = registry.entries.filter(
     ({ stream }) => !(isTwoWay && stream.startsWith(TWO_WAY_PREFIX)),
   );
   for (const { from, stored } of tables) {
     const own = addressOf(identity, stored.id);
     const closing = others.find((entry) =>
-      upstreamOf({ ...register, entries: [entry] }, from.native?.id ?? '').includes(own),
+      upstreamOf({ ...registry, entries: [entry] }, from.native?.id ?? '').includes(own),
     );
     if (closing === undefined) continue;
     const problem = 'would close a loop, which loses writes; its rows reach the source by';
@@ -205,11 +205,11 @@ export function refuseLoops(
   }
 }
 
-export function* loadRegister(streams: StreamStore): SinkWork<Register> {
-  return (yield* wait(streams.isInstalled())) ? yield* loadInstalledRegister(streams) : NO_STREAMS;
+export function* loadRegistry(streams: StreamStore): SinkWork<Registry> {
+  return (yield* wait(streams.isInstalled())) ? yield* loadInstalledRegistry(streams) : NO_STREAMS;
 }
 
 /** The same, for a caller that knows that the table of cursors exists. */
-export function* loadInstalledRegister(streams: StreamStore): SinkWork<Register> {
-  return readRegister(yield* wait(streams.readCursors()));
+export function* loadInstalledRegistry(streams: StreamStore): SinkWork<Registry> {
+  return readRegistry(yield* wait(streams.readCursors()));
 }

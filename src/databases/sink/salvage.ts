@@ -29,7 +29,7 @@ export interface CarefulWriteContext<Column extends StoredColumn> {
 const KEYS_AT_ONCE = 10_000;
 
 /** Returns the rows that were not written. */
-export function* writePossible<Column extends StoredColumn>(
+export function* salvage<Column extends StoredColumn>(
   context: CarefulWriteContext<Column>,
   steps: readonly TableStep<Column>[],
 ): SinkWork<Refusals<Column>> {

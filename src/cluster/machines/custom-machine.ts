@@ -1,4 +1,4 @@
-// One of the host's own machines on one member. Whatever goes wrong in it stays here.
+// A custom machine on one member. Whatever goes wrong in it stays here.
 //
 //   sound ── a comparison goes against it ──▶ outvoted: applies commands, but gives no result
 //     │ ▲                                        │
@@ -32,24 +32,24 @@ import { Turnstile } from './turnstile.ts';
 /** The methods are called while the node applies an entry, so they must not call the node. */
 export interface MachineObserver {
   /** A command or a query is about to run, or a timer has fired. */
-  called(own: OwnMachine, kind: CallKind | 'query', name: string, index: number): void;
-  timerFailed(own: OwnMachine, timer: string, index: number, error: unknown): void;
-  suspended(own: OwnMachine, error: CoxswainError): void;
+  called(own: CustomMachine, kind: CallKind | 'query', name: string, index: number): void;
+  timerFailed(own: CustomMachine, timer: string, index: number, error: unknown): void;
+  suspended(own: CustomMachine, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
-  failureOf(own: OwnMachine): CoxswainError | undefined;
+  failureOf(own: CustomMachine): CoxswainError | undefined;
   /** Its state was encoded, and `own.measured` is new. */
-  measured(own: OwnMachine): void;
+  measured(own: CustomMachine): void;
   /** The end of a message that says which members lack a version; or the empty string. */
   whoLacks(machine: string, version: number): string;
 }
 
-export interface OwnMachineParts {
+export interface CustomMachineParts {
   readonly clock: Pick<Clock, 'now' | 'soon'>;
   readonly observer: () => MachineObserver | undefined;
   readonly progressed: () => void;
   /** Is called when a query of this machine may give another result, or none. */
   readonly changed: (machine: string) => void;
-  /** The counts of a machine outlast its `OwnMachine`, which a snapshot replaces. */
+  /** The counts of a machine outlast its `CustomMachine`, which a snapshot replaces. */
   readonly countsOf: (machine: string) => CallCounts;
   /** True: a small state is encoded after every command, to find what cannot be saved. */
   readonly checksEachCommand: boolean;
@@ -72,7 +72,7 @@ const MAX_ITEMS_CHECKED_EACH = 2000;
 const STEPS_PER_TURN = 1000;
 const FIRED: MachineReply = [RETURNED, undefined];
 
-export class OwnMachine {
+export class CustomMachine {
   readonly name: string;
   readonly machine: Instance;
   readonly outcomes: Outcomes;
@@ -86,7 +86,7 @@ export class OwnMachine {
   commands = 0;
   queries = 0;
   measured: Measurement | undefined;
-  readonly #parts: OwnMachineParts;
+  readonly #parts: CustomMachineParts;
   readonly #turns = new Turnstile();
   #isOutvoted = false;
   /** The steps since the entry whose state this member is receiving. */
@@ -95,7 +95,7 @@ export class OwnMachine {
   #isRepeating = false;
 
   /** `from` is the entry that brings it into force, or 0 if it will be restored. */
-  constructor(name: string, machine: Instance, from: number, parts: OwnMachineParts) {
+  constructor(name: string, machine: Instance, from: number, parts: CustomMachineParts) {
     this.name = name;
     this.machine = machine;
     this.version = 0;

@@ -2,10 +2,10 @@
 // them. Entries are reference-counted: authors such as `lease 123` come and go.
 import type { Version } from '../../../versions/index.ts';
 
-/** The number of recently used traits that are compared before the map is asked. */
+/** The number of recently used attributes that are compared before the map is asked. */
 const RECENT = 4;
 
-export interface Traits
+export interface Attributes
   extends Pick<Version, 'checksumAlgorithm' | 'createdBy' | 'deleted' | 'kind' | 'namespace'> {
   readonly contentType: string | undefined;
   readonly reason: string | undefined;
@@ -15,9 +15,9 @@ export interface Traits
   readonly isBuffer: boolean;
 }
 
-export class TraitsTable {
+export class AttributeTable {
   /** By number. */
-  readonly all: (Traits | undefined)[] = [];
+  readonly all: (Attributes | undefined)[] = [];
   readonly #uses: number[] = [];
   readonly #numbers = new Map<string, number>();
   readonly #unusedNumbers: number[] = [];
@@ -25,36 +25,36 @@ export class TraitsTable {
   /** An estimate. */
   heapBytes = 0;
 
-  /** Returns the number of these traits, and counts one more use. */
-  acquire(traits: Traits): number {
-    const number = this.#findRecent(traits) ?? this.#findOrAdd(traits);
+  /** Returns the number of these attributes, and counts one more use. */
+  acquire(attributes: Attributes): number {
+    const number = this.#findRecent(attributes) ?? this.#findOrAdd(attributes);
     (this.#uses[number] as number)++;
     return number;
   }
 
   release(number: number): void {
     if (--(this.#uses[number] as number) > 0) return;
-    const key = keyOf(this.all[number] as Traits);
+    const key = keyOf(this.all[number] as Attributes);
     this.#numbers.delete(key);
     this.heapBytes -= heapBytesOf(key);
     this.all[number] = undefined;
     this.#unusedNumbers.push(number);
   }
 
-  #findRecent(traits: Traits): number | undefined {
+  #findRecent(attributes: Attributes): number | undefined {
     for (const number of this.#recent) {
       const known = this.all[number];
-      if (known !== undefined && areEqual(known, traits)) return number;
+      if (known !== undefined && areEqual(known, attributes)) return number;
     }
     return undefined;
   }
 
-  #findOrAdd(traits: Traits): number {
-    const key = keyOf(traits);
+  #findOrAdd(attributes: Attributes): number {
+    const key = keyOf(attributes);
     let number = this.#numbers.get(key);
     if (number === undefined) {
       number = this.#unusedNumbers.pop() ?? this.all.length;
-      this.all[number] = traits;
+      this.all[number] = attributes;
       this.#uses[number] = 0;
       this.#numbers.set(key, number);
       this.heapBytes += heapBytesOf(key);
@@ -64,7 +64,7 @@ export class TraitsTable {
   }
 }
 
-export function traitsOf(version: Version): Traits {
+export function attributesOf(version: Version): Attributes {
   return {
     namespace: version.namespace,
     site: version.stamp.dot.site,
@@ -78,10 +78,10 @@ export function traitsOf(version: Version): Traits {
   };
 }
 
-function keyOf(traits: Traits): string {
-  const { checksumAlgorithm, contentType, createdBy, kind, namespace, reason, site } = traits;
+function keyOf(attributes: Attributes): string {
+  const { checksumAlgorithm, contentType, createdBy, kind, namespace, reason, site } = attributes;
   const texts = [namespace, site, createdBy, reason, contentType, kind, checksumAlgorithm];
-  return JSON.stringify([texts, traits.deleted, traits.isBuffer]);
+  return JSON.stringify([texts, attributes.deleted, attributes.isBuffer]);
 }
 
 /** The texts are stored twice, and a character may take two bytes. */
@@ -89,7 +89,7 @@ function heapBytesOf(key: string): number {
   return 200 + 4 * key.length;
 }
 
-function areEqual(a: Traits, b: Traits): boolean {
+function areEqual(a: Attributes, b: Attributes): boolean {
   return (
     a.namespace === b.namespace &&
     a.site === b.site &&

@@ -1,4 +1,5 @@
-// Keeps the first members of a cluster from founding it while another cluster of its name exists.
+// Keeps the first members of a cluster from bootstrapping it while another cluster of its name
+// exists.
 //
 // The problem: a runs a cluster of one. To grow it, somebody starts b, c, d and e with all five in
 // `bootstrap`. The core admits a first member once a majority of the others knows its store, so the
@@ -15,7 +16,7 @@ import type { EventQueue } from '../event-queue.ts';
 
 type ReceiveEvent = RaftEvent & { readonly type: 'receive' };
 
-export interface FoundingGateParts {
+export interface BootstrapGateParts {
   readonly state: RaftState;
   readonly queue: Pick<EventQueue, 'push'>;
   readonly transport: Pick<Transport, 'reachability'>;
@@ -24,15 +25,15 @@ export interface FoundingGateParts {
 /** With up to this many first members, the core itself waits for every one of them. */
 const UNANIMOUS_VOTERS = 3;
 
-export class FoundingGate {
-  readonly #parts: FoundingGateParts;
+export class BootstrapGate {
+  readonly #parts: BootstrapGateParts;
   /** The latest deferred reply from each member. */
   readonly #replies = new Map<MemberId, ReceiveEvent>();
   /** The first members that were found in another cluster of this name. */
   readonly #elsewhere = new Set<MemberId>();
   #dueMs = Number.POSITIVE_INFINITY;
 
-  constructor(parts: FoundingGateParts) {
+  constructor(parts: BootstrapGateParts) {
     this.#parts = parts;
   }
 
@@ -44,7 +45,7 @@ export class FoundingGate {
     const { from, message } = event;
     const isBlocked = this.#isBlocked(from);
     if (message.type !== 'greeting-reply' || !message.known) {
-      // A reply to this greeting would help its sender to found the cluster.
+      // A reply to this greeting would help its sender to bootstrap the cluster.
       if (!isBlocked || message.type !== 'greeting') queue.push(event);
       return;
     }
