@@ -218,7 +218,8 @@ class Schedule implements BackupSchedule {
       else this.#failed.delete(name);
     }
     // A wrong clock has dated the later ones. They must not put off backups, or push them out.
-    const [prefix, endMs] = [this.#prefix(), this.#periodStart() + everyMs];
+    const prefix = this.#prefix();
+    const endMs = this.#periodStart() + everyMs;
     const backups = [...listed]
       .flatMap((name) => parseBackupName(name) ?? [])
       .filter((backup) => backup.prefix === prefix && backup.atMs < endMs)

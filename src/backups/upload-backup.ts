@@ -19,7 +19,8 @@ export async function uploadBackup(
   { put, write }: BackupUpload,
   signal: AbortSignal,
 ): Promise<void> {
-  const [written, checked] = [new PassThrough(), new PassThrough()];
+  const written = new PassThrough();
+  const checked = new PassThrough();
   const stop = new AbortController();
   const fail = (error: unknown) => {
     stop.abort(error);

@@ -76,7 +76,9 @@ export function decodeFrame(frame: Uint8Array): MessageFragment | ControlFrame {
     reader.end();
     return { kind, number };
   }
-  const [ms, length, at] = [reader.u32(), reader.u32(), reader.u32()];
+  const ms = reader.u32();
+  const length = reader.u32();
+  const at = reader.u32();
   return { kind, number, ms, length, at, bytes: reader.bytes(reader.remaining) };
 }
 

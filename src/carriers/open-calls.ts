@@ -21,7 +21,8 @@ export class OpenCalls {
 
   /** Runs an incoming request. Rejects as soon as `signal` aborts, even if `call` ignores that. */
   incoming<T>(signal: AbortSignal, call: AbortableCall<T>): Promise<T> {
-    const [clock, closing] = [this.#clock, this.#closing.signal];
+    const clock = this.#clock;
+    const closing = this.#closing.signal;
     const deadline = { aborted, clock, closing, late: this.#closed, ms: undefined, signal };
     return withDeadline(deadline, call);
   }
@@ -34,7 +35,8 @@ export class OpenCalls {
     const { signal, timeoutMs: ms } = options;
     checkArgument('timeoutMs', ms, MILLISECONDS);
     if (signal !== undefined) checkArgument('signal', signal, SIGNAL);
-    const [clock, closing] = [this.#clock, this.#closing.signal];
+    const clock = this.#clock;
+    const closing = this.#closing.signal;
     const late = () => {
       const text = `${who} did not respond within ${ms} ms`;
       return new CoxswainError('ERR_TIMEOUT', text, { retryable: true });

@@ -39,7 +39,8 @@ export function parseGet(route: SyncRoute, query: string): Uint8Array {
 }
 
 function parseList(given: URLSearchParams): Uint8Array {
-  const [namespaces, [behind = '', ...more]] = [given.getAll('keys'), given.getAll('behind')];
+  const namespaces = given.getAll('keys');
+  const [behind = '', ...more] = given.getAll('behind');
   const [namespace = ''] = namespaces;
   if (namespaces.length > 1 || more.length > 0)
     throw badRequest('keys and behind may be given once');

@@ -37,7 +37,8 @@ export class Secrets {
         sites.set(digest, (sites.get(digest) ?? new Set<string>()).add(site));
       }
     }
-    [this.#tokens, this.#sites] = [tokens, sites];
+    this.#tokens = tokens;
+    this.#sites = sites;
   }
 
   /** Returns a site's tokens in the order to try. Throws ERR_INVALID_OPTION if it has none. */

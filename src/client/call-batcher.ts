@@ -133,7 +133,8 @@ export class CallBatcher {
   }
 
   #send(batch: readonly RemoteCall[]): void {
-    let [dueMs, attempts] = [Number.POSITIVE_INFINITY, 0];
+    let dueMs = Number.POSITIVE_INFINITY;
+    let attempts = 0;
     const calls = batch.map((call): WireCall => {
       dueMs = Math.min(dueMs, call.dueMs);
       attempts = Math.max(attempts, call.attempts++);

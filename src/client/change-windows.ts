@@ -24,7 +24,8 @@ export class ChangeWindow {
   }
 
   changeAfter(revision: number): Transaction | undefined {
-    let [low, high] = [0, this.#changes.length];
+    let low = 0;
+    let high = this.#changes.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((this.#changes[middle] as Transaction).revision > revision) high = middle;

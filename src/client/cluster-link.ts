@@ -181,7 +181,9 @@ export class ClusterLink {
 
   #reset({ cluster, index, revision }: CallsResponse): void {
     if (cluster !== this.#cluster) this.#former.add(this.#cluster);
-    [this.#cluster, this.#index, this.revision] = [cluster, index, revision];
+    this.#cluster = cluster;
+    this.#index = index;
+    this.revision = revision;
     this.#resets++;
     this.#listener.reset();
   }

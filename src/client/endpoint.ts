@@ -143,7 +143,8 @@ export class MemberEndpoint {
     const { hostname, port } = this.#target;
     // Node.js writes a list of headers as it is, which is much faster than an object.
     const headers = [...this.#headers, ...more] as never;
-    const [agent, socketPath] = [this.#agent, this.#socket?.path];
+    const agent = this.#agent;
+    const socketPath = this.#socket?.path;
     return this.#send({
       hostname,
       port,

@@ -196,7 +196,8 @@ export class PollingFeed {
     this.#latest = undefined;
     // A claim whose token has lost its rights waits until its lease ends.
     if (isRefused) return this.#pause();
-    [this.#failures, this.#refusals] = [0, 0];
+    this.#failures = 0;
+    this.#refusals = 0;
     this.#schedule();
   }
 

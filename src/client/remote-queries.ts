@@ -36,7 +36,8 @@ import { MAX_OPEN_POLLS, POLL_MS } from './polling-feed.ts';
 /** The queries of one poll leave room for their hashes. */
 const MAX_QUERY_BYTES = MAX_REQUEST_BYTES - 64 * MAX_POLL_ITEMS;
 /** Each poll repeats all queries, so one with many is sent less often. */
-const [POLL_COST_MS, ITEM_COST_MS] = [1, 0.02];
+const POLL_COST_MS = 1;
+const ITEM_COST_MS = 0.02;
 /** A member that does not know live queries is asked with ordinary reads, after this pause. */
 const READ_AGAIN_MS = 250;
 const UNKNOWN_KIND = `a call of kind ${WATCH} is not accepted`;
@@ -154,7 +155,8 @@ export class RemoteQueries implements QueryFeed {
     }
     if (poll !== this.#latest) return;
     if (obstacle !== undefined) return this.#moveOn(poll, obstacle);
-    [this.#failures, this.#refusals] = [0, 0];
+    this.#failures = 0;
+    this.#refusals = 0;
     this.#request();
   }
 

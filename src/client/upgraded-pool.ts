@@ -81,7 +81,8 @@ export class UpgradedPool {
       const connection = new UpgradedConnection(socket, this.#owner);
       this.#all.add(connection);
       const worked = () => {
-        [this.#failures, this.#retryMs] = [0, 0];
+        this.#failures = 0;
+        this.#retryMs = 0;
       };
       connection.request(encodeValue(PROBE), UPGRADE_MS).body.then(worked, () => undefined);
       socket.unref();

@@ -21,7 +21,8 @@ export async function printTable(
   print: (text: string) => Promise<void>,
   rows: Iterable<TableCells> | AsyncIterable<TableCells>,
 ): Promise<void> {
-  const [block, widths]: [TableCells[], number[]] = [[], []];
+  const block: TableCells[] = [];
+  const widths: number[] = [];
   for await (const row of rows) {
     if (block.push(row) === BLOCK_ROWS) await print(`${table(block.splice(0), widths)}\n`);
   }

@@ -80,7 +80,8 @@ function entryOf({ line, tree }: TreeField, heap: HeapGuard): FileEntry {
   if (extra !== undefined) {
     throw new LineError(line, `${marker} stands for a whole value, so remove ${quoted(extra)}`);
   }
-  const [value, type] = [tree.fields.get(marker)?.tree as Tree, tree.fields.get('$type')?.tree];
+  const value = tree.fields.get(marker)?.tree as Tree;
+  const type = tree.fields.get('$type')?.tree;
   if (marker === '$value') return json(value);
   const textOf = (part: Tree): string => {
     if (part.kind === 'leaf' && typeof part.value === 'string') return part.value;

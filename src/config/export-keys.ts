@@ -73,7 +73,8 @@ export async function exportPieces(options: ExportOptions): Promise<readonly Buf
 }
 
 async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<string, JsonValue>> {
-  let [values, bytes] = [new Map<string, JsonValue>(), 0];
+  let values = new Map<string, JsonValue>();
+  let bytes = 0;
   for await (const { content, contentType, key } of listStored(options)) {
     if (content === undefined) continue;
     const stored = contentType === undefined ? { content } : { content, contentType };
@@ -81,7 +82,8 @@ async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<str
     bytes += key.length + content.length;
     if (bytes < GROUP_BYTES) continue;
     yield values;
-    [values, bytes] = [new Map(), 0];
+    values = new Map();
+    bytes = 0;
   }
   if (values.size > 0) yield values;
 }

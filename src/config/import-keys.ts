@@ -107,7 +107,9 @@ export async function importKeys(options: ImportOptions): Promise<ImportResult> 
  */
 async function checkRoom(batches: readonly ImportBatch[], options: ImportOptions): Promise<void> {
   const { proposer, signal, timeoutMs } = options;
-  let [addedKeys, addedBytes, writtenBytes] = [0, 0, 0];
+  let addedKeys = 0;
+  let addedBytes = 0;
+  let writtenBytes = 0;
   for (const { conditions, growthBytes, writes } of batches) {
     addedKeys += conditions.filter(({ revision }) => revision === 0).length;
     // Room that a later transaction frees does not help an earlier one.
@@ -140,7 +142,9 @@ async function plan(
     absent.set(write.key, write);
   }
   const planned: ImportWrite[] = [];
-  const [changed, kept, unchanged]: [string[], string[], string[]] = [[], [], []];
+  const changed: string[] = [];
+  const kept: string[] = [];
+  const unchanged: string[] = [];
   for await (const { content, contentType, key, revision } of listStored(options)) {
     const write = absent.get(key);
     if (write === undefined || content === undefined) continue;

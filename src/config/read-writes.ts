@@ -42,7 +42,8 @@ export async function readWrites(
   const whole = await readWhole(content ?? createReadStream(name), name);
   try {
     const entries = entriesOf(syntax.parse(decodeText(whole, heap), heap), prefix, heap);
-    const [writes, verbatim] = [[] as ContentWrite[], new Set<string>()];
+    const writes = [] as ContentWrite[];
+    const verbatim = new Set<string>();
     for (const [key, { isVerbatim, line, stored }] of entries) {
       heap.step();
       writes.push(checked({ namespace, key, ...stored }, line));

@@ -10,7 +10,8 @@ const STRING_OR_NUMBER = /"[^"]*"|(-?\d[\d.eE+-]*)/g;
 /** `wanted` must be JSON whose numbers are exact. */
 export function isSameJson(stored: Uint8Array, wanted: Uint8Array): boolean {
   if (!isUtf8(stored)) return false;
-  const [text, other] = [Buffer.from(stored).toString(), Buffer.from(wanted).toString()];
+  const text = Buffer.from(stored).toString();
+  const other = Buffer.from(wanted).toString();
   try {
     if (canonicalJson(JSON.parse(text)) !== canonicalJson(JSON.parse(other))) return false;
   } catch {

@@ -127,7 +127,8 @@ export interface SyncTablesOptions {
 
 /** Accepts a database, or a source or sink with these methods. */
 function databaseOr(...methods: readonly string[]): Rule {
-  const [database, own] = [withMethods('connect'), withMethods(...methods)];
+  const database = withMethods('connect');
+  const own = withMethods(...methods);
   const sqlite = withMethods('transact');
   return {
     accepted: `a database, as fromPg returns it, or ${own.accepted}`,

@@ -20,9 +20,12 @@ import { runProgram } from './run-program.ts';
 import type { FolderLock } from './system.ts';
 
 // Plain descriptors, because an unreferenced FileHandle is closed, and its lock is lost.
-const [openFile, closeFile] = [promisify(fs.open), promisify(fs.close)];
-const [write, sync] = [promisify(fs.write), promisify(fs.fdatasync)];
-const [fileStat, giveFile] = [promisify(fs.fstat), promisify(fs.fchown)];
+const openFile = promisify(fs.open);
+const closeFile = promisify(fs.close);
+const write = promisify(fs.write);
+const sync = promisify(fs.fdatasync);
+const fileStat = promisify(fs.fstat);
+const giveFile = promisify(fs.fchown);
 
 const NAME = 'lock';
 const READ_WRITE = fs.constants.O_RDWR | fs.constants.O_CREAT;
@@ -66,7 +69,8 @@ async function tryLock(folder: string, place: string): Promise<FolderLock | unde
     const byFlock = process.platform === 'linux' ? await askFlock(file) : undefined;
     if (byFlock === false) throw isOpen(folder);
     if (byFlock === undefined) await lockByLevelDb(folder, place, held);
-    const [ours, found] = [await fileStat(file), await stat(path).catch(() => undefined)];
+    const ours = await fileStat(file);
+    const found = await stat(path).catch(() => undefined);
     if (found?.ino === ours.ino && found.dev === ours.dev) {
       const token = await leaveToken(file, place);
       return { check: () => checkToken(folder, path, token), close: () => closeAll(held) };

@@ -133,7 +133,8 @@ export class LogMap<Place> {
 
 /** The position of the last item that begins at or before `index`. */
 function lowerBound(list: readonly { readonly from: number }[], index: number): number {
-  let [low, high] = [0, list.length - 1];
+  let low = 0;
+  let high = list.length - 1;
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
     if ((list[middle]?.from ?? 0) <= index) low = middle;

@@ -87,8 +87,12 @@ export async function readHead(
     const message = `${path} has format version ${version}; this release reads ${FORMAT_VERSION}`;
     throw new CoxswainError('ERR_STORE_FORMAT', message);
   }
-  const [arrival, stored] = [reader.u53(), reader.u53()];
-  const [index, term, length, id] = [reader.u53(), reader.u53(), reader.u53(), readText(reader)];
+  const arrival = reader.u53();
+  const stored = reader.u53();
+  const index = reader.u53();
+  const term = reader.u53();
+  const length = reader.u53();
+  const id = readText(reader);
   // Copied, because a view would keep everything that was read in memory.
   const header = new Uint8Array(reader.bytes(reader.remaining));
   return { snapshot: { id, index, term, header, bytes: length }, stored, arrival };
@@ -130,7 +134,8 @@ export async function openSnapshot(
     const head = await readHead(file, path, checksum);
     const { snapshot } = head;
     if (snapshot.id !== id) throw damagedFile(path, `it contains snapshot ${snapshot.id}`);
-    const [size, expected] = [await file.size(), headBytes(snapshot) + snapshot.bytes];
+    const size = await file.size();
+    const expected = headBytes(snapshot) + snapshot.bytes;
     if (size !== expected) throw damagedFile(path, `it has ${size} bytes instead of ${expected}`);
     return { path, file, head };
   } catch (cause) {

@@ -74,7 +74,8 @@ async function replay(
   checksum: Checksum,
 ): Promise<LoadedFileLog> {
   const entries = new LogReplay<RecordLocation>();
-  let [newest, meta]: [LogRecord | undefined, Uint8Array | undefined] = [undefined, undefined];
+  let newest: LogRecord | undefined;
+  let meta: Uint8Array | undefined;
   const { last, segments } = await recoverLog(
     files,
     known.mark,

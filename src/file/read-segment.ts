@@ -26,7 +26,9 @@ export async function readSegment(
   const name = segmentName(place.segment);
   const file = await files.open(join(folder, name), 'read');
   const entries: LogEntry[] = [];
-  let [next, left, at] = [from, maxBytes, place.at];
+  let next = from;
+  let left = maxBytes;
+  let at = place.at;
   try {
     for (let bytes = MIN_BYTES; next < until; ) {
       const window = await file.read(at, bytes);

@@ -128,7 +128,8 @@ export function readRecord(
   if (bytes.length - at < PREFIX_BYTES) return 'more';
   const prefix = new ByteReader(bytes, at);
   if (prefix.u32() !== MAGIC) return undefined;
-  const [length, sum] = [prefix.u32(), prefix.u64()];
+  const length = prefix.u32();
+  const sum = prefix.u64();
   if (length < HEAD_BYTES) return undefined;
   if (length > bytes.length - at) return 'more';
   const content = bytes.subarray(at + PREFIX_BYTES, at + length);
@@ -138,12 +139,17 @@ export function readRecord(
 
 /** The checksum is right, so anything unknown was written by a newer release. */
 function readContent(reader: ByteReader): Omit<LogRecord, 'checksum' | 'end'> {
-  const [sequence, previous] = [reader.u53(), reader.u64()];
-  const [group, flags] = [reader.u32(), reader.u32()];
-  const [term, commit] = [reader.u53(), reader.u53()];
+  const sequence = reader.u53();
+  const previous = reader.u64();
+  const group = reader.u32();
+  const flags = reader.u32();
+  const term = reader.u53();
+  const commit = reader.u53();
   const base = { index: reader.u53(), term: reader.u53() };
   const vote = readText(reader);
-  const [from, termBefore, count] = [reader.u53(), reader.u53(), reader.u32()];
+  const from = reader.u53();
+  const termBefore = reader.u53();
+  const count = reader.u32();
   const meta = reader.bytes(reader.u32());
   const format = reader.u8();
   if (group !== 0 || flags > (META | JOINED) || format !== ENTRIES_FORMAT) {

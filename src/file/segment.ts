@@ -57,7 +57,9 @@ export function decodeHeader(bytes: Uint8Array, checksum: Checksum): SegmentHead
     const message = `a segment of the log has format ${format}; this release reads ${FORMAT}`;
     throw new CoxswainError('ERR_STORE_FORMAT', message);
   }
-  const [store, number, seed] = [reader.u64(), reader.u53(), reader.u64()];
+  const store = reader.u64();
+  const number = reader.u53();
+  const seed = reader.u64();
   const before = { sequence: reader.u53(), checksum: reader.u64(), end: reader.u53() };
   return { store, number, seed, before };
 }

@@ -51,7 +51,9 @@ const FORMAT: SlotFormat<FileVoteRecord> = {
   },
   decode: (reader) => {
     const vote = { term: reader.u53(), votedFor: readText(reader) || undefined };
-    const [seed, sequence, checksum] = [reader.u64(), reader.u53(), reader.u64()];
+    const seed = reader.u64();
+    const sequence = reader.u53();
+    const checksum = reader.u64();
     const last = { index: reader.u53(), term: reader.u53() };
     const reached = { index: reader.u53(), term: reader.u53() };
     return { vote, mark: seed === 0n ? undefined : { seed, sequence, checksum, last }, reached };

@@ -83,7 +83,10 @@ export async function decodeBackupHead(bytes: Uint8Array): Promise<BackupHead> {
     const message = `the backup has format ${format}; this release reads ${FORMAT}`;
     throw new CoxswainError('ERR_STORE_FORMAT', message);
   }
-  const [hardTerm, index, term, id] = [reader.u53(), reader.u53(), reader.u53(), readText(reader)];
+  const hardTerm = reader.u53();
+  const index = reader.u53();
+  const term = reader.u53();
+  const id = readText(reader);
   const header = Uint8Array.from(reader.bytes(reader.u32()));
   const identity = decodeIdentity(reader.bytes(reader.u32()));
   return backupOf(identity, hardTerm, { id, index, term, header });

@@ -143,12 +143,16 @@ export function readForwardReply(reader: ByteReader): ForwardReply {
   const boot = reader.u53();
   const applied: ForwardedApplied[] = [];
   for (let count = reader.count(APPLIED_BYTES); count > 0; count--) {
-    const [request, index, term] = [reader.u53(), reader.u53(), reader.u53()];
+    const request = reader.u53();
+    const index = reader.u53();
+    const term = reader.u53();
     applied.push({ request, index, term, result: reader.bytes(reader.u32()) });
   }
   const failed: ForwardedFailure[] = [];
   for (let count = reader.count(8 + 8 + 1 + 1 + 4); count > 0; count--) {
-    const [request, index, flags] = [reader.u53(), reader.u53(), reader.u8()];
+    const request = reader.u53();
+    const index = reader.u53();
+    const flags = reader.u8();
     const code = readText(reader);
     if (!code.startsWith('ERR_')) throw frameError('an error without a code');
     if (flags > 3) throw frameError(`an error with the flags ${flags}`);

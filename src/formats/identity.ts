@@ -110,7 +110,9 @@ export function decodeIdentity(meta: Uint8Array): StoreIdentity {
 function readIdentity(reader: ByteReader): StoreIdentity {
   reader.u8();
   const clusterId = Buffer.from(reader.bytes(8)).toString('hex');
-  const [incarnation, boot, patienceMs] = [reader.u53(), reader.u53(), reader.u53()];
+  const incarnation = reader.u53();
+  const boot = reader.u53();
+  const patienceMs = reader.u53();
   const repairFrom = reader.u53();
   const admitted = reader.flag();
   const id = readText(reader);

@@ -88,8 +88,13 @@ export function readFields(reader: ByteReader, type: PlainMessage['type']): Plai
     case 'heartbeat':
       return { type, term, stream: u53(), round: u53(), commit: u53(), sent: u53() };
     case 'heartbeat-ack': {
-      const [stream, round, sent, received, match] = [u53(), u53(), u53(), u53(), u53()];
-      const [patienceMs, wallMs] = [u53(), u53()];
+      const stream = u53();
+      const round = u53();
+      const sent = u53();
+      const received = u53();
+      const match = u53();
+      const patienceMs = u53();
+      const wallMs = u53();
       return { type, term, stream, round, sent, received, match, patienceMs, wallMs };
     }
     case 'commit-notice':
@@ -99,7 +104,11 @@ export function readFields(reader: ByteReader, type: PlainMessage['type']): Plai
     case 'read-request':
       return { type, term, boot: u53(), upTo: u53(), atMs: u53() };
     case 'read-reply': {
-      const [incarnation, boot, upTo, atMs, index] = [u53(), u53(), u53(), u53(), u53()];
+      const incarnation = u53();
+      const boot = u53();
+      const upTo = u53();
+      const atMs = u53();
+      const index = u53();
       return { type, term, incarnation, boot, upTo, atMs, index };
     }
     case 'snapshot-ack':
@@ -117,20 +126,27 @@ export function readFields(reader: ByteReader, type: PlainMessage['type']): Plai
 }
 
 function readVoteRequest(reader: ByteReader, term: number): VoteRequest {
-  const [lastIndex, lastTerm, wallMs] = [reader.u53(), reader.u53(), reader.u53()];
+  const lastIndex = reader.u53();
+  const lastTerm = reader.u53();
+  const wallMs = reader.u53();
   return { type: 'vote-request', term, lastIndex, lastTerm, forced: reader.flag(), wallMs };
 }
 
 function readSnapshotAck(reader: ByteReader, term: number): SnapshotAck {
-  const [stream, stored] = [reader.u53(), reader.u53()];
-  const [next, answers] = [reader.u53(), reader.u53()];
+  const stream = reader.u53();
+  const stored = reader.u53();
+  const next = reader.u53();
+  const answers = reader.u53();
   const refused = reader.flag();
   return { type: 'snapshot-ack', term, stream, stored, next, answers, refused };
 }
 
 function readAppend(reader: ByteReader, term: number): Append {
-  const [stream, prevIndex, prevTerm] = [reader.u53(), reader.u53(), reader.u53()];
-  const [until, commit] = [reader.u53(), reader.u53()];
+  const stream = reader.u53();
+  const prevIndex = reader.u53();
+  const prevTerm = reader.u53();
+  const until = reader.u53();
+  const commit = reader.u53();
   const from = prevIndex + 1;
   if (until < from || prevTerm > term) throw frameError(`an append of [${from}, ${until})`);
   return { type: 'append', term, stream, prevIndex, prevTerm, from, until, commit };

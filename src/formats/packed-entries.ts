@@ -169,7 +169,8 @@ export class PackedEntries {
 
   /** The place of the pack that has the entry, which exists. */
   #placeOf(index: number): number {
-    let [low, high] = [0, this.#packs.length - 1];
+    let low = 0;
+    let high = this.#packs.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if ((this.#packs.at(middle)?.first ?? index) <= index) low = middle;

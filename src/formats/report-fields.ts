@@ -100,7 +100,8 @@ export function writeReport(writer: ByteWriter, report: Report): void {
 }
 
 export function readCapabilities(reader: ByteReader): Capabilities {
-  const [features, machineVersion] = [reader.u32(), reader.u32()];
+  const features = reader.u32();
+  const machineVersion = reader.u32();
   if (features === 0 || machineVersion === 0) throw frameError('a version of 0');
   return { type: 'capabilities', features, machineVersion };
 }

@@ -74,7 +74,9 @@ export function decodeSessions(bytes: Uint8Array): Sessions {
 }
 
 function readSession(reader: ByteReader): SessionRecord {
-  const [idleMs, lastTimeMs, floor] = [reader.u53(), reader.u53(), reader.u53()];
+  const idleMs = reader.u53();
+  const lastTimeMs = reader.u53();
+  const floor = reader.u53();
   const kept = new Map<number, Kept>();
   for (let count = reader.count(KEPT_BYTES); count > 0; count--) {
     const sequence = reader.u53();
@@ -87,7 +89,9 @@ function readSession(reader: ByteReader): SessionRecord {
 }
 
 function readKept(reader: ByteReader): Kept {
-  const [index, term, checksum] = [reader.u53(), reader.u53(), reader.u53()];
+  const index = reader.u53();
+  const term = reader.u53();
+  const checksum = reader.u53();
   const hasResult = reader.flag();
   const result = reader.bytes(reader.u32());
   if (!hasResult && result.length > 0) throw frameError('a result that is none');

@@ -34,9 +34,14 @@ export function writeChunk(writer: ByteWriter, chunk: SnapshotChunk, header: Uin
 
 /** Throws ERR_FRAME. */
 export function readChunk(reader: ByteReader): ReceivedChunk {
-  const [term, stream, ask] = [reader.u53(), reader.u53(), reader.u53()];
-  const [from, until] = [reader.u53(), reader.u53()];
-  const [index, lastTerm, length] = [reader.u53(), reader.u53(), reader.u53()];
+  const term = reader.u53();
+  const stream = reader.u53();
+  const ask = reader.u53();
+  const from = reader.u53();
+  const until = reader.u53();
+  const index = reader.u53();
+  const lastTerm = reader.u53();
+  const length = reader.u53();
   const id = readText(reader);
   if (!ID.test(id)) throw frameError(`a snapshot is named ${JSON.stringify(id)}`);
   const headerLength = reader.u32();

@@ -131,7 +131,8 @@ class LibraryPart {
       throw new CoxswainError('ERR_STORE_FORMAT', message);
     }
     if (version === 0) throw this.#reader.fail('a version of 0');
-    const [high, low] = [reader.u32(), reader.u32()];
+    const high = reader.u32();
+    const low = reader.u32();
     const length = high * 0x1_0000_0000 + low;
     if (length > MAX_LIBRARY_BYTES) throw this.#reader.fail(`a library's part of ${length} bytes`);
     return length;

@@ -86,8 +86,11 @@ export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader {
   if (format !== CHAINED_FORMAT) return readOwn(reader, format);
   const earlier: EarlierPart[] = [];
   for (let left = reader.u32(); left > 0; left--) {
-    const [index, term, length] = [reader.u53(), reader.u53(), reader.u53()];
-    const [timeMs, wallMs] = [reader.u53(), reader.u53()];
+    const index = reader.u53();
+    const term = reader.u53();
+    const length = reader.u53();
+    const timeMs = reader.u53();
+    const wallMs = reader.u53();
     earlier.push({ id: readText(reader), index, term, bytes: length, timeMs, wallMs });
   }
   if (earlier.length === 0) throw frameError('an incremental snapshot without earlier parts');
@@ -96,7 +99,9 @@ export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader {
 
 function readOwn(reader: ByteReader, format: number): SnapshotHeader {
   if (format === 0 || format > FORMAT) throw frameError(`a snapshot of format ${format}`);
-  const [timeMs, machineVersion, configIndex] = [reader.u53(), reader.u32(), reader.u53()];
+  const timeMs = reader.u53();
+  const machineVersion = reader.u32();
+  const configIndex = reader.u53();
   const added = format === 1 ? {} : { added: readAdded(reader) };
   if (machineVersion === 0) throw frameError('a machine of version 0');
   if (configIndex === 0) throw frameError('a snapshot without members');

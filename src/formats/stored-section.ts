@@ -22,7 +22,8 @@ interface SectionSummary {
 /** Sums up a section that begins with entry `from`. Throws ERR_FRAME if it is damaged. */
 export function summarizeSection(section: Uint8Array, from: number): SectionSummary {
   const reader = new ByteReader(section);
-  const [runs, sizes]: [SectionRun[], number[]] = [[], []];
+  const runs: SectionRun[] = [];
+  const sizes: number[] = [];
   while (reader.remaining > 0) {
     const run = readRun(reader, from + sizes.length);
     runs.push(run);
@@ -59,7 +60,9 @@ export function readSection(
 }
 
 function readRun(reader: ByteReader, from: number): SectionRun {
-  const [count, term, timeMs] = [reader.u32(), reader.u53(), reader.u53()];
+  const count = reader.u32();
+  const term = reader.u53();
+  const timeMs = reader.u53();
   const kind = kindsByNumber.get(reader.u8());
   if (kind === undefined || count === 0) throw frameError('a run of entries that nobody writes');
   return { from, count, term, timeMs, kind };

@@ -53,7 +53,8 @@ export function decodeVerify(body: Uint8Array): DigestComparison | undefined {
     reader.end();
     return undefined;
   }
-  const [index, lastEqual] = [reader.u53(), reader.u53()];
+  const index = reader.u53();
+  const lastEqual = reader.u53();
   if (lastEqual >= index) throw frameError(`unequal at ${index}, and equal at ${lastEqual}`);
   const digest = what === MAJORITY ? readDigest(reader) : undefined;
   const odd: MemberId[] = [];

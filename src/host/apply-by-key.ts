@@ -110,7 +110,10 @@ function planTasks(keysOfAll: readonly (readonly string[] | undefined)[]): reado
       earlier.successors.push(task);
       task.blockers++;
     }
-    if (keys === undefined) [barrier, sinceBarrier] = [task, []];
+    if (keys === undefined) {
+      barrier = task;
+      sinceBarrier = [];
+    }
     sinceBarrier.push(task);
     for (const key of keys ?? []) latest.set(key, task);
     return task;

@@ -20,7 +20,8 @@ export function readChanges(
   maxBytes: number,
 ): ChangeBatch {
   const transactions: Transaction[] = [];
-  let [revision, bytes] = [after, 0];
+  let revision = after;
+  let bytes = 0;
   while (bytes < maxBytes) {
     const next = machine.changeAfter(revision, watched);
     if (next === undefined)

@@ -32,7 +32,8 @@ export interface KeyViewer {
 /** Returns undefined if the viewer may not see the namespace. */
 export function keysView(viewer: KeyViewer, query: URLSearchParams): KeysView | undefined {
   const { machine, showsValues } = viewer;
-  const [namespace, key] = [query.get('namespace'), query.get('key')];
+  const namespace = query.get('namespace');
+  const key = query.get('key');
   if (namespace === null) {
     const sizes = machine.overview.namespaces;
     const { names, next } = pageOf(sizes.keys(), query, (name) => maySee(viewer, name));
@@ -130,7 +131,8 @@ function pageOf(
   query: URLSearchParams,
   isVisible: (name: string) => boolean,
 ): { readonly names: readonly string[]; readonly next: string | undefined } {
-  const [prefix, after] = [query.get('prefix') ?? '', query.get('after') ?? ''];
+  const prefix = query.get('prefix') ?? '';
+  const after = query.get('after') ?? '';
   let first: string[] = [];
   for (const name of all) {
     if (name <= after || !name.startsWith(prefix) || !isVisible(name)) continue;

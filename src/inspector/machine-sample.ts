@@ -6,7 +6,8 @@ import { partOf, short, shortName } from './part.ts';
 
 type MachineWords = Pick<MachineSample, 'level' | 'text' | 'todo'>;
 
-const [MAX_MACHINES, MAX_CALLS] = [50, 50];
+const MAX_MACHINES = 50;
+const MAX_CALLS = 50;
 
 const WORDS: Readonly<Record<Exclude<MachineStats['state'], 'ok'>, MachineWords>> = {
   waiting: {

@@ -33,7 +33,8 @@ export async function checkTables(folder: string, { tables }: Manifest): Promise
 function findDamage(table: Buffer): number | undefined {
   const end = table.length - FOOTER_BYTES;
   const footer = new Varints(table, end);
-  const [filters, index] = [nextPlace(footer), nextPlace(footer)];
+  const filters = nextPlace(footer);
+  const index = nextPlace(footer);
   const isWhole = filters.until === index.from && index.until === end;
   if (!isWhole || table.readBigUInt64LE(table.length - 8) !== MAGIC) return end;
   if (!isSound(table, index.from, end)) return index.from;

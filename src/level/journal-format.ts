@@ -24,7 +24,8 @@ export interface Journal {
 export function readJournal(bytes: Buffer): Journal {
   const records: Buffer[] = [];
   let parts: Buffer[] = [];
-  let [at, end] = [0, 0];
+  let at = 0;
+  let end = 0;
   while (at < bytes.length) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES);
     if (left < HEAD_BYTES) {

@@ -156,8 +156,10 @@ export class LevelLogStore implements LogStore {
   async #collect(spans: readonly Span<number>[], maxBytes: number): Promise<readonly LogEntry[]> {
     const { checksum, database } = this.#parts;
     const found: LogEntry[] = [];
-    let [bytes, at] = [0, 0];
-    const [first = 0, last = 0] = [spans[0]?.place, spans.at(-1)?.place];
+    let bytes = 0;
+    let at = 0;
+    const first = spans[0]?.place ?? 0;
+    const last = spans.at(-1)?.place ?? 0;
     for await (const [key, value] of database.read(blockKey(first), blockKey(last + 1))) {
       const span = spans[at];
       // All entries of some blocks were truncated.

@@ -161,11 +161,16 @@ function writeHead(writer: ByteWriter, head: BlockHead): void {
 }
 
 function readHead(reader: ByteReader): BlockHead {
-  const [sequence, oldest, previous] = [reader.u53(), reader.u53(), reader.u64()];
+  const sequence = reader.u53();
+  const oldest = reader.u53();
+  const previous = reader.u64();
   const base = { index: reader.u53(), term: reader.u53() };
-  const [term, commit, vote] = [reader.u53(), reader.u53(), readText(reader)];
+  const term = reader.u53();
+  const commit = reader.u53();
+  const vote = readText(reader);
   const hardState = { term, votedFor: vote === '' ? undefined : vote, commit };
-  const [meta, from] = [reader.u64(), reader.u53()];
+  const meta = reader.u64();
+  const from = reader.u53();
   return { sequence, oldest, previous, hardState, meta, base, from };
 }
 
@@ -173,7 +178,9 @@ function readEntries(reader: ByteReader): Pick<LogBlock, 'bodies' | 'runs' | 'si
   const runs: ReplayedRun[] = [];
   let total = 0;
   for (let left = reader.count(4 + 2 * 8 + 1); left > 0; left--) {
-    const [count, term, timeMs] = [reader.u32(), reader.u53(), reader.u53()];
+    const count = reader.u32();
+    const term = reader.u53();
+    const timeMs = reader.u53();
     runs.push({ from: 0, count, term, timeMs, kind: readText(reader) as EntryKind });
     total += count;
   }

@@ -78,7 +78,9 @@ function notUtf8(): Error {
 export function encodeBase64(bytes: Uint8Array): string {
   const parts: string[] = [];
   for (let at = 0; at < bytes.length; at += 3) {
-    const [a = 0, b, c] = [bytes[at], bytes[at + 1], bytes[at + 2]];
+    const a = bytes[at] ?? 0;
+    const b = bytes[at + 1];
+    const c = bytes[at + 2];
     const bits = (a << 16) | ((b ?? 0) << 8) | (c ?? 0);
     const last = c === undefined ? '=' : BASE64.charAt(bits & 63);
     const third = b === undefined ? '=' : BASE64.charAt((bits >> 6) & 63);

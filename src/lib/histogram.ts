@@ -96,7 +96,8 @@ export function histogramSince(
     .map(({ count, upTo }) => ({ upTo, count: count - (known.get(upTo) ?? 0) }))
     .filter(({ count }) => count > 0);
   const count = now.count - before.count;
-  const [min, max] = [buckets[0]?.upTo ?? 0, Math.min(buckets.at(-1)?.upTo ?? 0, now.max)];
+  const min = buckets[0]?.upTo ?? 0;
+  const max = Math.min(buckets.at(-1)?.upTo ?? 0, now.max);
   const quantiles = quantilesOf(buckets, count, min, max);
   return { count, sum: now.sum - before.sum, min, max, ...quantiles, buckets };
 }
@@ -110,7 +111,8 @@ export function histogramOfBoth(a: HistogramSnapshot, b: HistogramSnapshot): His
     .map(([upTo, count]) => ({ upTo, count }))
     .sort((one, other) => one.upTo - other.upTo);
   const count = a.count + b.count;
-  const [min, max] = [Math.min(a.min, b.min), Math.max(a.max, b.max)];
+  const min = Math.min(a.min, b.min);
+  const max = Math.max(a.max, b.max);
   const quantiles = quantilesOf(buckets, count, min, max);
   return { count, sum: a.sum + b.sum, min, max, ...quantiles, buckets };
 }

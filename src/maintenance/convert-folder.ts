@@ -68,7 +68,8 @@ async function checkSource(folder: string, source: Storage): Promise<StoredLog> 
 
 /** The files for FileStorage, whose vote file has another name until all is done. */
 function withNewVote(files: Files, folder: string): Files {
-  const [old, other] = [join(folder, VOTE), join(folder, NEW_VOTE)];
+  const old = join(folder, VOTE);
+  const other = join(folder, NEW_VOTE);
   return {
     ...files,
     list: async (path) => {

@@ -69,7 +69,8 @@ async function linkAll(from: string, to: string, isLocked: boolean): Promise<voi
   await mkdir(to);
   for (const name of await unlessMissing(readdir(from), [])) {
     if (MESSAGES.test(name)) continue;
-    const [path, copy] = [join(from, name), join(to, name)];
+    const path = join(from, name);
+    const copy = join(to, name);
     // LevelDB takes this lock, too, because earlier releases hold no other one. On a disk that can
     // only be read, nobody can take it.
     if (name === 'LOCK' && !isLocked) continue;

@@ -140,7 +140,8 @@ export class MemoryNetwork {
 
   /** For the transports in this folder. True if their clusters only have the name in common. */
   areNamesakes(a: MemberId, b: MemberId): boolean {
-    const [one = '', other = ''] = [this.#clusterIds.get(a), this.#clusterIds.get(b)];
+    const one = this.#clusterIds.get(a) ?? '';
+    const other = this.#clusterIds.get(b) ?? '';
     return isSameName(one, other) && !isSameCluster(one, other);
   }
 

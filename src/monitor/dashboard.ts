@@ -40,7 +40,9 @@ const PANELS: readonly Panel[] = [
 
 const SOURCE = { type: 'prometheus', uid: '$' + '{datasource}' } as const;
 /** Grafana divides a row into 24 columns. */
-const [WIDTH, HEIGHT, COLUMNS] = [6, 7, 4];
+const WIDTH = 6;
+const HEIGHT = 7;
+const COLUMNS = 4;
 
 /**
  * Returns a dashboard as JSON, to import into Grafana. The package ships the same JSON as

@@ -65,7 +65,8 @@ export interface Distribution {
 export function distributionOf({ buckets }: HistogramSnapshot, divisor: number): Distribution {
   const isTime = divisor === 1000;
   const [first, unit] = isTime ? [FIRST_US, 1e-6] : [1, 1];
-  let [at, total] = [0, 0];
+  let at = 0;
+  let total = 0;
   const all = Array.from({ length: BOUNDS }, (_, power) => {
     const bound = first * 2 ** power;
     // A bucket of durations ends at a whole number of microseconds, given in milliseconds.

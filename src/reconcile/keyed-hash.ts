@@ -59,7 +59,8 @@ export class KeyedHash {
     const words = this.#words;
     let count = this.#count;
     words[count++] = length * 32 + bits;
-    let [word, filled] = [0, 0];
+    let word = 0;
+    let filled = 0;
     for (let at = 0; at < length; at++) {
       word |= text.charCodeAt(at) << filled;
       filled += bits;

@@ -29,7 +29,8 @@ export function estimateOf(cells: Cells, theirs: Uint8Array): number {
   });
   if (isOne) return 1;
   const rates = sampled.map((at) => Math.log1p(2 / at));
-  let [least, most] = [2, Math.max(2, cells.length)];
+  let least = 2;
+  let most = Math.max(2, cells.length);
   while (most > least * PRECISION) {
     const middle = Math.sqrt(least * most);
     if (slopeAt(middle, rates, differing) > 0) least = middle;

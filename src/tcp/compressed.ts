@@ -33,7 +33,8 @@ interface Negotiation {
   offerEveryMs: number;
 }
 
-const [C, Z] = [0x43, 0x5a];
+const C = 0x43;
+const Z = 0x5a;
 const OFFER = Uint8Array.of(C, Z, 0);
 const BROTLI = Uint8Array.of(C, Z, 1);
 const OFFER_EVERY_MS = 1000;
@@ -89,7 +90,10 @@ class CompressingTransport implements Transport {
       const peer = this.#negotiationWith(from);
       const nowMs = this.#clock.now();
       if (beginsWith(frame, OFFER)) {
-        if (peer.heardMs === undefined) [peer.offerDueMs, peer.offerEveryMs] = [0, OFFER_EVERY_MS];
+        if (peer.heardMs === undefined) {
+          peer.offerDueMs = 0;
+          peer.offerEveryMs = OFFER_EVERY_MS;
+        }
         peer.heardMs = nowMs;
       } else if (beginsWith(frame, BROTLI)) receive(from, this.#decompress(frame));
       else {

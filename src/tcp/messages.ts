@@ -62,7 +62,9 @@ export function decodeHello(body: Uint8Array): Hello {
     throw frameError(`the other side speaks version ${version} of this protocol, not ${VERSION}`);
   }
   const maxFrameBytes = reader.u32();
-  const [clusterId, from, to] = [readText(reader), readText(reader), readText(reader)];
+  const clusterId = readText(reader);
+  const from = readText(reader);
+  const to = readText(reader);
   reader.end();
   return { clusterId, from, maxFrameBytes, to };
 }

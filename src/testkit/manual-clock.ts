@@ -111,7 +111,8 @@ export class ManualClock implements Clock {
   /** Where to insert a new timer: it fires after those that are due at the same time. */
   #placeOf(dueMs: number): number {
     const timers = this.#timers;
-    let [low, high] = [0, timers.length];
+    let low = 0;
+    let high = timers.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((timers[middle] as Timer).dueMs > dueMs) low = middle + 1;

@@ -120,7 +120,8 @@ export class BlockReader {
 
   /** 16 hex digits for 8 bytes. */
   hex(): string {
-    const [source, at] = [this.#source, this.#at];
+    const source = this.#source;
+    const at = this.#at;
     if (at + 8 > source.length) throw frameError('the block ends too soon');
     this.#at += 8;
     const high = wordAt(source, at);
@@ -134,7 +135,8 @@ export class BlockReader {
 }
 
 function wordAt(source: Uint8Array, at: number): number {
-  const [a = 0, b = 0] = [source[at], source[at + 1]];
+  const a = source[at] ?? 0;
+  const b = source[at + 1] ?? 0;
   return (a << 24) | (b << 16) | ((source[at + 2] ?? 0) << 8) | (source[at + 3] ?? 0);
 }
 

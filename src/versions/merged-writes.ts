@@ -66,7 +66,8 @@ export function isLastIn(version: Labelled, dot: Dot): boolean {
  * @internal
  */
 export function labelsOfMerge(a: Labelled, b: Labelled): Readonly<Record<string, string>> {
-  const [ofA, ofB] = [writesIn(a), writesIn(b)];
+  const ofA = writesIn(a);
+  const ofB = writesIn(b);
   const texts = Object.entries(joinVectors(ofA, ofB)).map(([site, revision]) => {
     const dot = { site, revision };
     const isLast = [a, b].every((version) => {

@@ -334,7 +334,8 @@ function sharedLength(before: string, key: string): number {
 /** Reads up to 12 digits, without a text of its own for them. */
 function numberOfHex(text: string, from: number, to: number): number {
   const middle = Math.max(from, to - 6);
-  let [high, low] = [0, 0];
+  let high = 0;
+  let low = 0;
   // Numbers of 32 bits are much faster.
   for (let at = from; at < middle; at++) high = (high << 4) | digitAt(text, at);
   for (let at = middle; at < to; at++) low = (low << 4) | digitAt(text, at);

@@ -57,8 +57,10 @@ export const restore: CliCommand = {
   },
   async run(call) {
     const { recover } = await import('../../maintenance/index.ts');
-    const [data, cluster] = [call.required('data'), call.required('name')];
-    const [id, address] = [call.text('id') ?? 'a', call.text('address') ?? '127.0.0.1:7400'];
+    const data = call.required('data');
+    const cluster = call.required('name');
+    const id = call.text('id') ?? 'a';
+    const address = call.text('address') ?? '127.0.0.1:7400';
     parseAddress('--address', address);
     const found = await recover(call.args[0] ?? '', data, { cluster, id, address });
     const serve = ['--data', data, '--name', cluster, '--members', `${id}=${address}`];

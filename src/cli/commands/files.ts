@@ -80,7 +80,8 @@ export const exportFile: CliCommand = {
   flags: { to: { value: 'FILE', help: 'writes a new file instead' }, ...FILE_FLAGS },
   async run(call) {
     const { key: prefix, namespace } = call.prefix();
-    const [file, format] = [call.text('to'), call.text('format') as ConfigFormat | undefined];
+    const file = call.text('to');
+    const format = call.text('format') as ConfigFormat | undefined;
     if (call.has('json') && file === undefined && (format ?? 'json') !== 'json') {
       throw new CommandUsageError(`use either --json or --format ${format}, not both`);
     }

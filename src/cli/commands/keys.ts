@@ -67,7 +67,8 @@ export const get: CliCommand = {
   summary: 'prints the value of a key; a JSON string is printed without quotes',
   flags: { at: { value: 'VERSION', help: 'an earlier version of the key' }, ...CONNECTION_FLAGS },
   async run(call) {
-    const [{ key }, version] = [call.key(), call.number('at')];
+    const { key } = call.key();
+    const version = call.number('at');
     const found = await withKeys(call, (keys) => keys.get(key, { version }));
     if (found?.content === undefined) {
       const earlier = version === undefined ? '' : `a value at version ${version} of `;
@@ -93,7 +94,9 @@ export const set: CliCommand = {
     ...WRITE_FLAGS,
   },
   async run(call) {
-    const [{ key }, options, contentType] = [call.key(), writeOptions(call), call.text('type')];
+    const { key } = call.key();
+    const options = writeOptions(call);
+    const contentType = call.text('type');
     if (contentType !== undefined && call.has('string')) {
       throw new CommandUsageError('use either --string or --type, not both');
     }
@@ -148,7 +151,8 @@ export const remove: CliCommand = {
   summary: 'deletes a key, and keeps its history',
   flags: WRITE_FLAGS,
   async run(call) {
-    const [{ key }, options] = [call.key(), writeOptions(call)];
+    const { key } = call.key();
+    const options = writeOptions(call);
     return reportWrite(call, await withKeys(call, (keys) => keys.delete(key, options)));
   },
 };
@@ -158,7 +162,8 @@ export const rollback: CliCommand = {
   summary: 'writes the value of an earlier version again',
   flags: WRITE_FLAGS,
   async run(call) {
-    const [{ key }, options] = [call.key(), writeOptions(call)];
+    const { key } = call.key();
+    const options = writeOptions(call);
     const version = wholeNumberIn('VERSION', call.args[1] ?? '');
     return reportWrite(call, await withKeys(call, (keys) => keys.rollback(key, version, options)));
   },
@@ -170,7 +175,8 @@ export const list: CliCommand = {
   flags: CONNECTION_FLAGS,
   run: (call) =>
     withKeys(call, async (keys): Promise<undefined> => {
-      const [versions, { print }] = [keys.list(call.prefix().key), call.terminal];
+      const versions = keys.list(call.prefix().key);
+      const { print } = call.terminal;
       async function* rows(): AsyncGenerator<(string | number)[]> {
         yield ['KEY', 'VERSION', 'REVISION', 'VALUE'];
         for await (const one of versions) yield [one.key, one.version, one.revision, preview(one)];
@@ -216,7 +222,8 @@ export const watch: CliCommand = {
   },
   run: (call) =>
     withKeys(call, async (keys): Promise<undefined> => {
-      const [after, signal] = [call.number('after'), call.terminal.catchSignals()];
+      const after = call.number('after');
+      const signal = call.terminal.catchSignals();
       const options = { after, sendInitialEvents: after === undefined, signal };
       const lineOf = call.has('json')
         ? versionLine

@@ -31,7 +31,8 @@ export function headerText({ confirmedAt, namespace, revision }: CacheHeader): s
 }
 
 export function* cacheText(header: CacheHeader, entries: Iterable<EncodedKey>): Generator<string> {
-  let [piece, separator] = [headerText(header), '\n'];
+  let piece = headerText(header);
+  let separator = '\n';
   for (const [key, bytes] of entries) {
     piece += separator + JSON.stringify([key, Buffer.from(bytes).toString('base64')]);
     separator = ',\n';

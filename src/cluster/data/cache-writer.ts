@@ -28,7 +28,8 @@ export class CacheWriter<V> {
   }
 
   changed(revision: number): void {
-    [this.#changedAt, this.#isChanged] = [revision, true];
+    this.#changedAt = revision;
+    this.#isChanged = true;
   }
 
   /** Keeps these keys in a file beside the cache, and returns its path. */
@@ -48,7 +49,8 @@ export class CacheWriter<V> {
         },
         (err: unknown) => {
           if (!this.#isFailing) this.#logger.warn({ err }, 'live cannot write its cache file');
-          [this.#isFailing, this.#isChanged] = [true, true];
+          this.#isFailing = true;
+          this.#isChanged = true;
         },
       )
       .finally(() => {

@@ -261,7 +261,8 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
       stored?.values ?? (cached && (await this.#checkCache(cached))) ?? (await this.#defaults);
     if (values === undefined || this.#source !== undefined || this.#follower.ended.aborted) return;
     const source = stored ? 'disk' : cached ? 'cache' : 'defaults';
-    [this.#source, this.#values] = [source, values];
+    this.#source = source;
+    this.#values = values;
     this.#revision = (stored ?? cached)?.revision ?? 0;
     if (cached) this.#confirmedMs = clock.now() - Math.max(0, clock.wallMs() - cached.confirmedAt);
     this.#log.report('fallback', `starts from ${SOURCES[source]}`, failure);
@@ -291,7 +292,8 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
   async #readDisk(): Promise<{ revision: number; values: LiveValues<V, Out> } | undefined> {
     const list = this.#keys.list('', { consistency: 'local', signal: this.#follower.ended });
     try {
-      const [revision, values] = [await list.revision(), await this.#collect(list)];
+      const revision = await list.revision();
+      const values = await this.#collect(list);
       // A new member has applied nothing, which does not mean that the keys do not exist.
       return revision > 0 ? { revision, values } : undefined;
     } catch (error) {
@@ -318,7 +320,9 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
         `${values.stored.size} keys in place of ${former.values.size}`;
       this.#context.backend.logger.warn({ formerKeys: copy }, message);
     }
-    [this.#values, this.#revision, this.#loss] = [values, revision, undefined];
+    this.#values = values;
+    this.#revision = revision;
+    this.#loss = undefined;
     this.#source = 'cluster';
     this.#writer?.changed(revision);
   }
@@ -407,7 +411,8 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
   }
 
   #confirmed(revision: number, atMs: number): void {
-    [this.#revision, this.#confirmedMs] = [Math.max(this.#revision, revision), atMs];
+    this.#revision = Math.max(this.#revision, revision);
+    this.#confirmedMs = atMs;
     this.#context.failing.delete(this);
     this.#log.recovered();
     this.#writer?.confirmed(this.#current());

@@ -18,7 +18,8 @@ import {
 
 export const PROPOSE = 'propose';
 export const READ = 'read';
-const [MAX_STEPS, MAX_PATH_LENGTH] = [16, 200];
+const MAX_STEPS = 16;
+const MAX_PATH_LENGTH = 200;
 
 export class Envelopes {
   readonly #machine: string;

@@ -78,11 +78,13 @@ export class Job {
     const { backend, schedule, signal } = this.#parts;
     const { clock } = backend;
     while (!signal.aborted) {
-      const [nowMs, before] = [clock.wallMs(), this.#tried];
+      const nowMs = clock.wallMs();
+      const before = this.#tried;
       let pauseMs: number;
       try {
         if (this.#isDue(schedule.latest(nowMs))) await this.#runLatest();
-        [this.#lastWarning, this.#blockedMs] = ['', undefined];
+        this.#lastWarning = '';
+        this.#blockedMs = undefined;
         pauseMs = Number.POSITIVE_INFINITY;
       } catch (error) {
         if (signal.aborted) return;

@@ -67,7 +67,9 @@ export class Jobs {
 
   /** Throws ERR_INVALID_OPTION or ERR_CLOSED. */
   add(name: string, when: string | number, work: JobWork, options: EveryOptions): void {
-    const [backend, locks, signal] = [this.#backend, this.#locks, this.#signal];
+    const backend = this.#backend;
+    const locks = this.#locks;
+    const signal = this.#signal;
     checkText('every: name', name, MAX_NAME_BYTES);
     checkArgument('every: work', work, FUNCTION);
     checkOptions('every', options, RULES);

@@ -11,7 +11,8 @@ import type { MachineVersions } from './commands.ts';
 
 /** The length 9, and `{ format: 100 }` in MessagePack. */
 const PREFIX = Buffer.from('\x00\x00\x00\x09\x81\xa6format\x64', 'latin1');
-const [MACHINE, CHANGES] = ['machine/', 'changes/'];
+const MACHINE = 'machine/';
+const CHANGES = 'changes/';
 
 export interface SnapshotReaders {
   readonly versions: (versions: MachineVersions) => void;

@@ -108,7 +108,9 @@ export function beginsCustomCall(bytes: Uint8Array, at: number): boolean {
 
 /** `machine`, its name, `call`, and the name of the command: four short strings. */
 const HEAD_STRINGS = 4;
-const [SHORT_STRING, LIST_OF_THREE, MAX_SHORT_NUMBER] = [0xa0, 0x93, 0x7f];
+const SHORT_STRING = 0xa0;
+const LIST_OF_THREE = 0x93;
+const MAX_SHORT_NUMBER = 0x7f;
 
 /** The length of an encoded `CustomCall` up to its input; 0 if a name or the version is long. */
 export function headBytesOfCall(bytes: Uint8Array, at: number): number {

@@ -53,11 +53,14 @@ const BASE: MemorySize = { heapBytes: 8 * MIB, totalBytes: 160 * MIB };
 const CHEAP_ITEMS = 100_000;
 const FIRST_UNAPPLIED = 4;
 /** While a state cannot be saved, the log keeps its commands. Each counts with this length. */
-const [ENTRY_BYTES, MAX_LOG_BYTES] = [256, 256 * MIB];
+const ENTRY_BYTES = 256;
+const MAX_LOG_BYTES = 256 * MIB;
 /** V8 collects garbage before half of the free heap is used. So if 80 % is used, 60 % is live. */
-const [NEARLY_FULL, RELIEVED] = [0.8, 0.7];
+const NEARLY_FULL = 0.8;
+const RELIEVED = 0.7;
 /** A state whose size merely varies does not count as growing. */
-const [SLACK, SLACK_BYTES] = [1.04, 16 * 1024];
+const SLACK = 1.04;
+const SLACK_BYTES = 16 * 1024;
 const LOOK_AGAIN_MS = 100;
 /** The pause after a walk over a full state is up to this many times as long as the walk. */
 const LONGEST_PAUSE = 8;

@@ -33,7 +33,8 @@ export function parseMembers(name: string, given: string | readonly Member[]): r
   if (!Array.isArray(members) || members.length === 0 || members.some((one) => !isObject(one))) {
     throw invalidOption(name, given, `${MEMBERS} in one string, or of { id, address }`);
   }
-  const [ids, addresses] = [new Set<string>(), new Set<string>()];
+  const ids = new Set<string>();
+  const addresses = new Set<string>();
   return members.map((member: Member, at) => {
     checkMember(`${name}[${at}]`, member);
     checkKnown(`${name}[${at}].`, member, ['id', 'address']);

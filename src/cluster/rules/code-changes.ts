@@ -22,7 +22,8 @@ export function callLabel(kind: 'command' | 'timer', name: string): string {
 }
 
 export function findCodeChanges(one: CodePrints, other: CodePrints): CodeChanges {
-  const [ones, others] = [printsOf(one), printsOf(other)];
+  const ones = printsOf(one);
+  const others = printsOf(other);
   const isSameVersion = one.version === other.version;
   const isEdited = (label: string) => others.has(label) && others.get(label) !== ones.get(label);
   const edited = isSameVersion ? [...ones.keys()].filter(isEdited) : [];

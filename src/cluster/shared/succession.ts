@@ -171,11 +171,13 @@ export class Succession {
   }
 
   async #hold(lock: FolderLock): Promise<void> {
-    const [settings, sockets] = [this.#settings, this.#sockets];
+    const settings = this.#settings;
+    const sockets = this.#sockets;
     const phaseChanged = () => this.#changed();
     const held = new HeldMember({ settings, sockets, options: this.#options, phaseChanged });
     const isTakeover = this.#checked !== undefined;
-    [this.held, this.#followed] = [held, undefined];
+    this.held = held;
+    this.#followed = undefined;
     try {
       await sockets.announce();
       this.#changed();
@@ -198,7 +200,9 @@ export class Succession {
   /** A holder has answered, or the member in this process has entered another phase. */
   #changed(): void {
     const { phase } = this;
-    [this.#trouble, this.#vacantSinceMs, this.#attempts] = [undefined, undefined, 0];
+    this.#trouble = undefined;
+    this.#vacantSinceMs = undefined;
+    this.#attempts = 0;
     this.isSettled ||= phase !== 'opening' && phase !== 'leaving';
     this.wasPrepared ||= phase === 'prepared';
     this.waits.look();
@@ -215,7 +219,8 @@ export class Succession {
         : `${folder} is locked, but its holder cannot be reached. The last one was ${holder}. ` +
           'Its socket may have been deleted, or it may run on another machine';
     if (trouble !== this.#trouble) logger.warn({}, trouble);
-    [this.#trouble, this.isSettled] = [trouble, true];
+    this.#trouble = trouble;
+    this.isSettled = true;
     this.waits.look();
   }
 }

@@ -26,10 +26,12 @@ export interface OwnReport extends Pick<OutcomeWindow, 'commands' | 'from'> {
 /** The least time between two checks that follow commands. */
 const CHECK_MS = 500;
 /** The pauses between the checks of a member in trouble double from the first to the last. */
-const [FIRST_RECHECK_MS, LAST_RECHECK_MS] = [2000, 60_000];
+const FIRST_RECHECK_MS = 2000;
+const LAST_RECHECK_MS = 60_000;
 const RESEND_MS = 200;
 /** A state of up to this size is encoded in a few tens of ms. */
-const [SMALL_ITEMS, SMALL_BYTES] = [100_000, 16 * 1024 * 1024];
+const SMALL_ITEMS = 100_000;
+const SMALL_BYTES = 16 * 1024 * 1024;
 
 export class MachineChecks {
   readonly #parts: SupervisionParts;

@@ -112,7 +112,8 @@ export class Repairs {
 
   chunk({ bytes, isLast, machine: name, part, repair }: MachineChunk, context: ApplyContext): void {
     const { clock, ended, historyUpTo, machine, self } = this.#parts;
-    const [transfer, own] = [this.#transfers.get(name), machine.find(name)];
+    const transfer = this.#transfers.get(name);
+    const own = machine.find(name);
     if (own === undefined || transfer?.index !== repair || transfer.parts !== part) return;
     transfer.parts++;
     transfer.heardMs = clock.now();
@@ -149,7 +150,8 @@ export class Repairs {
             { type: 'machine-chunk', machine, repair, part, ...piece },
             { signal },
           );
-          [part, piece] = [part + 1, pieces.next().value];
+          part = part + 1;
+          piece = pieces.next().value;
         } catch (error) {
           if (!(error instanceof CoxswainError && error.retryable)) throw error;
           await pause(clock, RESEND_MS, signal);

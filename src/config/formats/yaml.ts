@@ -160,7 +160,8 @@ class YamlReader {
       const advice = 'write the value, in quotes if it begins with !';
       throw new LineError(line, `the tag is not supported; ${advice}`);
     }
-    const [bytes, deepest] = [this.#bytes, this.#deepest];
+    const bytes = this.#bytes;
+    const deepest = this.#deepest;
     this.#bytes += NODE_BYTES;
     this.#deepest = isScalar(node) ? depth - 1 : depth;
     checkDepth(this.#deepest, line);

@@ -30,7 +30,8 @@ export function lastWriterWins<V>(
 }
 
 function winner<V>(conflict: Conflict<V>, by: (content: V | undefined) => number): Side {
-  const [source, target] = [by(conflict.source.content), by(conflict.target.content)];
+  const source = by(conflict.source.content);
+  const target = by(conflict.target.content);
   if (Number.isNaN(source - target) && source !== target) {
     throw new TypeError("its option 'by' did not return a number");
   }

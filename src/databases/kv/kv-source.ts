@@ -44,7 +44,8 @@ const MACHINE: Rule = {
 const RULES: Rules = { proposer: PROPOSER, machine: MACHINE, tables: TABLE_MAPS };
 
 /** The maximum numbers of transactions and of changed keys in one batch. */
-const [MAX_TRANSACTIONS, MAX_KEYS] = [10_000, 2000];
+const MAX_TRANSACTIONS = 10_000;
+const MAX_KEYS = 2000;
 
 interface KvCursor {
   /** The last revision that was read. */

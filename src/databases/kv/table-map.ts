@@ -100,7 +100,8 @@ export class TableMap {
   findKeyRow(key: string): Row | undefined {
     const parts = splitKey(key, this.key.length);
     const isKey = this.key.every((name, at) => {
-      const [type = '', part = ''] = [this.columns.get(name), parts?.[at]];
+      const type = this.columns.get(name) ?? '';
+      const part = parts?.[at] ?? '';
       return parts !== undefined && keyPartOf(type, part) === part;
     });
     if (!isKey || HALF_PAIR.test(key) || Buffer.byteLength(key) > MAX_KEY_BYTES) return undefined;

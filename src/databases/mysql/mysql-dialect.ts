@@ -26,7 +26,8 @@ const TABLE = [1036, 1288, 1364, 1423, 1442, 1449, 1467, 1471, 3105];
 const TRANSIENT = [1203, 1226, 1461];
 
 function blameMysql(error: unknown): WriteFault | undefined {
-  const [code, number = 0] = [sqlStateOf(error), errorNumberOf(error)];
+  const code = sqlStateOf(error);
+  const number = errorNumberOf(error) ?? 0;
   if (code === undefined || TRANSIENT.includes(number)) return undefined;
   const message = reasonOf(error);
   if (UNIQUE.includes(number)) return { kind: 'unique', code, message };

@@ -31,7 +31,8 @@ const NO_SUCH_TRIGGER = 1360;
 const NEEDS_SUPER = 1419;
 const DENIED = 1142;
 /** Only the later tries queue for a table, which can abort a transaction of the application. */
-const [CAREFUL_TRIES, MAX_TRIES] = [5, 10];
+const CAREFUL_TRIES = 5;
+const MAX_TRIES = 10;
 
 async function hasTable(connection: SqlConnection, name: string): Promise<boolean> {
   const text = `select 1 from information_schema.tables

@@ -28,7 +28,8 @@ export function keyRange(
   after: KeyTuple | undefined,
   until: KeyTuple | undefined,
 ): KeyComparison {
-  const [start, end] = [after && isAfter(key, after), until && isAfter(key, until)];
+  const start = after && isAfter(key, after);
+  const end = until && isAfter(key, until);
   // If the server takes the bound for null, as it may an invalid date, no row is left out.
   return {
     text: `(${start?.text ?? 'true'}) and (${end?.text ?? 'false'}) is not true`,

@@ -37,7 +37,8 @@ export class MysqlProbe implements DatabaseProbe {
     return withConnection(database, signal, async (connection) => {
       const all = (await connection.query(COLUMNS, [table.name])).rows.map(readMysqlColumn);
       const named = (name: string) => all.filter((column) => column.name === name);
-      const [columns, key] = [table.columns.flatMap(named), table.key.flatMap(named)];
+      const columns = table.columns.flatMap(named);
+      const key = table.key.flatMap(named);
       // These are sorted by their numbers, and compared by their names.
       if (key.some(({ type }) => type === 'enum' || type === 'set')) return undefined;
       if (columns.length < table.columns.length) return undefined;

@@ -333,7 +333,8 @@ function isSameText(one: string, other: string): string {
 
 /** Whether the column of the row `t` has exactly the value of the row `x`. */
 function holds(column: MysqlTargetColumn, at: number, input: Input): string {
-  const [stored, text] = [nameOf(column), input.text(at)];
+  const stored = nameOf(column);
+  const text = input.text(at);
   if (isBinary(column.type)) return `convert(${stored} using binary) <=> ${input.bytes(at)}`;
   if (column.type === 'json') return isSameText(stored, `cast(${text} as json)`);
   if (column.text !== undefined) return isSameText(stored, text);

@@ -13,7 +13,8 @@ import { queryIfAllowed, readServer } from './mysql-server.ts';
 export const LOCK_WAIT_TIMEOUT = 1205;
 
 /** It looks for a free moment for about a second. */
-const [TRIES, PAUSE] = [50, 'do sleep(0.01 + rand() * 0.02)'];
+const TRIES = 50;
+const PAUSE = 'do sleep(0.01 + rand() * 0.02)';
 
 /**
  * Fails with a lock wait timeout if the table stays in use. With `mayQueue`, it joins the queue

@@ -143,7 +143,8 @@ export class CopyPages {
     const query = atMost(wanted, this.#size.rows);
     const changes = await scan.read(query);
     this.#size.learn(changes);
-    const [count, last] = [changes.length, lastKeyOf(changes)];
+    const count = changes.length;
+    const last = lastKeyOf(changes);
     const next = await nextPosition({ ...scan, query, count, last }, signal);
     return { rows: { changes }, count, next };
   }

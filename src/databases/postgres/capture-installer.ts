@@ -34,8 +34,10 @@ const LOCK = `select pg_advisory_xact_lock(hashtext('${SCHEMA}'))`;
  * after `deadlock_timeout` (1 s). So the first tries give way before that. The later ones are for
  * tables that are never free of long transactions.
  */
-const [SHORT_WAIT_MS, SHORT_TRIES] = [400, 5];
-const [LONG_WAIT_MS, LOCK_TRIES] = [2000, 10];
+const SHORT_WAIT_MS = 400;
+const SHORT_TRIES = 5;
+const LONG_WAIT_MS = 2000;
+const LOCK_TRIES = 10;
 const DEADLOCK_DETECTED = '40P01';
 const LOCK_NOT_AVAILABLE = '55P03';
 const INSUFFICIENT_PRIVILEGE = '42501';

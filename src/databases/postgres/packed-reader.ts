@@ -32,7 +32,9 @@ export async function readPacked(
   const { columns, key, shape } = table;
   const { rows } = await connection.query(packedText(table), keys);
   const sum = (at: number) => rows.reduce((total, row) => total + Number(row[at]), 0);
-  const [bytes, deletes, puts] = [sum(0), sum(1), sum(2)];
+  const bytes = sum(0);
+  const deletes = sum(1);
+  const puts = sum(2);
   if (rows.some(([, , , isSent]) => isSent !== 't')) return undefined;
   const lists = (from: number, count: number) =>
     Array.from({ length: count }, (_, at) => joinTexts(rows.map((row) => row[from + at] ?? null)));

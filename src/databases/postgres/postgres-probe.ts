@@ -54,7 +54,8 @@ export class PostgresProbe implements DatabaseProbe {
   openRanges(table: ProbedTable, signal: AbortSignal): Promise<KeyRanges | undefined> {
     return this.#withTable(BEGIN_READING, table, signal, async (connection, catalog) => {
       const named = (name: string) => catalog.columns.filter((column) => column.name === name);
-      const [columns, key] = [table.columns.flatMap(named), table.key.flatMap(named)];
+      const columns = table.columns.flatMap(named);
+      const key = table.key.flatMap(named);
       const collations = (await connection.query(COLLATIONS, [catalog.oid, table.key])).rows;
       const signature = JSON.stringify([key.map(({ type }) => type), collations]);
       const condition = table.mapping && postgresCondition(table.mapping, catalog);

@@ -186,7 +186,8 @@ export class PostgresRows implements RowWriter<PostgresColumn> {
       `select * from (select x.n, case ${cases} end as at from ${from}) y where at is not null`;
     const changed: RefusedRow[] = [];
     const failed = await this.#select(columns, step.rows, query, ([n, at], rows) => {
-      const [row = {}, column] = [rows[Number(n) - 1], columns[Number(at)]];
+      const row = rows[Number(n) - 1] ?? {};
+      const column = columns[Number(at)];
       if (column !== undefined) changed.push({ row, fault: explainUnfit(column, row) });
     });
     return changed.concat(failed);

@@ -227,7 +227,8 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     // Before the rows: a transaction that commits in between is open in one, visible in the other.
     const bounds = await this.#bounds.read(signal);
     const changes: Change[] = [];
-    let [isComplete, isLocked] = [true, false];
+    let isComplete = true;
+    let isLocked = false;
     await this.inSnapshot(signal, async (connection, tables) => {
       await connection.query('savepoint tables');
       for (const table of this.#followed) {

@@ -21,7 +21,8 @@ function digitsOf(type: string, dialect: DialectName | undefined): number | unde
 /** Whether the declared types say that a column of the target rounds some values of the source. */
 export function hasFewerDigits(from: SourceColumn, type: string, dialect: DialectName): boolean {
   const sourceType = from.dialect === 'mysql' ? (from.native?.type ?? '') : baseTypeOf(from);
-  const [given, kept] = [digitsOf(sourceType, from.dialect), digitsOf(type, dialect)];
+  const given = digitsOf(sourceType, from.dialect);
+  const kept = digitsOf(type, dialect);
   return given !== undefined && kept !== undefined && kept < given;
 }
 

@@ -236,7 +236,8 @@ export class StreamWriter<Column extends StoredColumn> {
     const { byName, feeds, source } = this.#schema;
     const registry = yield* loadRegistry(streams);
     return changes.filter((change) => {
-      const [table, feed] = [byName.get(change.table), feeds.get(change.table)];
+      const table = byName.get(change.table);
+      const feed = feeds.get(change.table);
       if (change.type !== 'truncate' || table === undefined || feed === undefined) return true;
       const { database } = source.description;
       const guessed = keepsRows ? guessRivals(registry, claim.stream, database, feed.table) : [];

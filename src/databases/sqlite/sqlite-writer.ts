@@ -27,7 +27,8 @@ import { type ExactValue, RawText, readExact } from './sqlite-values.ts';
 type SqliteStep = TableStep<SqliteStoredColumn>;
 
 export function blameSqlite(error: unknown): WriteFault | undefined {
-  const [code = '', message] = [sqliteCodeOf(error), reasonOf(error)];
+  const code = sqliteCodeOf(error) ?? '';
+  const message = reasonOf(error);
   if (/^SQLITE_CONSTRAINT_(UNIQUE|PRIMARYKEY)/.test(code)) return { kind: 'unique', code, message };
   if (/^SQLITE_(CONSTRAINT|MISMATCH|TOOBIG)/.test(code)) return { kind: 'value', code, message };
   return code === 'SQLITE_ERROR' ? { kind: 'table', code, message } : undefined;
@@ -160,7 +161,8 @@ function isSameValue(one: ExactValue, other: ExactValue): boolean {
     return one === other;
   }
   if (typeof one === 'object' || typeof other === 'object') {
-    const [a, b] = [boundValue(one), boundValue(other)];
+    const a = boundValue(one);
+    const b = boundValue(other);
     const isSameKind = one instanceof RawText === other instanceof RawText;
     return (
       isSameKind && a instanceof Uint8Array && b instanceof Uint8Array && Buffer.compare(a, b) === 0

@@ -62,9 +62,11 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
   async #findCandidates(step: VersionedStep): Promise<VersionedStep> {
     const different = new Set(await this.#writer.findDifferent(step));
     const states = await readRowStates(this.#connection, step.table, step.rows);
-    const [rows, losers]: [Row[], Row[]] = [[], []];
+    const rows: Row[] = [];
+    const losers: Row[] = [];
     for (const [at, row] of step.rows.entries()) {
-      const [incoming, local] = [this.#stateOf(row), states[at]];
+      const incoming = this.#stateOf(row);
+      const local = states[at];
       if (local === undefined) continue;
       if (!different.has(row) && compareVersions(incoming, local) <= 0) continue;
       (wins(incoming, local, this.#isFromPrimary) ? rows : losers).push(row);

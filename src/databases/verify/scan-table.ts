@@ -135,7 +135,8 @@ export class TableScan {
       const query = { table: this.#shape.name, after, until, limit: this.#size.rows };
       const read = (each: PageQuery) => source.readPage(each, signal);
       const page = await read(query);
-      const [count, last] = [page.length, lastKeyOf(page)];
+      const count = page.length;
+      const last = lastKeyOf(page);
       const next = await nextPosition({ side: source, query, count, last, read }, signal);
       this.#size.learn(page);
       const { changes, refused } = session.converter.convert(page);
@@ -150,7 +151,8 @@ export class TableScan {
     return run(async (_, signal) => {
       const read = (each: PageQuery) => sink.readKeys(each, signal);
       const keys = await read(query);
-      const [count, last] = [keys.length, keys.at(-1)];
+      const count = keys.length;
+      const last = keys.at(-1);
       const next = await nextPosition({ side: sink, query, count, last, read }, signal);
       return { rows: 0, suspects: await this.#findAbsent(keys, signal), next };
     });

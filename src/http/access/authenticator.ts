@@ -119,7 +119,8 @@ export class Authenticator {
       try {
         const bytes = readTokenFile(path);
         if (!bytes.equals(known)) this.#table = parseTokenFile(bytes);
-        [known, reported] = [bytes, ''];
+        known = bytes;
+        reported = '';
       } catch (error) {
         const { message } = error as Error;
         if (message !== reported) mistakes.tell('the previous tokens stay in force', error, {});

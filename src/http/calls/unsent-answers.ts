@@ -6,7 +6,8 @@ import { RequestBudget, type Reservation } from '../common/index.ts';
 import type { ApiParts } from '../exchange.ts';
 
 /** A poll looks for room this often before it is answered without news. */
-const [ROOM_LOOKS, ROOM_PAUSE_MS] = [10, 25];
+const ROOM_LOOKS = 10;
+const ROOM_PAUSE_MS = 25;
 
 export class UnsentAnswers {
   readonly #parts: Pick<ApiParts, 'clock' | 'closing'>;

@@ -12,7 +12,10 @@ const MAX_LENGTH = 64 * 1024 * 1024;
 const MAX_SHOWN = 200;
 /** Every number with at most 15 digits and a short exponent keeps its value. */
 const MAY_BE_INEXACT = /\d{16}|\d[eE][+-]?\d{3}/;
-const [QUOTE, BRACKET, BACKSLASH, BRACE] = [0x22, 0x5b, 0x5c, 0x7b];
+const QUOTE = 0x22;
+const BRACKET = 0x5b;
+const BACKSLASH = 0x5c;
+const BRACE = 0x7b;
 const NUMBER = /-?\d[\d.eE+-]*/y;
 
 /** Leaves out undefined properties, since a missing one reads the same. Throws `NotJson`. */

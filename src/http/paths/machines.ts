@@ -18,7 +18,8 @@ const MAX_INPUT_BYTES = 4 * 1024 * 1024;
 const MAX_OBJECTS = 2 ** 18;
 const CONSISTENCIES: readonly string[] = ['linearizable', 'lease', 'local'];
 /** Neither is a 5xx, because proxies and HTTP libraries would send the command again. */
-const [THREW_STATUS, NOT_JSON_STATUS] = [422, 406];
+const THREW_STATUS = 422;
+const NOT_JSON_STATUS = 406;
 const MAX_SHOWN = 200;
 /** Precedes the path in the error for a result that the machine could not encode. */
 const REASON_START = /^.*?: (?=result\b)/;

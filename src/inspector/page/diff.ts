@@ -9,7 +9,8 @@ export type DiffLine = readonly [mark: ' ' | '-' | '+', text: string];
 
 export function diffLines(before: readonly string[], after: readonly string[]): DiffLine[] {
   const shorter = Math.min(before.length, after.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < shorter && before[head] === after[head]) head++;
   while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
   const middle = (lines: readonly string[]) => lines.slice(head, lines.length - tail);
@@ -22,7 +23,8 @@ export function diffLines(before: readonly string[], after: readonly string[]): 
 
 function diffMiddle(before: readonly string[], after: readonly string[]): DiffLine[] {
   const lines: DiffLine[] = [];
-  let [row, column] = [0, 0];
+  let row = 0;
+  let column = 0;
   if (before.length * after.length <= MAX_PAIRS) {
     const common = commonLengths(before, after);
     while (row < before.length && column < after.length) {

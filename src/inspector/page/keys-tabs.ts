@@ -38,7 +38,8 @@ function browser(tab: string, loader: ViewLoader, redraw: () => void): TemplateR
 }
 
 function breadcrumbs(tab: string, place: URLSearchParams): TemplateResult {
-  const [namespace, key] = [place.get('namespace'), place.get('key')];
+  const namespace = place.get('namespace');
+  const key = place.get('key');
   if (tab === 'Locks') return html`<strong>Locks in use</strong>`;
   if (namespace === null) return html`<strong>Namespaces</strong>`;
   const parent = key === null ? printable(namespace) : link(namespace, { namespace });

@@ -95,7 +95,10 @@ class InspectorPage {
   /** Also connects to the inspectors of the other members. */
   #onHello(from: string, { actions, hasKeys = false, members, pages }: InspectorHello): void {
     this.#isRefused = false;
-    if (from === this.#home) [this.#actions, this.#hasKeys] = [actions, hasKeys];
+    if (from === this.#home) {
+      this.#actions = actions;
+      this.#hasKeys = hasKeys;
+    }
     const heard = new Set([...members, ...this.#model.expected().keys()]);
     for (const [id, address] of Object.entries(pages)) {
       if (heard.has(id)) continue;

@@ -27,7 +27,11 @@ export class ViewLoader {
 
   /** Returns what is known of this URL, and starts a request if one is due. */
   read(url: string): LoadedView {
-    if (url !== this.#url) [this.#url, this.#loaded, this.#dueMs] = [url, {}, 0];
+    if (url !== this.#url) {
+      this.#url = url;
+      this.#loaded = {};
+      this.#dueMs = 0;
+    }
     if (!this.#isLoading && performance.now() >= this.#dueMs) void this.#load(url);
     return this.#loaded;
   }
@@ -42,7 +46,8 @@ export class ViewLoader {
     if (url === this.#url) {
       const nowMs = performance.now();
       const pauseMs = loaded.error === undefined ? PAUSE_TIMES * (nowMs - beganMs) : 0;
-      [this.#loaded, this.#dueMs] = [loaded, nowMs + Math.max(REFRESH_MS, pauseMs)];
+      this.#loaded = loaded;
+      this.#dueMs = nowMs + Math.max(REFRESH_MS, pauseMs);
     }
     this.#onLoaded();
   }

@@ -223,7 +223,8 @@ function agreement(
 ): number {
   let index = Math.min(one.last, other.last);
   for (;;) {
-    const [a, b] = [runAt(one.terms, index), runAt(other.terms, index)];
+    const a = runAt(one.terms, index);
+    const b = runAt(other.terms, index);
     if (a === undefined || b === undefined || a.term === b.term) return index;
     index = Math.max(a.from, b.from) - 1;
   }

@@ -60,7 +60,8 @@ export class FailureLog {
   /** The line is a warning, so that it reaches everyone who has seen the failure. */
   recovered(): void {
     if (this.error !== undefined) this.#logger.warn({}, `${this.#subject} is current again`);
-    [this.error, this.#sinceMs] = [undefined, undefined];
+    this.error = undefined;
+    this.#sinceMs = undefined;
     this.#logged.clear();
   }
 }

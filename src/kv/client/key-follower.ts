@@ -164,7 +164,8 @@ export class KeyFollower<V> {
         const versions = change.versions.map((each) => decodeAmongOthers(each, this.#codec));
         const applying = copy.apply(versions, change.revision);
         if (isThenable(applying)) await applying;
-        [this.#revision, this.#failures] = [change.revision, 0];
+        this.#revision = change.revision;
+        this.#failures = 0;
       }
     } finally {
       leave();
@@ -193,7 +194,8 @@ export class KeyFollower<V> {
   async #beat(everyMs: number, signal: AbortSignal): Promise<void> {
     const { clock, copy } = this.#options;
     for (await pause(clock, everyMs, signal); !signal.aborted; ) {
-      const [askedMs, position] = [clock.now(), this.#revision];
+      const askedMs = clock.now();
+      const position = this.#revision;
       let revision: number;
       try {
         revision = await this.#readRevision(signal);
@@ -207,7 +209,8 @@ export class KeyFollower<V> {
       if (revision < position) throw wentBack(position, revision);
       this.#awaitedMs = askedMs;
       await this.#catchUp(revision, signal);
-      [this.#failures, this.#awaitedMs] = [0, undefined];
+      this.#failures = 0;
+      this.#awaitedMs = undefined;
       this.#confirmed(revision, askedMs);
       await pause(clock, everyMs, signal);
     }

@@ -296,10 +296,12 @@ function hasTwice(names: readonly KeyName[]): boolean {
 
 /** Keys that other sites send are mostly sorted. The last one may be from another namespace. */
 function areAscending(names: readonly KeyName[]): boolean {
-  const [first, last] = [names[0], names.at(-1)];
+  const first = names[0];
+  const last = names.at(-1);
   const end = last?.namespace === first?.namespace ? names.length : names.length - 1;
   for (let at = 1; at < end; at++) {
-    const [before, next] = [names[at - 1], names[at]];
+    const before = names[at - 1];
+    const next = names[at];
     if (before === undefined || next === undefined) return false;
     if (next.namespace !== before.namespace || !(next.key > before.key)) return false;
   }

@@ -5,7 +5,8 @@ import type { SiteId, Version } from '../../versions/index.ts';
 import { hexDigitAt } from './mixer.ts';
 import type { RowCursor } from './rows/row.ts';
 
-const [HIGH, LOW] = [0x9e3779b1, 0x5f356495];
+const HIGH = 0x9e3779b1;
+const LOW = 0x5f356495;
 /** A power of two. */
 const INITIAL_CAPACITY = 64;
 
@@ -46,7 +47,10 @@ export class HistoryHashes {
   push(row: RowCursor): void {
     const version = row.isPlain ? undefined : row.version();
     const site = version?.stamp.dot.site ?? row.attributes.site;
-    if (site !== this.#site) [this.#site, this.#hash] = [site, hashOf(site)];
+    if (site !== this.#site) {
+      this.#site = site;
+      this.#hash = hashOf(site);
+    }
     this.append(nextHash(this.last, this.#hash, row, version));
   }
 

@@ -70,7 +70,8 @@ interface HeaderOfFormat3 {
 /** Captures the state at the call. */
 export function writeState(state: KvState): Iterable<Uint8Array> {
   const { clock, log, machineVersion, revision } = state;
-  const [leases, pins] = [state.leases.all(), state.pins.all()];
+  const leases = state.leases.all();
+  const pins = state.pins.all();
   const head: KvSnapshotHeader = {
     format: formatOf(machineVersion),
     revision,

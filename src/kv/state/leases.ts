@@ -6,7 +6,8 @@ import type { StateHash } from './state-hash.ts';
 /** After an election, a holder has at least this long to renew, or its whole `ttlMs` if less. */
 const GRACE_MS = 60_000;
 /** Estimates of the heap for a lease with its set of keys, and for a key besides its name. */
-const [LEASE_BYTES, KEY_BYTES] = [320, 160];
+const LEASE_BYTES = 320;
+const KEY_BYTES = 160;
 
 export class Leases {
   readonly #hash: StateHash;
@@ -142,7 +143,8 @@ export class Leases {
    * is ending, and is due again at once.
    */
   endSome(id: number, limit: number, nowMs: number): readonly string[] {
-    const [lease, keys] = [this.#leases.get(id), this.#keysOf.get(id)];
+    const lease = this.#leases.get(id);
+    const keys = this.#keysOf.get(id);
     if (lease === undefined || keys === undefined || keys.size <= limit) return this.end(id);
     this.put({ ...lease, expiresMs: Math.min(lease.expiresMs, nowMs), isEnding: true });
     const sorted = this.#sortedKeys.get(id) ?? [...keys].sort().reverse();

@@ -5,7 +5,8 @@ import { joinBytes } from '../../lib/bytes.ts';
 
 const LENGTH_BYTES = 4;
 
-const [reader, writer] = [new MsgpackReader(), new MsgpackWriter()];
+const reader = new MsgpackReader();
+const writer = new MsgpackWriter();
 
 export function block(value: unknown): Uint8Array {
   const packed = writer.write(value);

@@ -28,7 +28,8 @@ type UntypedPart = StateMachine<unknown, unknown, unknown, unknown>;
 type PartEnvelope = { readonly part: string; readonly command: unknown };
 
 /** In an incremental snapshot, one of these precedes each name, and says what the bytes are. */
-const [CHANGES, WHOLE] = ['+', '='];
+const CHANGES = '+';
+const WHOLE = '=';
 
 /**
  * Several state machines in one log. `combineMachines` creates it, and `partOf` uses its parts.

@@ -53,7 +53,8 @@ export interface MachineRunner {
  * A leader logs at most one tick in a heartbeat. Each command fires some due timers too, so timers
  * do not fall behind when commands set them faster than ticks fire them.
  */
-const [TIMERS_PER_TICK, TIMERS_PER_COMMAND] = [1000, 4];
+const TIMERS_PER_TICK = 1000;
+const TIMERS_PER_COMMAND = 4;
 const MALFORMED: MachineReply = [
   REFUSED,
   'malformed',

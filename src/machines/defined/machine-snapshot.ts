@@ -59,7 +59,8 @@ export class MachineSnapshots {
     const isSameCaller = (index === undefined) === (this.#last?.index === undefined);
     const since = purpose === 'changes' && isSameCaller ? this.#last : undefined;
     const next = purpose === 'changes' || purpose === 'snapshot' ? { index } : undefined;
-    const [views, slices] = [[] as MapView[], [] as Uint8Array[]];
+    const views = [] as MapView[];
+    const slices = [] as Uint8Array[];
     let maps = 0;
     const embed = (value: object) => {
       const store = LargeMap.storeOf(value);

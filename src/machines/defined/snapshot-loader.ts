@@ -79,7 +79,8 @@ export class SnapshotLoader {
     if (this.#header.length < HEADER_BYTES || !isKnown) {
       throw frameError('the snapshot is not from a defined machine, or is from a newer release');
     }
-    const [version, { supported }] = [this.#header.readUInt32BE(1), this.#options];
+    const version = this.#header.readUInt32BE(1);
+    const { supported } = this.#options;
     if (version <= supported) return format;
     const message = `the snapshot has version ${version}, but this code supports ${supported}`;
     throw new CoxswainError('ERR_VERSION_UNSUPPORTED', message);

@@ -30,7 +30,8 @@ export interface WatchedQuery {
 const UPGRADE_WAIT_MS = 2000;
 const UPGRADE_PAUSE_MS = 10;
 /** Watches that get no answers are logged after the first time, and then once in the second. */
-const [PATIENCE_MS, REPEAT_MS] = [5000, 60_000];
+const PATIENCE_MS = 5000;
+const REPEAT_MS = 60_000;
 
 export class MachineWatches {
   readonly #target: WatchTarget;

@@ -36,9 +36,12 @@ interface RoundResult {
 }
 
 /** Under steady changes, rounds take a fifth of the time, and are at least 5 ms apart. */
-const [COST_FACTOR, MIN_COST_MS, MAX_COST_MS] = [5, 5, 2000];
+const COST_FACTOR = 5;
+const MIN_COST_MS = 5;
+const MAX_COST_MS = 2000;
 /** A round lets other work run after this time. It looks at the clock after each group of reads. */
-const [SLICE_MS, GROUP_SIZE] = [10, 16];
+const SLICE_MS = 10;
+const GROUP_SIZE = 16;
 /** An answer is kept at least this long for a watcher that is between two waits. */
 const KEEP_MS = 1000;
 const RETRY_DELAYS = { firstMs: 10, maxMs: 250 };
@@ -100,7 +103,8 @@ export class SharedQueries implements QueryFeed {
       else this.#queries.delete(hash);
     }
     if (due.length === 0) return this.#stopIfUnused();
-    [this.#isEvaluating, this.#isBehind] = [true, false];
+    this.#isEvaluating = true;
+    this.#isBehind = false;
     const { obstacle, tookMs } = await this.#evaluateAll(due);
     this.#isEvaluating = false;
     if (obstacle !== undefined) return this.#retry(obstacle);
@@ -112,7 +116,8 @@ export class SharedQueries implements QueryFeed {
 
   async #evaluateAll(due: readonly SharedQuery[]): Promise<RoundResult> {
     const { clock } = this;
-    let [tookMs, sliceMs] = [0, clock.now()];
+    let tookMs = 0;
+    let sliceMs = clock.now();
     let obstacle: Error | undefined;
     for (let at = 0; at < due.length && obstacle === undefined; at += GROUP_SIZE) {
       if (clock.now() - sliceMs > SLICE_MS) {
@@ -180,7 +185,8 @@ export class SharedQueries implements QueryFeed {
     if (this.#queries.size > 0) return;
     this.#unsubscribe?.();
     this.#cancelSweep?.();
-    [this.#unsubscribe, this.#cancelSweep] = [undefined, undefined];
+    this.#unsubscribe = undefined;
+    this.#cancelSweep = undefined;
   }
 }
 

@@ -11,7 +11,8 @@ const WINDOW_MS = 250;
 /** Only the beginning of a result is hashed: so many values, and so many characters of each. */
 const MAX_VALUES = 64;
 const MAX_LENGTH = 256;
-const [FNV_BASIS, FNV_PRIME] = [0x811c9dc5, 0x01000193];
+const FNV_BASIS = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
 
 type OpenWindow = { -readonly [Name in keyof ResultWindow]: ResultWindow[Name] };
 

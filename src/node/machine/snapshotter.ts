@@ -56,7 +56,8 @@ interface OwnSnapshot {
 }
 
 /** Each attempt fills the disk anew: the pause doubles from the shortest to the longest. */
-const [SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS] = [1000, 3_600_000];
+const SHORTEST_PAUSE_MS = 1000;
+const LONGEST_PAUSE_MS = 3_600_000;
 
 /** How often a machine that has deferred a snapshot is asked again. */
 const OBSTACLE_POLL_MS = 200;

@@ -41,7 +41,8 @@ const MAX_EXPANSION = 16;
 /** This much may always be unapplied, so that a state near its quota still gets batches. */
 const MIN_UNAPPLIED_BYTES = 128 * 1024;
 /** A member warns at the first share of a quota, and again only after it was below the second. */
-const [WARNING_SHARE, CLEAR_SHARE] = [0.8, 0.7];
+const WARNING_SHARE = 0.8;
+const CLEAR_SHARE = 0.7;
 
 const MALFORMED = Symbol('malformed');
 
@@ -152,7 +153,8 @@ export class Admission<C> {
 
   #commandOf({ body, kind }: Ticket): C | typeof MALFORMED {
     try {
-      const [codec, header] = [this.#parts.options.codec.command, headerOf(kind)];
+      const codec = this.#parts.options.codec.command;
+      const header = headerOf(kind);
       return decodePlaced(codec, body.block, body.at + header, body.length - header);
     } catch {
       return MALFORMED;

@@ -21,7 +21,8 @@ export interface LostLeaderParts {
  * The shortest and the longest wait after `electionMinMs`, in heartbeats. The shortest one leaves
  * time for the others, which may have heard from the leader a moment later.
  */
-const [MIN_HEARTBEATS, MAX_HEARTBEATS] = [0.25, 1.25];
+const MIN_HEARTBEATS = 0.25;
+const MAX_HEARTBEATS = 1.25;
 
 export class LostLeader {
   readonly #parts: LostLeaderParts;

@@ -28,7 +28,8 @@ export async function probeOnce(
   node: NodeInfo,
   { latencyMs: maxMs, timeoutMs }: ProbeLimits,
 ): Promise<ProbeResult> {
-  const [atMs, sinceMs] = [clock.wallMs(), clock.now()];
+  const atMs = clock.wallMs();
+  const sinceMs = clock.now();
   const late = () => {
     const message = `the probe of '${node.id}' took longer than ${timeoutMs} ms`;
     return new CoxswainError('ERR_TIMEOUT', message, { retryable: true });

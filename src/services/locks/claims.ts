@@ -116,7 +116,8 @@ export class Claims {
       }
       if (result.reason === 'no-lease') return undefined;
       const verdict = refusals.judge(result, upgrade);
-      [isFinal, isRefused] = [verdict.isFinal, true];
+      isFinal = verdict.isFinal;
+      isRefused = true;
       Object.assign(progress, { isOutcomeUnknown: mayExist, cause: verdict.error });
       throw verdict.error;
     };

@@ -100,7 +100,8 @@ export class LeaseKeeper {
   #wake(): void {
     this.#wakeMs = Number.POSITIVE_INFINITY;
     const now = this.#clock.now();
-    const [late, ready]: [HeldLease[], HeldLease[]] = [[], []];
+    const late: HeldLease[] = [];
+    const ready: HeldLease[] = [];
     for (const holding of this.#holdings) {
       if (holding.remainingMs() === 0) late.push(holding);
       else if (now >= holding.readyMs) ready.push(holding);

@@ -190,7 +190,10 @@ export class ManagedCache<V> {
     const sizeOf = (key: string) => this.#cache.info(key)?.size ?? 0;
     const failed = new Map<string, unknown>();
     let bytes = wanted.reduce((sum, key) => sum + sizeOf(key), 0);
-    let [loaded, running, largest, next] = [0, 0, 0, 0];
+    let loaded = 0;
+    let running = 0;
+    let largest = 0;
+    let next = 0;
     const work = async () => {
       // Each running load is expected to be as large as the largest so far.
       while (next < missing.length && bytes + (running + 1) * largest <= maxBytes) {
@@ -252,7 +255,8 @@ export class ManagedCache<V> {
 
   /** Returns the hit counts and the size of the cache. */
   stats(): CacheStats {
-    const [hits, misses] = [this.#hits, this.#misses];
+    const hits = this.#hits;
+    const misses = this.#misses;
     const { calculatedSize, size: entries } = this.#cache;
     const hitRate = hits === 0 ? 0 : hits / (hits + misses);
     const bytes = this.#options.maxBytes === undefined ? undefined : calculatedSize;

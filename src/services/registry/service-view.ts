@@ -167,7 +167,8 @@ export class ServiceView {
       const node = this.#nodeOf(version);
       if (node !== undefined) nodes.push(node);
     }
-    [this.#revision, this.#isRead] = [revision, true];
+    this.#revision = revision;
+    this.#isRead = true;
     this.#notify(this.#members.replace(nodes, this.#parts.background.now()));
   }
 

@@ -43,7 +43,8 @@ export function comparedKeys(
   }
   const theirs = new Map(versions.map((version) => [nameOf(version), version]));
   const keys = new Map([...names, ...versions].map((each) => [nameOf(each), each]));
-  const [here, there] = [localProgress(sites, header), remoteProgress(site, header)];
+  const here = localProgress(sites, header);
+  const there = remoteProgress(site, header);
   return [...keys].map(([name, { key, namespace }]) => ({
     namespace,
     key,

@@ -75,7 +75,9 @@ export class SiteConnection {
     if (tuning.hasTimedOut) await this.#probe(request);
     // The retry after an interrupted long poll does not wait, so there is at most one retry.
     for (;;) {
-      const [at, startMs, waitMs] = [this.#at, clock.now(), tuning.poll.limit(request.waitMs)];
+      const at = this.#at;
+      const startMs = clock.now();
+      const waitMs = tuning.poll.limit(request.waitMs);
       const timeoutMs = waitMs + tuning.responseMs;
       try {
         const response = await this.#send(at, request, waitMs, timeoutMs);

@@ -219,7 +219,8 @@ export class SyncObserver<V = unknown>
    * have compacted them by its end. After a failure, the copy resumes where it stopped.
    */
   #step(signal: AbortSignal): Promise<void> {
-    const [copy, checkpoint] = [this.#copy, this.#checkpoint];
+    const copy = this.#copy;
+    const checkpoint = this.#checkpoint;
     if (checkpoint === undefined) return this.#firstPage(signal);
     if (copy?.afterKey === undefined || copy.revision > checkpoint.revision)
       return this.#tail(checkpoint, signal);

@@ -44,7 +44,8 @@ export class ConflictCounter {
 
   #update(version: Version): void {
     const name = `${version.namespace}/${version.key}`;
-    const [before, site] = [this.#open.get(name), this.#siteIfOpen(version)];
+    const before = this.#open.get(name);
+    const site = this.#siteIfOpen(version);
     if (before !== undefined) this.#counts.set(before, (this.#counts.get(before) ?? 0) - 1);
     if (site === undefined) return void this.#open.delete(name);
     this.#open.set(name, site);

@@ -72,7 +72,8 @@ export function isOpenOutcome(outcome: ConflictRecord['outcome']): boolean {
 }
 
 export function conflictRecords(): ValueCodec<ConflictRecord> {
-  const [reader, writer] = [new MsgpackReader(), new MsgpackWriter()];
+  const reader = new MsgpackReader();
+  const writer = new MsgpackWriter();
   return {
     contentType: 'application/msgpack',
     encode: (record) => writer.write(record),

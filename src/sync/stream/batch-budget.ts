@@ -40,7 +40,8 @@ export class BatchBudget {
   tryAdd(versions: readonly Version[]): boolean {
     const { maxBytes, maxKeys } = this.#limits;
     const keys = this.#keys + versions.length;
-    let [bytes, messageBytes] = [this.#bytes, this.#messageBytes];
+    let bytes = this.#bytes;
+    let messageBytes = this.#messageBytes;
     for (const version of versions) {
       bytes += (version.content?.length ?? 0) + version.key.length + WIRE_OVERHEAD_BYTES;
       messageBytes += messageBytesOf(version, roughBytesOf);

@@ -46,11 +46,13 @@ function hasReached(
 }
 
 export function classifyKey(here: KeyView, there: KeyView): KeyClassification {
-  const [own, theirs] = [here.version, there.version];
+  const own = here.version;
+  const theirs = there.version;
   if (own !== undefined && theirs !== undefined && isSameVersion(own, theirs)) return 'same';
   if (theirs !== undefined && !hasReached(here.progress, theirs)) return 'same';
   if (own !== undefined && !hasReached(there.progress, own)) return 'same';
-  const [isHere, isThere] = [own?.deleted === false, theirs?.deleted === false];
+  const isHere = own?.deleted === false;
+  const isThere = theirs?.deleted === false;
   if (isHere && isThere) return 'mismatch';
   if (isHere) return 'extra';
   return isThere ? 'missing' : 'same';
@@ -66,7 +68,8 @@ export function wasDeleted({ progress, version }: KeyView, other: Version): Dele
 }
 
 function isSameVersion(a: Version, b: Version): boolean {
-  const [one, other] = [a.stamp.dot, b.stamp.dot];
+  const one = a.stamp.dot;
+  const other = b.stamp.dot;
   const isSameWrite = one.site === other.site && one.revision === other.revision;
   return isSameWrite && a.checksum === b.checksum && a.deleted === b.deleted;
 }

@@ -69,7 +69,8 @@ export function isFromLostHistory(log: SiteLog, { key, namespace, stamp }: Versi
 function knowsLostWrites(log: SiteLog, { versionVector, historyHashes }: HashedVector): boolean {
   const revision = ownRevision(log, versionVector);
   if (revision > log.revision) return true;
-  const [own, reported] = [log.markAt(revision), historyHashes?.[log.site]];
+  const own = log.markAt(revision);
+  const reported = historyHashes?.[log.site];
   return revision > 0 && own !== undefined && reported !== undefined && own !== reported;
 }
 

@@ -81,7 +81,8 @@ class SmallTable {
 
   /** Returns the slot that holds the key of the entry at `at`, or the free slot for it. */
   #slotOf(entries: Int32Array, at: number): number {
-    const [words, mask] = [this.#words, this.#names.length - 1];
+    const words = this.#words;
+    const mask = this.#names.length - 1;
     const first = entries[at] ?? 0;
     const second = entries[at + 1];
     for (let slot = this.#firstSlotOf(first); ; slot = (slot + 1) & mask) {
@@ -116,7 +117,8 @@ class SmallTable {
   }
 
   #grow(): void {
-    const [words, names] = [this.#words, this.#names];
+    const words = this.#words;
+    const names = this.#names;
     this.#words = new Int32Array(2 * words.length);
     this.#names = new Array(2 * names.length).fill(undefined);
     for (const [slot, name] of names.entries()) {

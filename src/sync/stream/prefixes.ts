@@ -13,7 +13,8 @@ export function matcherOf(prefixes: readonly string[]): (key: string) => boolean
     if (last === undefined || !prefix.startsWith(last)) sorted.push(prefix);
   }
   return (key) => {
-    let [low, high] = [0, sorted.length];
+    let low = 0;
+    let high = sorted.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((sorted[middle] ?? '') <= key) low = middle + 1;

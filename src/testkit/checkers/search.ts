@@ -169,7 +169,8 @@ class OrderSearch<S, I, O> {
   #takeUnknown(index: number, node: number, state: S): boolean {
     this.#unknown.flip(index);
     if (this.#isNew(state)) {
-      const [before, lastBefore] = [this.#state, this.#last];
+      const before = this.#state;
+      const lastBefore = this.#last;
       this.#enter({ node, unknown: index, forced: false, before, lastBefore }, state);
       return true;
     }

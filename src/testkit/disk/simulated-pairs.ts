@@ -69,7 +69,8 @@ export class SimulatedPairs {
 
   /** The index of the first pair whose key is not below `key`. */
   #placeOf(key: Uint8Array): number {
-    let [low, high] = [0, this.#pairs.length];
+    let low = 0;
+    let high = this.#pairs.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (Buffer.compare((this.#pairs[middle] as Pair)[0], key) < 0) low = middle + 1;

@@ -208,7 +208,8 @@ export class World {
   #arrive(flight: Flight): void {
     this.flights = this.flights.filter((each) => each !== flight);
     const { entries, from, incarnation, message, to } = flight.letter;
-    const [sender, receiver] = [this.members[from], this.members[to]];
+    const sender = this.members[from];
+    const receiver = this.members[to];
     if (sender === undefined || receiver === undefined || !receiver.up) return;
     if (this.isLost(flight)) return;
     this.#step(receiver, { type: 'receive', from: sender.id, incarnation, message, entries });

@@ -22,7 +22,8 @@ export function conflictsOf(contents: readonly unknown[]): readonly Conflict<unk
   const copy = () => [...copyOf(contents), undefined];
   const first = stampOf('a@1', 1);
   const bases = copy().map((content, at) => versionOf(content, at, first));
-  const [sources, targets] = [copy(), copy()];
+  const sources = copy();
+  const targets = copy();
   const detector = new ConflictDetector({ forbids: () => true });
   return sources.flatMap((sent, from) =>
     targets.flatMap((kept, to) =>

@@ -78,9 +78,11 @@ async function keepsConflicts({ conflicts, make }: ResolverFixture): Promise<voi
 }
 
 async function isDeterministic({ conflicts, make }: ResolverFixture): Promise<void> {
-  const [one, other] = [make(), make()];
+  const one = make();
+  const other = make();
   if (!one.deterministic) return;
-  const [here, there] = [new Sandbox(1, 'here'), new Sandbox(2, 'there')];
+  const here = new Sandbox(1, 'here');
+  const there = new Sandbox(2, 'there');
   const answers = new Map<Conflict<unknown>, unknown>();
   await checkEach(conflicts(), (conflict) => {
     const answer = here.run(1e12, () => one.resolve(conflict));
@@ -103,7 +105,8 @@ async function isDeterministic({ conflicts, make }: ResolverFixture): Promise<vo
 
 async function decidesAlike({ conflicts, converges, make }: ResolverFixture): Promise<void> {
   if (!converges) return;
-  const [one, other] = [make(), make()];
+  const one = make();
+  const other = make();
   await checkEach(conflicts(), async (conflict) => {
     const here = outcomeOf(await decide(one, conflict), conflict);
     const there = outcomeOf(await decide(other, turned(conflict)), turned(conflict));

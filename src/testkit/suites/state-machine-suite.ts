@@ -66,9 +66,11 @@ const cases: readonly (readonly [string, (trial: MachineFixture) => Promise<void
 ];
 
 async function isDeterministic({ last, start }: MachineFixture): Promise<void> {
-  const [one, other] = [await start(), await start()];
+  const one = await start();
+  const other = await start();
   for (let index = 1; index <= last; index++) {
-    const [results, others] = [await one.applyTo(index), await other.applyTo(index)];
+    const results = await one.applyTo(index);
+    const others = await other.applyTo(index);
     expectEqual(others, results, `two machines give different results at index ${index}`);
     expectSame(await other.state(), await one.state(), `two machines at index ${index}`);
   }
@@ -82,7 +84,8 @@ async function keepsCommands({ last, samples, start }: MachineFixture): Promise<
   if (many.machine.applyBatch !== undefined) await many.applyBatchesTo(last, last);
   for (const { given } of [one, many]) {
     for (const [at, command] of given.entries()) {
-      const [now, before] = [codec.encode(command), codec.encode(samples.commands[at])];
+      const now = codec.encode(command);
+      const before = codec.encode(samples.commands[at]);
       expectBytes(now, before, `the machine has changed the command it was given at ${at + 1}`);
     }
   }
@@ -102,7 +105,8 @@ async function dividesAnyhow({ last, start }: MachineFixture): Promise<void> {
 }
 
 async function isUnmovedByQuestions({ last, start }: MachineFixture): Promise<void> {
-  const [quiet, asked] = [await start(), await start()];
+  const quiet = await start();
+  const asked = await start();
   for (let index = 0; index <= last; index++) {
     const results = await quiet.applyTo(index);
     expectEqual(await asked.applyTo(index), results, 'earlier queries have changed a result');
@@ -115,7 +119,8 @@ async function isUnmovedByQuestions({ last, start }: MachineFixture): Promise<vo
 
 async function answersRefused({ last, samples, start }: MachineFixture): Promise<void> {
   for (const index of [0, last]) {
-    const [one, other] = [await start(), await start()];
+    const one = await start();
+    const other = await start();
     await one.applyTo(index);
     await other.applyTo(index);
     const state = await one.state();
@@ -150,7 +155,8 @@ async function takesAnyPieces({ last, start }: MachineFixture): Promise<void> {
   for (const index of [0, last]) {
     const first = await start();
     await first.applyTo(index);
-    const [state, snapshot] = [await first.state(), await readSource(await first.snapshot())];
+    const state = await first.state();
+    const snapshot = await readSource(await first.snapshot());
     for (const size of [1, 2, 7, 100]) {
       const next = await restored(await start(), snapshot, first, size);
       expectSame(await next.state(), state, `restored from chunks of ${size} bytes`);
@@ -174,7 +180,8 @@ async function keepsPieces({ last, start }: MachineFixture): Promise<void> {
 
 async function replacesAll({ last, start }: MachineFixture): Promise<void> {
   for (const index of [0, last >> 1]) {
-    const [first, used] = [await start(), await start()];
+    const first = await start();
+    const used = await start();
     await first.applyTo(index);
     await used.applyTo(last);
     await restored(used, await first.snapshot(), first);
@@ -192,7 +199,8 @@ async function isReadLate({ last, start }: MachineFixture): Promise<void> {
   })[] = [];
   for (let index = 0; index <= last; index++) {
     await first.applyTo(index);
-    const [state, source] = [await first.state(), await first.snapshot()];
+    const state = await first.state();
+    const source = await first.snapshot();
     taken.push({ index, timeMs: first.timeMs, source, state });
   }
   for (const { source, state, ...place } of taken) {
@@ -243,12 +251,14 @@ async function takeParts(
   step: number,
 ): Promise<readonly TakenPart[]> {
   // Observing a state may take a snapshot, after which a machine forgets its changes.
-  const [writer, observed] = [await start(), await start()];
+  const writer = await start();
+  const observed = await start();
   const parts: TakenPart[] = [];
   const take = async () => {
     const previous = parts.length % 6 === 0 ? undefined : parts.at(-1);
     const changes = previous && (await writer.changesSince(previous.index));
-    const [source, state] = [changes ?? (await writer.snapshot()), await observed.state()];
+    const source = changes ?? (await writer.snapshot());
+    const state = await observed.state();
     const { index, timeMs } = writer;
     parts.push({ index, timeMs, source, state, isChanges: changes !== undefined });
     return state;

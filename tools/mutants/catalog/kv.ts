@@ -40,7 +40,7 @@ export const KV: readonly Mutant[] = [
     name: 'leases-not-in-the-snapshot',
     bug: 'a member that starts from a snapshot knows no lease, and keeps keys that others delete',
     source: 'etcd#12651',
-    edits: [{ file: SNAPSHOT, find: '[state.leases.all(), ', replace: '[[], ' }],
+    edits: [{ file: SNAPSHOT, find: 'leases = state.leases.all()', replace: 'leases = []' }],
   },
   {
     name: 'lease-ends-a-key-that-left-it',

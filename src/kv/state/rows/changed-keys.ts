@@ -2,7 +2,8 @@
 // `prune`, `forget` and `compact` remove versions without a revision.
 
 /** The names of removed keys may take this share of the bytes of all rows, and a little more. */
-const [MAX_REMOVED_SHARE, MIN_REMOVED_BYTES] = [1 / 16, 64 * 1024];
+const MAX_REMOVED_SHARE = 1 / 16;
+const MIN_REMOVED_BYTES = 64 * 1024;
 /** The names are on the heap, which may be much smaller than the rows, and no quota counts them. */
 const MAX_REMOVED_BYTES = 16 * 1024 * 1024;
 /** What a string takes besides its characters. */

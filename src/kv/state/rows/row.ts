@@ -24,7 +24,8 @@ const [REVISION, NUMBER, DOT, PARENT] = [12, 18, 24, 30];
 /** i32: `createdAt`, as its distance from the hybrid time. */
 const CREATED = 36;
 /** Eight bytes each, big-endian, so that they are in the order of their hex digits. */
-const [TIME, CHECKSUM] = [40, 48];
+const TIME = 40;
+const CHECKSUM = 48;
 
 /** The name is not ASCII. */
 const IS_WIDE = 0x2000;

@@ -72,7 +72,8 @@ export function entryEnd(bytes: Buffer, start: number): number {
 }
 
 export function keyEnd(bytes: Buffer, start: number): number {
-  let [at, length] = [start + LENGTH_BYTES + 1, 0];
+  let at = start + LENGTH_BYTES + 1;
+  let length = 0;
   for (let shift = 0; ; shift += 7) {
     const byte = bytes[at++] ?? 0;
     length |= (byte & 0x7f) << shift;

@@ -84,7 +84,8 @@ export class EntryStore {
     const place = this.find(source, start, hash);
     if (place === undefined) return this.#append(source, start, hash);
     const { page, slot } = place;
-    const [before, after] = [this.#before(place), this.#placeAt(place.at, slot + 1)];
+    const before = this.#before(place);
+    const after = this.#placeAt(place.at, slot + 1);
     this.#unlink(before, place, after);
     this.#account(page, -1);
     try {
@@ -104,7 +105,8 @@ export class EntryStore {
     if (place === undefined) return false;
     const { page, slot } = place;
     const sequence = page.sequenceAt(slot);
-    const [before, after] = [this.#before(place), this.#placeAt(place.at, slot + 1)];
+    const before = this.#before(place);
+    const after = this.#placeAt(place.at, slot + 1);
     this.#unlink(before, place, after);
     this.#link(1, before, after);
     this.#index.remove(hash, sequence);
@@ -125,7 +127,11 @@ export class EntryStore {
     this.pages = [];
     this.base = undefined;
     this.#index = new SequenceIndex();
-    [this.size, this.#liveBytes, this.#pageBytes, this.#low, this.#high] = [0, 0, 0, 0, 0];
+    this.size = 0;
+    this.#liveBytes = 0;
+    this.#pageBytes = 0;
+    this.#low = 0;
+    this.#high = 0;
   }
 
   /** Changes are tracked from now on. */

@@ -41,7 +41,8 @@ export class PageLoan {
   /** Gives the entries to `copy`, in order and in runs, and then gives the buffer back. */
   read(isChangesOnly: boolean, copy: (entries: Uint8Array) => void): void {
     const { bytes } = this.#buffer;
-    let [from, to] = [0, 0];
+    let from = 0;
+    let to = 0;
     for (let slot = 0; slot < this.#count; slot++) {
       const word = this.#slots.readUInt32LE(this.#slots.length - SLOT_BYTES * (slot + 1) + 8);
       if (isChangesOnly && word < CHANGED) continue;
@@ -127,7 +128,8 @@ export class Page {
 
   replace(slot: number, source: Buffer, start: number): void {
     this.#beforeChange();
-    const [length, before] = [entryEnd(source, start) - start, this.lengthOf(slot)];
+    const length = entryEnd(source, start) - start;
+    const before = this.lengthOf(slot);
     const needed = this.liveBytes + length - before;
     const isInPlace = length <= before && this.#buffer.readers === 0;
     if (!isInPlace && this.#free < length) this.#compact(withRoom(needed), slot);
@@ -200,7 +202,8 @@ export class Page {
       this.#slots = new DataView(this.bytes.buffer);
       old.copy(this.bytes, this.#placeOf(this.count - 1), old.length - SLOT_BYTES * this.count);
     }
-    let [from, to] = [0, 0];
+    let from = 0;
+    let to = 0;
     this.#end = 0;
     for (let slot = 0; slot < this.count; slot++) {
       if (slot === dropped) continue;

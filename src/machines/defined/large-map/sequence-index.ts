@@ -9,8 +9,12 @@ import { keyEnd } from './entry-codec.ts';
 const SEED = /* @__PURE__ */ randomInt(2 ** 31);
 /** A cell is the hash, and the sequence number in two words. The hash 0 marks an empty cell. */
 const CELL = 3;
-const [MIN_CELLS, SHARDS, MAX_UNSHARDED] = [5, 256, 8192];
-const [FULLEST, AFTER_RESIZE, EMPTIEST] = [0.8, 0.55, 0.2];
+const MIN_CELLS = 5;
+const SHARDS = 256;
+const MAX_UNSHARDED = 8192;
+const FULLEST = 0.8;
+const AFTER_RESIZE = 0.55;
+const EMPTIEST = 0.2;
 
 export function hashOfKey(bytes: Buffer, start: number): number {
   let hash = SEED;

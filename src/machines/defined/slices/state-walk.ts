@@ -49,7 +49,8 @@ const FAST_FIELDS = 16;
  */
 const MANY_KEYS = 100_000;
 /** V8's `kMaxGap` and `kMaxUncheckedFastElementsLength`. */
-const [MAX_GAP, MAX_SLOTS] = [1024, 5000];
+const MAX_GAP = 1024;
+const MAX_SLOTS = 5000;
 
 /** An object whose contents are being written. */
 interface OpenObject {

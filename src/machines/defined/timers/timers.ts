@@ -79,7 +79,8 @@ export class PendingTimers {
 
   /** The timers as they are now. Each block is encoded when it is read. */
   view(): Iterable<Uint8Array> {
-    const [lastId, timers] = [this.#lastId, this.#heap.slice()];
+    const lastId = this.#lastId;
+    const timers = this.#heap.slice();
     return { [Symbol.iterator]: () => blocksOf(lastId, timers) };
   }
 

@@ -66,7 +66,8 @@ function createPoints(count: number): Points {
 
 /** A radix sort: it takes linear time, and is stable. */
 function sortPoints(points: Points): Points {
-  let [from, to] = [points, createPoints(points.positions.length)];
+  let from = points;
+  let to = createPoints(points.positions.length);
   for (let shift = 0; shift < 32 - POSITION_SHIFT; shift += DIGIT_BITS) {
     sortByDigit(from, to, shift);
     [from, to] = [to, from];
@@ -130,7 +131,8 @@ export function findOnRing(
 }
 
 function firstFrom(positions: Uint32Array, position: number): number {
-  let [low, high] = [0, positions.length];
+  let low = 0;
+  let high = positions.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((positions[middle] ?? 0) < position) low = middle + 1;

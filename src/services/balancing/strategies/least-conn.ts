@@ -55,7 +55,8 @@ export function chooseOfTwo(table: AliasTable, items: readonly WeightedLoad[], p
   const first = draw(table, nextFloat(prng));
   if (count === 1) return first;
   const second = (first + 1 + Math.floor(nextFloat(prng) * (count - 1))) % count;
-  const [one, two] = [items[first], items[second]];
+  const one = items[first];
+  const two = items[second];
   if (one === undefined || two === undefined) return first;
   return (two.active + 1) * one.weight <= one.active * two.weight ? second : first;
 }

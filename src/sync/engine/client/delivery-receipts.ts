@@ -58,7 +58,8 @@ export class DeliveryReceipts {
   /** Answers the open request if the peer is far enough. The next call repeats a failed write. */
   answer(): void {
     const { hasDelivered, peer, site } = this.#parts;
-    const [request, receipt] = [this.#read('receipt-request'), this.#read('receipt')];
+    const request = this.#read('receipt-request');
+    const receipt = this.#read('receipt');
     if (request.writtenAt <= Math.max(receipt.writtenAt, this.#answered)) return;
     if (!hasDelivered(request.revision)) return;
     // The furthest revision also serves the calls that have not asked yet.

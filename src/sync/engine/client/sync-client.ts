@@ -165,7 +165,8 @@ export class SyncClient {
    * Returns true if the peer's checkpoint has advanced in the meantime, or the push was cancelled.
    */
   async #waitForNextPull(signal: AbortSignal): Promise<boolean> {
-    const [peer, { clock }] = [this.#peer, this.#site];
+    const peer = this.#peer;
+    const { clock } = this.#site;
     const before = peer.header?.checkpoint;
     while (peer.waiting === 0 && clock.now() < peer.polledMs + NEXT_POLL_MS) {
       await pause(clock, POLL_MS, signal);

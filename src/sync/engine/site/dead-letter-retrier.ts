@@ -32,7 +32,8 @@ export class DeadLetterRetrier {
 
   async retryDue(): Promise<void> {
     const { metadata, clock, machine } = this.#site;
-    const [{ additions }, version] = [metadata.deadLetters, machine.versionInForce];
+    const { additions } = metadata.deadLetters;
+    const version = machine.versionInForce;
     const idle = this.#idle;
     if (version !== idle.version) this.#retries.clear();
     else if (additions === idle.additions && clock.wallMs() < idle.untilMs) return;

@@ -10,10 +10,14 @@ const MAX_DEPTH = 1010;
 const PART_BYTES = 96;
 const ITEM_BYTES = 64;
 
-const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const COMMA = 0x2c;
+const COLON = 0x3a;
 /** Setting this bit turns a square bracket into the matching brace. */
 const BRACE_BIT = 0x20;
-const [OPEN, CLOSE] = [0x7b, 0x7d];
+const OPEN = 0x7b;
+const CLOSE = 0x7d;
 
 /** Returns undefined if the bytes are not JSON. Throws ERR_FRAME if they are nested too deeply. */
 export function parseJson(bytes: Uint8Array, charge: ChargeMemory): unknown {

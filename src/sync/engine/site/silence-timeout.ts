@@ -35,7 +35,8 @@ export class SilenceTimeout {
 
   recordRequest(): void {
     const { peer, site } = this.#parts;
-    const [lastMs, nowMs] = [this.#lastRequestMs, site.clock.now()];
+    const lastMs = this.#lastRequestMs;
+    const nowMs = site.clock.now();
     // For a peer that uses long polling, a gap is an outage and not its polling interval.
     const isInterval = lastMs !== undefined && lastMs - peer.longPolledMs > POLLING_MS;
     this.#intervalMs = isInterval ? Math.max(this.#intervalMs, nowMs - lastMs) : 0;

@@ -76,7 +76,8 @@ export class LogTimeJudge {
       this.#beginnings.set(member, { term: state.term, timeMs, localMs });
       return true;
     }
-    const [passedMs, loggedMs] = [localMs - begun.localMs, timeMs - begun.timeMs];
+    const passedMs = localMs - begun.localMs;
+    const loggedMs = timeMs - begun.timeMs;
     assert(
       Math.abs(loggedMs - passedMs) <= passedMs * MAX_CORRECTION + 2,
       `${id} has counted ${passedMs} ms since it leads, and its entries ${loggedMs} ms`,

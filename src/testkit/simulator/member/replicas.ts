@@ -163,7 +163,8 @@ export class Replicas<C, R, M> {
     const first = known.get(index);
     if (first === undefined) known.set(index, { at, value });
     else if (!isDeepStrictEqual(first.value, value)) {
-      const [one, other] = [this.#names[first.at], this.#names[at]];
+      const one = this.#names[first.at];
+      const other = this.#names[at];
       throw new MachineViolation(
         `the machines differ in the ${what} at index ${index}: ` +
           `${show(first.value)} on ${one}, ${show(value)} on ${other}`,
