@@ -19,6 +19,17 @@ export function decodeText(content: string | Uint8Array, heap: HeapGuard): strin
   throw new LineError(lastLine(text.slice(0, at)), `this is not UTF-8 or UTF-16 text; ${ADVICE}`);
 }
 
+/**
+ * Java reads a `.properties` file as ISO 8859-1 if it is not UTF-8. Returns undefined for UTF-8,
+ * and for what has a byte order mark or may be UTF-16.
+ */
+export function decodeLatin1(content: string | Uint8Array, heap: HeapGuard): string | undefined {
+  if (typeof content === 'string' || isUtf8(content)) return undefined;
+  heap.reserve(content.length);
+  const text = Buffer.from(content).toString('latin1');
+  return /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)|\0/.test(text) ? undefined : text;
+}
+
 /** Without a byte order mark, the zero byte of the first character reveals UTF-16. */
 function decodeBytes(bytes: Buffer): string {
   const [first, second] = bytes;

@@ -30,16 +30,17 @@ export interface FileEntry {
 }
 
 export const JSON_TYPE = 'application/json';
-const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
+export const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
 
 export function entriesOf(
   root: Tree,
   prefix: string,
   heap: HeapGuard,
-): ReadonlyMap<string, FileEntry> {
+  firstLine = 1,
+): Map<string, FileEntry> {
   if (root.kind !== 'map') {
     const found = root.kind === 'list' ? 'a list' : 'a single value';
-    throw new LineError(1, `the file must have names with values, but it has ${found}`);
+    throw new LineError(firstLine, `the file must have names with values, but it has ${found}`);
   }
   const entries = new Map<string, FileEntry>();
   let length = 0;
@@ -152,7 +153,19 @@ function withSortedFields(_name: string, value: unknown): unknown {
   return new Proxy(value, { ownKeys: (target) => Object.keys(target).sort() });
 }
 
-function fitsDepth(value: unknown, depth: number): boolean {
+export function fitsDepth(value: unknown, depth: number): boolean {
   if (typeof value !== 'object' || value === null) return true;
   return depth > 0 && Object.values(value).every((inner) => fitsDepth(inner, depth - 1));
+}
+
+/** The string in a result of `fileValueOf`, where one with unusual escapes comes as its text. */
+export function stringIn(value: JsonValue): string | undefined {
+  if (typeof value === 'string') return value;
+  const { $text, $type } = Object(value) as { $text?: string; $type?: string };
+  if ($type !== JSON_TYPE || $text?.trimStart().startsWith('"') !== true) return undefined;
+  try {
+    return JSON.parse($text) as string;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,15 +1,16 @@
 // Writes the keys of a namespace as the text of a configuration file.
 import { isAscii } from 'node:buffer';
-import { printable } from '../errors.ts';
-import { FUNCTION } from '../lib/check-arguments.ts';
+import { BOOLEAN, FUNCTION } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
-import type { ConfigFormat } from './formats/format.ts';
+import type { ConfigFormat, FileSyntax, Warn } from './formats/format.ts';
 import { HeapGuard } from './heap-guard.ts';
+import { printNested } from './nested.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
-import { MAX_FILE_BYTES, quoted } from './tree.ts';
+import { MAX_FILE_BYTES } from './tree.ts';
+import { Warnings } from './warnings.ts';
 
 /** The options of `exportKeys`. */
 export interface ExportOptions extends ConfigKeys {
@@ -17,7 +18,9 @@ export interface ExportOptions extends ConfigKeys {
   readonly file?: string | undefined;
   /** Default: by the extension of `file`, or `json` without one. */
   readonly format?: ConfigFormat | undefined;
-  /** Is told of keys that a shell cannot read from a `.env` file. Default: a process warning. */
+  /** True: writes `db.port` as `port` inside `db`, in JSON or YAML. Default false. */
+  readonly nested?: boolean | undefined;
+  /** Is told of keys that a reader of the file may misread. Default: a process warning. */
   readonly onWarning?: ((message: string) => void) | undefined;
 }
 
@@ -43,19 +46,15 @@ export async function exportKeys(options: ExportOptions): Promise<string> {
  * @internal
  */
 export async function exportPieces(options: ExportOptions): Promise<readonly Buffer[]> {
-  checkConfigOptions('exportKeys', options, { onWarning: FUNCTION });
-  const { file, namespace, onWarning = warnProcess } = options;
+  checkConfigOptions('exportKeys', options, { nested: BOOLEAN, onWarning: FUNCTION });
+  const { file, namespace, onWarning } = options;
   const syntax = await loadSyntax(options.format ?? (file === undefined ? 'json' : formatOf(file)));
   const { between, empty, end, start } = syntax.FRAME;
-  const troubles = new Map<string, { readonly first: string; readonly count: number }>();
-  const warn = (trouble: string, key: string): void => {
-    const { count = 0, first = key } = troubles.get(trouble) ?? {};
-    troubles.set(trouble, { first, count: count + 1 });
-  };
+  const warnings = new Warnings();
   const pieces: Buffer[] = [];
   let bytes = end.length;
-  for await (const values of groupsOf(options)) {
-    const piece = Buffer.from((pieces.length === 0 ? start : between) + syntax.print(values, warn));
+  for await (const text of textsOf(options, syntax, warnings.add)) {
+    const piece = Buffer.from((pieces.length === 0 ? start : between) + text);
     bytes += piece.length;
     if (bytes > MAX_FILE_BYTES) {
       throw invalidArgument(
@@ -64,12 +63,20 @@ export async function exportPieces(options: ExportOptions): Promise<readonly Buf
     }
     pieces.push(piece);
   }
-  for (const [trouble, { count, first }] of troubles) {
-    onWarning(
-      printable(`${trouble}: ${quoted(first)}${count > 1 ? ` and ${count - 1} more` : ''}`),
-    );
-  }
+  warnings.report(onWarning);
   return [...pieces, Buffer.from(pieces.length === 0 ? empty : end)];
+}
+
+async function* textsOf(
+  options: ExportOptions,
+  syntax: FileSyntax,
+  warn: Warn,
+): AsyncGenerator<string> {
+  if (options.nested !== true) {
+    for await (const values of groupsOf(options)) yield syntax.print(values, warn);
+  } else if (syntax.NESTING === undefined) {
+    throw invalidArgument('nested (--nested) is only for JSON and YAML files');
+  } else yield* printNested(groupsOf(options), syntax.NESTING, syntax.FRAME.between);
 }
 
 async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<string, JsonValue>> {
@@ -86,8 +93,4 @@ async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<str
     bytes = 0;
   }
   if (values.size > 0) yield values;
-}
-
-function warnProcess(message: string): void {
-  process.emitWarning(message, { type: 'CoxswainWarning' });
 }

@@ -10,6 +10,7 @@ import {
   type ConfigSource,
   type ContentWrite,
   type FileWrites,
+  PARSING_RULES,
   readWrites,
 } from './read-writes.ts';
 import { isSameJson } from './same-json.ts';
@@ -72,6 +73,7 @@ const RULES: Rules = {
       ArrayBuffer.isView(value) ||
       Symbol.asyncIterator in Object(value),
   },
+  ...PARSING_RULES,
   overwrite: BOOLEAN,
   dryRun: BOOLEAN,
   by: TEXT,
@@ -80,7 +82,7 @@ const RULES: Rules = {
 };
 
 /**
- * Writes the values of a JSON, YAML or `.env` file as keys. Nested names are joined with dots. It
+ * Writes the values of a configuration file as keys. Nested names are joined with dots. It
  * never deletes a key. Up to 1,024 writes and about 1 MB are one transaction.
  *
  * - ERR_INVALID_OPTION: the file is unreadable, invalid, ambiguous, or too large for the heap.

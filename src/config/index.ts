@@ -1,5 +1,5 @@
 /**
- * Moves keys between a namespace and configuration files in JSON, YAML or the `.env` format.
+ * Moves keys between a namespace and configuration files (JSON, YAML, `.env`, `.properties`).
  * {@link importKeys} reads a file, and {@link exportKeys} writes one. Each parser is loaded when
  * its format is first used.
  *

@@ -1,14 +1,16 @@
 // Reads a whole file into writes, and validates each before any is sent.
 import { createReadStream } from 'node:fs';
 import { checkCommand, type Write } from '../kv/index.ts';
+import { BOOLEAN, FUNCTION, type Rules, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
-import { decodeText } from './decode-text.ts';
-import { entriesOf } from './entries.ts';
+import { decodeLatin1, decodeText } from './decode-text.ts';
+import { mergedEntries } from './documents.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat } from './formats/format.ts';
 import type { HeapGuard } from './heap-guard.ts';
 import type { ConfigKeys } from './options.ts';
 import { LineError, MAX_FILE_BYTES, quoted } from './tree.ts';
+import { Warnings } from './warnings.ts';
 
 /** The file that `importKeys` reads. It needs `file`, or `content` and `format`. */
 export interface ConfigSource {
@@ -18,7 +20,30 @@ export interface ConfigSource {
   readonly content?: string | Uint8Array | AsyncIterable<Uint8Array> | undefined;
   /** Default: by the extension of `file`. */
   readonly format?: ConfigFormat | undefined;
+  /**
+   * Chooses among the documents of a YAML or `.properties` file: by Spring profiles, as in `'prod'`
+   * or `'prod,eu'`, or by numbers from 1, as in `2` or `'1,3'`. Default: all are merged, and a file
+   * with profiles is refused.
+   */
+  readonly document?: number | string | undefined;
+  /** True: keeps `$NAME` and `${NAME}` in a `.env` file as text. Default false: refuses them. */
+  readonly keepVariables?: boolean | undefined;
+  /**
+   * Is told if a `.properties` file sets a name twice, or is not UTF-8. Default: a process warning.
+   */
+  readonly onWarning?: ((message: string) => void) | undefined;
 }
+
+/** The rules for the options of `ConfigSource` that say how the file is parsed. */
+export const PARSING_RULES: Rules = {
+  document: {
+    accepted: "profiles or numbers from 1, as in 'prod,eu' or 2",
+    accepts: (value) =>
+      typeof value === 'string' ? /[^\s,]/.test(value) : wholeNumber(1).accepts(value),
+  },
+  keepVariables: BOOLEAN,
+  onWarning: FUNCTION,
+};
 
 export type ContentWrite = Write & { readonly content: Uint8Array };
 
@@ -33,26 +58,49 @@ export async function readWrites(
   options: ConfigSource & ConfigKeys,
   heap: HeapGuard,
 ): Promise<FileWrites> {
-  const { content, file, format, namespace, prefix = '' } = options;
-  if (file === undefined && (content === undefined || format === undefined)) {
+  const { content, document, file, keepVariables = false, namespace, prefix = '' } = options;
+  if (file === undefined && (content === undefined || options.format === undefined)) {
     throw invalidArgument("importKeys needs the option 'file', or both 'content' and 'format'");
   }
   const name = file ?? 'the content';
-  const syntax = await loadSyntax(format ?? formatOf(name));
+  const format = options.format ?? formatOf(name);
+  checkFormatHas(format, options);
+  const syntax = await loadSyntax(format);
   const whole = await readWhole(content ?? createReadStream(name), name);
+  const warnings = new Warnings();
+  const latin1 = format === 'properties' ? decodeLatin1(whole, heap) : undefined;
+  if (latin1 !== undefined) warnings.add(`${name} is not UTF-8, so it was read as ISO 8859-1`);
+  const parsing = { keepVariables, warn: warnings.add };
   try {
-    const entries = entriesOf(syntax.parse(decodeText(whole, heap), heap), prefix, heap);
-    const writes = [] as ContentWrite[];
+    const entries = mergedEntries(
+      syntax.parse(decodeText(latin1 ?? whole, heap), heap, parsing),
+      document,
+      prefix,
+      heap,
+    );
+    const writes: ContentWrite[] = [];
     const verbatim = new Set<string>();
     for (const [key, { isVerbatim, line, stored }] of entries) {
       heap.step();
       writes.push(checked({ namespace, key, ...stored }, line));
       if (isVerbatim) verbatim.add(key);
     }
+    warnings.report(options.onWarning);
     return { writes, verbatim };
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
-    throw invalidArgument(`${name}, line ${error.line}: ${error.message}`);
+    const place = error.line === undefined ? name : `${name}, line ${error.line}`;
+    throw invalidArgument(`${place}: ${error.message}`);
+  }
+}
+
+function checkFormatHas(format: ConfigFormat, { document, keepVariables }: ConfigSource): void {
+  if (document !== undefined && format !== 'yaml' && format !== 'properties') {
+    throw invalidArgument('document (--document) is only for YAML and .properties files');
+  }
+  if (keepVariables === true && format !== 'env') {
+    const why = 'other formats always keep variables as text';
+    throw invalidArgument(`keepVariables (--keep-variables) is only for .env files; ${why}`);
   }
 }
 
@@ -81,6 +129,9 @@ async function readWhole(
 }
 
 function checked(write: ContentWrite, line: number): ContentWrite {
+  if (/\p{Surrogate}/u.test(write.key)) {
+    throw new LineError(line, 'the key has an escape for half a surrogate pair');
+  }
   try {
     checkCommand({ type: 'write', writes: [write] });
     return write;

@@ -23,14 +23,21 @@ export interface TreeField {
   readonly tree: Tree;
 }
 
+/** YAML and `.properties` files may have several documents. */
+export interface FileDocument {
+  readonly line: number;
+  readonly tree: Tree;
+}
+
 export const MAX_DEPTH = 100;
 export const MAX_FILE_BYTES: number = 64 * 1024 * 1024;
 
 /** A fault in a file. `importKeys` adds the name of the file. Values may be secret: show none. */
 export class LineError extends Error {
-  readonly line: number;
+  /** Undefined if the fault concerns the whole file. */
+  readonly line: number | undefined;
 
-  constructor(line: number, message: string) {
+  constructor(line: number | undefined, message: string) {
     super(message);
     this.line = line;
   }

@@ -13,18 +13,23 @@ import { printableLines } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
 const FILE_FLAGS: Flags = {
-  format: { value: 'FORMAT', help: 'json, yaml or env; by default the extension decides' },
+  format: {
+    value: 'FORMAT',
+    help: 'json, yaml, env or properties; by default the extension decides',
+  },
   ...CONNECTION_FLAGS,
 };
 
 export const importFile: CliCommand = {
   takes: 'FILE',
-  summary: 'adds the keys of a JSON, YAML or .env file; - reads stdin',
+  summary: 'adds the keys of a JSON, YAML, .env or .properties file; - reads stdin',
   flags: {
     into: { value: 'NAMESPACE[/PREFIX]', help: 'where the keys go', isRequired: true },
     overwrite: { help: 'also replaces existing keys that have another value' },
     'dry-run': { help: 'shows what would change, and writes nothing' },
     reason: { value: 'TEXT', help: 'the reason, for the history' },
+    document: { value: 'WHICH', help: 'of several documents: Spring profiles, or numbers from 1' },
+    'keep-variables': { help: 'keeps $NAME in a .env file as text, with or without braces' },
     ...FILE_FLAGS,
   },
   async run(call) {
@@ -49,6 +54,9 @@ export const importFile: CliCommand = {
         file: isStdin ? 'stdin' : args[0],
         content: isStdin ? terminal.stdin() : undefined,
         format: call.text('format') as ConfigFormat | undefined,
+        document: call.text('document'),
+        keepVariables: call.has('keep-variables'),
+        onWarning: (message) => void terminal.complain(`warning: ${message}\n`),
         overwrite: call.has('overwrite'),
         dryRun,
         reason: call.text('reason'),
@@ -77,7 +85,11 @@ export const importFile: CliCommand = {
 export const exportFile: CliCommand = {
   takes: 'NAMESPACE[/PREFIX]',
   summary: 'prints keys as a file that import reads back; JSON by default',
-  flags: { to: { value: 'FILE', help: 'writes a new file instead' }, ...FILE_FLAGS },
+  flags: {
+    to: { value: 'FILE', help: 'writes a new file instead' },
+    nested: { help: 'splits names at their dots into nested maps' },
+    ...FILE_FLAGS,
+  },
   async run(call) {
     const { key: prefix, namespace } = call.prefix();
     const file = call.text('to');
@@ -89,7 +101,8 @@ export const exportFile: CliCommand = {
     const onWarning = (message: string) => void complain(`warning: ${message}\n`);
     // Nothing is printed before the last key is accepted, so a refusal leaves no partial file.
     const pieces = await withClient(call, (proposer) => {
-      return exportPieces({ proposer, namespace, prefix, file, format, onWarning });
+      const nested = call.has('nested');
+      return exportPieces({ proposer, namespace, prefix, file, format, nested, onWarning });
     });
     if (file === undefined) {
       for (const piece of pieces) await print(isInteractive ? printableLines(`${piece}`) : piece);

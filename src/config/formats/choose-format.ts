@@ -8,6 +8,7 @@ const LOADERS: Readonly<Record<ConfigFormat, () => Promise<FileSyntax>>> = {
   json: () => import('./json.ts'),
   yaml: () => import('./yaml.ts'),
   env: () => import('./env.ts'),
+  properties: () => import('./properties.ts'),
 };
 
 const EXTENSIONS: ReadonlyMap<string, ConfigFormat> = new Map([
@@ -16,10 +17,11 @@ const EXTENSIONS: ReadonlyMap<string, ConfigFormat> = new Map([
   ['yaml', 'yaml'],
   ['yml', 'yaml'],
   ['env', 'env'],
+  ['properties', 'properties'],
 ]);
 
 export const FORMAT: Rule = {
-  accepted: "'json', 'yaml' or 'env'",
+  accepted: "'json', 'yaml', 'env' or 'properties'",
   accepts: (value) => typeof value === 'string' && Object.hasOwn(LOADERS, value),
 };
 

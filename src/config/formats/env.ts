@@ -4,11 +4,11 @@
 import { parse as parseAssignment } from 'dotenv';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
-import { JSON_TYPE } from '../entries.ts';
+import { stringIn } from '../entries.ts';
 import { countOf, type HeapGuard } from '../heap-guard.ts';
-import { addField, emptyMap, LineError, quoted, type TreeMap } from '../tree.ts';
+import { addField, emptyMap, type FileDocument, LineError, quoted } from '../tree.ts';
 import { quoteValue, shellTrouble } from './env-quoting.ts';
-import type { FileFrame } from './format.ts';
+import type { FileFrame, ParseOptions, Warn } from './format.ts';
 
 export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '' };
 const LINE_BYTES = 40;
@@ -18,7 +18,7 @@ const BLANK_OR_COMMENT = /^\s*(#|$)/;
 const QUOTES: readonly string[] = ["'", '"', '`'];
 const USE_SINGLE_QUOTES = 'put the value in single quotes to keep it as it is';
 
-export function parse(text: string, heap: HeapGuard): TreeMap {
+export function parse(text: string, heap: HeapGuard, options: ParseOptions): FileDocument[] {
   heap.reserve(countOf('\n', text) * LINE_BYTES);
   const map = emptyMap();
   const lines = text.split('\n');
@@ -34,13 +34,13 @@ export function parse(text: string, heap: HeapGuard): TreeMap {
     const parts = isQuoted ? quotedLines(rest.trimStart(), lines, at) : [unquoted(rest, line)];
     at += parts.length - 1;
     const source = parts.join('\n');
-    checkUndisputed(source, line);
+    checkUndisputed(source, line, options);
     // A fixed name, because dotenv would lose `__proto__`.
     const { value = '' } = parseAssignment(`value=${source}`);
     heap.step();
     addField(map, name, { line, tree: { kind: 'leaf', value } });
   }
-  return map;
+  return [{ line: 1, tree: map }];
 }
 
 function unquoted(rest: string, line: number): string {
@@ -67,11 +67,12 @@ function quotedLines(start: string, lines: readonly string[], at: number): reado
   throw new LineError(at + 1, `the value has no closing ${quote}`);
 }
 
-function checkUndisputed(source: string, line: number): void {
+function checkUndisputed(source: string, line: number, { keepVariables }: ParseOptions): void {
   if (source.startsWith("'") || source.startsWith('`')) return;
-  if (/\$[{(A-Za-z_]/.test(source)) {
+  if (!keepVariables && /\$[{(A-Za-z_]/.test(source)) {
     const message = '$ may refer to a variable, and variables are not expanded';
-    throw new LineError(line, `${message}; ${USE_SINGLE_QUOTES}`);
+    const option = 'or set keepVariables (--keep-variables)';
+    throw new LineError(line, `${message}; ${USE_SINGLE_QUOTES}, ${option}`);
   }
   if (source.startsWith('"') && /\\[^nr]|^"[A-Za-z]:\\/.test(source)) {
     const message = 'a backslash in double quotes may be an escape or belong to the value';
@@ -79,10 +80,7 @@ function checkUndisputed(source: string, line: number): void {
   }
 }
 
-export function print(
-  values: ReadonlyMap<string, JsonValue>,
-  warn: (trouble: string, key: string) => void,
-): string {
+export function print(values: ReadonlyMap<string, JsonValue>, warn: Warn): string {
   const lines = [...values].map(([name, given]) => {
     const refuse = (why: string) =>
       invalidArgument(
@@ -98,16 +96,4 @@ export function print(
     return `${name}=${quoting.source}`;
   });
   return lines.join('\n');
-}
-
-/** A JSON string with unusual escapes comes as its text. */
-function stringIn(value: JsonValue): string | undefined {
-  if (typeof value === 'string') return value;
-  const { $text, $type } = Object(value) as { $text?: string; $type?: string };
-  if ($type !== JSON_TYPE || $text?.trimStart().startsWith('"') !== true) return undefined;
-  try {
-    return JSON.parse($text) as string;
-  } catch {
-    return undefined;
-  }
 }

@@ -7,19 +7,20 @@ import {
   checkDepth,
   emptyMap,
   exactNumber,
+  type FileDocument,
   LineError,
   type Tree,
   type TreeLeaf,
   type TreeList,
   type TreeMap,
 } from '../tree.ts';
-import type { FileFrame } from './format.ts';
+import type { FileFrame, Nesting } from './format.ts';
 
 export const FRAME: FileFrame = { start: '{\n', between: ',\n', end: '\n}\n', empty: '{}\n' };
 /** The parser builds a string from one piece for each escape. */
 const ESCAPE_BYTES = 64;
 
-export function parse(text: string, heap: HeapGuard): Tree {
+export function parse(text: string, heap: HeapGuard): FileDocument[] {
   heap.reserve(countOf('\\', text) * ESCAPE_BYTES);
   let root: Tree = emptyMap();
   let field = { name: '', line: 0 };
@@ -60,9 +61,15 @@ export function parse(text: string, heap: HeapGuard): Tree {
     },
     { allowEmptyContent: true, allowTrailingComma: true },
   );
-  return root;
+  return [{ line: 1, tree: root }];
 }
 
 export function print(values: ReadonlyMap<string, JsonValue>): string {
   return JSON.stringify(Object.fromEntries(values), undefined, 2).slice(2, -2);
 }
+
+export const NESTING: Nesting = {
+  field: (name, value) => print(new Map([[name, value]])),
+  open: (name) => `  ${JSON.stringify(name)}: {`,
+  close: '  }',
+};

@@ -24,6 +24,7 @@ import {
   checkDepth,
   emptyMap,
   exactNumber,
+  type FileDocument,
   LineError,
   MAX_FILE_BYTES,
   quoted,
@@ -31,7 +32,7 @@ import {
   type TreeLeaf,
   type TreeMap,
 } from '../tree.ts';
-import type { FileFrame } from './format.ts';
+import type { FileFrame, Nesting } from './format.ts';
 
 export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '{}\n' };
 const KNOWN_TAG = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq))$/;
@@ -49,7 +50,7 @@ const NODE_BYTES = 16;
 const TOKEN_BYTES = 60;
 const PIECE_BYTES = 32;
 
-export function parse(text: string, heap: HeapGuard): Tree {
+export function parse(text: string, heap: HeapGuard): FileDocument[] {
   const lineCounter = new LineCounter();
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
   const { documents, error } = compose(tokensOf(text, lineCounter, heap));
@@ -59,14 +60,8 @@ export function parse(text: string, heap: HeapGuard): Tree {
     const hint = text.slice(start, end).includes('\u00a0') ? `; ${NO_BREAK_SPACE}` : '';
     throw new LineError(line, `invalid YAML: ${error.message}${hint}`);
   }
-  const [document, second] = documents.filter((one) => !isEmpty(one));
-  if (second !== undefined) {
-    const message = 'a second YAML document begins; put each into a file of its own';
-    throw new LineError(lineAt(second.range[0]), message);
-  }
-  if (document === undefined) return emptyMap();
-  const reader = new YamlReader(lineAt, document.directives.yaml.explicit === true, heap);
-  return reader.read(document.contents, 1);
+  const reader = new YamlReader(lineAt, heap);
+  return documents.flatMap((document) => (isEmpty(document) ? [] : reader.readDocument(document)));
 }
 
 /** Runs the parser one token at a time, and makes sure that there is room for the composer. */
@@ -129,6 +124,19 @@ export function print(values: ReadonlyMap<string, JsonValue>): string {
   }).slice(0, -1);
 }
 
+/** A quoted name that every version of YAML also reads as text without its quotes. */
+const PLAIN_NAME =
+  /((?:^|\n)[ -]*)"(?!(?:y|n|yes|no|on|off|true|false|null)")([a-z][\w.-]*)"(?=:)/gi;
+
+function printField(name: string, value: JsonValue): string {
+  return print(new Map([[name, value]])).replace(PLAIN_NAME, '$1$2');
+}
+
+export const NESTING: Nesting = {
+  field: printField,
+  open: (name) => printField(name, {}).slice(0, -' {}'.length),
+};
+
 interface Anchored {
   readonly tree: Tree;
   readonly bytes: number;
@@ -137,18 +145,24 @@ interface Anchored {
 
 class YamlReader {
   readonly #lineAt: (offset: number) => number;
-  readonly #hasVersion: boolean;
   readonly #heap: HeapGuard;
   readonly #anchors = new Map<string, Anchored>();
   /** The size so far with all aliases expanded. A few lines of them can stand for gigabytes. */
   #bytes = 0;
   #aliasBytes = 0;
   #deepest = 0;
+  #hasVersion = false;
 
-  constructor(lineAt: (offset: number) => number, hasVersion: boolean, heap: HeapGuard) {
+  constructor(lineAt: (offset: number) => number, heap: HeapGuard) {
     this.#heap = heap;
     this.#lineAt = lineAt;
-    this.#hasVersion = hasVersion;
+  }
+
+  /** Anchors end with their document, while the limit on aliases is for the whole file. */
+  readDocument({ contents, directives, range }: Document.Parsed): FileDocument {
+    this.#hasVersion = directives.yaml.explicit === true;
+    this.#anchors.clear();
+    return { line: this.#lineAt((contents?.range ?? range)[0]), tree: this.read(contents, 1) };
   }
 
   read(node: ParsedNode | null, depth: number): Tree {

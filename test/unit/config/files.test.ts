@@ -136,7 +136,7 @@ describe('an import', () => {
     ]),
     ['yaml', 'a: 1\nsha: 1234e56', /line 2: the value may be a hash/],
     ['yaml', 'a: 1\n]\n]', /line 2: invalid YAML/],
-    ['yaml', 'a: 1\n---\nb: 2', /line 2: a second YAML document/],
+    ['yaml', 'a: 1\n---\n- b', /line 3: the file must have names with values/],
     ['yaml', 'a: !secret db', /line 1: the tag is not supported/],
     ['yaml', 'a: &a [*a]', /line 1: no value with this anchor/],
     ['yaml', 'a:\n\tb: 1', /line 2: invalid YAML/],

@@ -1,0 +1,111 @@
+// The `.properties` format, as `java.util.Properties.load` reads it. Java takes `#---` for a
+// comment, while Spring begins another document there. The two agree unless a document names a
+// profile, because a later document overrides an earlier one just as a later line does.
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { JsonValue } from '../../versions/index.ts';
+import { stringIn } from '../entries.ts';
+import { countOf, type HeapGuard } from '../heap-guard.ts';
+import { emptyMap, type FileDocument, LineError, quoted, type TreeMap } from '../tree.ts';
+import type { FileFrame, ParseOptions, Warn } from './format.ts';
+
+export const FRAME: FileFrame = { start: '', between: '\n', end: '\n', empty: '' };
+const LINE_BYTES = 40;
+/** What `replace` takes for each match while it works. */
+const ESCAPE_BYTES = 64;
+/** Java knows no other white space, so a no-break space belongs to the name or the value. */
+const INDENT = /^[ \t\f]+/;
+const SEPARATOR = /^[ \t\f]*[=:]?[ \t\f]*/;
+const DOCUMENT_MARK = /^[#!]---[ \t\f]*$/;
+const CONTROLS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
+const LETTERS = new Map(Object.entries(CONTROLS).map(([letter, control]) => [control, letter]));
+
+export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): FileDocument[] {
+  heap.reserve(countOf('\n', text) * LINE_BYTES + countOf('\\', text) * ESCAPE_BYTES);
+  const documents: FileDocument[] = [];
+  let map: TreeMap | undefined;
+  for (const { line, source } of logicalLines(text.split('\n'))) {
+    if (source === undefined) {
+      map = undefined;
+      continue;
+    }
+    if (map === undefined) {
+      map = emptyMap();
+      documents.push({ line, tree: map });
+    }
+    const end = endOfName(source);
+    const name = unescaped(source.slice(0, end), line);
+    const value = unescaped(source.slice(end).replace(SEPARATOR, ''), line);
+    const earlier = map.fields.get(name)?.tree;
+    if (earlier?.kind === 'leaf' && earlier.value !== value) {
+      warn('a name is set again, and the last value counts', name);
+    }
+    heap.step();
+    map.fields.set(name, { line, tree: { kind: 'leaf', value } });
+  }
+  return documents;
+}
+
+/** Joins continued lines, and skips comments. The mark between documents has no `source`. */
+function* logicalLines(lines: readonly string[]): Generator<{ line: number; source?: string }> {
+  let source = '';
+  let line = 0;
+  for (const [at, whole] of lines.entries()) {
+    const part = whole.replace(INDENT, '');
+    if (source === '') {
+      line = at + 1;
+      if (DOCUMENT_MARK.test(whole)) yield { line };
+      if (part === '' || part.startsWith('#') || part.startsWith('!')) continue;
+    }
+    const isContinued = endsInEscape(part);
+    source += isContinued ? part.slice(0, -1) : part;
+    if (isContinued) continue;
+    yield { line, source };
+    source = '';
+  }
+  if (source !== '') yield { line, source };
+}
+
+function endsInEscape(part: string): boolean {
+  let count = 0;
+  while (part[part.length - 1 - count] === '\\') count++;
+  return count % 2 === 1;
+}
+
+function endOfName(source: string): number {
+  let at = 0;
+  while (at < source.length && !'=: \t\f'.includes(source.charAt(at))) {
+    at += source[at] === '\\' ? 2 : 1;
+  }
+  return at;
+}
+
+function unescaped(source: string, line: number): string {
+  return source.replace(/\\(u[\da-fA-F]{4}|.)/gs, (_all, escaped: string) => {
+    if (escaped.length > 1) return String.fromCharCode(Number.parseInt(escaped.slice(1), 16));
+    if (escaped !== 'u') return CONTROLS[escaped] ?? escaped;
+    throw new LineError(line, '\\u needs four hexadecimal digits; write \\\\ for a backslash');
+  });
+}
+
+/** Writes only ASCII, which Java reads the same as ISO 8859-1 and as UTF-8. */
+export function print(values: ReadonlyMap<string, JsonValue>, warn: Warn): string {
+  const lines = [...values].map(([name, given]) => {
+    const isScalar = typeof given === 'number' || typeof given === 'boolean';
+    if (isScalar) warn('numbers and booleans become text in a .properties file', name);
+    const value = isScalar ? String(given) : stringIn(given);
+    if (value === undefined) {
+      const why = 'its value is not a JSON string, number or boolean. Export JSON or YAML';
+      throw invalidArgument(`a .properties file cannot hold the key ${quoted(name)}: ${why}`);
+    }
+    // An import refuses a file that begins with a Markdown fence.
+    const left = name.replace(/^[#!`]|[\\=: ]|[^ -~]/g, escapeOf);
+    return `${left}=${value.replace(/^ |\\|[^ -~]/g, escapeOf)}`;
+  });
+  return lines.join('\n');
+}
+
+function escapeOf(character: string): string {
+  if (/[ -~]/.test(character)) return `\\${character}`;
+  const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  return `\\${LETTERS.get(character) ?? `u${code}`}`;
+}

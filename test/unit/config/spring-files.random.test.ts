@@ -1,0 +1,236 @@
+// Java's .properties, several documents, variables in .env, and nested exports.
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { openCluster } from '../../../src/cluster/index.ts';
+import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';
+import { howMany } from '../../support/how-many.ts';
+
+const cluster = await openCluster({ data: ':memory:' });
+const { proposer } = cluster;
+afterAll(() => cluster.close());
+
+let count = 0;
+
+async function imported(content: string | Uint8Array, options: Partial<ImportOptions>) {
+  const namespace = `n${count++}`;
+  const warnings: string[] = [];
+  const onWarning = (message: string) => void warnings.push(message);
+  await importKeys({ proposer, namespace, content, onWarning, ...options });
+  const pairs = [];
+  for await (const { content, key } of cluster.keys(namespace).list()) pairs.push([key, content]);
+  return { keys: Object.fromEntries(pairs), namespace, warnings };
+}
+
+/** Returns a namespace with exactly these keys and values. */
+async function holding(pairs: readonly (readonly [string, unknown])[]) {
+  const marked = pairs.map(([key, $value]) => [key, { $value }]);
+  return imported(JSON.stringify(Object.fromEntries(marked)), { format: 'json' });
+}
+
+describe('a .properties file', () => {
+  const format = 'properties';
+
+  // Each result is that of java.util.Properties in OpenJDK 17.
+  it.each<[string, object]>([
+    ['a=1\nb:2\nc 3\n d\t = \f4\ne', { a: '1', b: '2', c: '3', d: '4', e: '' }],
+    ['a==1\nb = :2\nc  d = 3', { a: '=1', b: ':2', c: 'd = 3' }],
+    ['a="x" # y  \n  ! b=1\n#c=\\\nd=1', { a: '"x" # y  ', d: '1' }],
+    ['a=x, \\\r\n    y\\\n#z\nb=\\\\\nc=1\\', { a: 'x, y#z', b: '\\', c: '1' }],
+    ['a=1\\\n\nb=2\n\\\n#c=3', { a: '1', b: '2' }],
+    ['a\\ b\\=\\:=\\ \\t\\n\\q\\u00e9\\u00\\\n  E9', { 'a b=:': ' \t\nqéé' }],
+    [
+      'a=\\ud83d\\ude00\\\\u0041\n\u00a0b=\u2028\u00a0',
+      { a: '😀\\u0041', '\u00a0b': '\u2028\u00a0' },
+    ],
+    ['a=1\na.b=2\n$value=3\nl[0]=4', { a: '1', 'a.b': '2', $value: '3', 'l[0]': '4' }],
+    ['l[0]=1\nl[1]=2\n#---\nl[0]=3', { 'l[0]': '3', 'l[1]': '2' }],
+  ])('is read as Java reads it: %j', async (content, keys) => {
+    expect(await imported(content, { format })).toEqual(
+      expect.objectContaining({ keys, warnings: [] }),
+    );
+  });
+
+  it('keeps the last value of a name, with one warning that shows no value', async () => {
+    const { keys, warnings } = await imported('a=1\nb=1\nc=1\na=2\nb=2\nc=1', { format });
+    expect(keys).toEqual({ a: '2', b: '2', c: '1' });
+    expect(warnings).toEqual(["a name is set again, and the last value counts: 'a' and 1 more"]);
+  });
+
+  it.each([
+    ['utf8', '\ufeff', []],
+    ['utf16le', '\ufeff', []],
+    ['utf16le', '', []],
+    ['latin1', '', ['A.PROPERTIES is not UTF-8, so it was read as ISO 8859-1']],
+  ] as const)('may be saved as %s after %j', async (encoding, mark, warnings) => {
+    const content = Buffer.from(`${mark}city=Zürich\r\n`, encoding);
+    const result = await imported(content, { file: 'A.PROPERTIES' });
+    expect(result).toMatchObject({ keys: { city: 'Zürich' }, warnings });
+  });
+
+  it.each([
+    ['a=1\npath=C:\\users', /line 2: \\u needs four hexadecimal digits/],
+    ['a=1\n=2', /line 2: the key ''/],
+    ['a=1\n\\ud800=2', /line 2: the key/],
+  ])('is refused with the line: %j', async (content, message) => {
+    await expect(imported(content, { format })).rejects.toThrow(message);
+  });
+
+  it('is exported as ASCII that imports as the same keys', async () => {
+    const unit = fc.constantFrom(...'a =:#!\\u\t\n\r\f\0é😀`-');
+    const pair = fc.tuple(fc.string({ unit, minLength: 1 }), fc.string({ unit }));
+    const property = fc.asyncProperty(fc.array(pair), async (pairs) => {
+      const { keys, namespace } = await holding(pairs);
+      const text = await exportKeys({ proposer, namespace, format });
+      expect(text).toMatch(/^[ -~\n]*$/);
+      expect((await imported(text, { format })).keys).toEqual(keys);
+    });
+    await fc.assert(property, { numRuns: howMany(40, 2000) });
+  });
+
+  it('gets numbers as text with a warning, and no lists', async () => {
+    const { namespace } = await imported('a: 1\nb: true\nlist.c: [1]', { format: 'yaml' });
+    const warnings: string[] = [];
+    const options = {
+      proposer,
+      namespace,
+      format,
+      onWarning: (w: string) => warnings.push(w),
+    } as const;
+    await expect(exportKeys(options)).rejects.toThrow("cannot hold the key 'list.c'");
+    await cluster.keys(namespace).delete('list.c');
+    expect(await exportKeys(options)).toBe('a=1\nb=true\n');
+    expect(warnings).toEqual([expect.stringMatching(/become text .*'a' and 1 more/)]);
+  });
+});
+
+describe('a file with several documents', () => {
+  const format = 'yaml';
+  const SPRING = `# shop
+---
+db: { host: local, ports: [1, 2] }
+---
+---
+spring: { config: { activate: { on-profile: prod } } }
+db.host: prod
+db: { ports: [3] }
+---
+spring.profiles: [test, "prod & eu"]
+db.host: other
+`;
+
+  it('is merged key by key if no document names a profile', async () => {
+    const { keys } = await imported('a: { b: 1, c: [1, 2] }\n---\na.c: [3]\nd: 4', { format });
+    expect(keys).toEqual({ 'a.b': 1, 'a.c': [3], d: 4 });
+  });
+
+  it.each<[number | string, string, number[] | undefined]>([
+    ['default', 'local', [1, 2]],
+    ['prod', 'prod', [3]],
+    ['eu', 'local', [1, 2]],
+    ['eu, prod', 'other', [3]],
+    ['test', 'other', [1, 2]],
+    [3, 'other', undefined],
+    ['2,1', 'local', [1, 2]],
+  ])('gives the values for the choice %j', async (document, host, ports) => {
+    const { keys } = await imported(SPRING, { format, document });
+    expect(keys).toEqual({ 'db.host': host, 'db.ports': ports });
+  });
+
+  it.each<[Partial<ImportOptions>, RegExp]>([
+    [{}, /line 6: .*--document.*: 'default', 'prod', 'test', 'eu', or a number from 1 to 3$/],
+    [{ document: 'prd' }, /^the content: there is no profile 'prd'; accepted: 'default', 'prod'/],
+    [{ document: 4 }, /there is no document 4/],
+    [{ document: '0' }, /there is no document 0/],
+    [{ document: ' , ' }, /document is " , "; accepted/],
+    [{ document: 1, format: 'json' }, /only for YAML and .properties/],
+    [{ keepVariables: true }, /only for .env files/],
+  ])('is refused with %j, and the message says what to do', async (options, message) => {
+    await expect(imported(SPRING, { format, ...options })).rejects.toThrow(message);
+  });
+
+  const when = (expression: string) =>
+    `spring.profiles.group.all=a,inner\nspring.profiles.group.inner[0]=b\n#---\n` +
+    `spring.config.activate.on-profile=${expression}\nhit=1\n!---\nspring.profiles=a,b,c`;
+
+  it.each([
+    ['!a', 'b', true],
+    ['!a', 'a', false],
+    ['a & b', 'a', false],
+    ['a & b', 'all', true],
+    ['a | b | c', 'c', true],
+    ['!(a | b) & c', 'c', true],
+    ['!(a | b) & c', 'b,c', false],
+    ['default', 'a', false],
+  ])('evaluates the profiles %s for %s as %s', async (expression, document, isHit) => {
+    const { keys } = await imported(when(expression), { format: 'properties', document });
+    expect('hit' in keys).toBe(isHit);
+  });
+
+  it.each(['a & b | c', '(a', 'a)', 'a &', '!'])('refuses the expression %s', async (text) => {
+    await expect(imported(when(text), { format: 'properties', document: 'a' })).rejects.toThrow(
+      /line 4: the profile expression is malformed/,
+    );
+  });
+
+  it('lets a profile replace a list of properties as a whole', async () => {
+    const content = 'l[0]=1\nl[1].x=2\nm[0]=3\n#---\nspring.profiles=p\nl[0]=4';
+    const { keys } = await imported(content, { format: 'properties', document: 'p' });
+    expect(keys).toEqual({ 'l[0]': '4', 'm[0]': '3' });
+  });
+
+  it('does not guess the cloud platform, or share anchors between documents', async () => {
+    const content = 'a: 1\n---\nspring.config.activate.on-cloud-platform: kubernetes\na: 2';
+    await expect(imported(content, { format, document: 'default' })).rejects.toThrow('line 3');
+    expect((await imported(content, { format, document: '1,2' })).keys).toEqual({ a: 2 });
+    await expect(imported('a: &x 1\n---\nb: *x', { format })).rejects.toThrow('line 3');
+  });
+});
+
+it('a .env file keeps its variables as text only on request', async () => {
+  const values = { A: `\${B:-x}/y`, B: `$A \${C}`, C: '$(id)' };
+  const content = `A=${values.A}\nB="${values.B}" # note\nC=${values.C}`;
+  await expect(imported(content, { format: 'env' })).rejects.toThrow('--keep-variables');
+  expect((await imported(content, { format: 'env', keepVariables: true })).keys).toEqual(values);
+});
+
+describe('a nested export', () => {
+  it('gives back the imported shape', async () => {
+    const content = 'db:\n  "no": {}\n  pool:\n    max: 5\n  tags:\n    - id: "a"\nz: null\n';
+    const { namespace } = await imported(content, { format: 'yaml' });
+    const options = { proposer, namespace, nested: true };
+    expect(await exportKeys({ ...options, format: 'yaml' })).toBe(content);
+    expect(await exportKeys(options)).toBe(`${JSON.stringify(parse(content), undefined, 2)}\n`);
+    await expect(exportKeys({ ...options, format: 'env' })).rejects.toThrow('only for JSON');
+  });
+
+  it('does not split a name where another key ends', async () => {
+    const { namespace } = await holding(['a', 'a-b', 'a.b.c', 'x.y'].map((key) => [key, 1]));
+    const file = JSON.parse(await exportKeys({ proposer, namespace, nested: true }));
+    expect(file).toEqual({ a: 1, 'a-b': 1, 'a.b': { c: 1 }, x: { y: 1 } });
+  });
+
+  it.each(['json', 'yaml'] as const)('imports from %s as the same keys', async (format) => {
+    const odd = ['', '#', '$value', '$type', '__proto__', '<<', '1', 'no', '\n', '"'.repeat(240)];
+    const part = fc.oneof(fc.constantFrom('a', 'b', 'a-b'), fc.constantFrom(...odd));
+    const key = fc.oneof(
+      fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join('.') || 'a'),
+      fc.constantFrom(`${'a.'.repeat(98)}a`, `${'b.'.repeat(150)}a`, `${'"'.repeat(600)}.a`),
+    );
+    const value = fc.constantFrom<unknown>(
+      1,
+      '"a": \n',
+      {},
+      [],
+      [[{ a: 1 }]],
+      { a: {} },
+      'x'.repeat(40_000),
+    );
+    const property = fc.asyncProperty(fc.array(fc.tuple(key, value)), async (pairs) => {
+      const { keys, namespace } = await holding(pairs);
+      const text = await exportKeys({ proposer, namespace, format, nested: true });
+      expect(Object.entries((await imported(text, { format })).keys)).toEqual(Object.entries(keys));
+    });
+    await fc.assert(property, { numRuns: howMany(30, 1000) });
+  });
+});
