@@ -381,7 +381,7 @@ describe('options', () => {
     [{ workload: {} }, 'workload is {}'],
     [{ machine: new Sum() }, 'an object with the methods machine'],
     [{ seed: undefined }, 'seed is undefined'],
-    [{ invariants: [] }, 'invariants is []'],
+    [{ invariants: [] }, "there is no option 'invariants'"],
     [{ only: { calls: {} } }, 'only.calls is no list of ids'],
     [{ plan: drawPlan(2) }, 'plan is that of seed 2, and seed is 1'],
     [{ plan: { ...drawPlan(1), members: 0 } }, 'plan.members is 0'],
