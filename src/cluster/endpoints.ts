@@ -34,7 +34,7 @@ export interface EndpointsParts {
   /** Undefined if there are no tokens. */
   readonly tokens: Authenticator | undefined;
   readonly isMember: boolean;
-  readonly inspected?: Pick<InspectorOptions, 'keys' | 'showValues'>;
+  readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
   readonly machines?: InspectorOptions['machines'];
 }
 

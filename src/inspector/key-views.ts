@@ -93,6 +93,7 @@ function versionSample(version: Version, showsValues: boolean, maxBytes: number)
   const sample = {
     key,
     version: version.version,
+    revision: version.revision,
     kind,
     atMs: createdAt,
     by: shortName(createdBy),

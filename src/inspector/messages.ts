@@ -306,13 +306,15 @@ export type KeysView = NamespacesView | NamespaceView | KeyHistoryView;
 
 /** One page of a list. If more items follow, `next` is the parameter `after` for their page. */
 export interface ListPage<T> {
-  /** The revision that the member had applied. */
-  readonly revision: number;
+  /** The revision that the member had applied. A history from `/v1/` has none. */
+  readonly revision?: number;
   readonly items: readonly T[];
   readonly next?: string | undefined;
 }
 
-export interface NamespacesView extends ListPage<{ readonly name: string; readonly keys: number }> {
+/** `/v1/` does not count the keys. */
+export interface NamespacesView
+  extends ListPage<{ readonly name: string; readonly keys?: number }> {
   readonly view: 'namespaces';
 }
 
@@ -332,6 +334,7 @@ export interface KeyHistoryView extends ListPage<VersionSample> {
 export interface VersionSample {
   readonly key: string;
   readonly version: number;
+  readonly revision: number;
   readonly kind: string;
   readonly atMs: number;
   readonly by: string;

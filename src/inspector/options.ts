@@ -101,11 +101,19 @@ export interface InspectorOptions {
    * with a list sees no sites, databases, conflicts or alerts, because they may name other keys.
    */
   readonly namespaces?: ((request: IncomingMessage) => Iterable<string> | undefined) | undefined;
+  /**
+   * Lets visitors edit keys. The page then reads and writes them through `/v1/`, with a bearer
+   * token that it asks for, so that token's rights apply, and not `access`, `namespaces` or
+   * `showValues`. Mount `createHandler` from `coxswain/http`, with tokens, on the same origin. True
+   * expects it beside the inspector, at `../v1/`; otherwise give its path, such as `/api/v1/`.
+   * Default false.
+   */
+  readonly edit?: boolean | string | undefined;
   /** An alert manager. The page then has a tab for alerts and their rules. */
   readonly alerts?: InspectedAlerts | undefined;
   /** @internal */
   readonly machines?: { readonly member: string; read(): readonly MachineStats[] } | undefined;
-  /** Buttons for the chosen member. Default: none, and the page changes nothing. */
+  /** Buttons for the chosen member. Default: none. */
   readonly actions?: readonly InspectorAction[];
   /** Replaces the system clock in tests. */
   readonly clock?: Clock;
@@ -120,11 +128,14 @@ const NAMES: readonly string[] = [
   'keys',
   'showValues',
   'namespaces',
+  'edit',
   'alerts',
   'machines',
   'actions',
   'clock',
 ];
+/** The page sends tokens there, so it must not lead to another host, as `//host` does. */
+const API_PATH = /^(\/[\w.~%@:+=,-]+)+\/?$/;
 const MAX_TEXT = 1024;
 /** Paths are checked as if they were on this host. */
 const BASE = 'http://localhost';
@@ -152,6 +163,14 @@ export function checkInspectorOptions(options: InspectorOptions): void {
   if (alerts !== undefined) checkFunctions('alerts', alerts, ['active', 'recent', 'rules']);
   for (const store of [conflicts].flat()) checkFunctions('conflicts', store, ['list']);
   checkKeyOptions(options);
+  apiPathOf(options);
+}
+
+/** Returns where the page finds `/v1/`, or undefined if it may not edit. */
+export function apiPathOf({ edit = false }: InspectorOptions): string | undefined {
+  if (typeof edit === 'boolean') return edit ? '../v1/' : undefined;
+  if (typeof edit === 'string' && API_PATH.test(edit)) return edit.replace(/\/?$/, '/');
+  throw invalidOption('edit', '(not shown)', "true, false, or a path such as '/api/v1/'");
 }
 
 function checkKeyOptions({ keys, namespaces, showValues = false }: InspectorOptions): void {

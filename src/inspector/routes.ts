@@ -16,7 +16,13 @@ export type InspectorRoute =
   | { readonly to: 'redirect'; readonly location: string }
   | { readonly to: 'nowhere' };
 
-const FILES: readonly string[] = ['page.js', 'page.css', 'playground.html', 'playground.js'];
+const FILES: readonly string[] = [
+  'page.js',
+  'page.css',
+  'editor.css',
+  'playground.html',
+  'playground.js',
+];
 const NOWHERE: InspectorRoute = { to: 'nowhere' };
 
 /**

@@ -11,7 +11,12 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PAGE = join(ROOT, 'src/inspector/page');
 const PLAYGROUND = join(ROOT, 'src/testkit/playground');
 /** The most that each file may have when it is compressed. */
-const MAX_BYTES = { 'page.js': 32 * 1024, 'page.css': 4 * 1024, 'playground.js': 32 * 1024 };
+const MAX_BYTES = {
+  'page.js': 48 * 1024,
+  'page.css': 4 * 1024,
+  'editor.css': 2 * 1024,
+  'playground.js': 32 * 1024,
+};
 /** Fields that never leave the script, so their names may be shortened. No message has them. */
 const OWN_FIELDS = [
   ...['aheadMs', 'alarms', 'blockedSinceMs', 'choose', 'chosen', 'fromMs', 'heardMs', 'histories'],
@@ -49,7 +54,8 @@ export async function bundlePage() {
     // The notice of lit-html stays in the bundle.
     legalComments: 'eof',
   });
-  const styles = await build({ ...common, entryPoints: [`${PAGE}/page.css`], outdir: PAGE });
+  const sheets = { page: `${PAGE}/page.css`, editor: `${PAGE}/edit/editor.css` };
+  const styles = await build({ ...common, entryPoints: sheets, outdir: PAGE });
   const files = new Map([
     ['index.html', readFileSync(`${PAGE}/index.html`, 'utf8')],
     ['playground.html', readFileSync(`${PLAYGROUND}/playground.html`, 'utf8')],

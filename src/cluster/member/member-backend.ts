@@ -149,7 +149,7 @@ export class MemberBackend implements Backend {
         ? new Authenticator(api, backgroundClock, new HostMistakes(logger))
         : undefined,
       isMember: true,
-      inspected: { keys, showValues: settings.showValues },
+      inspected: { keys, showValues: settings.showValues, edit: settings.edit },
       machines:
         this.#machine.supported.length === 0
           ? undefined

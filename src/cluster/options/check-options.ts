@@ -55,6 +55,7 @@ export interface ClusterSettings extends MachineSettings {
   readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
   readonly https: ReturnType<typeof checkHttps>;
   readonly showValues: boolean;
+  readonly edit: boolean;
   readonly kv: NonNullable<ClusterOptions['settings']>;
   readonly memoryBytes: number | undefined;
   readonly sites: SiteSettings;
@@ -169,6 +170,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     api: apiOf(options, nameOf),
     https: checkHttps(options),
     showValues,
+    edit: editOf(options, nameOf),
     ...checkMachines(options.machines),
     kv: options.settings ?? {},
     memoryBytes: memoryOf(options, nameOf),
@@ -221,6 +223,15 @@ function apiOf(options: ClusterOptions, nameOf: NameOf): ClusterSettings['api'] 
   if (!Array.isArray(urls)) throw invalidOption('httpUrls', urls, 'a list of URLs');
   for (const url of urls) parseHttpUrl(nameOf('httpUrls'), url, insecure);
   return { insecure, token, tokens, urls };
+}
+
+function editOf({ edit = false, token, tokens }: ClusterOptions, nameOf: NameOf): boolean {
+  checkBoolean('edit', edit);
+  if (!edit || token !== undefined || tokens !== undefined) return edit;
+  throw invalidArgument(
+    `${nameOf('edit')} needs a token, also on this machine: set token or tokens, or ` +
+      `${variableOf('token')}`,
+  );
 }
 
 function memoryOf({ memoryBytes }: ClusterOptions, nameOf: NameOf): number | undefined {

@@ -105,6 +105,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /** True: the inspector shows the values of keys and conflicts. Default false. */
   readonly showValues?: boolean | undefined;
   /**
+   * True: visitors of the inspector can edit the keys that their tokens may write, and see the
+   * values that those may read. It needs `token` or `tokens`. Default false.
+   */
+  readonly edit?: boolean | undefined;
+  /**
    * A member accepts this bearer token for `/v1/`, `/metrics` and `/inspector`, and a worker sends
    * it: 16 random characters or more, in ASCII. Default: none. Every program on this machine then
    * has all rights, and so has a proxy there that adds no forwarding header.

@@ -8,7 +8,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = 'COXSWAIN_';
 const FROM_FILES: readonly string[] = ['secret', 'peerSecret', 'token', 'ca'];
-const SWITCHES: readonly string[] = ['compression', 'insecure', 'shared', 'showValues'];
+const SWITCHES: readonly string[] = ['compression', 'insecure', 'shared', 'showValues', 'edit'];
 const NUMBERS: readonly string[] = ['memoryBytes', 'replaceAfterMs', 'snapshotParts'];
 export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'data',
@@ -27,6 +27,7 @@ export const VARIABLE_OPTIONS: readonly (keyof ClusterOptions)[] = [
   'ca',
   'httpUrls',
   'showValues',
+  'edit',
   'site',
   'peers',
   'peerSecret',

@@ -28,6 +28,7 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     http: settings.http,
     https: settings.https !== undefined,
     showValues: settings.showValues,
+    edit: settings.edit,
     token: api.token,
     tokens: api.tokens,
     httpUrls: api.urls,

@@ -9,7 +9,7 @@ import type {
 } from '../messages.ts';
 import { banner } from './banner.ts';
 import { feed } from './feed.ts';
-import { clock, count, duration, span } from './format.ts';
+import { clock, count, duration, span, zone } from './format.ts';
 import type { PageVerdict } from './judge.ts';
 import { rest, table } from './table.ts';
 
@@ -30,7 +30,7 @@ export function alertsPage(all: readonly AlertsSample[]): TemplateResult {
     ${rest(all.map(({ active }) => active))}
     <section class="feed"><h2>Rules</h2>${table(['Rule', 'Fires when', 'Now'], rows)}
     ${rest(all.map(({ rules }) => rules))}</section>
-    ${feed(stories, 'Ended', 'None yet.')}`;
+    ${feed(stories, zone, 'Ended', 'None yet.')}`;
 }
 
 /** Each process has its own manager. A rule that several of them share is one row. */
@@ -51,7 +51,7 @@ function verdictOf(alert: AlertSample): PageVerdict {
   return {
     level: LEVELS[alert.severity],
     title: about(alert, alert.name),
-    text: `${now} Since ${clock(alert.atMs)}, for ${span(alert.forMs)}.`,
+    text: `${now} Since ${clock(alert.atMs)} ${zone(alert.atMs)}, for ${span(alert.forMs)}.`,
     todo: alert.advice,
   };
 }

@@ -3,7 +3,7 @@
 /** Beyond this many pairs of lines, the differing middle is shown as replaced as a whole. */
 const MAX_PAIRS = 4_000_000;
 const MAX_INDENT = 20;
-const JSON_TOKEN = /"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
+const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
 
 export type DiffLine = readonly [mark: ' ' | '-' | '+', text: string];
 
@@ -60,6 +60,11 @@ function commonLengths(
 
 function marked(mark: DiffLine[0], lines: readonly string[]): DiffLine[] {
   return lines.map((line) => [mark, line]);
+}
+
+/** Removes the white space from valid JSON. */
+export function compactJson(text: string): string {
+  return text.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1');
 }
 
 /** Puts each field of JSON on a line. It parses nothing, so long numbers keep their digits. */

@@ -1,10 +1,12 @@
 // The event feed, latest first.
 import { html, type TemplateResult } from 'lit-html';
-import { clock } from './format.ts';
+import { clock, zone } from './format.ts';
 import type { Story } from './stories.ts';
 
+/** Simulated times have no zone. */
 export function feed(
   stories: readonly Story[],
+  zoneOf: (atMs: number) => string = zone,
   title = 'What happened',
   none = 'Nothing yet since this inspector was opened.',
 ): TemplateResult {
@@ -12,7 +14,7 @@ export function feed(
     stories.length === 0 ? html`<p>${none}</p>` : ''
   }<ol>${stories.map(
     ({ atMs, text, tone, who }) => html`<li>
-      <time>${clock(atMs)}</time><i class=${tone}></i>
+      <time>${clock(atMs)} ${zoneOf(atMs)}</time><i class=${tone}></i>
       <span>${who === '' ? '' : html`<b>${who}</b> `}${text}</span></li>`,
   )}</ol></section>`;
 }

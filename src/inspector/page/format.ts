@@ -38,7 +38,13 @@ export function clock(atMs: number): string {
 
 export function dateAndTime(atMs: number): string {
   // Swedish dates are those of ISO 8601.
-  return new Date(atMs).toLocaleString('sv');
+  return `${new Date(atMs).toLocaleString('sv')} ${zone(atMs)}`;
+}
+
+/** The browser's time zone at that moment, such as `UTC+05:30`. */
+export function zone(atMs: number): string {
+  const offset = new Date(atMs).toTimeString().slice(12, 17);
+  return offset === '+0000' ? 'UTC' : `UTC${offset.slice(0, 3)}:${offset.slice(3)}`;
 }
 
 export function list(words: readonly string[]): string {

@@ -4,26 +4,35 @@ import { printable } from '../../errors.ts';
 import type { KeyHistoryView, VersionSample } from '../messages.ts';
 import { type DiffLine, diffLines, jsonLines } from './diff.ts';
 import { amount, dateAndTime } from './format.ts';
-import { linkTo } from './settings.ts';
+import { fragment, linkTo } from './settings.ts';
 import { table } from './table.ts';
 
 const MARKS = { ' ': 'same', '-': 'removed', '+': 'added' } as const;
 
-export function keyPage({ from, items, showsValues, to }: KeyHistoryView): TemplateResult {
+/** `action` makes the button for each earlier version that has a content. */
+export function keyPage(
+  { from, items, showsValues, to }: KeyHistoryView,
+  action?: (version: VersionSample) => TemplateResult,
+): TemplateResult {
   if (items.length === 0 && to === undefined) return html`<p>This key has no stored version.</p>`;
   const choice = ({ version }: VersionSample, side: 'from' | 'to', now?: VersionSample) =>
     html`<a class="choice" href=${linkTo({ [side]: String(version) })}
       aria-current=${version === now?.version} aria-label="Compare ${side} version ${version}"
       >${side}</a>`;
+  const latest = fragment().has('after') ? undefined : items[0];
   const rows = items.map((one) => [
     one.kind === 'write' ? `${one.version}` : `${one.version} (${one.kind})`,
+    `${one.revision}`,
     dateAndTime(one.atMs),
     one.by,
     one.reason,
     preview(one),
     ...(showsValues ? [html`${choice(one, 'from', from)} ${choice(one, 'to', to)}`] : []),
+    ...(action ? [one === latest || one.bytes === undefined ? '' : action(one)] : []),
   ]);
-  const head = ['Version', 'Written', 'By', 'Reason', 'Value', ...(showsValues ? ['Compare'] : [])];
+  const head = ['Version', 'Revision', 'Written', 'By', 'Reason', 'Value'];
+  if (showsValues) head.push('Compare');
+  if (action) head.push('Restore');
   return html`${showsValues ? difference(from, to) : ''}${table(head, rows)}`;
 }
 
@@ -54,7 +63,7 @@ function difference(
     <div class="diff" tabindex="0">${lines.map(diffLine)}</div>`;
 }
 
-function diffLine([mark, text]: DiffLine): TemplateResult {
+export function diffLine([mark, text]: DiffLine): TemplateResult {
   const shown = text.split('\t').map(printable).join('\t');
   return html`<code class=${MARKS[mark]}>${mark} ${shown}</code>`;
 }

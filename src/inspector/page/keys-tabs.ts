@@ -2,7 +2,13 @@
 import { html, type TemplateResult } from 'lit-html';
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../errors.ts';
-import type { ClaimSample, KeysView, LocksView, TruncatedList } from '../messages.ts';
+import type {
+  ClaimSample,
+  KeysView,
+  LocksView,
+  TruncatedList,
+  VersionSample,
+} from '../messages.ts';
 import { count, dateAndTime } from './format.ts';
 import { keyPage, preview } from './key-page.ts';
 import { fragment, linkTo } from './settings.ts';
@@ -12,15 +18,30 @@ import type { ViewLoader } from './view-loader.ts';
 
 const HIDDEN = 'Values are hidden. The option showValues of the host shows them.';
 
-/** Only the tab that is open loads anything. */
-export function keysTabs(loader: ViewLoader, redraw: () => void): readonly Tab[] {
+/** What the editor adds to the views of keys. */
+export interface EditControls {
+  readonly tools: (view: KeysView | LocksView | undefined) => TemplateResult;
+  readonly versionAction: ((version: VersionSample) => TemplateResult) | undefined;
+}
+
+/** Only the tab that is open loads anything. While the editor shows the keys, theirs is empty. */
+export function keysTabs(
+  loader: ViewLoader,
+  redraw: () => void,
+  isEditing = false,
+): readonly Tab[] {
   return ['Keys', 'Locks'].map((title) => {
-    const isOpen = fragment().get('tab') === title;
+    const isOpen = fragment().get('tab') === title && !(isEditing && title === 'Keys');
     return { title, alarms: 0, body: isOpen ? browser(title, loader, redraw) : html`` };
   });
 }
 
-function browser(tab: string, loader: ViewLoader, redraw: () => void): TemplateResult {
+export function browser(
+  tab: string,
+  loader: ViewLoader,
+  redraw: () => void,
+  controls?: EditControls,
+): TemplateResult {
   const place = fragment();
   const { error, view } = loader.read(`${tab.toLowerCase()}.json?${place}`);
   const search = ({ target }: Event) => {
@@ -28,13 +49,15 @@ function browser(tab: string, loader: ViewLoader, redraw: () => void): TemplateR
     history.replaceState(undefined, '', linkTo({ prefix, after: undefined }));
     redraw();
   };
+  const loaded = () =>
+    view && html`${contents(view, place, controls)}${byName(view, place)}${footer(view, place)}`;
   // The page is drawn twice a second, but a view changes only when it has been loaded again.
   return html`<section class="feed browser"><div class="path">${breadcrumbs(tab, place)}
     <input type="search" aria-label="Prefix" placeholder="Search by prefix" spellcheck="false"
       autocapitalize="off" ?hidden=${place.has('key')} .value=${place.get('prefix') ?? ''}
-      @input=${search}></div>
+      @input=${search}></div>${controls?.tools(view)}
     ${error === undefined ? '' : html`<p class="alarm">${error}</p>`}
-    ${guard([view], () => view && html`${contents(view, place)}${footer(view, place)}`)}</section>`;
+    ${guard([view], loaded)}</section>`;
 }
 
 function breadcrumbs(tab: string, place: URLSearchParams): TemplateResult {
@@ -51,12 +74,30 @@ function link(text: string, place: Readonly<Record<string, string>>): TemplateRe
   return html`<a href="#${new URLSearchParams({ tab: 'Keys', ...place })}">${printable(text)}</a>`;
 }
 
-function contents(view: KeysView | LocksView, place: URLSearchParams): TemplateResult {
-  if (view.view === 'key') return keyPage(view);
+/** No list has a deleted key, or a namespace without keys, but both have a past. */
+function byName(view: KeysView | LocksView, place: URLSearchParams): TemplateResult | '' {
+  const name = place.get('prefix');
+  if (!name || place.has('after')) return '';
+  if (view.view === 'keys' && view.items[0]?.key !== name) {
+    const key = link(name, { namespace: place.get('namespace') ?? '', key: name });
+    return html`<p>If it was deleted, see the history of ${key}.</p>`;
+  }
+  if (view.view !== 'namespaces' || view.items[0]?.name === name) return '';
+  return html`<p>If all its keys were deleted, open ${link(name, { namespace: name })}.</p>`;
+}
+
+function contents(
+  view: KeysView | LocksView,
+  place: URLSearchParams,
+  controls?: EditControls,
+): TemplateResult {
+  if (view.view === 'key') return keyPage(view, controls?.versionAction);
   if (view.items.length === 0) return html`<p>No ${view.view} were found.</p>`;
   if (view.view === 'namespaces') {
-    const rows = view.items.map(({ keys, name }) => [link(name, { namespace: name }), count(keys)]);
-    return table(['Namespace', 'Keys'], rows);
+    const rows = view.items.map(({ keys, name }) => {
+      return [link(name, { namespace: name }), ...(keys === undefined ? [] : [count(keys)])];
+    });
+    return table(['Namespace', 'Keys'].slice(0, rows[0]?.length), rows);
   }
   if (view.view === 'locks') {
     const rows = view.items.map(({ holders, name, permits, waiters }) => {
@@ -67,10 +108,11 @@ function contents(view: KeysView | LocksView, place: URLSearchParams): TemplateR
   }
   const namespace = place.get('namespace') ?? '';
   const rows = view.items.map((one) => {
-    const { atMs, by, key, version } = one;
-    return [link(key, { namespace, key }), preview(one), `${version}`, dateAndTime(atMs), by];
+    const { atMs, by, key, revision, version } = one;
+    const name = link(key, { namespace, key });
+    return [name, preview(one), `${version}`, `${revision}`, dateAndTime(atMs), by];
   });
-  return table(['Key', 'Value', 'Version', 'Written', 'By'], rows);
+  return table(['Key', 'Value', 'Version', 'Revision', 'Written', 'By'], rows);
 }
 
 function claims(list: TruncatedList<ClaimSample>): TemplateResult {
@@ -84,8 +126,8 @@ function claims(list: TruncatedList<ClaimSample>): TemplateResult {
 function footer(view: KeysView | LocksView, place: URLSearchParams): TemplateResult {
   const { next, revision } = view;
   const isHidden = 'showsValues' in view && !view.showsValues;
-  return html`<p class="path"><span class="soft">This member is at revision
-    ${count(revision)}. ${isHidden ? HIDDEN : ''}</span>
+  const state = revision === undefined ? '' : `This member is at revision ${count(revision)}.`;
+  return html`<p class="path"><span class="soft">${state} ${isHidden ? HIDDEN : ''}</span>
     ${place.has('after') ? html`<a href=${linkTo({ after: undefined })}>First page</a>` : ''}
     ${next === undefined ? '' : html`<a href=${linkTo({ after: next })}>Next page</a>`}</p>`;
 }

@@ -26,6 +26,8 @@ export interface LanesParts {
   readonly chosen: Chosen;
   /** How many entries at the end of each log are drawn. */
   readonly cells?: number;
+  /** The name of the time zone. Simulated times have none. */
+  readonly zone?: string;
 }
 
 export function lanes({
@@ -34,13 +36,14 @@ export function lanes({
   momentsOf,
   spanMs,
   view,
+  zone,
 }: LanesParts): TemplateResult {
   const until = Math.max(0, ...view.members.map(({ log }) => log?.last ?? 0));
   return html`<table class="lanes">
     <thead><tr>
       <th scope="col">Member</th>
       <th scope="col" class="when">
-        <span>${span(spanMs)} ago</span><span>${clock(view.nowMs)}</span></th>
+        <span>${span(spanMs)} ago</span><span>${clock(view.nowMs)} ${zone}</span></th>
       <th scope="col" class="end">End of the log, up to entry ${count(until)}</th>
       <th scope="col" class="n" title="Entries of the leader that it lacks">Behind</th>
       <th scope="col" class="n" title="How long the leader has not heard it">Silent</th>

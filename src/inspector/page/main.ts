@@ -5,7 +5,9 @@ import { banner } from './banner.ts';
 import { charts } from './charts.ts';
 import { StreamConnection } from './connection.ts';
 import { detail } from './detail.ts';
+import { Editor } from './edit/editor.ts';
 import { feed } from './feed.ts';
+import { zone } from './format.ts';
 import { judge } from './judge.ts';
 import { keysTabs } from './keys-tabs.ts';
 import { lanes } from './lanes.ts';
@@ -16,7 +18,7 @@ import { Settings } from './settings.ts';
 import { storiesOf } from './stories.ts';
 import { type Tab, tabsOf } from './tabs.ts';
 import { viewOf } from './view.ts';
-import { ViewLoader } from './view-loader.ts';
+import { inspectorViews, ViewLoader } from './view-loader.ts';
 
 const DRAW_MS = 500;
 /**
@@ -33,17 +35,22 @@ class InspectorPage {
   readonly #app: HTMLElement;
   /** The form for the token. It never changes, so it is in index.html. */
   readonly #tokenForm = document.querySelector('form') as HTMLFormElement;
+  readonly #cause = this.#tokenForm.querySelector('span') as HTMLElement;
   readonly #model = new PageModel();
   readonly #settings = new Settings();
   readonly #connections = new Map<string, StreamConnection>();
   readonly #home = new URL('.', location.href).href;
   readonly #loader = new ViewLoader(
-    () => this.#settings.token,
+    inspectorViews(() => this.#settings.token),
     () => this.#draw(),
   );
+  /** Undefined unless the host allows editing. */
+  readonly #editor: Editor | undefined;
   #actions: readonly string[] = [];
   #hasKeys = false;
   #isRefused = false;
+  /** The token that an inspector has refused last. */
+  #wrongToken = '';
   #isCopied = false;
   /** The button that was pressed once. */
   #pending = '';
@@ -52,11 +59,14 @@ class InspectorPage {
   constructor(app: HTMLElement) {
     this.#app = app;
     app.replaceChildren();
+    const { api } = app.dataset;
+    if (api !== undefined) {
+      const { href } = new URL(decodeURIComponent(api), this.#home);
+      this.#editor = new Editor(href, this.#settings, () => this.#draw());
+    }
     this.#tokenForm.addEventListener('submit', (event) => {
       event.preventDefault();
-      this.#tokenForm.classList.remove('wrong');
-      this.#settings.token = this.#tokenForm['token'].value.trim();
-      this.#restart();
+      this.#signIn(this.#tokenForm['token'].value.trim());
     });
     this.#connect(this.#home, []);
     setInterval(() => {
@@ -68,6 +78,20 @@ class InspectorPage {
     // A tab that is opened in the background gets no such event.
     if (document.hidden) this.#hide();
     this.#draw();
+  }
+
+  #signIn(token: string): void {
+    this.#wrongToken = '';
+    this.#settings.token = token;
+    void this.#editor?.account.signIn(token);
+    this.#restart();
+  }
+
+  /** Loading the page again also forgets all that it has been sent. */
+  #signOut(): void {
+    this.#settings.token = '';
+    this.#settings.editToken = '';
+    location.reload();
   }
 
   #connect(url: string, members: readonly string[]): void {
@@ -82,7 +106,7 @@ class InspectorPage {
         },
         onRefused: () => {
           this.#isRefused = true;
-          this.#tokenForm.classList.toggle('wrong', this.#settings.token !== '');
+          this.#wrongToken = this.#settings.token;
           this.#draw();
         },
       },
@@ -125,6 +149,33 @@ class InspectorPage {
   }
 
   #draw(): void {
+    const editor = this.#editor;
+    const { editToken, token } = this.#settings;
+    if (this.#isRefused && editor?.account.owner !== undefined) {
+      // The editor has been given a newer token, which the inspector may accept too.
+      if (token !== editToken) {
+        this.#settings.token = editToken;
+        this.#restart();
+      }
+      this.#drawKeysOnly(editor);
+      return;
+    }
+    const isWrong = token !== '' && token === this.#wrongToken && !editor?.account.isChecking;
+    this.#tokenForm.classList.toggle('wrong', isWrong);
+    // `/v1/` also refuses a good token that has come without TLS, and says so.
+    const cause = editor?.account.problem ?? '';
+    if (this.#cause.textContent !== cause) this.#cause.textContent = cause;
+    this.#drawCluster();
+  }
+
+  /** A token that is not an admin's shows its keys, and nothing about the cluster. */
+  #drawKeysOnly(editor: Editor): void {
+    document.title = 'coxswain – Keys';
+    const header = html`<header><h1>coxswain</h1>${this.#account()}${this.#themeButton()}</header>`;
+    render(html`${header}${editor.tab(true, undefined).body}`, this.#app);
+  }
+
+  #drawCluster(): void {
     const { choose, chosen, isLong } = this.#settings;
     const view = viewOf(this.#model, Date.now());
     const verdict = judge(view);
@@ -143,10 +194,9 @@ class InspectorPage {
     const member = view.members.find(({ id }) => id === subject);
     const choice = { id: chosen, choose: (id: string) => this.#then(() => choose(id)) };
     const copy = () => void this.#copy(reportOf(cluster, verdict, view, stories));
-    const parts = { view, momentsOf, spanMs, chosen: choice };
-    const showsKeys = this.#hasKeys && !this.#isRefused;
+    const parts = { view, momentsOf, spanMs, chosen: choice, zone: zone(view.nowMs) };
     const tabs = [
-      ...(showsKeys ? keysTabs(this.#loader, () => this.#draw()) : []),
+      ...(this.#isRefused ? [] : this.#keysTabs()),
       ...tabsOf(this.#model.reports(view.nowMs)),
     ];
     const tab = tabs.find(({ title }) => title === this.#settings.tab);
@@ -164,6 +214,27 @@ class InspectorPage {
     );
   }
 
+  #keysTabs(): readonly Tab[] {
+    const editor = this.#editor;
+    const isOpen = this.#settings.tab === 'Keys';
+    // With a token, keys come only from the editor.
+    const isEditing = editor?.account.owner !== undefined || editor?.account.isChecking;
+    const tabs = this.#hasKeys ? keysTabs(this.#loader, () => this.#draw(), isEditing) : [];
+    return editor === undefined ? tabs : [editor.tab(isOpen, tabs[0]), ...tabs.slice(1)];
+  }
+
+  #account(): TemplateResult | '' {
+    const { may, name } = this.#editor?.account.owner ?? {};
+    if (name === undefined) return '';
+    return html`<span class="account">${name}${may === 'read' ? ' (read only)' : ''}</span>
+      <button @click=${() => this.#signOut()}>Sign out</button>`;
+  }
+
+  #themeButton(): TemplateResult {
+    const toggle = () => this.#settings.toggleTheme();
+    return html`<button @click=${toggle} aria-label="Light or dark">◐</button>`;
+  }
+
   #then(change: () => void): void {
     change();
     this.#draw();
@@ -176,7 +247,7 @@ class InspectorPage {
       <button @click=${() => this.#then(() => this.#settings.toggleSpan())}
         >Last ${isLong ? '15 min' : '2 min'}</button>
       <button @click=${copy}>${this.#isCopied ? 'Copied' : 'Copy report'}</button>
-      <button @click=${() => this.#settings.toggleTheme()} aria-label="Light or dark">◐</button>
+      ${this.#account()}${this.#themeButton()}
     </header>`;
   }
 

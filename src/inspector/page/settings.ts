@@ -1,6 +1,7 @@
 // The visitor's settings. The tab and the member are stored in the URL, so a link restores them.
 
 const TOKEN = 'coxswain-inspector-token';
+const EDIT_TOKEN = 'coxswain-editor-token';
 const THEME = 'coxswain-inspector-theme';
 
 export class Settings {
@@ -37,6 +38,15 @@ export class Settings {
 
   set token(token: string) {
     sessionStorage.setItem(TOKEN, token);
+  }
+
+  /** The token for `/v1/`. It differs from `token` if the inspector has access rules of its own. */
+  get editToken(): string {
+    return sessionStorage.getItem(EDIT_TOKEN) ?? '';
+  }
+
+  set editToken(token: string) {
+    sessionStorage.setItem(EDIT_TOKEN, token);
   }
 
   toggleTheme(): void {

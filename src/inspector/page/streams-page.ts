@@ -4,7 +4,7 @@ import type { CardSample, ConflictSample, StreamSample, TruncatedList } from '..
 import { banner } from './banner.ts';
 import { facts } from './detail.ts';
 import { feed } from './feed.ts';
-import { count, span } from './format.ts';
+import { count, span, zone } from './format.ts';
 import { judgeStream } from './stream-verdict.ts';
 import { rest, table } from './table.ts';
 
@@ -35,7 +35,8 @@ export function card(shown: Card): TemplateResult {
   });
   return html`<article>${banner(shown, 'heading')}${
     done === undefined ? '' : html`<progress value=${done} aria-label="Progress"></progress>`
-  }${facts(shown.facts)}${stories.length === 0 ? '' : feed(stories, 'Last errors')}</article>`;
+  }${facts(shown.facts)}
+    ${stories.length === 0 ? '' : feed(stories, zone, 'Last errors')}</article>`;
 }
 
 export function conflictTable(conflicts: TruncatedList<ConflictSample>): TemplateResult {

@@ -8,57 +8,74 @@ const TIMEOUT_MS = 10_000;
 
 export interface LoadedView {
   readonly view?: KeysView | LocksView | undefined;
-  /** Why the last request failed. The view is then that from an earlier one. */
+  /** Why the last request failed. */
   readonly error?: string;
+  /** True if the error says nothing about the view, so that the one before it may stay. */
+  readonly isPassing?: boolean;
 }
 
+/** It never rejects. */
+export type LoadView = (url: string) => Promise<LoadedView>;
+
 export class ViewLoader {
-  readonly #token: () => string;
+  readonly #source: LoadView;
   readonly #onLoaded: () => void;
-  #url = '';
+  #shown = { url: '' };
   #loaded: LoadedView = {};
   #isLoading = false;
   #dueMs = 0;
 
-  constructor(token: () => string, onLoaded: () => void) {
-    this.#token = token;
+  constructor(source: LoadView, onLoaded: () => void) {
+    this.#source = source;
     this.#onLoaded = onLoaded;
   }
 
   /** Returns what is known of this URL, and starts a request if one is due. */
   read(url: string): LoadedView {
-    if (url !== this.#url) {
-      this.#url = url;
+    if (url !== this.#shown.url) {
+      this.#shown = { url };
       this.#loaded = {};
       this.#dueMs = 0;
     }
-    if (!this.#isLoading && performance.now() >= this.#dueMs) void this.#load(url);
+    if (!this.#isLoading && performance.now() >= this.#dueMs) void this.#load();
     return this.#loaded;
   }
 
-  async #load(url: string): Promise<void> {
+  /** Drops the view, and the response that is on its way: a write or another token has come. */
+  forget(): void {
+    this.#shown = { url: '' };
+  }
+
+  async #load(): Promise<void> {
+    const shown = this.#shown;
     this.#isLoading = true;
     const beganMs = performance.now();
-    const loaded = await this.#fetch(url).catch(() => {
-      return { view: this.#loaded.view, error: 'The member does not answer. This may be old.' };
-    });
+    const loaded = await this.#source(shown.url);
     this.#isLoading = false;
-    if (url === this.#url) {
+    if (shown === this.#shown) {
+      const { error, isPassing } = loaded;
+      const { view } = this.#loaded;
       const nowMs = performance.now();
-      const pauseMs = loaded.error === undefined ? PAUSE_TIMES * (nowMs - beganMs) : 0;
-      this.#loaded = loaded;
+      const pauseMs = error === undefined ? PAUSE_TIMES * (nowMs - beganMs) : 0;
+      this.#loaded = isPassing && view ? { view, error: `${error} This may be old.` } : loaded;
       this.#dueMs = nowMs + Math.max(REFRESH_MS, pauseMs);
     }
     this.#onLoaded();
   }
+}
 
-  async #fetch(url: string): Promise<LoadedView> {
-    const token = this.#token();
-    const response = await fetch(url, {
-      headers: token === '' ? {} : { authorization: `Bearer ${token}` },
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    });
-    if (response.ok) return { view: await response.json() };
-    return { error: (await response.text()).slice(0, 200) || 'The request was refused.' };
-  }
+/** Loads views from the inspector itself. */
+export function inspectorViews(token: () => string): LoadView {
+  return async (url) => {
+    try {
+      const response = await fetch(url, {
+        headers: token() === '' ? {} : { authorization: `Bearer ${token()}` },
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+      });
+      if (response.ok) return { view: await response.json() };
+      return { error: (await response.text()).slice(0, 200) || 'The request was refused.' };
+    } catch {
+      return { error: 'The member does not answer.', isPassing: true };
+    }
+  };
 }

@@ -185,7 +185,10 @@ class Playground {
         <section class="cluster">
           <div>${this.#ring}${this.#buttons(chosen.id)}</div>
           ${lanes({ view, momentsOf, spanMs: SPAN_MS, chosen, cells: CELLS })}${LEGEND}</section>
-        ${feed(latest.map((story) => ({ ...story, atMs: MIDNIGHT_MS + story.atMs })))}`,
+        ${feed(
+          latest.map((story) => ({ ...story, atMs: MIDNIGHT_MS + story.atMs })),
+          () => '',
+        )}`,
       this.#app,
     );
   }

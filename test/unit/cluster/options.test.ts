@@ -27,6 +27,8 @@ test.each([
   [{ node: { heartbeat: 5 } }, {}, /node\.heartbeat.*heartbeatMs/],
   [{ node: { storage: {} } }, {}, /node\.storage/],
   [{ node: { heartbeatMs: 900 }, members: THREE, id: 'a' }, {}, /node: electionTimeoutMs/],
+  [{ edit: true }, {}, /^edit needs a token, also on this machine/],
+  [{}, { COXSWAIN_EDIT: '1' }, /^COXSWAIN_EDIT needs a token/],
   [{ node: { snapshot: { maxParts: 2 } }, snapshotParts: 3 }, {}, /give only one/],
   [{ resolver: 'newest' }, {}, /resolver is "newest"/],
   [{ url: 'http://a' }, {}, /no option 'url'/],

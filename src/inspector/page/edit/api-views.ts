@@ -1,0 +1,73 @@
+// Builds the views of the keys tab from `/v1/`, so that they show what the token may read.
+import type { KeyHistoryView, KeysView, VersionSample } from '../../messages.ts';
+import type { KeyAddress, KeysApi, KeyVersion } from './keys-api.ts';
+
+const PAGE_ITEMS = 50;
+const PAGE_VERSIONS = 20;
+const PREVIEW_LENGTH = 120;
+const VALUE_LENGTH = 64 * 1024;
+
+/** `place` has the parameters of `keys.json`. */
+export async function loadKeysView(api: KeysApi, place: URLSearchParams): Promise<KeysView> {
+  const parameter = (name: string) => place.get(name) ?? undefined;
+  const namespace = parameter('namespace');
+  const key = parameter('key');
+  const range = { prefix: parameter('prefix'), after: parameter('after'), limit: PAGE_ITEMS };
+  if (namespace === undefined) {
+    const { more, namespaces, revision } = await api.namespaces(range);
+    const items = namespaces.map((name) => ({ name }));
+    return { view: 'namespaces', revision, items, next: more ? namespaces.at(-1) : undefined };
+  }
+  if (key !== undefined) return loadHistory(api, { namespace, key }, parameter);
+  const { keys, more, revision } = await api.list(namespace, range);
+  const items = keys.map((one) => sampleOf(one, PREVIEW_LENGTH));
+  const next = more ? keys.at(-1)?.key : undefined;
+  return { view: 'keys', revision, showsValues: true, items, next };
+}
+
+/** By default it compares the latest version with the one before it. */
+async function loadHistory(
+  api: KeysApi,
+  name: KeyAddress,
+  parameter: (name: string) => string | undefined,
+): Promise<KeyHistoryView> {
+  const after = parameter('after');
+  const { more, versions } = await api.history(name, { before: after, limit: PAGE_VERSIONS });
+  const latestBelow = async (before?: number) =>
+    (await api.history(name, { before, limit: 1 })).versions[0];
+  const stored = (version: number) => versions.find((one) => one.version === version);
+  const chosen = async (side: string, byDefault: () => Promise<KeyVersion | undefined>) => {
+    const version = parameter(side);
+    if (version === undefined) return byDefault();
+    return stored(Number(version)) ?? api.get(name, { version });
+  };
+  const to = await chosen('to', async () => (after === undefined ? versions[0] : latestBelow()));
+  const from =
+    to && (await chosen('from', async () => stored(to.version - 1) ?? latestBelow(to.version)));
+  return {
+    view: 'key',
+    showsValues: true,
+    items: versions.map((one) => sampleOf(one, PREVIEW_LENGTH)),
+    next: more ? String(versions.at(-1)?.version) : undefined,
+    from: from && sampleOf(from, VALUE_LENGTH),
+    to: to && sampleOf(to, VALUE_LENGTH),
+  };
+}
+
+function sampleOf(one: KeyVersion, maxLength: number): VersionSample {
+  const { content, createdAt, createdBy, key, reason = '', revision, rolledBackTo, version } = one;
+  const written = rolledBackTo === undefined ? 'write' : 'rollback';
+  return {
+    key,
+    version,
+    revision,
+    kind: content === undefined ? 'delete' : written,
+    atMs: createdAt,
+    by: createdBy,
+    reason,
+    type: content?.type ?? '',
+    bytes: content?.bytes.length,
+    text: content?.text?.slice(0, maxLength),
+    isTruncated: (content?.text?.length ?? 0) > maxLength,
+  };
+}

@@ -1,0 +1,41 @@
+// Shows what a write would change in one key.
+import { html, type TemplateResult } from 'lit-html';
+import { guard } from 'lit-html/directives/guard.js';
+import { printable } from '../../../errors.ts';
+import { diffLines, jsonLines } from '../diff.ts';
+import { amount } from '../format.ts';
+import { diffLine } from '../key-page.ts';
+import { base64Lines, formatOf, type KeyContent } from './content.ts';
+import { hunksOf } from './hunks.ts';
+
+/** Undefined stands for a key that does not exist. */
+export function difference(before: KeyContent | undefined, after: KeyContent | undefined): unknown {
+  return guard([before, after], () => render(before, after));
+}
+
+function render(before: KeyContent | undefined, after: KeyContent | undefined): TemplateResult {
+  const compare = (isIndented: boolean) =>
+    diffLines(linesOf(before, isIndented), linesOf(after, isIndented));
+  const indented = compare(true);
+  // If only the white space of JSON differs, indenting both sides would hide that.
+  const lines = indented.some(([mark]) => mark !== ' ') ? indented : compare(false);
+  return html`<div class="diff" tabindex="0" role="group" aria-label="Difference">
+    <code class="soft">${describe(before)} → ${describe(after)}</code>
+    ${hunksOf(lines).map((line) =>
+      typeof line === 'string' ? html`<code class="soft">⋯ ${line}</code>` : diffLine(line),
+    )}</div>`;
+}
+
+function linesOf(content: KeyContent | undefined, isIndented: boolean): readonly string[] {
+  if (content === undefined) return [];
+  const { bytes, text } = content;
+  if (text === undefined) return base64Lines(bytes);
+  return isIndented && formatOf(content) === 'json' ? jsonLines(text) : text.split('\n');
+}
+
+function describe(content: KeyContent | undefined): string {
+  if (content === undefined) return 'no key';
+  const { bytes, text, type } = content;
+  const shown = text === undefined ? ', as base64' : '';
+  return `${printable(type) || 'no type'} (${amount(bytes.length, 'byte', 'bytes')}${shown})`;
+}

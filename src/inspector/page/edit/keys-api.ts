@@ -1,0 +1,212 @@
+// The requests of the editor. All go to `/v1/` with a bearer token, so its rights and name apply.
+import { base64Content, formatOf, type KeyContent, textContent } from './content.ts';
+import { ApiError, type ApiRequest, sendRequest } from './send-request.ts';
+
+export interface KeyAddress {
+  readonly namespace: string;
+  readonly key: string;
+}
+
+export interface TokenOwner {
+  readonly name: string;
+  readonly may: 'read' | 'write' | 'admin';
+  readonly namespaces?: readonly string[];
+}
+
+export interface KeyVersion {
+  readonly key: string;
+  readonly version: number;
+  readonly revision: number;
+  readonly createdAt: number;
+  readonly createdBy: string;
+  readonly reason?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly rolledBackTo?: number;
+  /** True if the key ends with a lease or a TTL. Only `current` sets it. */
+  readonly expires?: boolean;
+  /** Undefined for a deletion. Unless it is from `withLayout`, JSON has lost its line breaks. */
+  readonly content: KeyContent | undefined;
+}
+
+export interface RollbackPlan {
+  /** The revision with which the member has compared, or which it has written. */
+  readonly revision: number;
+  readonly created: number;
+  readonly changed: number;
+  readonly deleted: number;
+  readonly atomic: boolean;
+  readonly changes: readonly { readonly key: string; readonly action: string }[];
+  readonly undoRevision?: number;
+}
+
+export interface RollbackTarget {
+  readonly namespace: string;
+  readonly prefix: string;
+  readonly revision: number;
+}
+
+/** A write succeeds only if the key is still at `revision`. 0: the key does not exist. */
+export interface WriteTerms {
+  readonly revision: number;
+  readonly reason: string;
+}
+
+interface SentVersion extends Omit<KeyVersion, 'content'> {
+  readonly contentType?: string;
+  /** The source text of the JSON. */
+  readonly value?: string;
+  readonly text?: string;
+  readonly base64?: string;
+}
+
+type Query = NonNullable<ApiRequest['query']>;
+
+/** A rollback of more keys than one transaction holds takes many. */
+const ROLLBACK_TIMEOUT_MS = 600_000;
+
+export class KeysApi {
+  readonly #url: string;
+  readonly #token: () => string;
+  readonly #onDenied: () => void;
+
+  /** `url` ends with `/v1/`. `onDenied` is called when the token is refused, or lacks a right. */
+  constructor(url: string, token: () => string, onDenied: () => void) {
+    this.#url = url;
+    this.#token = token;
+    this.#onDenied = onDenied;
+  }
+
+  async owner(): Promise<TokenOwner> {
+    return (await sendRequest(`${this.#url}token`, this.#token(), {})).json();
+  }
+
+  namespaces(query: Query): Promise<{ namespaces: string[]; revision: number; more?: boolean }> {
+    return this.#json('namespaces', { query });
+  }
+
+  async list(
+    namespace: string,
+    query: Query,
+  ): Promise<{ keys: KeyVersion[]; revision: number; more: boolean }> {
+    const path = `keys/${segment(namespace)}/`;
+    const page = await this.#json<{ keys: SentVersion[]; revision: number; more: boolean }>(path, {
+      query,
+    });
+    return { ...page, keys: page.keys.map(versionOf) };
+  }
+
+  async history(
+    name: KeyAddress,
+    query: Query,
+  ): Promise<{ versions: KeyVersion[]; more: boolean }> {
+    const path = `history/${pathOf(name)}`;
+    const page = await this.#json<{ versions: SentVersion[]; more: boolean }>(path, { query });
+    return { ...page, versions: page.versions.map((one) => versionOf(checkKey(name, one))) };
+  }
+
+  /** `which` may have a `version` or a `revision`. Resolves with undefined if there is none. */
+  async get(name: KeyAddress, which: Query): Promise<KeyVersion | undefined> {
+    try {
+      const query = { ...which, meta: '' };
+      return versionOf(checkKey(name, await this.#json(`keys/${pathOf(name)}`, { query })));
+    } catch (error) {
+      if (error instanceof ApiError && error.isMissing) return undefined;
+      throw error;
+    }
+  }
+
+  /** The latest version, which may be a deletion. */
+  async current(name: KeyAddress): Promise<KeyVersion | undefined> {
+    const latest =
+      (await this.get(name, {})) ?? (await this.history(name, { limit: 1 })).versions[0];
+    return latest && this.withLayout(name, latest);
+  }
+
+  /** Adds the white space of JSON, as it is stored. */
+  async withLayout(name: KeyAddress, one: KeyVersion): Promise<KeyVersion> {
+    const { content, version } = one;
+    if (content === undefined || formatOf(content) !== 'json') return one;
+    try {
+      const { text } = await this.#send(`keys/${pathOf(name)}`, { query: { version } });
+      return { ...one, content: textContent(content.type, text) };
+    } catch (error) {
+      // Later writes have removed this version from the history.
+      if (error instanceof ApiError && error.isMissing) return one;
+      throw error;
+    }
+  }
+
+  put(name: KeyAddress, { bytes, type }: KeyContent, terms: WriteTerms): Promise<unknown> {
+    const request = { method: 'PUT', body: bytes, headers: { 'content-type': type } };
+    return this.#write(`keys/${pathOf(name)}`, request, terms);
+  }
+
+  delete(name: KeyAddress, terms: WriteTerms): Promise<unknown> {
+    return this.#write(`keys/${pathOf(name)}`, { method: 'DELETE' }, terms);
+  }
+
+  rollBack(name: KeyAddress, version: number, terms: WriteTerms): Promise<unknown> {
+    return this.#write(`rollback/${pathOf(name)}`, posting({ version }), terms);
+  }
+
+  /** Without `terms` it only compares. */
+  rollBackAll(target: RollbackTarget, terms?: WriteTerms): Promise<RollbackPlan> {
+    const { namespace, prefix, revision } = target;
+    return this.#json(`rollback/${segment(namespace)}/`, {
+      ...posting({ revision }, terms && { 'if-match': `"${terms.revision}"` }),
+      query: { prefix, ...(terms === undefined ? { dryRun: '' } : { reason: terms.reason }) },
+      timeoutMs: ROLLBACK_TIMEOUT_MS,
+    });
+  }
+
+  #write(path: string, request: ApiRequest, { reason, revision }: WriteTerms): Promise<unknown> {
+    const condition = revision === 0 ? { 'if-none-match': '*' } : { 'if-match': `"${revision}"` };
+    const headers = { ...request.headers, ...condition };
+    return this.#json(path, { ...request, headers, query: { reason } });
+  }
+
+  async #json<T>(path: string, request: ApiRequest): Promise<T> {
+    return (await this.#send(path, request)).json();
+  }
+
+  async #send(path: string, request: ApiRequest): ReturnType<typeof sendRequest> {
+    try {
+      return await sendRequest(this.#url + path, this.#token(), request);
+    } catch (error) {
+      if (error instanceof ApiError && error.isDenied) this.#onDenied();
+      throw error;
+    }
+  }
+}
+
+function posting(fields: object, headers: ApiRequest['headers'] = {}): ApiRequest {
+  const body = JSON.stringify(fields);
+  return { method: 'POST', body, headers: { ...headers, 'content-type': 'application/json' } };
+}
+
+function pathOf({ key, namespace }: KeyAddress): string {
+  return `${segment(namespace)}/${segment(key)}`;
+}
+
+/** A browser resolves `.` and `..` however they are encoded, and would address something else. */
+function segment(name: string): string {
+  if (/^\.{0,2}$/.test(name) || /\p{Cs}/u.test(name)) {
+    throw new Error(`A URL cannot hold the name '${name}'. Use the library for it.`);
+  }
+  return encodeURIComponent(name);
+}
+
+/** A proxy that decodes `%2F` may also merge slashes, and resolve `..`. */
+function checkKey({ key }: KeyAddress, sent: SentVersion): SentVersion {
+  if (sent.key === key) return sent;
+  throw new Error(`A proxy has changed the key to '${sent.key}'. It must pass paths on unchanged.`);
+}
+
+function versionOf({ base64, contentType = '', text, value, ...rest }: SentVersion): KeyVersion {
+  const source = value ?? text;
+  if (source !== undefined) return { ...rest, content: textContent(contentType, source) };
+  return {
+    ...rest,
+    content: base64 === undefined ? undefined : base64Content(contentType, base64),
+  };
+}

@@ -1,0 +1,22 @@
+// The form for the editor's token.
+import { html, type TemplateResult } from 'lit-html';
+import { printable } from '../../../errors.ts';
+import type { EditorAccount } from './editor-account.ts';
+
+export function signInForm(
+  account: EditorAccount,
+  label: string,
+  onDone: () => void,
+): TemplateResult {
+  const submit = async (event: Event) => {
+    event.preventDefault();
+    const field = (event.target as HTMLFormElement).querySelector('input') as HTMLInputElement;
+    await account.signIn(field.value.trim());
+    if (account.owner !== undefined) onDone();
+  };
+  // With other characters than ASCII, a browser would not send the request.
+  return html`<form class="sign-in" @submit=${submit}><label>${label}
+    <input type="password" autocomplete="current-password" required pattern=" *[!-~]+ *"></label>
+    <button>Sign in</button><span class="alarm" role="alert">${printable(account.problem)}</span>
+  </form>`;
+}
