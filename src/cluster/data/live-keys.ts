@@ -25,6 +25,7 @@ import { isPlainObject, type Rules, TEXT, WAIT, withMethods } from '../../lib/ch
 import type { Backend } from '../backend.ts';
 import { type CachedKeys, CacheFile } from './cache-file.ts';
 import { CacheWriter } from './cache-writer.ts';
+import { changedKeys, LiveEvents, observe } from './live-events.ts';
 import { LiveValues } from './live-values.ts';
 import { andThen, type MaybeAsync, ValueSchema } from './value-schema.ts';
 
@@ -81,6 +82,16 @@ export interface LiveKeys<V> extends Iterable<[string, V]> {
   readonly state: LiveState;
   /** Returns the keys as an object, so that `JSON.stringify` shows them. */
   toJSON(): Record<string, V>;
+  /**
+   * Calls `listener` with the keys whose values have changed, appeared or gone, once for each
+   * transaction. `get` already returns the new values. Changes that were missed, as in an outage or
+   * after a start from a cache, may come in one call. An error of `listener` is logged.
+   */
+  on(event: 'change', listener: (keys: readonly string[]) => void): this;
+  /** Like `on`, for the next change only. */
+  once(event: 'change', listener: (keys: readonly string[]) => void): this;
+  /** Removes a listener. */
+  off(event: 'change', listener: (keys: readonly string[]) => void): this;
   /** Stops following changes, and keeps the last values. Closing the cluster does that too. */
   close(): void;
 }
@@ -117,7 +128,7 @@ const RULES: Rules = {
 type AnyLiveOptions<V, Out> = LiveOptions<V> & Partial<LiveSchemaOptions<V, Out>>;
 
 /** `V` is a value as it is stored, and `Out` as readers get it. */
-export class LiveMap<V, Out> implements LiveKeys<Out> {
+export class LiveMap<V, Out> extends LiveEvents implements LiveKeys<Out> {
   readonly #context: LiveContext;
   readonly #subject: string;
   readonly #options: LiveOptions<V>;
@@ -165,6 +176,7 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
 
   private constructor(context: LiveContext, namespace: string, options: AnyLiveOptions<V, Out>) {
     const { clock, feed: machine, logger, proposer } = context.backend;
+    super(logger);
     // The cache must not sort the fields of a value.
     const { cache, codec = orderedJsonValues<V>(), schema } = options;
     this.#context = context;
@@ -312,6 +324,7 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
   async #replace(versions: AsyncIterable<KvVersion<V>>, revision: number): Promise<void> {
     const values = await this.#collect(versions);
     const former = await this.#lostKeys(values.stored, revision);
+    const changed = this.isObserved ? await changedKeys(this.#values.shown, values.shown) : [];
     this.#follower.ended.throwIfAborted();
     if (former !== undefined) {
       const copy = this.#writer?.setAside(former);
@@ -325,6 +338,7 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
     this.#loss = undefined;
     this.#source = 'cluster';
     this.#writer?.changed(revision);
+    this.announce(changed);
   }
 
   /**
@@ -390,11 +404,14 @@ export class LiveMap<V, Out> implements LiveKeys<Out> {
     const reading = this.#schema?.readAll(versions) ?? (versions as unknown as KvVersion<Out>[]);
     return andThen(reading, (checked) => {
       if (this.#follower.ended.aborted) return;
+      const { shown } = this.#values;
+      const findChanged = this.isObserved ? observe(shown, versions) : undefined;
       for (const [at, version] of versions.entries()) {
         this.#take(this.#values, version, checked[at] as KvVersion<Out>);
       }
       this.#revision = revision;
       this.#writer?.changed(revision);
+      if (findChanged !== undefined) this.announce(findChanged());
     });
   }
 

@@ -1,0 +1,105 @@
+// The event `change` of a `LiveKeys`. A key has changed if `get` returns something else than
+// before. So a value that is written again, or that fails the schema, causes no event.
+import { setImmediate } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { Logger } from '../../contracts/index.ts';
+import { HostMistakes, isThenable } from '../../host/index.ts';
+import { checkArgument, FUNCTION, type Rule } from '../../lib/check-arguments.ts';
+
+type KeysListener = (keys: readonly string[]) => void;
+type Values = ReadonlyMap<string, unknown>;
+
+/** `once` from `node:events` also listens for `error`, which is never emitted. */
+const EVENT: Rule = {
+  accepted: "'change'",
+  accepts: (value) => value === 'change' || value === 'error',
+};
+const KEYS_PER_SLICE = 2000;
+
+export class LiveEvents {
+  readonly #mistakes: HostMistakes;
+  /** It is replaced and never changed, so a listener may add or remove others. */
+  #listeners: readonly { readonly listener: KeysListener; readonly isOnce: boolean }[] = [];
+
+  constructor(logger: Logger) {
+    this.#mistakes = new HostMistakes(logger);
+  }
+
+  on(event: 'change', listener: KeysListener): this {
+    return this.#add('live.on', event, listener, false);
+  }
+
+  once(event: 'change', listener: KeysListener): this {
+    return this.#add('live.once', event, listener, true);
+  }
+
+  off(event: 'change', listener: KeysListener): this {
+    if (!isChange('live.off', event, listener)) return this;
+    this.#listeners = this.#listeners.filter((each) => each.listener !== listener);
+    return this;
+  }
+
+  /** The name of `off` that `node:events` calls. */
+  removeListener(event: 'change', listener: KeysListener): this {
+    return this.off(event, listener);
+  }
+
+  protected get isObserved(): boolean {
+    return this.#listeners.length > 0;
+  }
+
+  protected announce(keys: readonly string[]): void {
+    if (keys.length === 0) return;
+    const listeners = this.#listeners;
+    this.#listeners = listeners.filter(({ isOnce }) => !isOnce);
+    const failed = (error: unknown) =>
+      this.#mistakes.tell("a listener of live's changes threw", error);
+    for (const { listener } of listeners) {
+      try {
+        const result: unknown = listener([...keys]);
+        if (isThenable(result)) result.then(undefined, failed);
+      } catch (error) {
+        failed(error);
+      }
+    }
+  }
+
+  #add(call: string, event: string, listener: KeysListener, isOnce: boolean): this {
+    if (isChange(call, event, listener))
+      this.#listeners = [...this.#listeners, { listener, isOnce }];
+    return this;
+  }
+}
+
+/** Notes the values of some keys. The result returns those of them that have changed since. */
+export function observe(values: Values, written: readonly { key: string }[]): () => string[] {
+  const before = new Map(written.map(({ key }) => [key, values.get(key)]));
+  const existed = new Set([...before.keys()].filter((key) => values.has(key)));
+  return () =>
+    [...before.keys()].filter(
+      (key) =>
+        existed.has(key) !== values.has(key) ||
+        !isDeepStrictEqual(before.get(key), values.get(key)),
+    );
+}
+
+/** Compares two whole namespaces, and lets the event loop run meanwhile. Neither may change. */
+export async function changedKeys(before: Values, after: Values): Promise<string[]> {
+  const changed: string[] = [];
+  let compared = 0;
+  for (const [key, value] of after) {
+    if (!before.has(key) || !isDeepStrictEqual(before.get(key), value)) changed.push(key);
+    if (++compared % KEYS_PER_SLICE === 0) await setImmediate();
+  }
+  for (const key of before.keys()) {
+    if (!after.has(key)) changed.push(key);
+    if (++compared % KEYS_PER_SLICE === 0) await setImmediate();
+  }
+  return changed;
+}
+
+function isChange(call: string, event: string, listener: unknown): boolean {
+  checkArgument(`${call}: event`, event, EVENT);
+  checkArgument(`${call}: listener`, listener, FUNCTION);
+  return event === 'change';
+}
