@@ -18,6 +18,12 @@ import { type EveryOptions, Jobs } from './jobs/jobs.ts';
 import { CustomProposer } from './machines/custom-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
+import {
+  runTransaction,
+  type TransactionContext,
+  transactionContext,
+} from './transactions/run-transaction.ts';
+import type { TransactionOptions, TransactionWork } from './transactions/transaction.ts';
 
 /** What only a member has. */
 export type MemberExtras = Pick<Cluster, 'handler' | 'node' | 'sync'>;
@@ -46,6 +52,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   readonly #jobs: Jobs;
   readonly #live: LiveContext;
   readonly #writeOrder: WriteOrder;
+  #transactions: TransactionContext | undefined;
   readonly #closing = new AbortController();
   /** Aborts when the host has drained. */
   readonly #drained = new AbortController();
@@ -118,6 +125,14 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
   ): Promise<LiveKeys<Out>> => {
     checkArgument('live: namespace', namespace, NAMESPACE);
     return LiveMap.open(this.#live, namespace, options);
+  };
+
+  readonly transaction = <T>(
+    work: TransactionWork<T>,
+    options: TransactionOptions = {},
+  ): Promise<T> => {
+    this.#transactions ??= transactionContext(this.#backend, this.#drained.signal);
+    return runTransaction(this.#transactions, work, options);
   };
 
   readonly every = (

@@ -11,6 +11,8 @@ export type ChangeFeed = WatchedMachine & GrantFeed;
 export interface Backend {
   /** Takes the commands of keys, and those of custom machines. */
   readonly proposer: KvProposer & ClusterProposer;
+  /** Applies a command of keys exactly once. Default: `proposer` does that. */
+  readonly committer?: Pick<KvProposer, 'propose'>;
   readonly feed: ChangeFeed;
   readonly clock: Clock;
   readonly logger: Logger;

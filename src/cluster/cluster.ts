@@ -20,6 +20,7 @@ import type { HandWrittenCalls } from './hand-written/machine-factory.ts';
 import type { JobWork } from './jobs/job.ts';
 import type { EveryOptions } from './jobs/jobs.ts';
 import type { OwnMachines } from './options/options.ts';
+import type { TransactionOptions, TransactionWork } from './transactions/transaction.ts';
 
 /** The options of `Cluster.keys`: the author of all writes, and a codec instead of JSON. */
 export type KeysOptions<V> = Pick<KvClientOptions<V>, 'by' | 'codec'>;
@@ -57,6 +58,27 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    * Rejects with ERR_INVALID_OPTION, ERR_TIMEOUT, ERR_ABORTED or ERR_CLOSED.
    */
   live<V = unknown>(namespace: string, options?: LiveOptions<V>): Promise<LiveKeys<V>>;
+
+  /**
+   * Runs `work` as a serializable transaction on keys, and resolves with its result. All its writes
+   * are applied together and exactly once, or none is. After a conflict, `work` runs again.
+   *
+   * ```ts
+   * import { openCluster } from 'coxswain/cluster';
+   *
+   * const cluster = await openCluster({ data: ':memory:' });
+   * await cluster.transaction(async (tx) => {
+   *   const visits = (await tx.get<number>('stats', 'visits')) ?? 0;
+   *   tx.set('stats', 'visits', visits + 1);
+   * });
+   * await cluster.close();
+   * ```
+   *
+   * Rejects with whatever `work` throws, and then writes nothing. Otherwise it rejects like a
+   * write, and with ERR_CONDITION after 32 conflicts. Only an error with the `outcome` `unknown`
+   * leaves open whether the writes were applied.
+   */
+  transaction<T>(work: TransactionWork<T>, options?: TransactionOptions): Promise<T>;
 
   /**
    * The commands and queries of each machine in the option `machines`. One that is written by hand

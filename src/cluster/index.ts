@@ -33,3 +33,8 @@ export type {
   ServerCertificate,
 } from './options/options.ts';
 export { readVariables } from './options/variables.ts';
+export type {
+  KeyTransaction,
+  TransactionOptions,
+  TransactionWork,
+} from './transactions/transaction.ts';

@@ -76,6 +76,8 @@ export type {
 export { contentChecksum } from './commands/content-checksum.ts';
 /** @internal */
 export { KV_SINCE } from './commands/machine-versions.ts';
+/** @internal */
+export { WRITE_OPTIONS } from './commands/option-rules.ts';
 export { DEFAULT_SITE, type KvSettings } from './commands/settings.ts';
 export { closeCommand, receivedWrite } from './commands/version-blocks.ts';
 export type { IndexEntry } from './indexes/index-entries.ts';

@@ -53,6 +53,11 @@ export class SchemaClient<In, Out> extends KvClient<Out, In> {
     this.#bytes = new KvClient({ ...options, codec: { ...byteValues(), ...typeOf(codec) } });
   }
 
+  /** A transaction converts values with these. */
+  get format(): { readonly codec: ValueCodec<In>; readonly schema: ValueSchema<In, Out> } {
+    return { codec: this.#codec, schema: this.#schema };
+  }
+
   override async get(key: string, options?: GetOptions): Promise<Version<Out> | undefined> {
     const stored = await this.#stored.get(key, options);
     const version = stored && (await this.#schema.read(stored));

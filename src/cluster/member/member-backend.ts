@@ -14,7 +14,7 @@ import {
   createHandler,
   type Lineage,
 } from '../../http/index.ts';
-import { KvMachine } from '../../kv/index.ts';
+import { KvMachine, type KvProposer } from '../../kv/index.ts';
 import { offerQueryFeed, type QueryFeed } from '../../machines/live-queries/index.ts';
 import { MemoryNetwork, MemoryStorage } from '../../memory/index.ts';
 import { defaultLimits, RaftNode } from '../../node/index.ts';
@@ -47,6 +47,7 @@ const POLL_MS = 100;
 
 export class MemberBackend implements Backend {
   readonly proposer: Backend['proposer'];
+  readonly committer: Pick<KvProposer, 'propose'>;
   readonly feed: KvMachine;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -130,6 +131,7 @@ export class MemberBackend implements Backend {
     ]);
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = proposer as unknown as Backend['proposer'];
+    this.committer = new SelfCallGuard(this.#gate.inSession(), () => all) as unknown as KvProposer;
     this.feed = keys;
     this.clock = clock;
     this.logger = logger;

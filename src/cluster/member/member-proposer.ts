@@ -1,7 +1,7 @@
 // The proposer of a member, from the first moment on. There may be no node yet, and a node must not
 // take writes before the member has been prepared. Until then calls wait, each for its own time.
 // It also repeats a write that was surely not applied because its leader stepped down. The calls
-// of custom machines go through a session.
+// of custom machines, and the commits of transactions, go through a session.
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, Waits } from '../../host/index.ts';
@@ -62,6 +62,18 @@ export class MemberProposer implements ClusterProposer {
     return this.#later('propose', () => this.#writing, options ?? {}, send);
   }
 
+  /**
+   * Returns a proposer that also repeats a command whose outcome is unknown, and applies it once.
+   */
+  inSession(): Pick<MemberProposer, 'propose' | 'read' | 'status'> {
+    const send = (command: ClusterCommand, options: WaitOptions = {}) => {
+      if (this.#writing !== undefined) return this.#sendInSession(command, options);
+      const later = (_: MemberNode, left: WaitOptions) => this.#sendInSession(command, left);
+      return this.#later('propose', () => this.#writing, options, later);
+    };
+    return { propose: send, read: this.read.bind(this), status: this.status.bind(this) };
+  }
+
   read(query: ClusterQuery, options?: ReadOptions): Promise<unknown> {
     const open = this.#readerOf(query);
     if (open !== undefined) return open.read(query, options);
@@ -105,6 +117,10 @@ export class MemberProposer implements ClusterProposer {
     options: WaitOptions | undefined,
   ): Promise<Proposed<unknown>> {
     if (command?.type !== 'machine') return this.#sendOnce(node, command, options);
+    return this.#sendInSession(command, options);
+  }
+
+  #sendInSession(command: ClusterCommand, options?: WaitOptions): Promise<Proposed<unknown>> {
     try {
       return (this.#session as MemberSession).propose(command, options);
     } catch (error) {

@@ -202,6 +202,11 @@ export class KvClient<V, Input = V> {
     );
   }
 
+  /** @internal */
+  static optionsOf<V, Input>(client: KvClient<V, Input>): KvClientOptions<V> {
+    return client.#options;
+  }
+
   /** The proposer that this client was created with. */
   get proposer(): KvProposer {
     return this.#options.proposer;

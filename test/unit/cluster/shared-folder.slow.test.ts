@@ -62,6 +62,21 @@ test('processes that open a new folder at the same moment bootstrap one cluster'
   expect(left.filter((name) => /^\d/.test(name))).toEqual([]);
 });
 
+test('transactions are applied exactly once while another process takes over', async () => {
+  const { join } = await sharedFolder();
+  const [holder, one, other] = [await join(), await join(), await join()];
+  const all = range(40).map((at) =>
+    (at % 2 === 0 ? one : other).transaction(async (tx) => {
+      const count = (await tx.get<number>('app', 'count')) ?? 0;
+      tx.set('app', 'count', count + 1);
+      return count;
+    }),
+  );
+  await Promise.race(all);
+  await holder.close();
+  expect((await Promise.all(all)).sort((a, b) => a - b)).toEqual(range(40));
+});
+
 test('calls are applied exactly once while the member moves from process to process', async () => {
   const { join } = await sharedFolder({ machines: { bank: Bank } });
   let holder = await join();

@@ -1,5 +1,6 @@
 import { copyFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { KeyTransaction } from 'coxswain/cluster';
 import { describe, expect, test } from 'vitest';
 import { checkWorkerOptions } from '../../../src/cluster/options/check-options.ts';
 import { Bank, open, recordingLogger, tempFolder } from '../../support/front-door/members.ts';
@@ -40,6 +41,23 @@ describe.each(['member', 'worker'])('a %s from openCluster', (kind) => {
     await member.keys('flags').set('beta', 2);
     expect((await next).value.versions).toMatchObject([{ content: 2 }]);
     await until(() => expect(live.get('beta')).toBe(2));
+  });
+
+  test('runs transactions beside another process, and hears of their keys', async () => {
+    const { cluster, member } = await opened();
+    const changes: (readonly string[])[] = [];
+    (await cluster.live('bank')).on('change', (keys) => changes.push(keys));
+    const move = async (tx: KeyTransaction) => {
+      const moved = ((await tx.get<number>('bank', 'to')) ?? 0) + 1;
+      tx.set('bank', 'from', -moved);
+      tx.set('bank', 'to', moved);
+      return moved;
+    };
+    const all = Array.from({ length: 40 }, (_, at) =>
+      (at % 2 ? cluster : member).transaction(move),
+    );
+    expect(new Set(await Promise.all(all)).size).toBe(40);
+    await until(() => expect(changes).toEqual(all.map(() => ['from', 'to'])));
   });
 
   test('takes locks, calls custom machines and runs jobs', async () => {
@@ -120,4 +138,26 @@ test('data or urls in code wins over the variables, and a worker refuses member 
   expect(checkWorkerOptions({}, { COXSWAIN_URLS: urls }).connect.urls).toBe(urls);
   expect(() => checkWorkerOptions({}, variables)).toThrow(/remove COXSWAIN_DATA/);
   expect(() => checkWorkerOptions({ urls, members: 'a=b:1' }, {})).toThrow(/remove members/);
+});
+
+test('the transaction of a worker has the rights and the name of its token', async () => {
+  const { member, worker } = await centre();
+  const cluster = await worker();
+  const mistakes = [
+    (tx: KeyTransaction) => tx.get('secrets', 'a').catch(() => 'caught'),
+    (tx: KeyTransaction) => tx.set('secrets', 'a', 1),
+    (tx: KeyTransaction) => tx.delete('secrets', 'a'),
+  ];
+  for (const mistake of mistakes) {
+    const failing = cluster.transaction((tx) => {
+      tx.set('flags', 'a', 1);
+      return mistake(tx);
+    });
+    await expect(failing).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });
+  }
+  const forged = cluster.keys('flags', { by: 'admin' });
+  await cluster.transaction((tx) => tx.set(forged, 'a', 2), { by: 'admin' });
+  expect(await member.keys('flags').history('a')).toMatchObject([
+    { content: 2, createdBy: 'shop' },
+  ]);
 });

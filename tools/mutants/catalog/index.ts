@@ -30,6 +30,7 @@ import { STORAGE } from './storage.ts';
 import { SYNC } from './sync.ts';
 import { TCP } from './tcp.ts';
 import { TIMERS_AND_INPUTS } from './timers.ts';
+import { TRANSACTIONS } from './transactions.ts';
 
 export const CATALOG: readonly Mutant[] = [
   ...ELECTION,
@@ -59,6 +60,7 @@ export const CATALOG: readonly Mutant[] = [
   ...FILES,
   ...TCP,
   ...KV,
+  ...TRANSACTIONS,
   ...LOCKS,
   ...SYNC,
   ...SITES,
