@@ -10,6 +10,7 @@ import {
 import type { CoxswainError } from '../errors.ts';
 import { backup, restore } from './commands/backups.ts';
 import { exportFile, importFile } from './commands/files.ts';
+import { compact, namespaces, settings } from './commands/housekeeping.ts';
 import { get, history, list, remove, rollback, set, watch } from './commands/keys.ts';
 import { addMember, locks, members, removeMember, status, transfer } from './commands/operators.ts';
 import { serve } from './commands/serve.ts';
@@ -17,6 +18,7 @@ import { serve } from './commands/serve.ts';
 export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['serve', serve],
   ['status', status],
+  ['namespaces', namespaces],
   ['get', get],
   ['set', set],
   ['delete', remove],
@@ -26,6 +28,8 @@ export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['watch', watch],
   ['import', importFile],
   ['export', exportFile],
+  ['settings', settings],
+  ['compact', compact],
   ['locks', locks],
   ['members', members],
   ['members add', addMember],
@@ -41,6 +45,8 @@ const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ['del', 'delete'],
   ['rm', 'delete'],
   ['ls', 'list'],
+  ['undo', 'rollback'],
+  ['config', 'settings'],
   ['start', 'serve'],
   ['member', 'members'],
   ['check', 'log verify'],

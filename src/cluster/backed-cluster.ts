@@ -2,7 +2,7 @@
 import type { WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { SCHEMA, withDeadline } from '../host/index.ts';
-import { KvClient } from '../kv/index.ts';
+import { KvClient, listNamespaces } from '../kv/index.ts';
 import { ANYTHING, checkArgument, checkOptions, FUNCTION } from '../lib/check-arguments.ts';
 import type { AnyDefinedMachine } from '../machines/defined/index.ts';
 import { offerQueryFeed, queryFeedOf } from '../machines/live-queries/index.ts';
@@ -141,6 +141,8 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     work: JobWork,
     options: EveryOptions = {},
   ): void => this.#jobs.add(name, schedule, work, options);
+
+  readonly namespaces: Cluster['namespaces'] = (options) => listNamespaces(this.proposer, options);
 
   readonly ready = async (options: WaitOptions = {}): Promise<void> => {
     if (this.#drained.signal.aborted) this.signal.throwIfAborted();

@@ -10,6 +10,7 @@ import type {
   KvProposer,
   KvQuery,
   KvResult,
+  NamespaceInfo,
 } from '../kv/index.ts';
 import type { CallsOf } from '../machines/defined/index.ts';
 import type { RaftNode } from '../node/index.ts';
@@ -89,6 +90,9 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
       ? HandWrittenCalls<Awaited<H>>
       : CallsOf<M[N]>;
   };
+
+  /** Lists the namespaces that have keys, and that this process may read. */
+  namespaces(options?: WaitOptions): Promise<readonly NamespaceInfo[]>;
 
   /** Locks with fencing tokens, leader election, and jobs that run once. */
   readonly locks: Locks;

@@ -39,6 +39,8 @@ export interface CliCommand<T extends Output = Terminal> {
   readonly takes: string;
   readonly summary: string;
   readonly flags: Flags;
+  /** The flag or variable for each option of the library that has another name here. */
+  readonly optionNames?: Readonly<Record<string, string>>;
   /** Follows the flags in the help. */
   readonly notes?: string;
   /** True if it may load code of the user, whose timers and sockets must not outlast it. */

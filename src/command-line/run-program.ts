@@ -11,6 +11,7 @@ import {
   type Output,
   type Terminal,
 } from './command.ts';
+import { withFlagNames } from './flag-names.ts';
 import { table } from './table.ts';
 
 export interface Program<T extends Output = Terminal> {
@@ -50,7 +51,7 @@ export async function runProgram<T extends Output>(
     await terminal.print(helpFor(program, name, command));
     return 0;
   } catch (error) {
-    const { code, lines } = failureOf(program, name, error);
+    const { code, lines } = failureOf(program, name, command, error);
     await terminal.complain(`${lines.join('\n')}\n`);
     return code;
   }
@@ -130,11 +131,14 @@ function checkUnique(flags: readonly string[]): void {
 function failureOf<T extends Output>(
   { adviceFor, exitCodeOf }: Program<T>,
   name: string,
+  { flags, optionNames }: CliCommand<T>,
   error: unknown,
 ): { readonly code: CommandExit; readonly lines: readonly string[] } {
   const message = printable(messageOf(error));
   if (error instanceof CoxswainError) {
-    const lines = [`${error.code}: ${message}`, ...(adviceFor?.(error) ?? [])];
+    const isOption = error.code === 'ERR_INVALID_OPTION';
+    const shown = isOption ? withFlagNames(message, flags, optionNames) : message;
+    const lines = [`${error.code}: ${shown}`, ...(adviceFor?.(error) ?? [])];
     return { code: exitCodeOf(error), lines };
   }
   if (error instanceof CommandUsageError) {

@@ -1,6 +1,7 @@
 // Writes the keys of a namespace as the text of a configuration file.
 import { isAscii } from 'node:buffer';
-import { BOOLEAN, FUNCTION } from '../lib/check-arguments.ts';
+import { storedRevision } from '../kv/index.ts';
+import { BOOLEAN, FUNCTION, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import type { JsonValue } from '../versions/index.ts';
 import { fileValueOf } from './entries.ts';
@@ -18,6 +19,8 @@ export interface ExportOptions extends ConfigKeys {
   readonly file?: string | undefined;
   /** Default: by the extension of `file`, or `json` without one. */
   readonly format?: ConfigFormat | undefined;
+  /** Exports the keys as they were at this revision. Default: the present ones. */
+  readonly revision?: number | undefined;
   /** True: writes `db.port` as `port` inside `db`, in JSON or YAML. Default false. */
   readonly nested?: boolean | undefined;
   /** Is told of keys that a reader of the file may misread. Default: a process warning. */
@@ -28,7 +31,7 @@ export interface ExportOptions extends ConfigKeys {
 const GROUP_BYTES = 32 * 1024;
 
 /**
- * Returns the current keys, all at one revision, as text from which `importKeys` writes the same
+ * Returns the keys, all at one revision, as text from which `importKeys` writes the same
  * keys, bytes and content types. Histories, labels and leases are not exported.
  *
  * Rejects with ERR_INVALID_OPTION if the format cannot hold a key, or the text exceeds 64 MiB.
@@ -46,7 +49,11 @@ export async function exportKeys(options: ExportOptions): Promise<string> {
  * @internal
  */
 export async function exportPieces(options: ExportOptions): Promise<readonly Buffer[]> {
-  checkConfigOptions('exportKeys', options, { nested: BOOLEAN, onWarning: FUNCTION });
+  checkConfigOptions('exportKeys', options, {
+    nested: BOOLEAN,
+    onWarning: FUNCTION,
+    revision: wholeNumber(0),
+  });
   const { file, namespace, onWarning } = options;
   const syntax = await loadSyntax(options.format ?? (file === undefined ? 'json' : formatOf(file)));
   const { between, empty, end, start } = syntax.FRAME;
@@ -82,7 +89,10 @@ async function* textsOf(
 async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<string, JsonValue>> {
   let values = new Map<string, JsonValue>();
   let bytes = 0;
-  for await (const { content, contentType, key } of listStored(options)) {
+  const { namespace, proposer, revision: wanted } = options;
+  const revision =
+    wanted === undefined ? undefined : await storedRevision(proposer, namespace, wanted, options);
+  for await (const { content, contentType, key } of listStored(options, revision)) {
     if (content === undefined) continue;
     const stored = contentType === undefined ? { content } : { content, contentType };
     values.set(key.slice(options.prefix?.length), fileValueOf(stored));

@@ -1,8 +1,17 @@
 // Imports a configuration file: validates all of it, compares it with the stored keys, and writes
 // the difference in as few transactions as possible.
-import { CoxswainError } from '../errors.ts';
-import { type KeyCondition, proposeWrites } from '../kv/index.ts';
+import {
+  bytesOfWrite,
+  fitsTransaction,
+  proposeWrites,
+  type RetentionShortage,
+  requireRoom,
+  seriesError,
+  undoShortages,
+  type Write,
+} from '../kv/index.ts';
 import { BOOLEAN, FUNCTION, type Rules, TEXT } from '../lib/check-arguments.ts';
+import { invalidArgument } from '../lib/error-helpers.ts';
 import { JSON_TYPE } from './entries.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
@@ -19,12 +28,18 @@ import { isSameJson } from './same-json.ts';
 export interface ImportOptions extends ConfigKeys, ConfigSource {
   /** True: replaces keys that exist with another value. Default false: they are kept. */
   readonly overwrite?: boolean | undefined;
+  /** True: also deletes the keys with the prefix that the file lacks. Default false. */
+  readonly deleteMissing?: boolean | undefined;
+  /** True: `deleteMissing` also accepts a file without keys, and deletes all. Default false. */
+  readonly force?: boolean | undefined;
   /** True: returns what would change, and writes nothing. Default false. */
   readonly dryRun?: boolean | undefined;
   /** The author, for the history. Default: no name. */
   readonly by?: string | undefined;
   /** The reason, for the history. Default: none. */
   readonly reason?: string | undefined;
+  /** Is called once before the first write, with what a dry run would return. */
+  readonly onPlan?: ((plan: ImportResult) => void) | undefined;
   /** Is called after each transaction, with the number of keys written and to write in all. */
   readonly onProgress?: ((written: number, total: number) => void) | undefined;
 }
@@ -39,10 +54,20 @@ export interface ImportResult {
   readonly kept: readonly string[];
   /** Keys that already had the file's value, in any order of fields. They get no new version. */
   readonly unchanged: readonly string[];
+  /** Keys that the file lacks, with `deleteMissing`. */
+  readonly deleted: readonly string[];
+  /** True if the import is one transaction. */
+  readonly atomic: boolean;
+  /** `rollbackPrefix` to this revision undoes the import. Undefined if nothing was written. */
+  readonly undoRevision?: number;
+  /** The settings that are too low for that rollback. Members before 0.2 report none. */
+  readonly undoShortages: readonly RetentionShortage[];
 }
 
 interface ImportWrite {
-  readonly write: ContentWrite;
+  readonly key: string;
+  /** Undefined: the key is deleted. */
+  readonly write: ContentWrite | undefined;
   /** The revision at which the key was compared, or 0 if it did not exist. */
   readonly revision: number;
   /** The length of the content that it replaces. */
@@ -50,20 +75,11 @@ interface ImportWrite {
 }
 
 interface ImportBatch {
-  readonly writes: ContentWrite[];
-  readonly conditions: KeyCondition[];
+  readonly writes: ImportWrite[];
   bytes: number;
-  /** By how much it lets the current contents grow. It may be negative. */
-  growthBytes: number;
 }
 
-const MAX_BATCH_WRITES = 1024;
-/** Leaves room for the author and the reason below the default `maxCommandBytes` of 1 MiB. */
-const MAX_BATCH_BYTES = 1000 * 1024;
-/** An upper bound for the field names and the revision in a write and its condition. */
-const WRITE_OVERHEAD_BYTES = 128;
-
-const UNANSWERED: readonly string[] = ['ERR_INVALID_OPTION', 'ERR_ACCESS_DENIED'];
+type KeyLists = Pick<ImportResult, 'added' | 'changed' | 'deleted' | 'kept' | 'unchanged'>;
 
 const RULES: Rules = {
   content: {
@@ -75,15 +91,18 @@ const RULES: Rules = {
   },
   ...PARSING_RULES,
   overwrite: BOOLEAN,
+  deleteMissing: BOOLEAN,
+  force: BOOLEAN,
   dryRun: BOOLEAN,
   by: TEXT,
   reason: TEXT,
+  onPlan: FUNCTION,
   onProgress: FUNCTION,
 };
 
 /**
  * Writes the values of a configuration file as keys. Nested names are joined with dots. It
- * never deletes a key. Up to 1,024 writes and about 1 MB are one transaction.
+ * deletes keys only with `deleteMissing`. Up to 1,024 writes and about 1 MB are one transaction.
  *
  * - ERR_INVALID_OPTION: the file is unreadable, invalid, ambiguous, or too large for the heap.
  *   The message names the line or the cause, and nothing is written.
@@ -94,142 +113,153 @@ const RULES: Rules = {
  */
 export async function importKeys(options: ImportOptions): Promise<ImportResult> {
   checkConfigOptions('importKeys', options, RULES);
-  const heap = new HeapGuard(options.file ?? 'the content', 'split it');
-  const { planned, result } = await plan(await readWrites(options, heap), options, heap);
-  const batches = batchesOf(planned, heap);
-  // A single transaction is refused as a whole.
-  if (batches.length > 1) await checkRoom(batches, options);
-  if (options.dryRun !== true) await writeAll(batches, planned.length, options);
-  return result;
-}
-
-/**
- * Undoing the first transactions is no alternative: readers have seen them, and another process
- * that imports the same file relies on them.
- */
-async function checkRoom(batches: readonly ImportBatch[], options: ImportOptions): Promise<void> {
-  const { proposer, signal, timeoutMs } = options;
-  let addedKeys = 0;
-  let addedBytes = 0;
-  let writtenBytes = 0;
-  for (const { conditions, growthBytes, writes } of batches) {
-    addedKeys += conditions.filter(({ revision }) => revision === 0).length;
-    // Room that a later transaction frees does not help an earlier one.
-    addedBytes += Math.max(0, growthBytes);
-    for (const { content, key, namespace } of writes) {
-      writtenBytes += Buffer.byteLength(`${namespace}/${key}`) + content.length;
-    }
+  const { deleteMissing = false, file: name = 'the content', force = false, proposer } = options;
+  if (force && !deleteMissing) throw invalidArgument('importKeys: force needs deleteMissing');
+  const heap = new HeapGuard(name, 'split it');
+  const file = await readWrites(options, heap);
+  const { keys, planned } = await plan(file, options, heap);
+  if (file.writes.length === 0 && planned.length > 0 && !force) {
+    const all = `all ${planned.length} keys`;
+    throw invalidArgument(
+      `${name} has no keys, so nothing was deleted. To delete ${all}, add force`,
+    );
   }
-  const query = { type: 'room', addedKeys, addedBytes, writtenBytes } as const;
-  const answer = await proposer.read(query, { signal, timeoutMs }).catch((error: unknown) => {
-    // An older member does not know the query, and a dry run needs no right to write.
-    if (!UNANSWERED.includes((error as CoxswainError).code)) throw error;
-  });
-  if (answer?.exceeded === undefined) return;
-  const { advice, limitBytes, name, usedBytes } = answer.exceeded;
-  const needs = `${usedBytes} of the ${limitBytes} bytes in the quota '${name}'`;
-  const message = `the import would use ${needs}, so nothing was written. ${advice}`;
-  const details = { outcome: 'not-applied', retryable: true } as const;
-  throw new CoxswainError('ERR_QUOTA_EXCEEDED', message, details);
+  const batches = batchesOf(planned, options.namespace, heap);
+  const atomic = batches.length <= 1;
+  // A single transaction is refused as a whole.
+  if (!atomic) await requireRoom('the import', proposer, roomFor(batches), options);
+  const size = { writes: planned.length, isAtomic: atomic, oldBytes: 0, newBytes: 0 };
+  for (const { replacedBytes, write } of planned) {
+    size.oldBytes += replacedBytes;
+    size.newBytes += write?.content.length ?? 0;
+  }
+  const shortages = (await undoShortages(proposer, size, options)) ?? [];
+  const result = { ...keys, atomic, undoShortages: shortages };
+  if (options.dryRun === true) return result;
+  options.onPlan?.(result);
+  const undoRevision = await writeAll(batches, planned.length, options);
+  return undoRevision === undefined ? result : { ...result, undoRevision };
 }
 
+function roomFor(batches: readonly ImportBatch[]): Parameters<typeof requireRoom>[2] {
+  const room = { addedKeys: 0, addedBytes: 0, writtenBytes: 0 };
+  for (const { writes } of batches) {
+    let growthBytes = 0;
+    for (const { replacedBytes, revision, write } of writes) {
+      if (write === undefined) continue;
+      if (revision === 0) room.addedKeys++;
+      growthBytes += write.content.length - replacedBytes;
+      room.writtenBytes +=
+        Buffer.byteLength(`${write.namespace}/${write.key}`) + write.content.length;
+    }
+    // Room that a later transaction frees does not help an earlier one.
+    room.addedBytes += Math.max(0, growthBytes);
+  }
+  return room;
+}
+
+/** Deletions come last, so that a reader of a renamed key never finds neither name. */
 async function plan(
   { verbatim, writes }: FileWrites,
   options: ImportOptions,
   heap: HeapGuard,
-): Promise<{ planned: readonly ImportWrite[]; result: ImportResult }> {
+): Promise<{ planned: readonly ImportWrite[]; keys: KeyLists }> {
   const absent = new Map<string, ContentWrite>();
   for (const write of writes) {
     heap.step();
     absent.set(write.key, write);
   }
   const planned: ImportWrite[] = [];
-  const changed: string[] = [];
-  const kept: string[] = [];
-  const unchanged: string[] = [];
+  const deletions: ImportWrite[] = [];
+  const keys = { changed: [] as string[], kept: [] as string[], unchanged: [] as string[] };
   for await (const { content, contentType, key, revision } of listStored(options)) {
     const write = absent.get(key);
-    if (write === undefined || content === undefined) continue;
+    if (content === undefined || (write === undefined && !options.deleteMissing)) continue;
     absent.delete(key);
     heap.step();
+    const replacement = { key, write, revision, replacedBytes: content.length };
     const isValue = contentType === JSON_TYPE && !verbatim.has(key);
-    const isSame =
-      contentType === write.contentType &&
-      (!Buffer.compare(content, write.content) || (isValue && isSameJson(content, write.content)));
-    if (isSame) unchanged.push(key);
-    else if (options.overwrite !== true) kept.push(key);
+    if (write === undefined) deletions.push(replacement);
+    else if (contentType === write.contentType && isSame(content, write.content, isValue)) {
+      keys.unchanged.push(key);
+    } else if (options.overwrite !== true) keys.kept.push(key);
     else {
-      changed.push(key);
-      planned.push({ write, revision, replacedBytes: content.length });
+      keys.changed.push(key);
+      planned.push(replacement);
     }
   }
   for (const write of absent.values()) {
     heap.step();
-    planned.push({ write, revision: 0, replacedBytes: 0 });
+    planned.push({ key: write.key, write, revision: 0, replacedBytes: 0 });
   }
-  return { planned, result: { added: [...absent.keys()], changed, kept, unchanged } };
+  const deleted = deletions.map(({ key }) => key);
+  return {
+    planned: planned.concat(deletions),
+    keys: { added: [...absent.keys()], ...keys, deleted },
+  };
 }
 
-/** The largest comes first: if the members accept no command of its size, nothing is written. */
-function batchesOf(planned: readonly ImportWrite[], heap: HeapGuard): readonly ImportBatch[] {
+function isSame(stored: Uint8Array, given: Uint8Array, isValue: boolean): boolean {
+  return Buffer.compare(stored, given) === 0 || (isValue && isSameJson(stored, given));
+}
+
+/**
+ * Among those without deletions, the largest comes first: if the members accept no command of its
+ * size, nothing is written.
+ */
+function batchesOf(
+  planned: readonly ImportWrite[],
+  namespace: string,
+  heap: HeapGuard,
+): readonly ImportBatch[] {
   const batches: ImportBatch[] = [];
-  for (const { replacedBytes, revision, write } of planned) {
+  for (const each of planned) {
     heap.step();
-    const { content, contentType = '', key, namespace } = write;
-    const names = 2 * Buffer.byteLength(namespace + key) + Buffer.byteLength(contentType);
-    const bytes = content.length + names + WRITE_OVERHEAD_BYTES;
+    const { content = [], contentType = '' } = each.write ?? {};
+    const bytes =
+      bytesOfWrite(namespace, each.key) + content.length + Buffer.byteLength(contentType);
     let batch = batches.at(-1);
-    if (
-      !batch ||
-      batch.writes.length === MAX_BATCH_WRITES ||
-      batch.bytes + bytes > MAX_BATCH_BYTES
-    ) {
-      batch = { writes: [], conditions: [], bytes: 0, growthBytes: 0 };
+    if (!batch || !fitsTransaction(batch.writes.length + 1, batch.bytes + bytes)) {
+      batch = { writes: [], bytes: 0 };
       batches.push(batch);
     }
-    batch.writes.push(write);
-    batch.conditions.push({ namespace, key, revision });
+    batch.writes.push(each);
     batch.bytes += bytes;
-    batch.growthBytes += content.length - replacedBytes;
   }
-  return batches.sort((a, b) => b.bytes - a.bytes);
+  const rankOf = ({ bytes, writes }: ImportBatch) => (writes.at(-1)?.write ? bytes : 0);
+  return batches.sort((a, b) => rankOf(b) - rankOf(a));
 }
 
+/** Returns the revision before the first write. */
 async function writeAll(
   batches: readonly ImportBatch[],
   total: number,
   options: ImportOptions,
-): Promise<void> {
-  const { by, onProgress, proposer, reason, signal, timeoutMs } = options;
+): Promise<number | undefined> {
+  const { by, namespace, onProgress, proposer, reason, signal, timeoutMs } = options;
   const origin = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
   let written = 0;
-  for (const { conditions, writes } of batches) {
+  let undoRevision: number | undefined;
+  for (const batch of batches) {
+    const writes = batch.writes.map(
+      ({ key, write }): Write => write ?? { namespace, key, delete: true },
+    );
+    const conditions = batch.writes.map(({ key, revision }) => ({ namespace, key, revision }));
     try {
-      await proposeWrites(proposer, { writes, conditions, ...origin }, { signal, timeoutMs });
+      const { revision } = await proposeWrites(
+        proposer,
+        { writes, conditions, ...origin },
+        { signal, timeoutMs },
+      );
+      undoRevision ??= revision - writes.length;
     } catch (error) {
-      throw error instanceof CoxswainError ? stopped(error, writes, written, total) : error;
+      const undo = undoRevision === undefined ? '' : `, or roll back to revision ${undoRevision}`;
+      const advice = `Import the file again to write the rest${undo}`;
+      const keys = writes.map(({ key }) => key);
+      throw seriesError(error, { what: 'the import', keys, written, total, advice });
     }
     written += writes.length;
     onProgress?.(written, total);
   }
-}
-
-function stopped(
-  cause: CoxswainError,
-  batch: readonly ContentWrite[],
-  written: number,
-  total: number,
-): CoxswainError {
-  const isUnsure = cause.outcome === 'unknown';
-  const more = isUnsure ? `, and perhaps ${batch.length} more` : '';
-  const where = batch.length === 1 ? ` at the key '${batch[0]?.key}'` : '';
-  const isUntouched = written === 0 && !isUnsure;
-  const state = isUntouched
-    ? 'Nothing was written'
-    : `${written} of ${total} keys were written${more}. Import the file again to write the rest`;
-  return new CoxswainError(cause.code, `the import stopped${where}: ${cause.message}. ${state}`, {
-    cause,
-    outcome: isUntouched ? 'not-applied' : 'unknown',
-    retryable: isUntouched && cause.retryable,
-  });
+  return undoRevision;
 }

@@ -42,8 +42,8 @@ export function checkConfigOptions(call: string, options: ConfigKeys, more: Rule
 }
 
 /** Lists the keys as bytes, all at one revision. */
-export function listStored(keys: ConfigKeys): KvList<Uint8Array> {
+export function listStored(keys: ConfigKeys, revision?: number): KvList<Uint8Array> {
   const { namespace, prefix, proposer, signal, timeoutMs } = keys;
   const client = new KvClient({ proposer, namespace, codec: byteValues() });
-  return client.list(prefix, { signal, timeoutMs });
+  return client.list(prefix, { revision, signal, timeoutMs });
 }

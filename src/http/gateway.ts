@@ -2,7 +2,14 @@
 // query of a defined machine. `key-reader.ts` does the same for the queries of keys.
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
-import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '../kv/index.ts';
+import {
+  KV_SINCE,
+  type KvCommand,
+  KvMachine,
+  type KvQuery,
+  type KvResult,
+  untilKeysExpire,
+} from '../kv/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import {
   DESCRIBE,
@@ -158,10 +165,16 @@ export class Gateway {
     const { keys } = this;
     const leases = checkCommandRights(principal, command as KvCommand);
     setAuthor(principal, command as KvCommand);
-    if (leases.length === 0 || principal.namespaces === undefined) return undefined;
+    const given = command as KvCommand;
+    const mayOutlive =
+      keys.versionInForce < KV_SINCE.strictChecks &&
+      given.type === 'write' &&
+      given.writes.some((write) => 'keepMs' in write);
+    const upgrading = mayOutlive ? untilKeysExpire(this.node as never, wait) : undefined;
+    if (leases.length === 0 || principal.namespaces === undefined) return upgrading;
     if (!leases.every(Number.isSafeInteger))
       throw badRequest('a lease is the number that was granted');
-    return this.catchUp(wait).then(() => {
+    return Promise.all([upgrading, this.catchUp(wait)]).then(() => {
       const { applied } = this.node.status();
       for (const lease of new Set(leases)) {
         // Otherwise it could be granted to somebody else before this command is applied.

@@ -23,6 +23,8 @@ import { Gateway } from './gateway.ts';
 import { KeyReader } from './key-reader.ts';
 import { LongEvents } from './long-events.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
+import { exportFile, importFile } from './paths/files.ts';
+import { compact, getNamespaces, getSettings, postSettings } from './paths/housekeeping.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
 import { callMachine, getMachines } from './paths/machines.ts';
 import {
@@ -65,8 +67,25 @@ type PathMethod = (exchange: ApiExchange) => Promise<OutgoingResponse | undefine
 type PathTable = ReadonlyMap<string, Readonly<Record<string, PathMethod>>>;
 
 const UNREADY = 'this member is not ready yet';
-const PATHS =
-  /^\/v1\/(calls|keys|history|rollback|watch|status|members|leader|locks|backup|machines)(?![^/?])/;
+const RESOURCES = [
+  'calls',
+  'keys',
+  'history',
+  'rollback',
+  'watch',
+  'machines',
+  'status',
+  'members',
+  'leader',
+  'locks',
+  'backup',
+  'namespaces',
+  'settings',
+  'compact',
+  'import',
+  'export',
+] as const;
+const PATHS = new RegExp(`^/v1/(${RESOURCES.join('|')})(?![^/?])`);
 
 /**
  * Creates the handler for the paths under `/v1/`. Requests for other paths go to `next`, if the
@@ -153,7 +172,7 @@ class ApiRouter {
   constructor(parts: ApiParts) {
     const calls = new CallServer(parts);
     this.#parts = { ...parts, calls, budget: new RequestBudget() };
-    this.#paths = new Map<string, Readonly<Record<string, PathMethod>>>([
+    this.#paths = new Map<(typeof RESOURCES)[number], Readonly<Record<string, PathMethod>>>([
       ['calls', { POST: (exchange) => calls.answer(exchange) }],
       ['keys', { GET: getKeys, PUT: putKey, DELETE: deleteKey }],
       ['history', { GET: getHistory }],
@@ -165,6 +184,11 @@ class ApiRouter {
       ['leader', { GET: getLeader, POST: transferLeadership }],
       ['locks', { GET: getLocks, DELETE: evictHolders }],
       ['backup', { GET: getBackup }],
+      ['namespaces', { GET: getNamespaces }],
+      ['settings', { GET: getSettings, POST: postSettings }],
+      ['compact', { POST: compact }],
+      ['import', { POST: importFile }],
+      ['export', { GET: exportFile }],
     ]);
   }
 

@@ -6,7 +6,7 @@
 import type { Consistency, ReadOptions } from '../contracts/index.ts';
 import type { KvAnswer, KvQuery } from '../kv/index.ts';
 import { requireLease, withoutOwner } from './access/lease-owners.ts';
-import { checkQueryRights } from './access/rights.ts';
+import { checkQueryRights, visibleQuery } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
 import type { Reservation } from './common/index.ts';
 import { HttpError } from './common/index.ts';
@@ -22,9 +22,16 @@ export class KeyReader {
   readonly #principal: Principal;
   readonly #reservation: Reservation;
   readonly #confirmations = new Map<Consistency | undefined, Promise<unknown>>();
+  readonly #pageBytes: number;
   #bytes = 0;
 
-  constructor(gateway: Gateway, principal: Principal, reservation: Reservation) {
+  constructor(
+    gateway: Gateway,
+    principal: Principal,
+    reservation: Reservation,
+    pageBytes: number = ANSWER_BYTES,
+  ) {
+    this.#pageBytes = pageBytes;
     this.#gateway = gateway;
     this.#principal = principal;
     this.#reservation = reservation;
@@ -44,8 +51,8 @@ export class KeyReader {
     return confirmed.then(() => {
       if (this.#bytes >= ANSWER_BYTES || !this.#reservation.hasRoom()) return undefined;
       const isLong = query.type === 'list' && query.limit > PAGE_KEYS;
-      const asked = isLong ? { ...query, limit: PAGE_KEYS } : query;
-      const { answer, bytes } = keys.queryPage(asked, ANSWER_BYTES);
+      const asked = isLong ? { ...query, limit: PAGE_KEYS } : visibleQuery(this.#principal, query);
+      const { answer, bytes } = keys.queryPage(asked, this.#pageBytes);
       this.#bytes += bytes;
       this.#reservation.hold(bytes);
       for (const lease of leases) requireLease(this.#principal, keys, lease);

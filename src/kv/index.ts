@@ -16,9 +16,29 @@
  * @module coxswain/kv
  */
 
+/** @internal */
+export {
+  bytesOfWrite,
+  fitsTransaction,
+  requireRoom,
+  seriesError,
+  shortageAdvice,
+  undoShortages,
+} from './client/bulk-writes.ts';
 export { changeSettings } from './client/change-settings.ts';
 /** @internal */
+export { untilKeysExpire } from './client/expiry-version.ts';
+/** @internal */
 export { FailureLog, isRefusal } from './client/failure-log.ts';
+/** @internal */
+export {
+  type Compacted,
+  type CompactOptions,
+  compactHistory,
+  listNamespaces,
+  readSettings,
+  storedRevision,
+} from './client/housekeeping.ts';
 /** @internal */
 export { KeyFollower } from './client/key-follower.ts';
 export {
@@ -34,6 +54,7 @@ export {
   type Written,
 } from './client/kv-client.ts';
 export { grantLease, renewLeases, revokeLease } from './client/lease-calls.ts';
+export type { PrefixChange, PrefixOptions, PrefixResult } from './client/prefix-rewrite.ts';
 export {
   type KvProposer,
   proposeWrites,
@@ -57,6 +78,8 @@ export type {
   ComposedContent,
   Condition,
   ContentPart,
+  KeyChange,
+  KeyChangePage,
   KeyCondition,
   KeyName,
   KvAnswer,
@@ -67,13 +90,18 @@ export type {
   LeaseState,
   LockCondition,
   LockState,
+  NamespaceInfo,
   Received,
+  RetentionShortage,
   RoomCondition,
+  SettingsInfo,
   StoredPart,
   TakenVersions,
   Write,
 } from './commands/commands.ts';
 export { contentChecksum } from './commands/content-checksum.ts';
+/** @internal */
+export { INTERNAL_NAMESPACES } from './commands/internal-namespaces.ts';
 /** @internal */
 export { KV_SINCE } from './commands/machine-versions.ts';
 /** @internal */

@@ -28,12 +28,21 @@ export interface CopyChanges {
   readonly entry: (entry: LogEntry) => LogEntry;
 }
 
+/** The step that is under way, and how many bytes the step `copy` has written. */
+export interface RecoverProgress {
+  readonly step: 'check' | 'copy' | 'verify';
+  readonly bytes: number;
+}
+
 /** Copies one store into another one, which must be empty, and reads the copy again. */
 export async function copyMember(
   from: OpenStorage,
   to: OpenTarget,
   change: (original: Original) => CopyChanges,
+  onProgress?: (progress: RecoverProgress) => void,
 ): Promise<Original> {
+  let bytes = 0;
+  onProgress?.({ step: 'check', bytes });
   const source = await from();
   const findings = new Findings();
   const { member } = await inspect(source, findings);
@@ -42,7 +51,11 @@ export async function copyMember(
     const original = checkOriginal(member);
     const changes = change(original);
     const open = () => to(source);
-    await write(source, original, open, changes);
+    await write(source, original, open, changes, (more) => {
+      bytes += more;
+      onProgress?.({ step: 'copy', bytes });
+    });
+    onProgress?.({ step: 'verify', bytes });
     checkSound('the copy', (await verify(open)).findings);
     return original;
   } finally {
@@ -55,7 +68,14 @@ async function write(
   { log, snapshot }: Original,
   open: OpenStorage,
   changes: CopyChanges,
+  count: (bytes: number) => void,
 ): Promise<void> {
+  async function* counted(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      count(chunk.length);
+      yield chunk;
+    }
+  }
   const [there, to] = await openMember(open);
   try {
     if ((there.identity ?? there.snapshot) !== undefined || there.log.last.index > 0) {
@@ -63,12 +83,13 @@ async function write(
     }
     for (const { header, id, index, term } of snapshot === undefined ? [] : chainOf(snapshot)) {
       const info = { id, index, term, header: changes.header(header) };
-      await to.snapshots.save(info, from.snapshots.read(id), new AbortController().signal);
+      await to.snapshots.save(info, counted(from.snapshots.read(id)), new AbortController().signal);
     }
     const { base, last } = log;
     if (base.index > 0) await to.log.write({ reset: base });
     for await (const entries of readEntries(from.log, base.index + 1, last.index + 1)) {
       await to.log.write({ entries: entries.map(changes.entry) });
+      count(entries.reduce((sum, { body }) => sum + body.length, 0));
     }
     // The identity comes last. No node opens a store without it, so an incomplete copy cannot be
     // used.

@@ -22,6 +22,7 @@ export {
 } from '../backups/index.ts';
 export { backup } from './backup.ts';
 export { type Conversion, type ConvertOptions, convert } from './convert.ts';
+export type { RecoverProgress } from './copy-member.ts';
 export { type DumpedEntry, type DumpOptions, dump } from './dump.ts';
 export type { Finding } from './findings.ts';
 export type { MemberStore } from './folder.ts';

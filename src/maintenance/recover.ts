@@ -15,8 +15,13 @@ import {
   newIncarnation,
 } from '../formats/index.ts';
 import { checkMember, checkObject, checkText, invalidOption } from '../host/index.ts';
-import { checkKnown } from '../lib/check-arguments.ts';
-import { type CopyChanges, copyMember, type Original } from './copy-member.ts';
+import { checkArgument, checkKnown, FUNCTION } from '../lib/check-arguments.ts';
+import {
+  type CopyChanges,
+  copyMember,
+  type Original,
+  type RecoverProgress,
+} from './copy-member.ts';
 import { type MemberStore, sourceOf, targetOf } from './folder.ts';
 import { lastTimeOf } from './stored-member.ts';
 
@@ -26,6 +31,8 @@ export interface RecoverOptions {
   readonly cluster: string;
   readonly id: MemberId;
   readonly address: string;
+  /** Is called at each step, and while the copy grows. */
+  readonly onProgress?: ((progress: RecoverProgress) => void) | undefined;
 }
 
 /** What was recovered. */
@@ -58,12 +65,14 @@ export async function recover(
   options: RecoverOptions,
 ): Promise<Recovery> {
   checkObject('options', options);
-  checkKnown('', options, ['cluster', 'id', 'address']);
+  checkKnown('', options, ['cluster', 'id', 'address', 'onProgress']);
+  const { onProgress } = options;
+  if (onProgress !== undefined) checkArgument('onProgress', onProgress, FUNCTION);
   checkText('cluster', options.cluster, 255);
-  checkMember('options', options);
+  checkMember('options', { id: options.id, address: options.address });
   const source = await sourceOf(from);
   const target = await targetOf(to);
-  const original = await copyMember(source, target, (found) => begin(found, options));
+  const original = await copyMember(source, target, (found) => begin(found, options), onProgress);
   const { identity, log } = original;
   const label = { name: options.cluster, restoredFrom: identity.clusterId };
   if (typeof to === 'string') await writeFolderLabel(to, label);

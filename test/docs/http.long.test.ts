@@ -43,7 +43,9 @@ test('every curl line in the guide to HTTP prints what its comment says', async 
   const withMachines = await servedWith({ stock: Stock, total: CheckedTotal });
   const folder = await mkdtemp(join(tmpdir(), 'curl-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const lines = (guide + (await read('http-machines.md'))).match(/^curl .*/gm);
+  const lines = (guide + (await read('http-machines.md')) + (await read('housekeeping.md'))).match(
+    /^curl .*/gm,
+  );
   expect(lines.length).toBeGreaterThan(15);
   for (const line of lines) {
     const own = line.includes('/v1/machines') ? withMachines.url : url;

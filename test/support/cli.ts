@@ -2,7 +2,15 @@
 import { Readable } from 'node:stream';
 import { runCli } from '../../src/cli/run.ts';
 
-export function start(args, { env = {}, stdin = Buffer.alloc(0), isInteractive = false } = {}) {
+export function start(
+  args,
+  {
+    env = {},
+    stdin = Buffer.alloc(0),
+    isInteractive = false,
+    progress = (_text) => undefined,
+  } = {},
+) {
   const stop = new AbortController();
   const chunks: Buffer[] = [];
   let complaint = '';
@@ -15,7 +23,7 @@ export function start(args, { env = {}, stdin = Buffer.alloc(0), isInteractive =
     stdin: () => Readable.from(Buffer.isBuffer(stdin) ? [stdin] : stdin),
     env,
     isInteractive,
-    progress: () => undefined,
+    progress,
     catchSignals: () => stop.signal,
   }).then((code) => ({ code, out: out(), bytes: Buffer.concat(chunks), complaint }));
   return { ended, out, interrupt: () => stop.abort() };

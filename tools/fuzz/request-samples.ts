@@ -55,6 +55,12 @@ const CALLS: readonly (readonly [kind: number, value: unknown, isAdmin?: true])[
   [QUERY, [{ type: 'history', ...NAME, after: 0, limit: 9 }, 'linearizable']],
   [QUERY, [{ type: 'lock', lock: 'shop/l' }]],
   [QUERY, [{ type: 'lease', lease: 5 }]],
+  [QUERY, [{ type: 'namespaces', after: 'a', only: ['shop'], limit: 9 }]],
+  [QUERY, [{ type: 'changes', namespace: 'shop', prefix: '', since: 1, after: 'a' }]],
+  [QUERY, [{ type: 'retention', revision: 1, writes: 9, supersededBytes: 9 }]],
+  [QUERY, [{ type: 'settings' }], true],
+  [COMMAND, { type: 'write', writes: [{ ...NAME, delete: true, ifExists: true }] }],
+  [COMMAND, { type: 'configure', settings: { keepVersions: 9 } }, true],
   [POLL, ['id', [['shop/', true, 0]], [5]]],
   [CLOSE, []],
 ];
@@ -69,12 +75,20 @@ const LINES: readonly (readonly [line: string, body: string, header?: string, va
   ['GET /v1/history/shop/k?before=9&after=0&limit=10', ''],
   ['POST /v1/rollback/shop/k', '{"version":1}'],
   ['GET /v1/watch/shop?prefix=k&after=0', '', 'last-event-id', '0123456789abcdef:1'],
+  ['GET /v1/namespaces?after=a&limit=10', ''],
+  ['PUT /v1/keys/shop/t?ttl=1.5h', '1'],
+  ['DELETE /v1/keys/shop/?prefix=a&atomic&dryRun=false', '', 'if-match', '"9999"'],
+  ['POST /v1/rollback/shop/?prefix=a&reason=b', '{"revision":2}'],
+  ['POST /v1/import/shop?prefix=i.&overwrite&deleteMissing&format=json', '{"a":{"b":1}}'],
+  ['GET /v1/export/shop?format=yaml&revision=2&prefix=k', ''],
+  ['POST /v1/settings', '{"keepVersions":9,"maxPins":999}'],
+  ['POST /v1/compact', '{"revision":1}'],
   ['GET /v1/locks?after=a', ''],
   ['DELETE /v1/locks/shop/l?holder=1', ''],
   ['POST /v1/members', '{"remove":["z"],"promote":["y"],"ifVersion":1}'],
   ['POST /v1/leader', '{"to":"z"}'],
 ];
-const FOR_ADMINS = /^(DELETE \/v1\/locks|POST \/v1\/(members|leader))/;
+const FOR_ADMINS = /^(DELETE \/v1\/locks|POST \/v1\/(members|leader|settings|compact))/;
 const VALUES = [...IN_MSGPACK, VAULT, VAULT, `${VAULT}/`, [VAULT], { toString: 1, valueOf: 1 }];
 const PIECES = ['%', '%00', '%ff', '/../', '%2F', '//', '?', '&', '=', '-1', '1e9', VAULT].map(
   (piece) => Buffer.from(piece),

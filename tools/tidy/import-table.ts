@@ -200,6 +200,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   http: {
     imports: [
+      'config',
       'http/common',
       'http/protocol',
       'encoding/framing',

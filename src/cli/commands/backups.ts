@@ -1,36 +1,77 @@
 // The commands `backup` and `restore`. They import `maintenance` on use, because it loads LevelDB.
 
-import type { CliCommand, Invocation } from '../../command-line/index.ts';
+import { createReadStream, rmSync } from 'node:fs';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type CliCommand, CommandUsageError, type Invocation } from '../../command-line/index.ts';
 import { CoxswainError, printable } from '../../errors.ts';
 import { parseAddress } from '../../host/index.ts';
+import type { RecoverProgress } from '../../maintenance/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { shellWord } from '../output.ts';
 import { request } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
 
+const STEPS = {
+  check: 'step 1 of 3, checking the backup',
+  copy: 'step 2 of 3, writing the folder',
+  verify: 'step 3 of 3, reading the folder again',
+} as const;
+
 export const backup: CliCommand = {
   takes: 'FILE',
-  summary: 'saves a backup of the running cluster in a new file, and verifies it',
+  summary: 'saves a backup of the running cluster in a new file, and verifies it; - is stdout',
   flags: CONNECTION_FLAGS,
   async run(call) {
-    const { verify } = await import('../../maintenance/index.ts');
     const [to = ''] = call.args;
-    let bytes = 0;
+    const { complain, isInteractive, print } = call.terminal;
+    if (to === '-' && (isInteractive || call.has('json'))) {
+      throw new CommandUsageError('- writes bytes to stdout: redirect it, and leave out --json');
+    }
     const signal = call.terminal.catchSignals();
-    await writeNewFile(to, signal, async (handle, partial) => {
-      for await (const chunk of download(call, signal)) {
-        await handle.writeFile(chunk);
-        bytes += chunk.length;
-        call.terminal.progress(`${Math.floor(bytes / 1e6)} MB saved`);
-      }
-      const { findings } = await verify(partial);
-      if (findings.length === 0) return;
-      const message = `the backup is damaged, and was not kept: ${JSON.stringify(findings[0])}`;
-      throw new CoxswainError('ERR_STORE_CORRUPT', message);
+    if (to !== '-') {
+      const bytes = await save(call, to, signal);
+      return call.report({ to, bytes }, `${printable(to)} has a verified backup of ${bytes} bytes`);
+    }
+    // Nothing is printed before all of it is verified.
+    await withTemporaryFile(async (path) => {
+      const bytes = await save(call, path, signal);
+      for await (const chunk of createReadStream(path, { signal })) await print(chunk);
+      await complain(`a verified backup of ${bytes} bytes was written to stdout\n`);
     });
-    return call.report({ to, bytes }, `${printable(to)} has a verified backup of ${bytes} bytes`);
   },
 };
+
+async function save(call: Invocation, to: string, signal: AbortSignal): Promise<number> {
+  const { verify } = await import('../../maintenance/index.ts');
+  let bytes = 0;
+  await writeNewFile(to, signal, async (handle, partial) => {
+    for await (const chunk of download(call, signal)) {
+      await handle.writeFile(chunk);
+      bytes += chunk.length;
+      call.terminal.progress(`${Math.floor(bytes / 1e6)} MB saved`);
+    }
+    const { findings } = await verify(partial);
+    if (findings.length === 0) return;
+    const message = `the backup is damaged, and was not kept: ${JSON.stringify(findings[0])}`;
+    throw new CoxswainError('ERR_STORE_CORRUPT', message);
+  });
+  return bytes;
+}
+
+/** Only the owner can read its folder. It is removed also if a closed pipe ends the process. */
+async function withTemporaryFile<T>(work: (path: string) => Promise<T>): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'coxswain-'));
+  const remove = () => rmSync(folder, { recursive: true, force: true });
+  process.once('exit', remove);
+  try {
+    return await work(join(folder, 'backup'));
+  } finally {
+    process.off('exit', remove);
+    remove();
+  }
+}
 
 async function* download(call: Invocation, signal: AbortSignal): AsyncIterable<Uint8Array> {
   const response = await request(call, { path: 'backup', signal });
@@ -44,7 +85,7 @@ async function* download(call: Invocation, signal: AbortSignal): AsyncIterable<U
 
 export const restore: CliCommand = {
   takes: 'FILE',
-  summary: 'creates the first member of a new cluster from a backup',
+  summary: 'creates the first member of a new cluster from a backup; - is stdin',
   flags: {
     data: { value: 'FOLDER', help: 'the new, empty folder of that member', isRequired: true },
     name: {
@@ -55,6 +96,7 @@ export const restore: CliCommand = {
     id: { value: 'ID', help: 'the id of the member; default a' },
     address: { value: 'HOST:PORT', help: 'its address for other members; default 127.0.0.1:7400' },
   },
+  optionNames: { cluster: '--name' },
   async run(call) {
     const { recover } = await import('../../maintenance/index.ts');
     const data = call.required('data');
@@ -62,7 +104,15 @@ export const restore: CliCommand = {
     const id = call.text('id') ?? 'a';
     const address = call.text('address') ?? '127.0.0.1:7400';
     parseAddress('--address', address);
-    const found = await recover(call.args[0] ?? '', data, { cluster, id, address });
+    const onProgress = ({ bytes, step }: RecoverProgress) => {
+      const size = step === 'copy' ? `: ${Math.floor(bytes / 1e6)} MB` : '';
+      call.terminal.progress(`${STEPS[step]}${size}`);
+    };
+    const from = (path: string) => recover(path, data, { cluster, id, address, onProgress });
+    const [file = ''] = call.args;
+    const fromStdin = (path: string) =>
+      writeFile(path, call.terminal.stdin()).then(() => from(path));
+    const found = await (file === '-' ? withTemporaryFile(fromStdin) : from(file));
     const serve = ['--data', data, '--name', cluster, '--members', `${id}=${address}`];
     const lines = [
       `${printable(data)} has the data up to entry ${found.last.index}. Start the member with:`,

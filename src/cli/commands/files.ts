@@ -4,13 +4,23 @@ import {
   type CliCommand,
   CommandUsageError,
   type Flags,
-  printTable,
+  type Invocation,
   table,
 } from '../../command-line/index.ts';
-import { type ConfigFormat, exportPieces, importKeys } from '../../config/index.ts';
+import {
+  type ConfigFormat,
+  exportPieces,
+  type ImportResult,
+  importKeys,
+} from '../../config/index.ts';
+import { printable } from '../../errors.ts';
+import { type KvProposer, listNamespaces } from '../../kv/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import { printableLines } from '../output.ts';
 import { writeNewFile } from '../write-new-file.ts';
+import { hooksOf, reportBulk } from './bulk-output.ts';
+
+const MAX_NAMED = 10;
 
 const FILE_FLAGS: Flags = {
   format: {
@@ -26,6 +36,8 @@ export const importFile: CliCommand = {
   flags: {
     into: { value: 'NAMESPACE[/PREFIX]', help: 'where the keys go', isRequired: true },
     overwrite: { help: 'also replaces existing keys that have another value' },
+    'delete-missing': { help: 'also deletes the keys there that the file lacks' },
+    force: { help: 'lets --delete-missing delete all keys, if the file has none' },
     'dry-run': { help: 'shows what would change, and writes nothing' },
     reason: { value: 'TEXT', help: 'the reason, for the history' },
     document: { value: 'WHICH', help: 'of several documents: Spring profiles, or numbers from 1' },
@@ -37,15 +49,9 @@ export const importFile: CliCommand = {
     const [namespace = '', ...prefix] = call.required('into').split('/');
     const isStdin = args[0] === '-';
     if (isStdin && !call.has('format')) throw new CommandUsageError('stdin needs --format');
-    const dryRun = call.has('dry-run');
-    const stop = new AbortController();
-    let interrupted: AbortSignal | undefined;
-    const onProgress = (written: number, total: number) => {
-      // Once keys are written, Ctrl+C ends the import with an error that counts them.
-      interrupted ??= terminal.catchSignals();
-      if (interrupted.aborted) stop.abort();
-      terminal.progress(`${written} of ${total} keys written`);
-    };
+    if (call.has('force') && !call.has('delete-missing')) {
+      throw new CommandUsageError('--force needs --delete-missing');
+    }
     const result = await withClient(call, (proposer) =>
       importKeys({
         proposer,
@@ -58,29 +64,43 @@ export const importFile: CliCommand = {
         keepVariables: call.has('keep-variables'),
         onWarning: (message) => void terminal.complain(`warning: ${message}\n`),
         overwrite: call.has('overwrite'),
-        dryRun,
+        deleteMissing: call.has('delete-missing'),
+        force: call.has('force'),
+        dryRun: call.has('dry-run'),
         reason: call.text('reason'),
-        signal: stop.signal,
-        onProgress,
+        ...hooksOf(call, writesOf),
       }),
     );
-    const { added, changed, kept, unchanged } = result;
-    function* rows(): Generator<string[]> {
-      for (const [action, keys] of Object.entries({ add: added, change: changed, keep: kept })) {
-        for (const key of keys) yield [action, key];
-      }
-    }
-    if (!call.has('json')) await printTable(terminal.print, rows());
-    const counts = Object.entries({ added, changed, unchanged })
-      .map(([what, keys]) => `${keys.length} ${what}`)
-      .join(', ');
-    const lines = [
-      dryRun ? `Dry run, nothing was written: ${counts}` : counts,
-      kept.length > 0 && `${kept.length} kept with another value; --overwrite replaces them`,
-    ];
-    return call.report({ ...result, dryRun }, lines.filter(Boolean).join('\n'));
+    return reportImport(call, result);
   },
 };
+
+function writesOf({ added, changed, deleted }: ImportResult): number {
+  return added.length + changed.length + deleted.length;
+}
+
+function reportImport(call: Invocation, result: ImportResult): Promise<undefined> {
+  const { added, changed, deleted, kept, unchanged } = result;
+  function* rows(): Generator<readonly [string, string]> {
+    const lists = { add: added, change: changed, delete: deleted, keep: kept };
+    for (const [action, keys] of Object.entries(lists)) {
+      for (const key of keys) yield [action, key];
+    }
+  }
+  return reportBulk(call, result, {
+    target: call.required('into'),
+    rows: rows(),
+    rowCount: writesOf(result) + kept.length,
+    writeCount: writesOf(result),
+    counts: {
+      added: added.length,
+      changed: changed.length,
+      ...(call.has('delete-missing') && { deleted: deleted.length }),
+      unchanged: unchanged.length,
+    },
+    notes: [kept.length > 0 && `${kept.length} kept with another value; --overwrite replaces them`],
+  });
+}
 
 export const exportFile: CliCommand = {
   takes: 'NAMESPACE[/PREFIX]',
@@ -88,11 +108,12 @@ export const exportFile: CliCommand = {
   flags: {
     to: { value: 'FILE', help: 'writes a new file instead' },
     nested: { help: 'splits names at their dots into nested maps' },
+    revision: { value: 'N', help: 'the keys as they were at this revision' },
     ...FILE_FLAGS,
   },
   async run(call) {
     const { key: prefix, namespace } = call.prefix();
-    const file = call.text('to');
+    const file = call.text('to') === '-' ? undefined : call.text('to');
     const format = call.text('format') as ConfigFormat | undefined;
     if (call.has('json') && file === undefined && (format ?? 'json') !== 'json') {
       throw new CommandUsageError(`use either --json or --format ${format}, not both`);
@@ -100,9 +121,21 @@ export const exportFile: CliCommand = {
     const { catchSignals, complain, isInteractive, print } = call.terminal;
     const onWarning = (message: string) => void complain(`warning: ${message}\n`);
     // Nothing is printed before the last key is accepted, so a refusal leaves no partial file.
-    const pieces = await withClient(call, (proposer) => {
-      const nested = call.has('nested');
-      return exportPieces({ proposer, namespace, prefix, file, format, nested, onWarning });
+    const pieces = await withClient(call, async (proposer) => {
+      const revision = call.number('revision');
+      const exported = await exportPieces({
+        proposer,
+        namespace,
+        prefix,
+        file,
+        format,
+        nested: call.has('nested'),
+        revision,
+        onWarning,
+      });
+      // An export without keys is only its frame.
+      if (exported.length === 1) onWarning(await whyEmpty(proposer, call));
+      return exported;
     });
     if (file === undefined) {
       for (const piece of pieces) await print(isInteractive ? printableLines(`${piece}`) : piece);
@@ -112,3 +145,14 @@ export const exportFile: CliCommand = {
     return call.report({ to: file }, table([[`${file} was written`]]));
   },
 };
+
+async function whyEmpty(proposer: KvProposer, call: Invocation): Promise<string> {
+  const then = call.has('revision') ? ` at revision ${call.text('revision')}` : '';
+  const message = printable(`${call.args[0]} has no keys${then}`);
+  // The export itself has succeeded, also on a member that is too old for this query.
+  const names = (await listNamespaces(proposer).catch(() => [])).map(({ name }) => name);
+  if (names.length === 0 || names.includes(call.prefix().namespace)) return message;
+  const more = names.length > MAX_NAMED ? ', …' : '';
+  const named = printable(names.slice(0, MAX_NAMED).join(', '));
+  return `${message}; these namespaces exist: ${named}${more}`;
+}

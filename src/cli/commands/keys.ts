@@ -13,6 +13,7 @@ import { CoxswainError, printable } from '../../errors.ts';
 import { tooLarge } from '../../http/common/index.ts';
 import { MAX_REQUEST_BYTES } from '../../http/protocol/index.ts';
 import { byteValues, jsonValues, KvClient, type ValueCodec, type Written } from '../../kv/index.ts';
+import { parseDuration } from '../../lib/parse-duration.ts';
 import type { Version } from '../../versions/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import {
@@ -24,6 +25,7 @@ import {
   textOf,
   versionLine,
 } from '../output.ts';
+import { PREFIX_FLAGS, rewritePrefix } from './housekeeping.ts';
 
 const WRITE_FLAGS: Flags = {
   'if-revision': { value: 'N', help: 'only if the key is at this revision; 0: if it is absent' },
@@ -91,6 +93,7 @@ export const set: CliCommand = {
   flags: {
     string: { help: 'stores a string, even if VALUE looks like a number or other JSON' },
     type: { value: 'TYPE', help: 'stores the bytes as they are, with this content type' },
+    ttl: { value: 'TIME', help: 'deletes the key after this time, such as 30s, 15m, 12h or 7d' },
     ...WRITE_FLAGS,
   },
   async run(call) {
@@ -100,13 +103,14 @@ export const set: CliCommand = {
     if (contentType !== undefined && call.has('string')) {
       throw new CommandUsageError('use either --string or --type, not both');
     }
+    const ttlMs = call.has('ttl') ? parseDuration('--ttl', call.required('ttl')) : undefined;
     const [, value = ''] = call.args;
     const bytes = value === '-' ? await readStdin(call) : Buffer.from(value);
     const content = contentType === undefined ? await jsonFrom(bytes, call) : bytes;
     const codec = { ...byteValues(), contentType: contentType ?? JSON_TYPE };
     return reportWrite(
       call,
-      await withKeys(call, (keys) => keys.set(key, content, options), codec),
+      await withKeys(call, (keys) => keys.set(key, content, { ...options, ttlMs }), codec),
     );
   },
 };
@@ -148,26 +152,53 @@ async function jsonFrom(bytes: Buffer, call: Invocation): Promise<Uint8Array> {
 
 export const remove: CliCommand = {
   takes: 'NAMESPACE/KEY',
-  summary: 'deletes a key, and keeps its history',
-  flags: WRITE_FLAGS,
+  summary: 'deletes a key, or all keys with a prefix; their history stays',
+  flags: {
+    prefix: { help: 'deletes all keys that begin with KEY; without KEY, the whole namespace' },
+    ...PREFIX_FLAGS,
+    ...WRITE_FLAGS,
+  },
+  notes: 'With --prefix, --if-revision N requires that none of the keys was written after N.',
   async run(call) {
-    const { key } = call.key();
+    if (call.has('prefix')) return rewritePrefix(call, undefined);
+    const { key } = oneKeyOf(call, '--prefix');
     const options = writeOptions(call);
     return reportWrite(call, await withKeys(call, (keys) => keys.delete(key, options)));
   },
 };
 
 export const rollback: CliCommand = {
-  takes: 'NAMESPACE/KEY VERSION',
-  summary: 'writes the value of an earlier version again',
-  flags: WRITE_FLAGS,
+  takes: 'NAMESPACE/KEY [VERSION]',
+  summary: 'brings a key back to a version, or many keys to a revision',
+  flags: {
+    revision: { value: 'N', help: 'instead of VERSION: all keys that begin with KEY go back to N' },
+    ...PREFIX_FLAGS,
+    ...WRITE_FLAGS,
+  },
+  notes: `With --revision, leave out KEY for the whole namespace. --if-revision N then requires that
+none of the keys was written after N.`,
   async run(call) {
-    const { key } = call.key();
+    const revision = call.number('revision');
+    const [, typed] = call.args;
+    if ((revision === undefined) === (typed === undefined)) {
+      throw new CommandUsageError('give either VERSION, for one key, or --revision N, for many');
+    }
+    if (typed === undefined) return rewritePrefix(call, revision);
+    const { key } = oneKeyOf(call, '--revision N instead of VERSION');
+    const version = wholeNumberIn('VERSION', typed);
     const options = writeOptions(call);
-    const version = wholeNumberIn('VERSION', call.args[1] ?? '');
     return reportWrite(call, await withKeys(call, (keys) => keys.rollback(key, version, options)));
   },
 };
+
+/** `many` says how the command is used for many keys. */
+function oneKeyOf(call: Invocation, many: string): { readonly key: string } {
+  const flag = Object.keys(PREFIX_FLAGS).find((name) => call.has(name));
+  if (flag !== undefined) throw new CommandUsageError(`--${flag} needs ${many}`);
+  if (call.prefix().key !== '') return call.key();
+  const needs = `'${call.args[0]}' needs a namespace and a key, as in flags/beta`;
+  throw new CommandUsageError(`${needs}. For all its keys, add ${many}`);
+}
 
 export const list: CliCommand = {
   takes: 'NAMESPACE[/PREFIX]',

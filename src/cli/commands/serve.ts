@@ -58,6 +58,7 @@ export const serve: CliCommand = {
   summary: 'runs a member until SIGINT or SIGTERM; it also reads the variables of openCluster',
   flags: { ...OPTIONS, ...MACHINES, ...BACKUPS, ...CERTIFICATES },
   notes: NOTES,
+  optionNames: { tls: '--member-cert', secret: 'COXSWAIN_SECRET', address: 'the address' },
   isFinal: true,
   async run(call) {
     const { catchSignals, env } = call.terminal;

@@ -2,14 +2,19 @@
 // counts: a condition tells what is in a key, and revoking a lease deletes keys and frees a lock.
 // Whatever is not listed here is refused, so a new command is closed to clients until it is added.
 import { CoxswainError } from '../../errors.ts';
-import type { Condition, KvCommand, KvQuery, Write } from '../../kv/index.ts';
+import {
+  type Condition,
+  INTERNAL_NAMESPACES,
+  type KvCommand,
+  type KvQuery,
+  type Write,
+} from '../../kv/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import type { Principal, Right } from './tokens.ts';
 
 const RANKS: Readonly<Record<Right, number>> = { read: 0, write: 1, admin: 2 };
 /** The locks in this namespace record the owners of leases. */
 export const LEASE_OWNERS = '.leases';
-const INTERNAL: readonly string[] = ['.sync', '.tables', '.cluster', LEASE_OWNERS];
 const JOBS = '.jobs';
 /** The locks, records and checkpoints of a job belong to the namespace that begins its name. */
 const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|schedules))\/(?<namespace>[^/]*)/;
@@ -28,7 +33,7 @@ export function requireKey(principal: Principal, namespace: unknown, key: unknow
   if (typeof key !== 'string') throw invalid('a key is a string');
   const isOfJob = namespace === JOBS || namespace === '.cluster';
   const job = isOfJob ? JOB_NAME.exec(`${namespace}/${key}`) : null;
-  if (job === null && INTERNAL.includes(namespace) && !principal.sharesFolder) {
+  if (job === null && INTERNAL_NAMESPACES.includes(namespace) && !principal.sharesFolder) {
     throw denied(`the namespace '${namespace}' is internal`);
   }
   requireNamespace(principal, job?.groups?.['namespace'] ?? namespace);
@@ -80,10 +85,15 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
     case 'compact':
       requireRight(principal, 'admin');
       return NO_LEASES;
+    case 'configure':
+      requireRight(principal, 'admin');
+      if ('adopts' in command) throw denied('only members adopt settings');
+      if (command.settings?.site === undefined) return NO_LEASES;
+      throw denied('the setting site cannot be changed this way: it is an option of the members');
     default:
       throw denied(
         'clients may write, grant, renew, revoke, acquire, evict, pin, ' +
-          'unpin, prune and compact, and nothing else',
+          'unpin, prune, compact and configure, and nothing else',
       );
   }
 }
@@ -97,6 +107,7 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
       requireKey(principal, query.namespace, query.key);
       return NO_LEASES;
     case 'list':
+    case 'changes':
       requireKey(principal, query.namespace);
       return NO_LEASES;
     case 'lock':
@@ -107,9 +118,25 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
     case 'room':
       requireRight(principal, 'write');
       return NO_LEASES;
+    case 'settings':
+      requireRight(principal, 'admin');
+      return NO_LEASES;
+    case 'namespaces':
+    case 'retention':
+      return NO_LEASES;
     default:
-      throw invalid('a query has the type get, list, history, lock, lease or room');
+      throw invalid(
+        'a query has the type get, list, history, lock, lease, room, namespaces, settings, ' +
+          'changes or retention',
+      );
   }
+}
+
+/** Limits a list of namespaces to those that the token may see. */
+export function visibleQuery({ namespaces }: Principal, query: KvQuery): KvQuery {
+  if (query.type !== 'namespaces' || namespaces === undefined) return query;
+  const { only = [...namespaces] } = query;
+  return { ...query, only: Array.isArray(only) ? only.filter((it) => namespaces.has(it)) : [] };
 }
 
 /** Makes the token's name the author. It changes the command, which the handler owns. */

@@ -14,21 +14,24 @@ import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, readBody, readFields } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import { contentOf, versionJson, versionsJson } from './contents.ts';
-import { keyOf, keyOrNamespaceOf, present, QueryParameters } from './request-parts.ts';
+import { deletePrefix, rollBackPrefix } from './housekeeping.ts';
+import { keyOf, keyOrNamespaceOf, present, QueryParameters, revisionIn } from './request-parts.ts';
 
 const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 const QUICK_CHECK_BYTES = 64 * 1024;
 const DEFAULT_LIMIT = 100;
 const MAX_VERSIONS = 1000;
-/** A proxy that compresses a response makes its tag weak, and shells remove quotes. */
-const ENTITY_TAG = /^(?:W\/)?"?(?<revision>[1-9]\d{0,14})"?$/;
 const HEADER_VALUE = /^[\x20-\x7e]+$/;
 
 export async function getKeys(exchange: ApiExchange): Promise<OutgoingResponse> {
   const name = keyOrNamespaceOf(exchange);
   if (name.key === '') return listKeys(exchange, name.namespace);
-  const parameters = new QueryParameters(exchange, ['version', 'meta']);
-  const which = present({ version: parameters.number('version') });
+  const parameters = new QueryParameters(exchange, ['version', 'revision', 'meta']);
+  const which = present({
+    version: parameters.number('version'),
+    revision: parameters.number('revision'),
+  });
+  if (Object.keys(which).length > 1) throw badRequest('give either version or revision, not both');
   const [version] = (await exchange.reader.read({ type: 'get', ...name, ...which })).versions;
   const isMeta = parameters.text('meta') !== undefined;
   if (version === undefined || (version.deleted && !isMeta)) {
@@ -61,10 +64,14 @@ export async function putKey(exchange: ApiExchange): Promise<OutgoingResponse> {
 }
 
 export async function deleteKey(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const { key, namespace } = keyOrNamespaceOf(exchange);
+  if (key === '') return deletePrefix(exchange, namespace);
   return write(exchange, { ...writableKeyOf(exchange), delete: true });
 }
 
 export async function rollBack(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const { key, namespace } = keyOrNamespaceOf(exchange);
+  if (key === '') return rollBackPrefix(exchange, namespace);
   const name = writableKeyOf(exchange);
   const { version } = await readFields(exchange, ['version']);
   if (typeof version !== 'number') throw badRequest('the body must name a version: {"version":1}');
@@ -114,9 +121,11 @@ function writableKeyOf(exchange: ApiExchange): KeyName {
 }
 
 async function write(exchange: ApiExchange, one: Write): Promise<OutgoingResponse> {
-  const reason = present({ reason: new QueryParameters(exchange, ['reason']).text('reason') });
+  const parameters = new QueryParameters(exchange, one.delete ? ['reason'] : ['reason', 'ttl']);
+  const reason = present({ reason: parameters.text('reason') });
+  const writes = [{ ...one, ...present({ keepMs: parameters.duration('ttl') }) }];
   const conditions = conditionsOf(exchange, one);
-  const command = { type: 'write', writes: [one], conditions, ...reason };
+  const command = { type: 'write', writes, conditions, ...reason };
   const proposed = await exchange.parts.gateway.propose(exchange.principal, command, {});
   const result = proposed.result as KvResult;
   if (result.ok) {
@@ -146,9 +155,4 @@ function conditionsOf({ request }: ApiExchange, { key, namespace }: KeyName): Ke
 
 function matches(tags: string, { revision }: Version): boolean {
   return tags === '*' || tags.split(',').some((tag) => revisionIn(tag.trim()) === revision);
-}
-
-function revisionIn(tag: string): number | undefined {
-  const digits = ENTITY_TAG.exec(tag)?.groups?.['revision'];
-  return digits === undefined ? undefined : Number(digits);
 }

@@ -5,11 +5,10 @@ import { type KvResult, refusalError } from '../../kv/index.ts';
 import { ownerIn } from '../access/lease-owners.ts';
 import { namespaceOfLock, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
-import { badRequest } from '../common/index.ts';
 import { type ApiExchange, readFields } from '../exchange.ts';
 import type { ServedNode } from '../options.ts';
 import { jsonResponse } from '../responses.ts';
-import { nameIn, present, QueryParameters } from './request-parts.ts';
+import { nameIn, present, QueryParameters, requireBarePath } from './request-parts.ts';
 
 const CHANGES = ['add', 'learners', 'promote', 'demote', 'remove', 'move', 'replace', 'ifVersion'];
 const MAX_LOCKS = 1000;
@@ -105,10 +104,10 @@ export async function getBackup(exchange: ApiExchange): Promise<undefined> {
   return undefined;
 }
 
-function nodeFor({ parts, principal, query, segments }: ApiExchange): ServedNode {
-  requireRight(principal, 'admin');
-  if (segments.join('') === '' && query === '') return parts.gateway.node;
-  throw badRequest('this path takes no further segments and no parameters');
+function nodeFor(exchange: ApiExchange): ServedNode {
+  requireRight(exchange.principal, 'admin');
+  requireBarePath(exchange);
+  return exchange.parts.gateway.node;
 }
 
 function json(value: unknown): OutgoingResponse {

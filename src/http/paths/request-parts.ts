@@ -3,8 +3,23 @@
 // A key comes from the raw path, and is decoded once. `new URL()` would resolve `%2e%2e`, and so
 // turn a path in one namespace into a path in another.
 import type { KeyName } from '../../kv/index.ts';
+import { parseDuration } from '../../lib/parse-duration.ts';
 import { badRequest } from '../common/index.ts';
 import type { ApiExchange } from '../exchange.ts';
+
+/** A proxy that compresses a response makes its tag weak, and shells remove quotes. */
+const ENTITY_TAG = /^(?:W\/)?"?(?<revision>[1-9]\d{0,14})"?$/;
+
+/** Returns the revision in an entity tag. */
+export function revisionIn(tag: string): number | undefined {
+  const digits = ENTITY_TAG.exec(tag)?.groups?.['revision'];
+  return digits === undefined ? undefined : Number(digits);
+}
+
+export function requireBarePath({ query, segments }: ApiExchange): void {
+  if (segments.join('') === '' && query === '') return;
+  throw badRequest('this path takes no further segments and no parameters');
+}
 
 /** Joins segments into one name. */
 export function nameIn(segments: readonly string[]): string {
@@ -42,6 +57,19 @@ export class QueryParameters {
 
   text(name: string): string | undefined {
     return this.#values.get(name);
+  }
+
+  /** A switch is on without a value. A misspelt value must not turn a dry run into a real one. */
+  isOn(name: string): boolean {
+    const text = this.#values.get(name) ?? 'false';
+    if (/^(|true|1|false|0)$/.test(text)) return text !== 'false' && text !== '0';
+    throw badRequest(`the parameter ${name} must be true, false, or without a value`);
+  }
+
+  /** In ms. */
+  duration(name: string): number | undefined {
+    const text = this.#values.get(name);
+    return text === undefined ? undefined : parseDuration(`the parameter ${name}`, text);
   }
 
   number(name: string): number | undefined {

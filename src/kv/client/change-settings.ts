@@ -11,6 +11,7 @@ import {
 } from '../../lib/check-arguments.ts';
 import { checkCommand } from '../commands/check-command.ts';
 import type { KvSettings } from '../commands/settings.ts';
+import { compactHistory, readSettings } from './housekeeping.ts';
 import { type KvProposer, refusalError } from './propose-writes.ts';
 
 /**
@@ -40,6 +41,10 @@ export async function changeSettings(
   checkOptions('changeSettings', wait, WAIT);
   const command = { type: 'configure', settings } as const;
   checkCommand(command);
+  const { keepRevisions, site } = settings;
+  // A member refuses `site` from a client, and then nothing may have been removed.
+  if (keepRevisions !== undefined && site === undefined)
+    await compactFor(proposer, keepRevisions, wait);
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
     const { result } = await proposer.propose(command, wait);
     if (result.ok) return;
@@ -50,4 +55,18 @@ export async function changeSettings(
     'Upgrade or start it, and try again';
   const details = { outcome: 'not-applied', retryable: true } as const;
   throw new CoxswainError('ERR_CONDITION', message, details);
+}
+
+/** The command would compact all at once, which blocks the members if that is much. */
+async function compactFor(
+  proposer: KvProposer,
+  keepRevisions: number,
+  wait: WaitOptions,
+): Promise<void> {
+  if (typeof proposer.read !== 'function') return;
+  const info = await readSettings(proposer, wait).catch((error: CoxswainError) => {
+    if (error.code !== 'ERR_VERSION_UNSUPPORTED') throw error;
+  });
+  const revision = (info?.revision ?? 0) - keepRevisions;
+  if (revision > (info?.oldestRevision ?? 0)) await compactHistory(proposer, { ...wait, revision });
 }

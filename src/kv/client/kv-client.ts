@@ -27,12 +27,16 @@ import {
   GET_OPTIONS,
   HISTORY_OPTIONS,
   LIST_OPTIONS,
+  PREFIX_OPTIONS,
+  REVISION,
   WATCH_OPTIONS,
   WRITE_OPTIONS,
 } from '../commands/option-rules.ts';
 import type { WatchedNames } from '../machine/watchers.ts';
+import { untilKeysExpire } from './expiry-version.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
 import { Pages, readHistory } from './pages.ts';
+import { type PrefixOptions, type PrefixResult, PrefixRewrite } from './prefix-rewrite.ts';
 import { isBytes, type KvProposer, ownBytes, refusalError } from './propose-writes.ts';
 import { revisionQuery } from './revision-query.ts';
 import {
@@ -77,6 +81,11 @@ export interface WriteOptions extends WaitOptions {
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** The id of a lease. The key is deleted when the lease ends. */
   readonly lease?: number | undefined;
+  /**
+   * Deletes the key after this many ms, up to 366 days, unless it is written again before. A later
+   * write without `ttlMs` makes it permanent. `delete` refuses it.
+   */
+  readonly ttlMs?: number | undefined;
 }
 
 /** The result of a write. */
@@ -248,6 +257,31 @@ export class KvClient<V, Input = V> {
   }
 
   /**
+   * Deletes the keys that begin with `prefix`; with `''`, all keys of the namespace. Up to 1,024
+   * keys are one transaction. Beyond that, an error has the outcome `unknown` if some keys were
+   * deleted, and the call can be repeated. Keys that are created meanwhile may stay.
+   */
+  async deletePrefix(prefix: string, options: PrefixOptions = {}): Promise<PrefixResult> {
+    return this.#rewrite('deletePrefix', prefix, undefined, options);
+  }
+
+  /**
+   * Brings the keys that begin with `prefix` back to their state at `revision`, by writing new
+   * versions. It is atomic and repeatable as `deletePrefix` is. No schema checks those values.
+   *
+   * Rejects with ERR_COMPACTED if the revision is no longer stored, or if the rollback's own
+   * transactions would remove it. Nothing is written then.
+   */
+  async rollbackPrefix(
+    prefix: string,
+    revision: number,
+    options: PrefixOptions = {},
+  ): Promise<PrefixResult> {
+    checkArgument('rollbackPrefix: revision', revision, REVISION);
+    return this.#rewrite('rollbackPrefix', prefix, revision, options);
+  }
+
+  /**
    * Grants a lease, and returns its id for the option `lease` of writes. It ends after `ttlMs`,
    * unless it is renewed before. `KeptLease` from `coxswain/services` renews one automatically.
    * Rejects with ERR_QUEUE_FULL when there are too many leases.
@@ -363,6 +397,18 @@ export class KvClient<V, Input = V> {
     };
   }
 
+  #rewrite(
+    call: string,
+    prefix: string,
+    since: number | undefined,
+    options: PrefixOptions,
+  ): Promise<PrefixResult> {
+    checkArgument(`${call}: prefix`, prefix, TEXT);
+    checkOptions(call, options, PREFIX_OPTIONS);
+    const { by, namespace, proposer } = this.#options;
+    return new PrefixRewrite({ proposer, namespace, prefix, by, since }, options).run();
+  }
+
   /** `value` is the version number for a rollback. */
   async #write(
     call: WriteMethod,
@@ -375,8 +421,12 @@ export class KvClient<V, Input = V> {
     if (typeof key !== 'string') checkArgument(`${call}: key`, key, TEXT);
     if (options !== undefined) checkOptions(call, options, WRITE_OPTIONS);
     // Each field is assigned: spreading optional ones would take longer than all the rest.
-    const { condition, ifRevision, labels, lease, reason, signal, timeoutMs } = options ?? {};
+    const { condition, ifRevision, labels, lease, reason, signal, timeoutMs, ttlMs } =
+      options ?? {};
     if (lease !== undefined) write.lease = lease;
+    if (ttlMs !== undefined) write.keepMs = ttlMs;
+    if (ttlMs !== undefined && call === 'delete')
+      throw wrongArgument('delete: ttlMs', ttlMs, 'none');
     const command: Mutable<WriteCommand> = { type: 'write', writes: [write] };
     const conditions: Condition[] = call === 'update' ? [{ namespace, key, revision: 'any' }] : [];
     if (ifRevision !== undefined) conditions.push({ namespace, key, revision: ifRevision });
@@ -387,6 +437,8 @@ export class KvClient<V, Input = V> {
     if (reason !== undefined) command.reason = reason;
     checkCommand(command);
     const wait = (signal ?? timeoutMs) === undefined ? {} : given({ signal, timeoutMs });
+    const upgrading = ttlMs === undefined ? undefined : untilKeysExpire(proposer, wait);
+    if (upgrading !== undefined) await upgrading;
     const { index, result } = await proposer.propose(command, wait);
     if (!result.ok) throw refusalError(result);
     return { index, revision: result.revision, version: result.versions?.[0] ?? 0 };

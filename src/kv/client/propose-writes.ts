@@ -25,8 +25,10 @@ const BYTES = '[object Uint8Array]';
 const REMEDIES: Readonly<Record<string, string>> = {
   leases:
     ': each holder of a lock, each waiter and each registration has one. End some, or raise the ' +
-    'setting maxLeases with changeSettings',
-  pins: ': unpin some versions, or raise the setting maxPins with changeSettings',
+    'setting maxLeases with `coxswain settings` or changeSettings',
+  pins:
+    ': unpin some versions, or raise the setting maxPins with ' +
+    '`coxswain settings` or changeSettings',
 };
 
 /** A `RaftNode` whose state machine is a `KvMachine`, or a `LevelVersionStore`. */

@@ -13,7 +13,7 @@ import {
   unknownFieldInCondition,
   unknownFieldInWrite,
 } from './fields.ts';
-import { KV_SINCE } from './machine-versions.ts';
+import { KV_SINCE, NEWEST_KV_VERSION } from './machine-versions.ts';
 import { faultOfSettings } from './settings.ts';
 
 /** 1 KiB, plus room for a site name: a conflict record is stored under a key and a site. */
@@ -22,14 +22,14 @@ const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 /** The record of a conflict holds both sides. From machine version 7 on. */
 const MAX_RECORD_BYTES = 3 * MAX_CONTENT_BYTES;
 const MAX_CHUNKED_BYTES = 32 * 1024 * 1024;
-const MAX_WRITES = 1024;
+export const MAX_WRITES = 1024;
 /**
  * A batch from another site includes its sync metadata: conflict copies, conflict records and the
  * checkpoint.
  */
 const MAX_SYNC_WRITES = 8192;
 export const SYNC_NAMESPACE = '.sync';
-const MAX_TTL_MS = 366 * 24 * 3600 * 1000;
+export const MAX_TTL_MS: number = 366 * 24 * 3600 * 1000;
 /** The limit for one command. */
 const MAX_LEASES = 1024;
 const MAX_PERMITS = 10_000;
@@ -49,8 +49,6 @@ const NO_TYPE = 'there is no such type of command';
 
 /** A write with only these fields deletes the key. Any other field shows that content was meant. */
 const NO_CONTENT: readonly string[] = ['namespace', 'key', 'received', 'by', 'reason', 'labels'];
-/** Clients validate by the newest machine version. A machine on an older one refuses the rest. */
-const NEWEST = 9;
 
 /**
  * Throws ERR_INVALID_OPTION for a command that every member would refuse, whatever its state. The
@@ -59,7 +57,7 @@ const NEWEST = 9;
  * @internal
  */
 export function checkCommand(command: KvCommand): void {
-  const fault = findFault(command, NEWEST);
+  const fault = findFault(command, NEWEST_KV_VERSION);
   if (fault === undefined) return;
   throw invalidArgument(`refused: ${fault}`);
 }
@@ -75,7 +73,7 @@ export function findFault(command: KvCommand, machineVersion: number): string | 
 
 /** True if a write with a content and no other options is valid, and so is its author. */
 export function isValidWrite(write: Write, by: string | undefined): boolean {
-  const fault = faultOfName(write) ?? faultOfWrite(write, NEWEST);
+  const fault = faultOfName(write) ?? faultOfWrite(write, NEWEST_KV_VERSION);
   return fault === undefined && (by === undefined || isText(by));
 }
 
@@ -129,7 +127,11 @@ function faultOfParts(
     if (unnamed !== undefined) return `writes[${at}]: ${unnamed}`;
     const strange = unknownFieldInWrite(write, machineVersion) ?? faultOfIntent(write);
     const fault =
-      strange ?? faultOfWrite(write, machineVersion) ?? faultOfOrigin(write) ?? faultOfKeep(write);
+      strange ??
+      faultOfWrite(write, machineVersion) ??
+      faultOfOrigin(write) ??
+      faultOfKeep(write) ??
+      faultOfIfExists(write);
     if (fault !== undefined) return `${write.namespace}/${write.key}: ${fault}`;
   }
   if (conditions === undefined) return undefined;
@@ -206,6 +208,12 @@ function faultOfAcquire({
 function faultOfEvict({ lock, token }: KvCommand & { type: 'evict' }): string | undefined {
   const isToken = token === undefined || isCount(token);
   return faultOfLock(lock) ?? (isToken ? undefined : 'token is the one of a lock');
+}
+
+function faultOfIfExists({ delete: isDeletion, ifExists, received }: Write): string | undefined {
+  if (ifExists === undefined) return undefined;
+  const isValid = typeof ifExists === 'boolean' && isDeletion === true && received === undefined;
+  return isValid ? undefined : 'ifExists is true or false, beside delete: true';
 }
 
 function faultOfKeep({ keepMs }: Write): string | undefined {

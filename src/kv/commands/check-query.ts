@@ -5,9 +5,24 @@ import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { KvQuery } from './commands.ts';
 import { unknownFieldInQuery } from './fields.ts';
 
-const TYPES: readonly unknown[] = ['get', 'list', 'history', 'lock', 'lease', 'room'];
+const TYPES: readonly unknown[] = [
+  'get',
+  'list',
+  'history',
+  'lock',
+  'lease',
+  'room',
+  'namespaces',
+  'settings',
+  'changes',
+  'retention',
+];
 const TEXTS = ['namespace', 'key', 'prefix'] as const;
 const NUMBERS = ['revision', 'version', 'before', 'after', 'limit'] as const;
+
+export type HousekeepingQuery = KvQuery & {
+  readonly type: 'namespaces' | 'settings' | 'changes' | 'retention';
+};
 
 /** Throws ERR_INVALID_OPTION, which names the field. */
 export function checkQuery(query: KvQuery): void {
@@ -29,13 +44,44 @@ function findFault(query: KvQuery): string | undefined {
   }
   if (query.type === 'room') {
     const sizes = [query.addedKeys, query.addedBytes, query.writtenBytes];
-    const areValid = sizes.every((size) => Number.isSafeInteger(size) && size >= 0);
-    return areValid ? undefined : 'addedKeys, addedBytes and writtenBytes are numbers from 0';
+    return sizes.every(isWhole)
+      ? undefined
+      : 'addedKeys, addedBytes and writtenBytes are numbers from 0';
   }
-  return findFaultInRead(query);
+  const isRead = query.type === 'get' || query.type === 'list' || query.type === 'history';
+  return isRead ? findFaultInRead(query) : findFaultInHousekeeping(query);
 }
 
-function findFaultInRead(query: Extract<KvQuery, { namespace: string }>): string | undefined {
+function findFaultInHousekeeping(query: HousekeepingQuery): string | undefined {
+  if (query.type === 'settings') return undefined;
+  if (query.type === 'retention') {
+    const sizes = [query.revision ?? 0, query.writes, query.supersededBytes];
+    return sizes.every(isWhole)
+      ? undefined
+      : 'revision, writes and supersededBytes are numbers from 0';
+  }
+  if (!isText(query.after ?? '')) return 'after must be the name after which to continue';
+  if (query.type === 'changes') {
+    if (!isText(query.namespace) || !isText(query.prefix))
+      return 'namespace and prefix are strings';
+    return isWhole(query.since ?? 0) ? undefined : 'since is a number from 0';
+  }
+  const { limit, only = [] } = query;
+  if (!Array.isArray(only) || !only.every(isText)) return 'only is a list of names';
+  return isWhole(limit) ? undefined : 'limit is a number from 0';
+}
+
+function isWhole(value: number): boolean {
+  return Number.isSafeInteger(value) && value >= 0;
+}
+
+function isText(value: unknown): boolean {
+  return typeof value === 'string';
+}
+
+function findFaultInRead(
+  query: KvQuery & { type: 'get' | 'list' | 'history' },
+): string | undefined {
   const fields: Readonly<Record<string, unknown>> = { ...query };
   const isList = query.type === 'list';
   for (const name of TEXTS) {

@@ -18,6 +18,11 @@ export interface Write extends KeyName {
   readonly content?: Uint8Array;
   /** True: deletes the key. */
   readonly delete?: boolean;
+  /**
+   * True, beside `delete`: if the key does not exist, this write is skipped, and has no entry in
+   * `versions`. Otherwise the transaction is refused. From machine version 10 on.
+   */
+  readonly ifExists?: boolean;
   readonly contentType?: string;
   /** Writes the content of the version with this number again. */
   readonly rollbackTo?: number;
@@ -328,7 +333,90 @@ export type KvQuery =
       readonly addedBytes: number;
       /** The length of all names and contents that are written. */
       readonly writtenBytes: number;
+    }
+  /** Lists the namespaces that have keys, except for those that coxswain keeps for itself. */
+  | {
+      readonly type: 'namespaces';
+      /** Start after this namespace. */
+      readonly after?: string;
+      /** Only these namespaces. */
+      readonly only?: readonly string[];
+      readonly limit: number;
+    }
+  /** Reads the settings in force, and how much history is stored. */
+  | { readonly type: 'settings' }
+  /**
+   * Compares the keys that begin with `prefix` with their state at the revision `since`, or with no
+   * keys at all. One query looks at a few thousand keys.
+   */
+  | {
+      readonly type: 'changes';
+      readonly namespace: string;
+      readonly prefix: string;
+      readonly since?: number;
+      /** Start after this key. */
+      readonly after?: string;
+    }
+  /** Asks whether `revision` would still be stored after further writes. It reserves nothing. */
+  | {
+      readonly type: 'retention';
+      /** Default: the present one. */
+      readonly revision?: number;
+      readonly writes: number;
+      /** The length of the contents that those writes replace or delete. */
+      readonly supersededBytes: number;
     };
+
+/** A namespace that has keys. */
+export interface NamespaceInfo {
+  readonly name: string;
+  /** The number of its keys. */
+  readonly keys: number;
+}
+
+/** The settings in force, and what they keep at present. */
+export interface SettingsInfo {
+  readonly settings: KvSettings;
+  /** The revision of the last write. */
+  readonly revision: number;
+  /** The oldest revision at which keys can be read, and to which they can be rolled back. */
+  readonly oldestRevision: number;
+  /** The size of all superseded versions, as `keepBytes` counts it. */
+  readonly historyBytes: number;
+}
+
+/** A key that differs from its earlier state. */
+export interface KeyChange {
+  readonly key: string;
+  /** The revision of its current version. 0 if it does not exist. */
+  readonly revision: number;
+  /** The length of its current content. */
+  readonly bytes: number;
+  /** The number and the length of its earlier version. Undefined if it did not exist. */
+  readonly earlier?: { readonly version: number; readonly bytes: number };
+}
+
+/** The answer to the query `changes`. */
+export interface KeyChangePage {
+  /** The revision that was compared with: the last one of the transaction that wrote `since`. */
+  readonly since: number;
+  readonly keys: readonly KeyChange[];
+  /** The number of keys that have the same content as then. */
+  readonly unchanged: number;
+  /** The number of keys that are not listed, because their lease or their time has ended since. */
+  readonly expired: number;
+  /** The latest write to any of the keys that were looked at, deletions included. */
+  readonly lastRevision: number;
+  /** If more keys follow: the key after which to continue. */
+  readonly after?: string;
+}
+
+/** A setting that is too low to keep a revision. */
+export interface RetentionShortage {
+  readonly setting: 'keepRevisions' | 'keepBytes';
+  /** The value that would be enough, if nobody else writes. */
+  readonly needed: number;
+}
 
 /** The answer to the query `lock`. */
 export interface LockState {
@@ -368,4 +456,12 @@ export interface KvAnswer {
   readonly lease?: LeaseState;
   /** After the query `room`: a quota that would be exceeded, with the bytes used then. */
   readonly exceeded?: Quota;
+  /** After the query `namespaces`. */
+  readonly namespaces?: readonly NamespaceInfo[];
+  /** After the query `settings`. */
+  readonly settings?: SettingsInfo;
+  /** After the query `changes`. */
+  readonly changes?: KeyChangePage;
+  /** After the query `retention`: the settings that would not keep the revision. */
+  readonly shortages?: readonly RetentionShortage[];
 }

@@ -70,10 +70,14 @@ const QUERIES: { readonly [T in KvQuery['type']]: FieldsOf<KvQuery & { type: T }
   lock: { type: true, lock: true },
   lease: { type: true, lease: true },
   room: { type: true, addedKeys: true, addedBytes: true, writtenBytes: true },
+  namespaces: { type: true, after: true, only: true, limit: true },
+  settings: { type: true },
+  changes: { type: true, namespace: true, prefix: true, since: true, after: true },
+  retention: { type: true, revision: true, writes: true, supersededBytes: true },
 };
 
 /** In machine version 2. */
-const WRITE_2: Omit<FieldsOf<Write>, 'by' | 'reason' | 'labels' | 'keepMs'> = {
+const WRITE_2: Omit<FieldsOf<Write>, 'by' | 'reason' | 'labels' | 'keepMs' | 'ifExists'> = {
   ...NAME,
   content: true,
   contentType: true,
@@ -84,7 +88,9 @@ const WRITE_2: Omit<FieldsOf<Write>, 'by' | 'reason' | 'labels' | 'keepMs'> = {
 };
 /** In machine versions 3 to 6. */
 const WRITE_3 = { ...WRITE_2, by: true, reason: true, labels: true } as const;
-const WRITE: FieldsOf<Write> = { ...WRITE_3, keepMs: true };
+/** In machine versions 7 to 9. */
+const WRITE_7 = { ...WRITE_3, keepMs: true } as const;
+const WRITE: FieldsOf<Write> = { ...WRITE_7, ifExists: true };
 const RECEIVED: FieldsOf<Received> = { version: true, take: true, seen: true };
 const KEY_CONDITION: FieldsOf<KeyCondition> = { ...NAME, revision: true };
 const ROOM_CONDITION: FieldsOf<RoomCondition> = { namespace: true, fewerThan: true };
@@ -108,11 +114,16 @@ export function unknownFieldInQuery(query: KvQuery): string | undefined {
 export function unknownFieldInWrite(write: Write, machineVersion: number): string | undefined {
   const { received } = write;
   const isObject = typeof received === 'object' && received !== null;
-  const earlier = machineVersion < KV_SINCE.writeOrigins ? WRITE_2 : WRITE_3;
   return (
-    unknownFieldIn(write, machineVersion < KV_SINCE.keepMs ? earlier : WRITE, 'a write') ??
+    unknownFieldIn(write, fieldsOfWrite(machineVersion), 'a write') ??
     (isObject ? unknownFieldIn(received, RECEIVED, "'received'") : undefined)
   );
+}
+
+function fieldsOfWrite(machineVersion: number): object {
+  if (machineVersion >= KV_SINCE.ifExists) return WRITE;
+  if (machineVersion >= KV_SINCE.keepMs) return WRITE_7;
+  return machineVersion >= KV_SINCE.writeOrigins ? WRITE_3 : WRITE_2;
 }
 
 export function unknownFieldInCondition(

@@ -5,7 +5,7 @@
 // snapshot needs a new version here, and a row in docs/reference/formats.md.
 
 /** The version that this code supports. */
-export const NEWEST_KV_VERSION = 9;
+export const NEWEST_KV_VERSION = 10;
 
 /** The first version of `KvMachine` with each feature. */
 export const KV_SINCE = {
@@ -60,4 +60,7 @@ export const KV_SINCE = {
   skip: 9,
   /** `openCluster` compares and repairs custom machines one by one, and saves them in slices. */
   supervision: 9,
+
+  /** A deletion may have `ifExists`, which skips it if its key is gone. */
+  ifExists: 10,
 } as const;

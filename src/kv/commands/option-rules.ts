@@ -11,8 +11,9 @@ import {
   WAIT,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
+import { MAX_TTL_MS } from './check-command.ts';
 
-const REVISION: Rule = wholeNumber(0);
+export const REVISION: Rule = wholeNumber(0);
 const FROM_ZERO: Rule = {
   accepted: 'a number from 0',
   accepts: (value) => typeof value === 'number' && value >= 0,
@@ -49,7 +50,17 @@ export const WRITE_OPTIONS: Rules = {
   },
   labels: { accepted: 'strings by name', accepts: areLabels },
   lease: LEASE,
+  ttlMs: wholeNumber(1, MAX_TTL_MS),
   reason: TEXT,
+  ...WAIT,
+};
+export const PREFIX_OPTIONS: Rules = {
+  dryRun: BOOLEAN,
+  atomic: BOOLEAN,
+  ifRevision: REVISION,
+  reason: TEXT,
+  onPlan: FUNCTION,
+  onProgress: FUNCTION,
   ...WAIT,
 };
 

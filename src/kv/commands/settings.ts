@@ -67,7 +67,9 @@ const DEFAULTS: KvSettings = {
   maxClockAheadMs: 60_000,
 };
 
-export const MAX_BYTES_ADVICE = 'Delete keys, or raise the setting maxBytes with changeSettings.';
+export const MAX_BYTES_ADVICE: string =
+  'Delete keys, or raise the setting maxBytes with `coxswain settings --max-bytes N` ' +
+  '(changeSettings).';
 
 /** Fills in the defaults. Throws ERR_INVALID_OPTION. */
 export function checkSettings(given: Partial<KvSettings>): KvSettings {

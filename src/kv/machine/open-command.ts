@@ -6,6 +6,7 @@ import type { KvCommand, KvRefusal } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
 import { expandWrite, INVALID_SHORT_WRITE } from '../commands/short-write.ts';
 import { expandCommand } from '../commands/version-blocks.ts';
+import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { composeContents } from './composed-contents.ts';
 
@@ -34,5 +35,13 @@ export function openCommand(
       ? findLooseFault(command)
       : findFault(command, machineVersion);
   if (message !== undefined) return { reason: 'invalid', message };
-  return { command, own, names: [], received: [], parts: composed.parts };
+  const due = machineVersion < KV_SINCE.ifExists ? command : withoutSkipped(state, command);
+  return { command: due, own, names: [], received: [], parts: composed.parts };
+}
+
+/** Leaves out the deletions with `ifExists` whose keys are gone. No write may be left. */
+function withoutSkipped(state: KvState, command: KvCommand): KvCommand {
+  if (command.type !== 'write' || !command.writes.some(({ ifExists }) => ifExists)) return command;
+  const writes = command.writes.filter((it) => !it.ifExists || state.revisionOf(nameOf(it)) > 0);
+  return { ...command, writes };
 }

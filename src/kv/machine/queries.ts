@@ -9,6 +9,7 @@ import type { KeyHistory } from '../state/history.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { copyVersion } from './copy-version.ts';
+import { answerHousekeeping } from './housekeeping-queries.ts';
 
 const MAX_LIMIT = 10_000;
 /** Roughly what a version takes besides its content and its texts. */
@@ -36,6 +37,9 @@ export function answer(
     return { revision: state.revision, versions: [], more: false, ...(exceeded && { exceeded }) };
   }
   if (query.type === 'lock' || query.type === 'lease') return answerLockQuery(state, query);
+  if (query.type !== 'get' && query.type !== 'list' && query.type !== 'history') {
+    return answerHousekeeping(state, query);
+  }
   const { more, revision, versions } = readVersions(state, query, maxBytes);
   return { revision, versions: versions.map(copyVersion), more };
 }
@@ -48,7 +52,10 @@ export function answerPage(
   maxBytes: number,
 ): SizedAnswer {
   const page = answer(state, query, memory, maxBytes);
-  return { answer: page, bytes: page.versions.reduce((sum, each) => sum + bytesOf(each), 0) };
+  let bytes = page.versions.reduce((sum, each) => sum + bytesOf(each), 0);
+  for (const { key } of page.changes?.keys ?? []) bytes += ANSWER_OVERHEAD_BYTES + key.length;
+  for (const { name } of page.namespaces ?? []) bytes += ANSWER_OVERHEAD_BYTES + name.length;
+  return { answer: page, bytes };
 }
 
 function bytesOf({ content, key, labels, reason = '' }: Version): number {

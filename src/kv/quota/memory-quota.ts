@@ -26,8 +26,8 @@ const RESERVE_SHARE = 1 / 8;
 const JOB_RECORD_BYTES = 500;
 
 const MAKE_ROOM =
-  "Delete keys and then propose { type: 'compact', revision }, or lower keepBytes with " +
-  'changeSettings';
+  'Delete keys and then run `coxswain compact` (compactHistory), or lower keepBytes with ' +
+  '`coxswain settings --keep-bytes N` (changeSettings)';
 const ADVICE = {
   heap: `${MAKE_ROOM}, or restart the members with a larger --max-old-space-size.`,
   memory: `${MAKE_ROOM}, or restart the members with more memory, or a larger memoryBytes.`,

@@ -44,7 +44,10 @@ export class Retention {
   afterConfigure(): void {
     const { revision, rows, settings } = this.#state;
     this.compact(revision - settings.keepRevisions);
-    for (const id of [...rows.idsFrom('')]) this.prune(id);
+    for (const id of rows.allIds()) {
+      // Most keys have nothing to remove.
+      if (rows.table.count(id) > settings.keepVersions || rows.table.isDeleted(id)) this.prune(id);
+    }
     if (this.#oldBytes > settings.keepBytes) this.#shrink(revision - 1);
   }
 

@@ -83,12 +83,12 @@ describe('the commands for keys', () => {
 
   it('write nothing from a file that exceeds the quota', async () => {
     const stateMachine = () => KvMachine.create({ maxBytes: 300_000 });
-    const { cluster, out, run } = await centre({ stateMachine });
+    const { cluster, run } = await centre({ stateMachine });
     await until(() => expect(cluster.machine('a').versionInForce).toBeGreaterThan(7));
     const stdin = Buffer.from(Array.from({ length: 1500 }, (_, at) => `K${at}=1`).join('\n'));
     const { code, complaint } = await run('import - --format env --into a', { stdin });
     expect([code, complaint]).toEqual([2, expect.stringContaining("quota 'maxBytes'")]);
-    expect(await out('export a')).toBe('{}\n');
+    expect((await run('export a')).out).toBe('{}\n');
   });
 
   it('escape control characters on a terminal', async () => {
@@ -111,9 +111,9 @@ describe('the commands for keys', () => {
   });
 
   it('list many keys in blocks, with one heading', async () => {
-    const { out } = await centre();
+    const { out, run } = await centre();
     const stdin = Buffer.from(Array.from({ length: 1100 }, (_, at) => `K${at}=1`).join('\n'));
-    await out('import - --format env --into a', { stdin });
+    await run('import - --format env --into a', { stdin });
     const lines = (await out('list a')).trimEnd().split('\n');
     expect([lines.length, new Set(lines.map((line) => line.search(/"|VALUE/))).size]).toEqual([
       1101, 1,
@@ -252,6 +252,15 @@ describe('rights', () => {
     'members remove': ['a', ['admin']],
     'members transfer': ['z', ['admin']],
     backup: ['FILE', ['admin']],
+    'backup -': ['', ['admin']],
+    namespaces: ['', [...readers, 'elsewhere']],
+    settings: ['--keep-versions 20', ['admin']],
+    compact: ['', ['admin']],
+    'delete --prefix': ['a', writers],
+    'delete --prefix --dry-run': ['a', readers],
+    'rollback --revision 0': ['a', writers],
+    'import --delete-missing': ['- --format env --into a --overwrite', writers],
+    'export --revision 1': ['a', readers],
   };
 
   it('are tested for every command that calls a member', () => {
@@ -275,7 +284,8 @@ describe('rights', () => {
       }
       const { code, complaint } = await command.ended;
       // A cluster of one refuses these changes, after it has checked the rights.
-      const allowed = name.startsWith('members ') ? [2, 'ERR_INVALID_OPTION'] : [0, ''];
+      const said = name === 'backup -' ? expect.stringContaining('a verified backup') : '';
+      const allowed = name.startsWith('members ') ? [2, 'ERR_INVALID_OPTION'] : [0, said];
       const expected = may.includes(kind) ? allowed : [2, 'ERR_ACCESS_DENIED'];
       expect([kind, code, complaint.split(':')[0]]).toEqual([kind, ...expected]);
       expect(complaint).not.toContain(secret(kind));

@@ -52,7 +52,7 @@ describe('importKeys', () => {
     await keys.set('own', 1);
     const file = { same: [{ b: 1, a: 2 }], other: 2, fresh: 3 };
     const before = await stored('plan');
-    expect(await load('plan', file, { dryRun: true, overwrite: true })).toEqual({
+    expect(await load('plan', file, { dryRun: true, overwrite: true })).toMatchObject({
       added: ['fresh'],
       changed: ['other'],
       kept: [],

@@ -60,7 +60,7 @@ test('a full cluster deletes and compacts, and then accepts writes again', async
   await changeSettings(proposer, { keepVersions: 1 });
   await keys.delete('key 0');
   await keys.delete('key 1');
-  await expect(keys.set('new', 1)).rejects.toThrow("propose { type: 'compact', revision }");
+  await expect(keys.set('new', 1)).rejects.toThrow('coxswain compact');
   await proposer.propose({ type: 'compact', revision: machine.revision });
   await keys.set('new', 1);
 });

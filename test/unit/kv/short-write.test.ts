@@ -77,7 +77,9 @@ async function appliedBy(wrap: (machine: KvMachine) => object, options: object =
   const stateMachine = () => wrap(machine);
   await using cluster = await createMemoryCluster({ size: 1, stateMachine, ...options });
   const keys = new KvClient({ proposer: await cluster.leader(), namespace: 'n' });
-  await expect.poll(() => keys.set('a', 1).then(() => machine.versionInForce)).toBe(9);
+  await expect
+    .poll(() => keys.set('a', 1).then(() => machine.versionInForce))
+    .toBe(machine.version);
   await keys.set('a', 2);
   expect((await keys.get('a'))?.content).toBe(2);
   return apply.mock.calls.at(-1)?.[0];

@@ -88,6 +88,11 @@ export class RowStore {
     return this.#inOrder.from(this.#name.set(name));
   }
 
+  /** A copy of all ids, in ascending order of their names. */
+  allIds(): Int32Array {
+    return this.#inOrder.all();
+  }
+
   /** Like `idsFrom`, without the keys that have been deleted since `revision` or earlier. */
   *undeletedFrom(name: string, revision: number | undefined): Generator<number, void, undefined> {
     yield* this.#inOrder.undeletedFrom(this.#name.set(name), this.#deletions, revision);

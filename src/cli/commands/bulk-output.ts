@@ -1,0 +1,88 @@
+// What `import`, `delete --prefix` and `rollback --revision` print before, while and after they
+// write.
+import { type Invocation, table } from '../../command-line/index.ts';
+import { type RetentionShortage, shortageAdvice } from '../../kv/index.ts';
+import { shellWord } from '../output.ts';
+
+/** A dry run lists more, since it is run for that. */
+const MAX_ROWS = 20;
+const MAX_DRY_ROWS = 1000;
+
+interface BulkPlan {
+  readonly atomic: boolean;
+  readonly undoShortages: readonly RetentionShortage[];
+  readonly undoRevision?: number;
+}
+
+export interface BulkHooks<P> {
+  readonly signal: AbortSignal;
+  readonly onPlan: (plan: P) => void;
+  readonly onProgress: (written: number, total: number) => void;
+}
+
+/** `countOf` returns the number of writes in a plan. */
+export function hooksOf<P extends BulkPlan>(
+  { terminal }: Invocation,
+  countOf: (plan: P) => number,
+): BulkHooks<P> {
+  const stop = new AbortController();
+  let interrupted: AbortSignal | undefined;
+  return {
+    signal: stop.signal,
+    onPlan(plan) {
+      for (const line of warningsOf(plan, countOf(plan))) void terminal.complain(`${line}\n`);
+    },
+    onProgress(written, total) {
+      // Once keys are written, Ctrl+C ends the command with an error that counts them.
+      interrupted ??= terminal.catchSignals();
+      if (interrupted.aborted) stop.abort();
+      terminal.progress(`${written} of ${total} keys written`);
+    },
+  };
+}
+
+function warningsOf({ atomic, undoShortages }: BulkPlan, count: number): readonly string[] {
+  const lines: string[] = [];
+  if (!atomic) {
+    lines.push(`note: ${count} writes are not atomic. If they stop midway, repeat the command.`);
+  }
+  if (undoShortages.length > 0) {
+    lines.push(
+      `warning: a rollback may not be able to undo this: ${shortageAdvice(undoShortages)}`,
+    );
+  }
+  return lines;
+}
+
+export interface BulkSummary {
+  /** `NAMESPACE[/PREFIX]`, as it was typed. */
+  readonly target: string;
+  /** The action and the key of each change. */
+  readonly rows: Iterable<readonly [action: string, key: string]>;
+  readonly rowCount: number;
+  readonly writeCount: number;
+  readonly counts: Readonly<Record<string, number>>;
+  readonly notes: readonly (string | false)[];
+}
+
+export async function reportBulk(
+  call: Invocation,
+  result: BulkPlan,
+  summary: BulkSummary,
+): Promise<undefined> {
+  const dryRun = call.has('dry-run');
+  if (dryRun) hooksOf(call, () => summary.writeCount).onPlan(result);
+  const rows: (readonly string[])[] = [];
+  for (const row of summary.rows) if (rows.push(row) === (dryRun ? MAX_DRY_ROWS : MAX_ROWS)) break;
+  const counts = Object.entries(summary.counts).map(([what, count]) => `${count} ${what}`);
+  const { undoRevision } = result;
+  const lines = [
+    table(rows),
+    summary.rowCount > rows.length && `… and ${summary.rowCount - rows.length} more`,
+    `${dryRun ? 'Dry run, nothing was written: ' : ''}${counts.join(', ')}`,
+    ...summary.notes,
+    undoRevision !== undefined &&
+      `To undo it: npx coxswain rollback ${shellWord(summary.target)} --revision ${undoRevision}`,
+  ];
+  return call.report({ ...result, dryRun }, lines.filter(Boolean).join('\n'));
+}

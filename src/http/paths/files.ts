@@ -1,0 +1,92 @@
+// The paths that import and export configuration files. The member itself parses and prints them,
+// so they are limited to sizes that do not hold it up. The commands have no such limits.
+import type { ConfigFormat } from '../../config/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { KvProposer } from '../../kv/index.ts';
+import { requireKey, requireRight } from '../access/rights.ts';
+import { badRequest, type OutgoingResponse } from '../common/index.ts';
+import { type ApiExchange, readBody } from '../exchange.ts';
+import { proposerOf } from '../request-proposer.ts';
+import { jsonResponse } from '../responses.ts';
+import { keyOrNamespaceOf, QueryParameters } from './request-parts.ts';
+
+const MAX_FILE_BYTES = 256 * 1024;
+/** Parsing YAML takes ten times as long. */
+const MAX_YAML_BYTES = 32 * 1024;
+const MAX_READ_BYTES = 16 * 1024 * 1024;
+/** Roughly what a key takes in memory besides its name and its content. */
+const KEY_BYTES = 256;
+const SWITCHES = ['overwrite', 'deleteMissing', 'force', 'dryRun', 'keepVariables'] as const;
+
+export async function importFile(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const texts = ['format', 'prefix', 'document', 'reason'];
+  const parameters = new QueryParameters(exchange, [...texts, ...SWITCHES]);
+  const switches = Object.fromEntries(SWITCHES.map((name) => [name, parameters.isOn(name)]));
+  if (!switches['dryRun']) requireRight(exchange.principal, 'write');
+  const keys = keysOf(exchange, parameters);
+  const content = await readBody(
+    exchange,
+    keys.format === 'yaml' ? MAX_YAML_BYTES : MAX_FILE_BYTES,
+  );
+  const { importKeys } = await import('../../config/index.ts');
+  const warnings: string[] = [];
+  const result = await importKeys({
+    ...keys,
+    ...switches,
+    content,
+    document: parameters.text('document'),
+    reason: parameters.text('reason'),
+    onWarning: (message) => void warnings.push(message),
+  });
+  return jsonResponse(JSON.stringify({ ...result, warnings }));
+}
+
+export async function exportFile(exchange: ApiExchange): Promise<OutgoingResponse> {
+  const parameters = new QueryParameters(exchange, ['format', 'prefix', 'revision', 'nested']);
+  const keys = keysOf(exchange, parameters);
+  const { exportPieces } = await import('../../config/index.ts');
+  const warnings: string[] = [];
+  const onWarning = (message: string) => void warnings.push(encodeURIComponent(message));
+  const pieces = await exportPieces({
+    ...keys,
+    revision: parameters.number('revision'),
+    nested: parameters.isOn('nested'),
+    onWarning,
+  });
+  const headers = {
+    'content-type': keys.format === 'json' ? 'application/json' : 'text/plain; charset=utf-8',
+    ...(warnings.length > 0 && { 'coxswain-warning': warnings.join(', ') }),
+  };
+  return { status: 200, headers, body: Buffer.concat(pieces) };
+}
+
+function keysOf(
+  exchange: ApiExchange,
+  parameters: QueryParameters,
+): { proposer: KvProposer; namespace: string; prefix: string | undefined; format: ConfigFormat } {
+  const { key, namespace } = keyOrNamespaceOf(exchange);
+  if (key !== '')
+    throw badRequest('the path must end with the namespace; for a prefix, add ?prefix=');
+  requireKey(exchange.principal, namespace);
+  const format = (parameters.text('format') ?? 'json') as ConfigFormat;
+  const proposer = withReadLimit(proposerOf(exchange), exchange);
+  return { proposer, namespace, prefix: parameters.text('prefix'), format };
+}
+
+function withReadLimit({ propose, read }: KvProposer, { reservation }: ApiExchange): KvProposer {
+  let total = 0;
+  return {
+    propose,
+    async read(query, options) {
+      const answer = await read(query, options);
+      for (const { content, key } of answer.versions) {
+        const bytes = KEY_BYTES + key.length + (content?.length ?? 0);
+        total += bytes;
+        reservation.hold(bytes);
+      }
+      if (total <= MAX_READ_BYTES) return answer;
+      const message = 'the keys take over 16 MiB: name a prefix, or use the command of coxswain';
+      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+    },
+  };
+}

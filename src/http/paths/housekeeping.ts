@@ -1,0 +1,131 @@
+// The paths for whole namespaces and for the cluster's history: listing, deleting, rolling back,
+// settings and compaction.
+import { CoxswainError } from '../../errors.ts';
+import {
+  changeSettings,
+  compactHistory,
+  KvClient,
+  type PrefixOptions,
+  type PrefixResult,
+  readSettings,
+} from '../../kv/index.ts';
+import { requireKey, requireRight } from '../access/rights.ts';
+import { badRequest, HttpError, type OutgoingResponse } from '../common/index.ts';
+import { type ApiExchange, readFields } from '../exchange.ts';
+import { proposerOf } from '../request-proposer.ts';
+import { jsonResponse } from '../responses.ts';
+import { present, QueryParameters, requireBarePath, revisionIn } from './request-parts.ts';
+
+const PREFIX_PARAMETERS = ['prefix', 'dryRun', 'atomic', 'reason'];
+const SETTINGS = [
+  'keepRevisions',
+  'keepVersions',
+  'keepBytes',
+  'maxBytes',
+  'maxLeases',
+  'maxPins',
+  'maxClockAheadMs',
+  'checksumAlgorithm',
+  // The gateway refuses it, and says why.
+  'site',
+];
+
+export async function getNamespaces(exchange: ApiExchange): Promise<OutgoingResponse> {
+  if (exchange.segments.join('') !== '') throw badRequest('this path takes no further segments');
+  const parameters = new QueryParameters(exchange, ['after', 'limit']);
+  const range = {
+    ...present({ after: parameters.text('after') }),
+    limit: parameters.number('limit') ?? 1000,
+  };
+  const { more, namespaces, revision } = await exchange.reader.read({
+    type: 'namespaces',
+    ...range,
+  });
+  return jsonResponse(JSON.stringify({ revision, namespaces, more }));
+}
+
+export async function deletePrefix(
+  exchange: ApiExchange,
+  namespace: string,
+): Promise<OutgoingResponse> {
+  const parameters = new QueryParameters(exchange, PREFIX_PARAMETERS);
+  const prefix = parameters.text('prefix');
+  // A script whose variable for the key is empty must not delete the namespace.
+  if (prefix === undefined) {
+    throw badRequest('the path must end with NAMESPACE/KEY; to delete all keys, add ?prefix=');
+  }
+  const options = optionsOf(exchange, namespace, parameters);
+  return answer(clientOf(exchange, namespace).deletePrefix(prefix, options));
+}
+
+export async function rollBackPrefix(
+  exchange: ApiExchange,
+  namespace: string,
+): Promise<OutgoingResponse> {
+  const parameters = new QueryParameters(exchange, PREFIX_PARAMETERS);
+  const options = optionsOf(exchange, namespace, parameters);
+  const { revision } = await readFields(exchange, ['revision']);
+  if (typeof revision !== 'number')
+    throw badRequest('the body must name a revision: {"revision":1}');
+  const prefix = parameters.text('prefix') ?? '';
+  return answer(clientOf(exchange, namespace).rollbackPrefix(prefix, revision, options));
+}
+
+export async function getSettings(exchange: ApiExchange): Promise<OutgoingResponse> {
+  requireAdmin(exchange);
+  return jsonResponse(JSON.stringify(await readSettings(proposerOf(exchange))));
+}
+
+export async function postSettings(exchange: ApiExchange): Promise<OutgoingResponse> {
+  requireAdmin(exchange);
+  const settings = await readFields(exchange, SETTINGS);
+  await changeSettings(proposerOf(exchange), settings);
+  return getSettings(exchange);
+}
+
+export async function compact(exchange: ApiExchange): Promise<OutgoingResponse> {
+  requireAdmin(exchange);
+  const options = await readFields(exchange, ['revision']);
+  return jsonResponse(JSON.stringify(await compactHistory(proposerOf(exchange), options)));
+}
+
+function requireAdmin(exchange: ApiExchange): void {
+  requireRight(exchange.principal, 'admin');
+  requireBarePath(exchange);
+}
+
+function clientOf(exchange: ApiExchange, namespace: string): KvClient<unknown> {
+  return new KvClient({ proposer: proposerOf(exchange), namespace });
+}
+
+/** A dry run needs only the right to read. */
+function optionsOf(
+  { principal, request }: ApiExchange,
+  namespace: string,
+  parameters: QueryParameters,
+): PrefixOptions {
+  const dryRun = parameters.isOn('dryRun');
+  if (!dryRun) requireRight(principal, 'write');
+  requireKey(principal, namespace);
+  const { 'if-match': wanted, 'if-none-match': unwanted } = request.headers;
+  const ifRevision = wanted === undefined ? undefined : revisionIn(wanted);
+  if (unwanted !== undefined || (wanted !== undefined && ifRevision === undefined)) {
+    throw badRequest('a prefix accepts only if-match, with one revision');
+  }
+  return {
+    dryRun,
+    atomic: parameters.isOn('atomic'),
+    reason: parameters.text('reason'),
+    ifRevision,
+  };
+}
+
+async function answer(work: Promise<PrefixResult>): Promise<OutgoingResponse> {
+  try {
+    return jsonResponse(JSON.stringify(await work));
+  } catch (error) {
+    const isRefused = error instanceof CoxswainError && error.outcome === 'not-applied';
+    if (!isRefused || error.code !== 'ERR_CONDITION') throw error;
+    throw new HttpError(412, error.code, error.message);
+  }
+}

@@ -1,0 +1,288 @@
+// Brings all keys with a prefix back to a revision. Deleting them is the same, with no keys as the
+// target.
+//
+// A first pass counts the differences. If they fit into one transaction, that is all. Otherwise a
+// second pass finds them again and writes them as it goes, so memory does not grow with their
+// number. The members copy earlier versions themselves, and no content travels.
+import type { WaitOptions } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import type { Mutable } from '../../lib/short-lived.ts';
+import { checkCommand } from '../commands/check-command.ts';
+import type {
+  KeyChange,
+  KeyChangePage,
+  RetentionShortage,
+  Write,
+  WriteCommand,
+} from '../commands/commands.ts';
+import {
+  bytesOfWrite,
+  fitsTransaction,
+  requireRoom,
+  seriesError,
+  shortageAdvice,
+  undoShortages,
+} from './bulk-writes.ts';
+import { ask, needsUpgrade } from './housekeeping.ts';
+import { type KvProposer, refusalError } from './propose-writes.ts';
+
+/** Applying a transaction copies and hashes its contents, which must not delay others. */
+const MAX_RESTORED_BYTES = 16 * 1024 * 1024;
+const MAX_LISTED = 1000;
+
+/** The options of `deletePrefix` and `rollbackPrefix`. `timeoutMs` applies to each step. */
+export interface PrefixOptions extends WaitOptions {
+  /** True: returns what would change, and writes nothing. Default false. */
+  readonly dryRun?: boolean | undefined;
+  /** True: rejects with ERR_COMMAND_TOO_LARGE unless one transaction is enough. Default false. */
+  readonly atomic?: boolean | undefined;
+  /**
+   * Rejects with ERR_CONDITION if a key with the prefix was written after this revision. Pass the
+   * `revision` of a dry run. Default: later writes are overwritten.
+   */
+  readonly ifRevision?: number | undefined;
+  /** Why the keys were written, for the history. */
+  readonly reason?: string | undefined;
+  /** Is called once before the first write, with what a dry run would return. */
+  readonly onPlan?: ((plan: PrefixResult) => void) | undefined;
+  /** Is called after each transaction, with the number of keys written and to write in all. */
+  readonly onProgress?: ((written: number, total: number) => void) | undefined;
+}
+
+/** What `deletePrefix` or `rollbackPrefix` has done, or would do. */
+export interface PrefixResult {
+  /** The revision of the last write. If nothing was written, the one that was compared. */
+  readonly revision: number;
+  /** A rollback to this revision undoes it. Undefined if nothing was written. */
+  readonly undoRevision?: number;
+  /** The settings that are too low for that rollback. */
+  readonly undoShortages: readonly RetentionShortage[];
+  /** True if it is one transaction. */
+  readonly atomic: boolean;
+  readonly created: number;
+  readonly changed: number;
+  readonly deleted: number;
+  readonly unchanged: number;
+  /** The keys that stay deleted, because their lease or their `ttlMs` has ended. */
+  readonly expired: number;
+  /** The first 1,000 changes of the plan, in the order of their keys. */
+  readonly changes: readonly PrefixChange[];
+  /** True if `changes` is not complete. */
+  readonly more: boolean;
+}
+
+/** What happens to one key. */
+export interface PrefixChange {
+  readonly key: string;
+  readonly action: 'create' | 'change' | 'delete';
+}
+
+export interface PrefixTarget {
+  readonly proposer: KvProposer;
+  readonly namespace: string;
+  readonly prefix: string;
+  readonly by: string | undefined;
+  /** Undefined: all keys are deleted. */
+  readonly since: number | undefined;
+}
+
+type Counts = Record<'created' | 'changed' | 'deleted', number>;
+
+const COUNTED_AS = { create: 'created', change: 'changed', delete: 'deleted' } as const;
+
+export class PrefixRewrite {
+  readonly #target: PrefixTarget;
+  readonly #options: PrefixOptions;
+  readonly #what: string;
+  readonly #seen = { unchanged: 0, expired: 0 };
+  /** The revision at which the first page was read. */
+  #revision: number | undefined;
+
+  constructor(target: PrefixTarget, options: PrefixOptions) {
+    this.#target = target;
+    this.#options = options;
+    this.#what = target.since === undefined ? 'the deletion' : 'the rollback';
+  }
+
+  async run(): Promise<PrefixResult> {
+    const { first, lastKey, plan } = await this.#plan();
+    if (first.length > 0) checkCommand(this.#commandOf(first));
+    if (this.#options.dryRun === true) return plan;
+    this.#options.onPlan?.(plan);
+    if (first.length === 0) return plan;
+    return this.#writeAll(plan, plan.atomic ? [first] : this.#batches(lastKey));
+  }
+
+  async #plan(): Promise<{ plan: PrefixResult; first: readonly KeyChange[]; lastKey: string }> {
+    const { namespace, proposer } = this.#target;
+    const counts: Counts = { created: 0, changed: 0, deleted: 0 };
+    const size = { writes: 0, isAtomic: true, oldBytes: 0, newBytes: 0 };
+    const room = { addedKeys: 0, addedBytes: 0, writtenBytes: 0 };
+    const changes: PrefixChange[] = [];
+    let first: readonly KeyChange[] = [];
+    let lastKey = '';
+    for await (const batch of this.#batches(undefined)) {
+      if (size.writes === 0) first = batch;
+      else size.isAtomic = false;
+      for (const change of batch) {
+        const { bytes, earlier, key } = change;
+        const action = actionOf(change);
+        counts[COUNTED_AS[action]]++;
+        if (size.writes++ < MAX_LISTED) changes.push({ key, action });
+        size.oldBytes += bytes;
+        size.newBytes += earlier?.bytes ?? 0;
+        room.addedBytes += Math.max(0, (earlier?.bytes ?? 0) - bytes);
+        if (earlier) room.writtenBytes += Buffer.byteLength(`${namespace}/${key}`) + earlier.bytes;
+        lastKey = key;
+      }
+    }
+    if (!size.isAtomic) await this.#checkSeries(size, { ...room, addedKeys: counts.created });
+    const plan = {
+      revision: this.#revision ?? 0,
+      undoShortages: (await undoShortages(proposer, size, this.#options)) ?? [],
+      atomic: size.isAtomic,
+      ...counts,
+      ...this.#seen,
+      changes,
+      more: size.writes > changes.length,
+    };
+    return { plan, first, lastKey };
+  }
+
+  async #checkSeries(
+    { oldBytes, writes }: { readonly writes: number; readonly oldBytes: number },
+    room: Parameters<typeof requireRoom>[2],
+  ): Promise<void> {
+    const { proposer, since } = this.#target;
+    if (this.#options.atomic === true) {
+      const message = `${this.#what} writes ${writes} keys, more than one transaction holds`;
+      throw new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' });
+    }
+    if (since === undefined) return;
+    if (room.writtenBytes > 0) await requireRoom(this.#what, proposer, room, this.#options);
+    // It reads its target until the end, and so does a repetition after a crash.
+    const query = {
+      type: 'retention',
+      revision: since,
+      writes,
+      supersededBytes: oldBytes,
+    } as const;
+    const { shortages = [] } = await ask(proposer, query, this.#options);
+    if (shortages.length === 0) return;
+    const message =
+      `nothing was written, because the rollback of ${writes} keys would remove revision ` +
+      `${since} before it is done: ${shortageAdvice(shortages)}`;
+    throw new CoxswainError('ERR_COMPACTED', message, { outcome: 'not-applied' });
+  }
+
+  /** `lastKey` ends the second pass, which could otherwise follow new keys for ever. */
+  async *#batches(lastKey: string | undefined): AsyncGenerator<readonly KeyChange[]> {
+    let batch: KeyChange[] = [];
+    let bytes = 0;
+    let restoredBytes = 0;
+    for await (const change of this.#changes(lastKey)) {
+      const own = bytesOfWrite(this.#target.namespace, change.key);
+      const restored = change.earlier?.bytes ?? 0;
+      const fits = fitsTransaction(batch.length + 1, bytes + own);
+      if (batch.length > 0 && (!fits || restoredBytes + restored > MAX_RESTORED_BYTES)) {
+        yield batch;
+        batch = [];
+        bytes = restoredBytes = 0;
+      }
+      batch.push(change);
+      bytes += own;
+      restoredBytes += restored;
+    }
+    if (batch.length > 0) yield batch;
+  }
+
+  async *#changes(lastKey: string | undefined): AsyncGenerator<KeyChange> {
+    const { namespace, prefix, proposer, since } = this.#target;
+    const { ifRevision = Number.POSITIVE_INFINITY } = this.#options;
+    const range = {
+      type: 'changes',
+      namespace,
+      prefix,
+      ...(since !== undefined && { since }),
+    } as const;
+    for (let query: typeof range & { after?: string } = range; ; ) {
+      const answer = await ask(proposer, query, this.#options);
+      const { after, expired, keys, lastRevision, unchanged } = answer.changes as KeyChangePage;
+      if (lastRevision > ifRevision) {
+        const written = `a key in ${namespace}/${prefix} was written at revision ${lastRevision}`;
+        const message = `${written}: read the keys again, and retry`;
+        throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
+      }
+      this.#revision ??= answer.revision;
+      this.#seen.unchanged += unchanged;
+      this.#seen.expired += expired;
+      yield* keys;
+      if (after === undefined || (lastKey !== undefined && after >= lastKey)) return;
+      query = { ...range, after };
+    }
+  }
+
+  async #writeAll(
+    plan: PrefixResult,
+    batches: Iterable<readonly KeyChange[]> | AsyncIterable<readonly KeyChange[]>,
+  ): Promise<PrefixResult> {
+    const done: Mutable<PrefixResult> = { ...plan, created: 0, changed: 0, deleted: 0 };
+    const total = plan.created + plan.changed + plan.deleted;
+    let written = 0;
+    let pending: readonly KeyChange[] = [];
+    try {
+      for await (const batch of batches) {
+        pending = batch;
+        const { count, revision } = await this.#write(batch);
+        pending = [];
+        for (const change of batch) done[COUNTED_AS[actionOf(change)]]++;
+        // Others have deleted these keys meanwhile.
+        done.deleted -= batch.length - count;
+        done.revision = revision;
+        if (count > 0) done.undoRevision ??= revision - count;
+        written += batch.length;
+        this.#options.onProgress?.(written, Math.max(total, written));
+      }
+    } catch (error) {
+      const undo =
+        done.undoRevision === undefined ? '' : `, or roll back to revision ${done.undoRevision}`;
+      const advice = `Repeat it to write the rest${undo}`;
+      const keys = pending.map(({ key }) => key);
+      throw seriesError(error, { what: this.#what, keys, written, total, advice });
+    }
+    return done;
+  }
+
+  async #write(batch: readonly KeyChange[]): Promise<{ count: number; revision: number }> {
+    const { signal, timeoutMs } = this.#options;
+    const { result } = await this.#target.proposer.propose(this.#commandOf(batch), {
+      signal,
+      timeoutMs,
+    });
+    if (result.ok) return { count: result.versions?.length ?? 0, revision: result.revision };
+    const error = refusalError(result);
+    // The command was valid for this code, so an earlier machine version is in force.
+    throw result.reason === 'invalid' ? needsUpgrade(error) : error;
+  }
+
+  #commandOf(batch: readonly KeyChange[]): WriteCommand {
+    const { by, namespace } = this.#target;
+    const { ifRevision, reason } = this.#options;
+    const writes = batch.map(({ earlier, key }): Write => {
+      if (earlier !== undefined) return { namespace, key, rollbackTo: earlier.version };
+      return { namespace, key, delete: true, ifExists: true };
+    });
+    const command: Mutable<WriteCommand> = { type: 'write', writes };
+    if (ifRevision !== undefined) {
+      command.conditions = batch.map(({ key, revision }) => ({ namespace, key, revision }));
+    }
+    if (by !== undefined) command.by = by;
+    if (reason !== undefined) command.reason = reason;
+    return command;
+  }
+}
+
+function actionOf({ earlier, revision }: KeyChange): PrefixChange['action'] {
+  if (earlier === undefined) return 'delete';
+  return revision === 0 ? 'create' : 'change';
+}

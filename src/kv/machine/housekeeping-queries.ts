@@ -1,0 +1,145 @@
+// Answers the queries with which operators list namespaces, and plan deletions and rollbacks. Each
+// does a bounded amount of work, however many keys exist.
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { Version } from '../../versions/index.ts';
+import type { HousekeepingQuery } from '../commands/check-query.ts';
+import type {
+  KeyChange,
+  KeyChangePage,
+  KvAnswer,
+  NamespaceInfo,
+  RetentionShortage,
+} from '../commands/commands.ts';
+import { INTERNAL_NAMESPACES } from '../commands/internal-namespaces.ts';
+import { JOBS_NAMESPACE } from '../quota/growth.ts';
+import { compacted } from '../state/change-log.ts';
+import type { KeyHistory } from '../state/history.ts';
+import type { KvState } from '../state/kv-state.ts';
+import { COUNTED_OVERHEAD_BYTES } from '../state/retention.ts';
+import { lengthOf } from '../state/rows/parted-version.ts';
+
+const MAX_NAMESPACES = 1000;
+const MAX_SCANNED_KEYS = 4096;
+const MAX_CHANGES = 1024;
+const MAX_COMPARED_BYTES = 16 * 1024 * 1024;
+/** The authors of the deletions that the machine makes by itself. They are stored, and frozen. */
+const EXPIRY_AUTHOR = /^(expiry|lease \d+)$/;
+
+type HousekeepingOf<T extends HousekeepingQuery['type']> = HousekeepingQuery & { readonly type: T };
+
+export function answerHousekeeping(state: KvState, query: HousekeepingQuery): KvAnswer {
+  const { log, retention, revision, settings } = state;
+  const nothing = { revision, versions: [], more: false };
+  switch (query.type) {
+    case 'namespaces':
+      return { ...nothing, ...listNamespaces(state, query) };
+    case 'settings': {
+      const history = { revision, oldestRevision: log.floor, historyBytes: retention.oldBytes };
+      return { ...nothing, settings: { settings: { ...settings }, ...history } };
+    }
+    case 'changes':
+      return { ...nothing, changes: findChanges(state, query) };
+    case 'retention':
+      return { ...nothing, shortages: findShortages(state, query) };
+  }
+}
+
+function listNamespaces(
+  state: KvState,
+  { after, limit, only }: HousekeepingOf<'namespaces'>,
+): Pick<KvAnswer, 'more' | 'namespaces'> {
+  const namespaces: NamespaceInfo[] = [];
+  for (const name of only === undefined ? namesAfter(state, after) : sortedAfter(only, after)) {
+    const keys = state.writer.sizeOf(name);
+    if (keys === 0 || name === JOBS_NAMESPACE || INTERNAL_NAMESPACES.includes(name)) continue;
+    if (namespaces.length >= Math.min(limit, MAX_NAMESPACES)) return { namespaces, more: true };
+    namespaces.push({ name, keys });
+  }
+  return { namespaces, more: false };
+}
+
+/** Jumps from one namespace to the next in the index: `0` is the character after `/`. */
+function* namesAfter({ histories }: KvState, after: string | undefined): Generator<string> {
+  for (let last = after; ; ) {
+    const [first] = histories.entriesFrom(last === undefined ? '' : `${last}0`);
+    if (first === undefined) return;
+    last = first[0].slice(0, first[0].indexOf('/'));
+    yield last;
+  }
+}
+
+/** Sorts as the index does, where each name ends with `/`. */
+function sortedAfter(names: readonly string[], after: string | undefined): readonly string[] {
+  const starts = [...new Set(names)].map((name) => `${name}/`).sort();
+  const later = starts.filter((start) => after === undefined || start > `${after}/`);
+  return later.map((start) => start.slice(0, -1));
+}
+
+function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChangePage {
+  const { after, namespace, prefix } = query;
+  const since = query.since === undefined ? undefined : wholeRevision(state, query.since);
+  const beginning = `${namespace}/${prefix}`;
+  const from = after === undefined ? beginning : `${namespace}/${after}\0`;
+  const keys: KeyChange[] = [];
+  const found = { since: since ?? 0, keys, unchanged: 0, expired: 0, lastRevision: 0 };
+  let scanned = 0;
+  let comparedBytes = 0;
+  let last = '';
+  for (const [name, history] of state.histories.entriesFrom(from < beginning ? beginning : from)) {
+    if (!name.startsWith(beginning)) break;
+    const isFull = keys.length === MAX_CHANGES || comparedBytes > MAX_COMPARED_BYTES;
+    if (isFull || scanned++ === MAX_SCANNED_KEYS) return { ...found, after: last };
+    last = name.slice(namespace.length + 1);
+    const { contentBytes: bytes, isDeletion, revision } = state.rows.latest(history.id);
+    found.lastRevision = Math.max(found.lastRevision, revision);
+    const verdict = compare(history, since, isDeletion);
+    if (verdict === 'unchanged') comparedBytes += revision > found.since ? bytes : 0;
+    if (verdict === 'unchanged' || verdict === 'expired') found[verdict]++;
+    else if (verdict !== 'absent') {
+      keys.push({ key: last, revision: isDeletion ? 0 : revision, bytes, ...verdict });
+    }
+  }
+  return found;
+}
+
+/** Returns the earlier state of a key that differs from it. */
+function compare(
+  history: KeyHistory,
+  since: number | undefined,
+  isDeleted: boolean,
+): 'absent' | 'unchanged' | 'expired' | Pick<KeyChange, 'earlier'> {
+  if (since !== undefined && history.revision <= since) return isDeleted ? 'absent' : 'unchanged';
+  const then = since === undefined ? undefined : history.at(since);
+  if (then === undefined || then.deleted) return isDeleted ? 'absent' : {};
+  // Without its lease, the earlier version would stay for ever.
+  const next = history.get(then.version + 1);
+  if (next?.deleted && EXPIRY_AUTHOR.test(next.createdBy)) return isDeleted ? 'expired' : {};
+  if (!isDeleted && isSameContent(then, history.latest)) return 'unchanged';
+  return { earlier: { version: then.version, bytes: lengthOf(then) ?? 0 } };
+}
+
+function isSameContent(a: Version, b: Version): boolean {
+  if (a.contentType !== b.contentType || lengthOf(a) !== lengthOf(b)) return false;
+  if (a.checksumAlgorithm === b.checksumAlgorithm && a.checksum !== b.checksum) return false;
+  return Buffer.compare(a.content as Uint8Array, b.content as Uint8Array) === 0;
+}
+
+/** A state in the middle of a transaction never existed. */
+function wholeRevision({ log, revision }: KvState, wanted: number): number {
+  if (wanted < log.floor) throw compacted(wanted, log.floor);
+  if (wanted <= revision) return log.endOf(wanted);
+  throw invalidArgument(`revision ${wanted} does not exist yet; the latest one is ${revision}`);
+}
+
+/** Once the old versions exceed `keepBytes`, any revision but the last ones may be removed. */
+function findShortages(
+  { retention, revision: now, settings }: KvState,
+  { revision = now, supersededBytes, writes }: HousekeepingOf<'retention'>,
+): readonly RetentionShortage[] {
+  const bytes = retention.oldBytes + supersededBytes + writes * COUNTED_OVERHEAD_BYTES;
+  const all: readonly RetentionShortage[] = [
+    { setting: 'keepRevisions', needed: now + writes - revision },
+    { setting: 'keepBytes', needed: bytes },
+  ];
+  return all.filter(({ needed, setting }) => needed > settings[setting]);
+}
