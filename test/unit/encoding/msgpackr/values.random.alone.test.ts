@@ -6,12 +6,12 @@ import { msgpackr } from 'coxswain';
 import fc from 'fast-check';
 import * as packing from 'msgpackr/pack';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { msgpack } from '../../../src/formats/index.ts';
-import { unwrap, wrap } from '../../../src/machines/defined/envelopes.ts';
-import { encodeSlices } from '../../../src/machines/defined/slices/encode-slices.ts';
-import { SnapshotLoader } from '../../../src/machines/defined/snapshot-loader.ts';
-import type { Untyped } from '../../support/defined/bank.ts';
-import { howMany } from '../../support/how-many.ts';
+import { msgpack } from '../../../../src/formats/index.ts';
+import { unwrap, wrap } from '../../../../src/machines/defined/envelopes.ts';
+import { encodeSlices } from '../../../../src/machines/defined/slices/encode-slices.ts';
+import { SnapshotLoader } from '../../../../src/machines/defined/snapshot-loader.ts';
+import type { Untyped } from '../../../support/defined/bank.ts';
+import { howMany } from '../../../support/how-many.ts';
 
 const codec = msgpackr<Untyped>();
 const envelopes = msgpack();

@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
-import { MsgpackReader, MsgpackWriter } from '../../../src/encoding/msgpack/index.ts';
+import { MsgpackReader, MsgpackWriter } from '../../../../src/encoding/msgpack/index.ts';
 
 /** As members up to 0.1 have it. */
 const earlier = new Packr({ useRecords: false, copyBuffers: true, moreTypes: false });

@@ -2,9 +2,9 @@
 import { combineMachines, createMemoryCluster, defineMachine, partOf } from 'coxswain';
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
-import { PendingTimers } from '../../../src/machines/defined/timers/timers.ts';
-import type { Untyped } from '../../support/defined/bank.ts';
+import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
+import { PendingTimers } from '../../../../src/machines/defined/timers/timers.ts';
+import type { Untyped } from '../../../support/defined/bank.ts';
 import {
   freeAddress,
   onManualClock,
@@ -12,7 +12,7 @@ import {
   PATIENTLY,
   recordingLogger,
   tempFolder,
-} from '../../support/front-door/members.ts';
+} from '../../../support/front-door/members.ts';
 
 const alarmOf = (timers = {}, more = {}): Untyped =>
   defineMachine({

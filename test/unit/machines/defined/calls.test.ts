@@ -2,7 +2,7 @@
 import { combineMachines, defineMachine, MachineError, msgpackrCodec, partOf } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { describe, expect, test } from 'vitest';
-import { Bank, faultOf, startCluster, type Untyped } from '../../support/defined/bank.ts';
+import { Bank, faultOf, startCluster, type Untyped } from '../../../support/defined/bank.ts';
 
 const Shelf = defineMachine({
   state: (): Record<string, Untyped> => ({}),

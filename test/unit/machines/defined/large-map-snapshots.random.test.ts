@@ -4,11 +4,11 @@ import { createMemoryCluster, defineMachine, LargeMap } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { ManualClock, simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
-import { ClusterMachine } from '../../../src/cluster/machines/cluster-machine.ts';
-import { ReceivedState } from '../../../src/cluster/machines/received-state.ts';
-import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
-import type { Untyped } from '../../support/defined/bank.ts';
-import { howMany } from '../../support/how-many.ts';
+import { ClusterMachine } from '../../../../src/cluster/machines/cluster-machine.ts';
+import { ReceivedState } from '../../../../src/cluster/machines/received-state.ts';
+import { createPrng, nextFloat } from '../../../../src/lib/prng.ts';
+import type { Untyped } from '../../../support/defined/bank.ts';
+import { howMany } from '../../../support/how-many.ts';
 
 const context = { index: 1, term: 1, timeMs: 0, machineVersion: 1, random: () => 0 };
 const inCluster = { ...context, machineVersion: 9 };

@@ -2,7 +2,7 @@
 import { defineMachine } from 'coxswain';
 import { simulate, stateMachineSuite } from 'coxswain/testkit';
 import { describe, expect, test } from 'vitest';
-import { Bank, type Untyped } from '../../support/defined/bank.ts';
+import { Bank, type Untyped } from '../../../support/defined/bank.ts';
 
 const pay = (cents: bigint) => Bank.call('pay', { to: 'shop', cents });
 const withCommand = (run: (log: Untyped[], input: Untyped, context: Untyped) => unknown) =>

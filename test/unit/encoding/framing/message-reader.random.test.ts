@@ -1,9 +1,9 @@
 // Messages are complete however the bytes are split, and no claimed length allocates memory.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MessageReader, writeHeader } from '../../../src/encoding/framing/index.ts';
-import { joinBytes } from '../../../src/lib/bytes.ts';
-import { messageOf } from '../../../src/tcp/messages.ts';
+import { MessageReader, writeHeader } from '../../../../src/encoding/framing/index.ts';
+import { joinBytes } from '../../../../src/lib/bytes.ts';
+import { messageOf } from '../../../../src/tcp/messages.ts';
 
 const MAX_BYTES = 5000;
 

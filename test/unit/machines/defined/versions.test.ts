@@ -2,7 +2,7 @@
 import { combineMachines, defineMachine, partOf } from 'coxswain';
 import { KvMachine } from 'coxswain/kv';
 import { describe, expect, test } from 'vitest';
-import { faultOf, startCluster, type Untyped } from '../../support/defined/bank.ts';
+import { faultOf, startCluster, type Untyped } from '../../../support/defined/bank.ts';
 
 const state = () => ({ total: 0, steps: [] as number[] });
 const add = (sums, amount: number) => (sums.total += amount);
