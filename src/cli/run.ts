@@ -11,6 +11,7 @@ import type { CoxswainError } from '../errors.ts';
 import { backup, restore } from './commands/backups.ts';
 import { exportFile, importFile } from './commands/files.ts';
 import { compact, namespaces, settings } from './commands/housekeeping.ts';
+import { jobs } from './commands/jobs.ts';
 import { get, history, list, remove, rollback, set, watch } from './commands/keys.ts';
 import { addMember, locks, members, removeMember, status, transfer } from './commands/operators.ts';
 import { serve } from './commands/serve.ts';
@@ -31,6 +32,7 @@ export const COMMANDS: ReadonlyMap<string, CliCommand> = new Map([
   ['settings', settings],
   ['compact', compact],
   ['locks', locks],
+  ['jobs', jobs],
   ['members', members],
   ['members add', addMember],
   ['members remove', removeMember],

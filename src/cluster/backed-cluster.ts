@@ -2,8 +2,9 @@
 import type { WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { SCHEMA, withDeadline } from '../host/index.ts';
+import { type JobStatus, listJobs } from '../job-status/index.ts';
 import { KvClient, listNamespaces } from '../kv/index.ts';
-import { ANYTHING, checkArgument, checkOptions, FUNCTION } from '../lib/check-arguments.ts';
+import { ANYTHING, checkArgument, checkOptions, FUNCTION, WAIT } from '../lib/check-arguments.ts';
 import type { AnyDefinedMachine } from '../machines/defined/index.ts';
 import { offerQueryFeed, queryFeedOf } from '../machines/live-queries/index.ts';
 import { Locks, ServiceRegistry } from '../services/index.ts';
@@ -14,10 +15,11 @@ import { type LiveContext, type LiveKeys, LiveMap, type LiveOptions } from './da
 import { SchemaClient } from './data/schema-client.ts';
 import { WriteOrder } from './data/write-order.ts';
 import type { JobWork } from './jobs/job.ts';
-import { type EveryOptions, Jobs } from './jobs/jobs.ts';
+import { type EveryOptions, type JobHandle, Jobs } from './jobs/jobs.ts';
 import { CustomProposer } from './machines/custom-proposer.ts';
 import { NAMESPACE } from './options/lists.ts';
 import type { OwnMachines } from './options/options.ts';
+import { processName } from './process-name.ts';
 import {
   runTransaction,
   type TransactionContext,
@@ -84,7 +86,7 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     this.#writeOrder = new WriteOrder(clock);
     this.proposer = proposer;
     this.handler = extras.handler;
-    this.locks = new Locks({ proposer, grants: feed, clock, logger });
+    this.locks = new Locks({ proposer, grants: feed, clock, logger, about: processName() });
     this.services = new ServiceRegistry({ proposer, machine: feed, clock, logger });
     const calls = [...machines].map(([name, machine]) => {
       return [name, machine.on(watchableProposer(name, backend, this.signal))] as const;
@@ -140,7 +142,12 @@ export class BackedCluster<M extends OwnMachines> implements Cluster<M> {
     schedule: string | number,
     work: JobWork,
     options: EveryOptions = {},
-  ): void => this.#jobs.add(name, schedule, work, options);
+  ): JobHandle => this.#jobs.add(name, schedule, work, options);
+
+  readonly jobs = async (options: WaitOptions = {}): Promise<readonly JobStatus[]> => {
+    checkOptions('jobs', options, WAIT);
+    return listJobs(this.proposer, this.#backend.clock.wallMs(), options);
+  };
 
   readonly namespaces: Cluster['namespaces'] = (options) => listNamespaces(this.proposer, options);
 

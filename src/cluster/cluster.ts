@@ -2,6 +2,7 @@
 import type { NodeHandler } from '../carriers/index.ts';
 import type { WaitOptions } from '../contracts/index.ts';
 import type { StandardSchema } from '../host/index.ts';
+import type { JobStatus } from '../job-status/index.ts';
 import type {
   KvAnswer,
   KvClient,
@@ -19,7 +20,7 @@ import type { SyncEngine } from '../sync/index.ts';
 import type { LiveKeys, LiveOptions, LiveSchemaOptions } from './data/live-keys.ts';
 import type { HandWrittenCalls } from './hand-written/machine-factory.ts';
 import type { JobWork } from './jobs/job.ts';
-import type { EveryOptions } from './jobs/jobs.ts';
+import type { EveryOptions, JobHandle } from './jobs/jobs.ts';
 import type { OwnMachines } from './options/options.ts';
 import type { TransactionOptions, TransactionWork } from './transactions/transaction.ts';
 
@@ -108,7 +109,13 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    *
    * Throws ERR_INVALID_OPTION or ERR_CLOSED.
    */
-  every(name: string, schedule: string | number, work: JobWork, options?: EveryOptions): void;
+  every(name: string, schedule: string | number, work: JobWork, options?: EveryOptions): JobHandle;
+
+  /**
+   * Lists the recurring jobs of all processes at this site, by name, with their last and next runs.
+   * A worker needs a token for all namespaces; with any other, `/v1/jobs` lists its own jobs.
+   */
+  jobs(options?: WaitOptions): Promise<readonly JobStatus[]>;
 
   /**
    * Resolves when this process can write for the first time. Writes wait for that by themselves.

@@ -15,6 +15,7 @@
  * @module coxswain/cluster
  */
 
+export type { JobRun, JobStatus } from '../job-status/index.ts';
 export type { Cluster, KeysOptions, KeysSchemaOptions } from './cluster.ts';
 export type { LiveKeys, LiveOptions, LiveSchemaOptions, LiveState } from './data/live-keys.ts';
 export type {
@@ -23,7 +24,7 @@ export type {
   MachineFactory,
 } from './hand-written/machine-factory.ts';
 export type { JobWork } from './jobs/job.ts';
-export type { EveryOptions } from './jobs/jobs.ts';
+export type { EveryOptions, JobHandle } from './jobs/jobs.ts';
 export { openCluster } from './open-cluster.ts';
 export type {
   ClusterBackups,

@@ -25,6 +25,7 @@ import { LongEvents } from './long-events.ts';
 import { type ApiHandlerOptions, checkHandlerOptions } from './options.ts';
 import { exportFile, importFile } from './paths/files.ts';
 import { compact, getNamespaces, getSettings, postSettings } from './paths/housekeeping.ts';
+import { getJobs } from './paths/jobs.ts';
 import { deleteKey, getHistory, getKeys, putKey, rollBack } from './paths/keys.ts';
 import { callMachine, getMachines } from './paths/machines.ts';
 import {
@@ -78,6 +79,7 @@ const RESOURCES = [
   'members',
   'leader',
   'locks',
+  'jobs',
   'backup',
   'namespaces',
   'settings',
@@ -183,6 +185,7 @@ class ApiRouter {
       ['members', { GET: getMembers, POST: changeMembers }],
       ['leader', { GET: getLeader, POST: transferLeadership }],
       ['locks', { GET: getLocks, DELETE: evictHolders }],
+      ['jobs', { GET: getJobs }],
       ['backup', { GET: getBackup }],
       ['namespaces', { GET: getNamespaces }],
       ['settings', { GET: getSettings, POST: postSettings }],

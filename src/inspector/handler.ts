@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { hostOf, isOver } from '../http/common/index.ts';
 import type { Guard } from './access.ts';
+import { jobsView } from './job-view.ts';
 import { keysView, locksView } from './key-views.ts';
 import { FORMAT, type InspectorHello } from './messages.ts';
 import type { Observer } from './observer.ts';
@@ -108,7 +109,7 @@ export class Handler {
     response: ServerResponse,
     { name, query }: Extract<InspectorRoute, { to: 'view' }>,
   ): void {
-    const { keys, namespaces, showValues = false } = this.#parts;
+    const { keys, namespaces, nowMs, showValues = false } = this.#parts;
     if (keys === undefined) {
       this.#say(response, 404, 'This inspector has no keys. The option `keys` adds them.');
       return;
@@ -119,7 +120,8 @@ export class Handler {
       showsValues: showValues,
       namespaces: allowed === undefined ? undefined : new Set(allowed),
     };
-    const view = (name === 'keys.json' ? keysView : locksView)(viewer, new URLSearchParams(query));
+    const views = { 'keys.json': keysView, 'locks.json': locksView, 'jobs.json': jobsView };
+    const view = views[name](viewer, new URLSearchParams(query), nowMs());
     if (view === undefined) {
       this.#say(response, 403, 'You may not see this namespace.');
       return;

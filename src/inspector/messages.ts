@@ -367,3 +367,30 @@ export interface ClaimSample {
   readonly token?: number | undefined;
   readonly isEvicted?: boolean | undefined;
 }
+
+/** The response to `jobs.json`. */
+export interface JobsView extends ListPage<JobSample> {
+  readonly view: 'jobs';
+  readonly showsValues: boolean;
+}
+
+/** The fields of a `JobStatus` that the page shows. */
+export interface JobSample {
+  readonly name: string;
+  readonly schedule: string | number;
+  readonly timeZone?: string | undefined;
+  readonly runningIn?: string | undefined;
+  readonly lastRun?: RunSample | undefined;
+  readonly nextAt?: number | undefined;
+  readonly isOverdue: boolean;
+}
+
+export interface RunSample {
+  readonly dueAt: number;
+  readonly result: string;
+  readonly durationMs?: number | undefined;
+  readonly attempts?: number | undefined;
+  readonly process?: string | undefined;
+  /** Undefined if values are hidden. */
+  readonly error?: string | undefined;
+}

@@ -11,7 +11,11 @@ interface Mounted extends IncomingMessage {
 export type InspectorRoute =
   | { readonly to: 'file'; readonly name: string }
   | { readonly to: 'events' }
-  | { readonly to: 'view'; readonly name: 'keys.json' | 'locks.json'; readonly query: string }
+  | {
+      readonly to: 'view';
+      readonly name: 'keys.json' | 'locks.json' | 'jobs.json';
+      readonly query: string;
+    }
   | { readonly to: 'act'; readonly action: string; readonly member: string }
   | { readonly to: 'redirect'; readonly location: string }
   | { readonly to: 'nowhere' };
@@ -36,7 +40,7 @@ export function findRoute(request: Mounted, hasNext: boolean): InspectorRoute {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (FILES.includes(name)) return { to: 'file', name };
   if (name === 'events') return { to: 'events' };
-  if (name === 'keys.json' || name === 'locks.json') {
+  if (name === 'keys.json' || name === 'locks.json' || name === 'jobs.json') {
     return { to: 'view', name, query: url.slice(path.length) };
   }
   if (name === 'act') {

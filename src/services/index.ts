@@ -61,6 +61,8 @@ export type {
   OnceOptions,
 } from './locks/lock-options.ts';
 export { type LockHolder, Locks } from './locks/locks.ts';
+/** @internal */
+export { enclosingHolds } from './locks/nesting.ts';
 
 // Caching and pooling
 export type { Load } from './pooling/loads.ts';

@@ -172,7 +172,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: ['node:fs', 'node:os', 'node:perf_hooks'],
   },
   inspector: {
-    imports: ['http/common', 'inspector/messages.ts', 'contracts', 'host', ...LEAVES],
+    imports: ['http/common', 'inspector/messages.ts', 'contracts', 'host', 'job-status', ...LEAVES],
     types: ['node', 'monitor', 'sync', 'kv', 'versions'],
     packages: ['eventemitter3', 'node:buffer', 'node:crypto', 'node:fs', 'node:http', 'node:http2'],
   },
@@ -198,9 +198,11 @@ export const IMPORT_TABLE: ImportTable = {
       'node:events',
     ],
   },
+  'job-status': { imports: [], types: ['contracts', 'kv', 'versions'], packages: [] },
   http: {
     imports: [
       'config',
+      'job-status',
       'http/common',
       'http/protocol',
       'encoding/framing',
@@ -253,6 +255,7 @@ export const IMPORT_TABLE: ImportTable = {
       'formats',
       'host',
       'inspector',
+      'job-status',
       'kv',
       'machines/live-queries',
       'memory',
@@ -290,7 +293,7 @@ export const IMPORT_TABLE: ImportTable = {
       'maintenance',
       ...LEAVES,
     ],
-    types: ['contracts', 'node', 'versions'],
+    types: ['contracts', 'job-status', 'node', 'versions'],
     packages: ['node:*'],
   },
   'cluster/rules': { pure: true, imports: [], packages: [] },

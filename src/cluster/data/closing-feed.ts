@@ -1,6 +1,5 @@
 // A feed that ends when the cluster begins to close, which is before its member does. A watch that
-// feeds a response would otherwise keep the host's server from draining, and a job would learn too
-// late that it should stop.
+// feeds a response would otherwise keep the host's server from draining.
 import { whenAborted } from '../../host/index.ts';
 import type { ChangeFeed } from '../backend.ts';
 
@@ -28,6 +27,5 @@ export function closingFeed(
       };
     },
     onGrant: (lease, wake) => feed.onGrant(lease, wake),
-    onClosing: (listener) => whenAborted(closing, () => void listener()),
   };
 }

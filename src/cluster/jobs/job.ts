@@ -10,10 +10,11 @@
 //   at noon has not missed a run at 3:00, and must not run a second time that day.
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
+import { jobKeys, type StoredSchedule } from '../../job-status/index.ts';
 import { KvClient } from '../../kv/index.ts';
 import { type HeldLock, JobWritesRefused, type Locks } from '../../services/index.ts';
-import type { Backend } from '../backend.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
+import { type JobAttempt, type RecorderBackend, RunRecorder } from './run-recorder.ts';
 import type { JobSchedule } from './schedule.ts';
 
 /**
@@ -29,13 +30,11 @@ export interface JobParts {
   readonly catchUp: boolean;
   readonly maxHoldMs: number | undefined;
   readonly locks: Locks;
-  readonly backend: Pick<Backend, 'clock' | 'logger' | 'proposer'>;
+  readonly backend: RecorderBackend;
+  /** Aborts when the cluster closes, or the job is stopped. */
   readonly signal: AbortSignal;
-}
-
-interface StoredSchedule {
-  readonly text: string;
-  readonly sinceMs: number;
+  /** Aborts with `signal`, unless the work has stopped its own job. */
+  readonly interrupted: AbortSignal;
 }
 
 /** Each process starts the work of one run this often, after pauses that double. */
@@ -52,12 +51,13 @@ const MAX_KEEP_MS = 366 * 24 * HOUR_MS;
 export class Job {
   readonly #parts: JobParts;
   readonly #checkpoints: KvClient<number>;
+  readonly #recorder: RunRecorder;
   readonly #key: string;
   readonly #beganMs: number;
   /** No run up to this planned time is left to this process. Undefined until it is read. */
   #doneMs: number | undefined;
   /** The run whose work this process has started last, and how often. */
-  #tried = { dueMs: 0, attempts: 0 };
+  #tried: JobAttempt = { dueMs: 0, attempts: 0, startedAt: 0, startedMs: 0 };
   #lastWarning = '';
   /** The `#doneMs` in the future that was last logged. */
   #loggedAheadMs = 0;
@@ -66,11 +66,18 @@ export class Job {
   #hasLoggedZone = false;
 
   constructor(parts: JobParts) {
-    const { backend, name } = parts;
+    const { backend, name, schedule } = parts;
     this.#parts = parts;
     this.#checkpoints = new KvClient({ proposer: backend.proposer, namespace: CLUSTER_NAMESPACE });
-    this.#key = `jobs/${name}`;
+    this.#recorder = new RunRecorder(name, schedule, backend);
+    this.#key = jobKeys(name).checkpoint;
     this.#beganMs = backend.clock.wallMs();
+  }
+
+  /** The next planned time; Infinity if there is none. */
+  get nextMs(): number {
+    const { backend, schedule } = this.#parts;
+    return schedule.next(Math.max(backend.clock.wallMs(), this.#doneMs ?? 0));
   }
 
   /** Resolves when `signal` has aborted and the work has ended. It never rejects. */
@@ -87,7 +94,7 @@ export class Job {
         this.#blockedMs = undefined;
         pauseMs = Number.POSITIVE_INFINITY;
       } catch (error) {
-        if (signal.aborted) return;
+        if (signal.aborted) return this.#stopped(error, before);
         pauseMs = this.#tried === before ? this.#notStarted(error) : this.#failed(error);
       }
       this.#warnIfAhead();
@@ -111,24 +118,37 @@ export class Job {
       const dueMs = latest();
       if (this.#isDue(dueMs)) await this.#runOnce(dueMs);
     };
-    await locks.run(`.every/${name}`, exclusively, { signal, maxHoldMs });
+    await locks.run(jobKeys(name).lock, exclusively, { signal, maxHoldMs });
   }
 
   async #runOnce(dueMs: number): Promise<void> {
-    const { backend, locks, maxHoldMs, name, schedule, signal, work } = this.#parts;
+    const { backend, interrupted, locks, maxHoldMs, name, schedule, signal, work } = this.#parts;
+    const { clock } = backend;
+    const before = this.#tried;
     const attempt = (held: HeldLock) => {
       const earlier = this.#tried.dueMs === dueMs ? this.#tried.attempts : 0;
-      this.#tried = { dueMs, attempts: earlier + 1 };
+      this.#tried = {
+        dueMs,
+        attempts: earlier + 1,
+        startedAt: clock.wallMs(),
+        startedMs: clock.now(),
+      };
       return work(new Date(dueMs), held);
     };
     // The record matters only until the checkpoint is written, or the next run is due.
     const keepMs = Math.min(MAX_KEEP_MS, HOUR_MS + schedule.next(dueMs) - dueMs);
     const run = `${name} ${new Date(dueMs).toISOString()}`;
-    await locks.once(run, attempt, { keepMs, maxHoldMs, signal }).catch((err: unknown) => {
-      if (!JobWritesRefused.isOf(run, err)) throw err;
+    try {
+      const { ran } = await locks.once(run, attempt, { keepMs, maxHoldMs, signal });
+      if (ran) await this.#recorder.ended(this.#tried, 'succeeded');
+    } catch (err) {
+      const isRefused = JobWritesRefused.isOf(run, err);
+      const result = interrupted.aborted && !isRefused ? 'interrupted' : 'failed';
+      if (this.#tried !== before) await this.#recorder.ended(this.#tried, result, err);
+      if (!isRefused) throw err;
       const message = 'the writes of a job were refused, and the run is not repeated';
       backend.logger.error({ err, job: name }, message);
-    });
+    }
     this.#doneMs = dueMs;
     const offsetMs = schedule.offsetMs?.(dueMs);
     const labels = { schedule: schedule.text.slice(0, MAX_LABEL), offsetMs: String(offsetMs) };
@@ -145,11 +165,13 @@ export class Job {
       });
       return this.#readCheckpoint();
     }
+    const isFirst = this.#doneMs === undefined;
     if (this.#doneMs === undefined) {
       const sinceMs = await this.#recordSchedule();
       this.#doneMs = catchUp ? sinceMs : this.#beganMs;
     }
     this.#doneMs = Math.max(stored, stored + this.#zoneShiftMs(stored, labels), this.#doneMs);
+    if (isFirst) await this.#recorder.planned(this.#doneMs);
   }
 
   /** By how much later this process would have planned the run that another one has recorded. */
@@ -183,12 +205,18 @@ export class Job {
     const { backend, name, schedule, signal } = this.#parts;
     const { proposer } = backend;
     const schedules = new KvClient<StoredSchedule>({ proposer, namespace: CLUSTER_NAMESPACE });
-    const key = `schedules/${name}`;
+    const key = jobKeys(name).schedule;
     const stored = (await schedules.get(key, { signal }))?.content;
     if (stored?.text === schedule.text) return stored.sinceMs;
     const sinceMs = stored === undefined ? 0 : this.#beganMs;
     await schedules.set(key, { text: schedule.text, sinceMs }, { signal });
     return sinceMs;
+  }
+
+  #stopped(err: unknown, before: JobAttempt): void {
+    const { backend, interrupted, name } = this.#parts;
+    if (interrupted.aborted || this.#tried === before) return;
+    backend.logger.error({ err, job: name }, 'a run of a job failed after it had stopped the job');
   }
 
   /** Returns the pause before the next attempt. */

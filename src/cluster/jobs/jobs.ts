@@ -1,7 +1,7 @@
 // The recurring jobs of one process: checks the arguments of `every`, and starts a loop for each
 // job.
 import { CoxswainError } from '../../errors.ts';
-import { checkText, invalidOption } from '../../host/index.ts';
+import { checkText, invalidOption, whenAborted } from '../../host/index.ts';
 import {
   BOOLEAN,
   checkArgument,
@@ -12,9 +12,10 @@ import {
   TEXT,
 } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
-import { type GrantFeed, Locks } from '../../services/index.ts';
+import { enclosingHolds, type GrantFeed, Locks } from '../../services/index.ts';
 import type { Backend } from '../backend.ts';
-import { Job, type JobWork } from './job.ts';
+import { processName } from '../process-name.ts';
+import { Job, type JobParts, type JobWork } from './job.ts';
 import { parseSchedule } from './schedule.ts';
 
 /** The options of `Cluster.every`. */
@@ -34,6 +35,23 @@ export interface EveryOptions {
   readonly maxHoldMs?: number | undefined;
 }
 
+/** A recurring job in this process. `Cluster.every` returns it. */
+export interface JobHandle {
+  /**
+   * The next planned time, which any of the job's processes may run. Undefined if there is none, if
+   * the job runs at another site, and after `stop` or closing.
+   */
+  readonly next: Date | undefined;
+  /**
+   * Stops the job in this process, while other processes go on with it. If its work is running, the
+   * work's `signal` aborts, as on closing. Resolves when the work has ended and its lock is
+   * released. Called from within that work, it lets the run finish, and resolves at once.
+   *
+   * The name is free for another `every` at once. It never rejects, and may be called again.
+   */
+  stop(): Promise<void>;
+}
+
 const RULES: Rules = {
   timeZone: TEXT,
   catchUp: BOOLEAN,
@@ -46,47 +64,90 @@ const MAX_NAME_BYTES = 960;
 
 export class Jobs {
   readonly #backend: Backend;
-  readonly #locks: Locks;
-  readonly #signal: AbortSignal;
-  readonly #loops = new Map<string, Promise<void> | undefined>();
-  /** A claim that closing has interrupted would otherwise hold up its job until it expires. */
-  readonly #releases: unknown[] = [];
+  readonly #grants: GrantFeed;
+  readonly #closing: AbortSignal;
+  /** The jobs that have not been stopped. */
+  readonly #handles = new Map<string, JobHandle>();
+  /** The loops that have not ended, also those of stopped jobs. */
+  readonly #loops = new Set<Promise<void>>();
 
-  /** `grants` must report closing when `signal` aborts, so that running work is told to stop. */
-  constructor(backend: Backend, grants: GrantFeed, signal: AbortSignal) {
-    const { clock, logger, proposer } = backend;
+  constructor(backend: Backend, grants: GrantFeed, closing: AbortSignal) {
     this.#backend = backend;
-    const noted: GrantFeed = {
-      onGrant: (lease, wake) => grants.onGrant(lease, wake),
-      onClosing: (listener) =>
-        grants.onClosing?.(() => void this.#releases.push(listener())) ?? (() => undefined),
-    };
-    this.#locks = new Locks({ proposer, grants: noted, clock, logger });
-    this.#signal = signal;
+    this.#grants = grants;
+    this.#closing = closing;
   }
 
   /** Throws ERR_INVALID_OPTION or ERR_CLOSED. */
-  add(name: string, when: string | number, work: JobWork, options: EveryOptions): void {
+  add(name: string, when: string | number, work: JobWork, options: EveryOptions): JobHandle {
     const backend = this.#backend;
-    const locks = this.#locks;
-    const signal = this.#signal;
     checkText('every: name', name, MAX_NAME_BYTES);
     checkArgument('every: work', work, FUNCTION);
     checkOptions('every', options, RULES);
     const { catchUp = true, maxHoldMs, timeZone } = options;
     const schedule = parseSchedule(when, timeZone, backend.clock.wallMs());
     const runsHere = this.#runsHere(name, options);
-    if (this.#loops.has(name)) throw invalidOption('every: name', name, 'a name that no job has');
-    if (signal.aborted) throw new CoxswainError('ERR_CLOSED', 'every: the cluster was closed');
+    if (this.#handles.has(name)) throw invalidOption('every: name', name, 'a name that no job has');
+    if (this.#closing.aborted)
+      throw new CoxswainError('ERR_CLOSED', 'every: the cluster was closed');
     if (schedule.warning !== undefined) backend.logger.warn({ job: name }, schedule.warning);
-    const parts = { name, schedule, work, catchUp, maxHoldMs, locks, backend, signal };
-    this.#loops.set(name, runsHere ? new Job(parts).run() : undefined);
+    const plan = { name, schedule, work, catchUp, maxHoldMs, backend };
+    const job = runsHere ? this.#start(plan) : undefined;
+    const handle: JobHandle = {
+      get next() {
+        return job?.next;
+      },
+      stop: async () => {
+        if (this.#handles.get(name) === handle) this.#handles.delete(name);
+        await job?.stop();
+      },
+    };
+    this.#handles.set(name, handle);
+    return handle;
   }
 
-  /** Resolves when the signal has aborted, all work has ended, and its locks are released. */
+  /** Call it once closing has begun. Resolves when all work has ended and released its locks. */
   async ended(): Promise<void> {
-    await Promise.all(this.#loops.values());
-    while (this.#releases.length > 0) await Promise.all(this.#releases.splice(0));
+    await Promise.all(this.#loops);
+  }
+
+  /** Each job has its own `Locks`, for which stopping the job looks like closing the member. */
+  #start(plan: Omit<JobParts, 'interrupted' | 'locks' | 'signal'>): JobHandle {
+    const { clock, logger, proposer } = this.#backend;
+    const endLoop = new AbortController();
+    const endWork = new AbortController();
+    const stopNow = (reason: unknown) => {
+      endLoop.abort(reason);
+      endWork.abort(reason);
+    };
+    // A claim that was interrupted would otherwise hold up the job until it expires.
+    const releases: unknown[] = [];
+    const grants: GrantFeed = {
+      onGrant: (lease, wake) => this.#grants.onGrant(lease, wake),
+      onClosing: (listener: (reason: unknown) => unknown) =>
+        whenAborted(endWork.signal, () => void releases.push(listener(endWork.signal.reason))),
+    };
+    const locks = new Locks({ proposer, grants, clock, logger, about: processName() });
+    const job = new Job({ ...plan, locks, signal: endLoop.signal, interrupted: endWork.signal });
+    const leave = whenAborted(this.#closing, () => stopNow(this.#closing.reason));
+    const loop: Promise<void> = job.run().then(async () => {
+      while (releases.length > 0) await Promise.all(releases.splice(0));
+      leave();
+      this.#loops.delete(loop);
+    });
+    this.#loops.add(loop);
+    return {
+      get next() {
+        const nextMs = endLoop.signal.aborted ? Number.POSITIVE_INFINITY : job.nextMs;
+        return Number.isFinite(nextMs) ? new Date(nextMs) : undefined;
+      },
+      stop: async () => {
+        const reason = new CoxswainError('ERR_ABORTED', `the job '${plan.name}' was stopped`);
+        // Work that waited for its own end would never end.
+        if (enclosingHolds(grants).size > 0) return endLoop.abort(reason);
+        stopNow(reason);
+        await loop;
+      },
+    };
   }
 
   /** Locks end at the border of a site, so sites cannot agree on who runs a job. */

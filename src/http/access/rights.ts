@@ -17,7 +17,7 @@ const RANKS: Readonly<Record<Right, number>> = { read: 0, write: 1, admin: 2 };
 export const LEASE_OWNERS = '.leases';
 const JOBS = '.jobs';
 /** The locks, records and checkpoints of a job belong to the namespace that begins its name. */
-const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|schedules))\/(?<namespace>[^/]*)/;
+const JOB_NAME = /^(?:\.jobs|\.every|\.cluster\/(?:jobs|runs|schedules))\/(?<namespace>[^/]*)/;
 const NO_LEASES: readonly number[] = [];
 
 export function requireRight(principal: Principal, right: Right): void {
@@ -107,6 +107,10 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
       requireKey(principal, query.namespace, query.key);
       return NO_LEASES;
     case 'list':
+      if (!isListOfJobs(query) || principal.namespaces !== undefined) {
+        requireKey(principal, query.namespace);
+      }
+      return NO_LEASES;
     case 'changes':
       requireKey(principal, query.namespace);
       return NO_LEASES;
@@ -172,6 +176,10 @@ function checkCondition(principal: Principal, condition: Condition): void {
   if ('lock' in condition) requireLock(principal, condition.lock);
   if (!('namespace' in condition)) return;
   requireKey(principal, condition.namespace, 'key' in condition ? condition.key : '');
+}
+
+function isListOfJobs({ namespace, prefix }: KvQuery & { readonly type: 'list' }): boolean {
+  return namespace === '.cluster' && prefix === 'schedules/';
 }
 
 function firstSegment(name: string): string {

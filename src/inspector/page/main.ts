@@ -1,6 +1,6 @@
 // The page's entry point: reads the event streams, and renders one template.
 import { html, render, type TemplateResult } from 'lit-html';
-import type { InspectorHello } from '../messages.ts';
+import type { InspectorHello, JobsView } from '../messages.ts';
 import { banner } from './banner.ts';
 import { charts } from './charts.ts';
 import { StreamConnection } from './connection.ts';
@@ -8,6 +8,7 @@ import { detail } from './detail.ts';
 import { Editor } from './edit/editor.ts';
 import { feed } from './feed.ts';
 import { zone } from './format.ts';
+import { jobsTab } from './jobs-tab.ts';
 import { judge } from './judge.ts';
 import { keysTabs } from './keys-tabs.ts';
 import { lanes } from './lanes.ts';
@@ -41,6 +42,10 @@ class InspectorPage {
   readonly #connections = new Map<string, StreamConnection>();
   readonly #home = new URL('.', location.href).href;
   readonly #loader = new ViewLoader(
+    inspectorViews(() => this.#settings.token),
+    () => this.#draw(),
+  );
+  readonly #jobs = new ViewLoader<JobsView>(
     inspectorViews(() => this.#settings.token),
     () => this.#draw(),
   );
@@ -197,6 +202,7 @@ class InspectorPage {
     const parts = { view, momentsOf, spanMs, chosen: choice, zone: zone(view.nowMs) };
     const tabs = [
       ...(this.#isRefused ? [] : this.#keysTabs()),
+      ...(this.#hasKeys && !this.#isRefused ? [jobsTab(this.#jobs)] : []),
       ...tabsOf(this.#model.reports(view.nowMs)),
     ];
     const tab = tabs.find(({ title }) => title === this.#settings.tab);

@@ -1,4 +1,4 @@
-// Fetches the view of keys or locks that the page shows, and refreshes it while it is shown.
+// Fetches the view of keys, locks or jobs that the page shows, and refreshes it while it is shown.
 import type { KeysView, LocksView } from '../messages.ts';
 
 const REFRESH_MS = 2000;
@@ -6,8 +6,8 @@ const REFRESH_MS = 2000;
 const PAUSE_TIMES = 20;
 const TIMEOUT_MS = 10_000;
 
-export interface LoadedView {
-  readonly view?: KeysView | LocksView | undefined;
+export interface LoadedView<V = KeysView | LocksView> {
+  readonly view?: V | undefined;
   /** Why the last request failed. */
   readonly error?: string;
   /** True if the error says nothing about the view, so that the one before it may stay. */
@@ -15,23 +15,23 @@ export interface LoadedView {
 }
 
 /** It never rejects. */
-export type LoadView = (url: string) => Promise<LoadedView>;
+export type LoadView<V = KeysView | LocksView> = (url: string) => Promise<LoadedView<V>>;
 
-export class ViewLoader {
-  readonly #source: LoadView;
+export class ViewLoader<V = KeysView | LocksView> {
+  readonly #source: LoadView<V>;
   readonly #onLoaded: () => void;
   #shown = { url: '' };
-  #loaded: LoadedView = {};
+  #loaded: LoadedView<V> = {};
   #isLoading = false;
   #dueMs = 0;
 
-  constructor(source: LoadView, onLoaded: () => void) {
+  constructor(source: LoadView<V>, onLoaded: () => void) {
     this.#source = source;
     this.#onLoaded = onLoaded;
   }
 
   /** Returns what is known of this URL, and starts a request if one is due. */
-  read(url: string): LoadedView {
+  read(url: string): LoadedView<V> {
     if (url !== this.#shown.url) {
       this.#shown = { url };
       this.#loaded = {};
@@ -65,7 +65,7 @@ export class ViewLoader {
 }
 
 /** Loads views from the inspector itself. */
-export function inspectorViews(token: () => string): LoadView {
+export function inspectorViews<V = KeysView | LocksView>(token: () => string): LoadView<V> {
   return async (url) => {
     try {
       const response = await fetch(url, {

@@ -63,7 +63,7 @@ export class Claims {
 
   /** Rejects with the reason of `wait.signal` when that aborts. */
   async acquire(lock: string, options: AcquireOptions, wait: ClaimWait): Promise<Hold> {
-    const { about, limit = 1, waitMs } = options;
+    const { about = this.#options.about, limit = 1, waitMs } = options;
     const { ttlMs = DEFAULT_TTL_MS } = this.#options;
     const fields = { ttlMs, limit, wait: waitMs !== 0, ...(about === undefined ? {} : { about }) };
     const { progress, signal } = wait;

@@ -33,7 +33,9 @@ export class Hold {
     this.#activity = shutdown.begin();
     this.#stopListening = whenAborted(this.#activity.closing, () => {
       this.isClosed = true;
-      this.abandon(`the member that holds the lock '${name}' was closed`);
+      const { code, message } = this.#activity.closing.reason;
+      const closed = `the member that holds the lock '${name}' was closed`;
+      this.abandon(code === 'ERR_CLOSED' ? closed : message);
       if (!this.isAttended) this.#activity.end();
     });
     holding.onLost = () => {

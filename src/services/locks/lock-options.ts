@@ -44,6 +44,8 @@ export interface LocksOptions {
   readonly ttlMs?: number | undefined;
   /** The default of `maxHoldMs` for `acquire`, `run` and `once`, but not for `lead`. */
   readonly maxHoldMs?: number | undefined;
+  /** The default of `about` for all calls. `openCluster` passes the host and the process id. */
+  readonly about?: string | undefined;
   /** Receives the warnings. Default: they are emitted as process warnings. */
   readonly logger?: Logger | undefined;
   /** Default: the system clock. Tests use a `ManualClock`. */
@@ -141,6 +143,7 @@ export const LOCKS_RULES: Rules = {
   proposer: PROPOSER,
   grants: withMethods('onGrant'),
   ttlMs: TTL,
+  about: ABOUT,
   maxHoldMs: MILLISECONDS,
   logger: LOGGER,
   clock: CLOCK,

@@ -31,9 +31,13 @@ export class Shutdown {
     return activity;
   }
 
-  readonly #close = (): Promise<void> | undefined => {
+  /** The feed of a recurring job passes ERR_ABORTED when only that job is stopped. */
+  readonly #close = (reason?: unknown): Promise<void> | undefined => {
     const details = { outcome: 'not-applied' } as const;
-    this.#controller.abort(new CoxswainError('ERR_CLOSED', 'the member was closed', details));
+    const isStop = reason instanceof CoxswainError && reason.code === 'ERR_ABORTED';
+    this.#controller.abort(
+      isStop ? reason : new CoxswainError('ERR_CLOSED', 'the member was closed', details),
+    );
     if (this.#activities.size === 0) return undefined;
     return new Promise((resolve) => {
       this.#drained = resolve;

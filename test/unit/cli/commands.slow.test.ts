@@ -247,6 +247,7 @@ describe('rights', () => {
     import: ['- --format env --into a --overwrite', writers],
     export: ['a', readers],
     locks: ['', [...readers, 'elsewhere']],
+    jobs: ['', [...readers, 'elsewhere']],
     members: ['', ['admin']],
     'members add': ['a elsewhere', ['admin']],
     'members remove': ['a', ['admin']],

@@ -76,7 +76,7 @@ test('internal namespaces are hidden, and keys need the token of the inspector',
     expect((await get(`keys.json?namespace=${namespace}`)).status).toBe(403);
   }
   const guarded = await inspected({ access: { token: 'x'.repeat(16) } });
-  for (const path of ['keys.json', 'locks.json']) {
+  for (const path of ['keys.json', 'locks.json', 'jobs.json']) {
     expect((await guarded.get(path)).status).toBe(401);
   }
 });
