@@ -9,7 +9,8 @@ import { matches, profilesIn } from './profile-expression.ts';
 import { type FileDocument, LineError, quoted, type Tree } from './tree.ts';
 
 /** `spring.profiles` is the name from before Spring Boot 2.4. */
-const ON_PROFILE = /^spring\.(config\.activate\.on[-_]?profile|profiles)(\[\d+\])?$/i;
+export const ON_PROFILE: RegExp =
+  /^spring\.(config\.activate\.on[-_]?profile|profiles)(\[\d+\])?$/i;
 const ON_PLATFORM = /^spring\.config\.activate\.on[-_]?cloud[-_]?platform$/i;
 const INCLUDE_OR_GROUP = /^spring\.profiles\.(?:include|group\.(.+?))(?:\[\d+\])?$/;
 const OPTION = 'the option document (--document)';

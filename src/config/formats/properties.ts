@@ -3,6 +3,7 @@
 // profile, because a later document overrides an earlier one just as a later line does.
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
+import { ON_PROFILE } from '../documents.ts';
 import { stringIn } from '../entries.ts';
 import { countOf, type HeapGuard } from '../heap-guard.ts';
 import { emptyMap, type FileDocument, LineError, quoted, type TreeMap } from '../tree.ts';
@@ -16,6 +17,9 @@ const ESCAPE_BYTES = 64;
 const INDENT = /^[ \t\f]+/;
 const SEPARATOR = /^[ \t\f]*[=:]?[ \t\f]*/;
 const DOCUMENT_MARK = /^[#!]---[ \t\f]*$/;
+const BANNER =
+  'Spring begins no document here, because a comment is next to this line, but a profile ' +
+  'follows; put an empty line between this line and the comment';
 const CONTROLS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 const LETTERS = new Map(Object.entries(CONTROLS).map(([letter, control]) => [control, letter]));
 
@@ -23,9 +27,12 @@ export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): Fi
   heap.reserve(countOf('\n', text) * LINE_BYTES + countOf('\\', text) * ESCAPE_BYTES);
   const documents: FileDocument[] = [];
   let map: TreeMap | undefined;
-  for (const { line, source } of logicalLines(text.split('\n'))) {
+  let bannerLine: number | undefined;
+  const lines = text.split('\n');
+  for (const { line, source } of logicalLines(lines)) {
     if (source === undefined) {
-      map = undefined;
+      if (!isBanner(lines, line - 1)) map = undefined;
+      bannerLine = map && line;
       continue;
     }
     if (map === undefined) {
@@ -35,6 +42,8 @@ export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): Fi
     const end = endOfName(source);
     const name = unescaped(source.slice(0, end), line);
     const value = unescaped(source.slice(end).replace(SEPARATOR, ''), line);
+    if (bannerLine !== undefined && ON_PROFILE.test(name)) throw new LineError(bannerLine, BANNER);
+    bannerLine = undefined;
     const earlier = map.fields.get(name)?.tree;
     if (earlier?.kind === 'leaf' && earlier.value !== value) {
       warn('a name is set again, and the last value counts', name);
@@ -63,6 +72,12 @@ function* logicalLines(lines: readonly string[]): Generator<{ line: number; sour
     source = '';
   }
   if (source !== '') yield { line, source };
+}
+
+/** Spring takes a mark for decoration if a comment of the same kind is next to it. */
+function isBanner(lines: readonly string[], at: number): boolean {
+  const kind = lines[at]?.[0];
+  return [lines[at - 1], lines[at + 1]].some((other) => other?.replace(INDENT, '')[0] === kind);
 }
 
 function endsInEscape(part: string): boolean {

@@ -173,6 +173,15 @@ db.host: other
     );
   });
 
+  it('takes #--- beside a comment for decoration, unless a profile follows', async () => {
+    const options = { format: 'properties', document: 'default' } as const;
+    const banner = 'a=1\n# end\n!---\nspring.profiles=p\n#---\n# Database\n#---\na=2';
+    expect((await imported(banner, options)).keys).toEqual({ a: '1' });
+    await expect(imported('a=1\n#===\n#---\nspring.profiles=p\na=2', options)).rejects.toThrow(
+      'line 3: Spring begins no document here',
+    );
+  });
+
   it('lets a profile replace a list of properties as a whole', async () => {
     const content = 'l[0]=1\nl[1].x=2\nm[0]=3\n#---\nspring.profiles=p\nl[0]=4';
     const { keys } = await imported(content, { format: 'properties', document: 'p' });
