@@ -35,7 +35,10 @@ export class TransactionAttempt {
   readonly #preparing: Promise<unknown>[] = [];
   /** The calls of `tx.get` that have not settled. */
   readonly #getting = new Set<KeyName>();
-  /** It is `abandoned` if the function has returned before its reads, which fails the call. */
+  /**
+   * It is `abandoned` if the function has returned before its reads, which fails the call. The work
+   * that is left behind then gets no errors, because nothing would handle them.
+   */
   #state: 'open' | 'ended' | 'abandoned' = 'open';
 
   constructor(parts: AttemptParts) {
@@ -69,7 +72,7 @@ export class TransactionAttempt {
   }
 
   readonly #get = (target: unknown, key: string, ...rest: unknown[]): Promise<unknown> => {
-    if (this.#state !== 'open') return Promise.reject(usedAfterEnd('tx.get'));
+    if (this.#state === 'ended') return Promise.reject(usedAfterEnd('tx.get'));
     const getting = this.#valueOf(this.#check('tx.get', target, key, rest), key);
     // A call that is not awaited fails the transaction, and must not end the process as well.
     getting.catch(() => undefined);
@@ -136,7 +139,7 @@ export class TransactionAttempt {
   }
 
   #check(call: string, target: unknown, key: string, rest: readonly unknown[]): KeyFormat {
-    if (this.#state !== 'open') throw usedAfterEnd(call);
+    if (this.#state === 'ended') throw usedAfterEnd(call);
     const format = formatOf(call, target, this.#parts.proposer);
     checkArgument(`${call}: key`, key, KEY);
     if (rest[0] === undefined) return format;

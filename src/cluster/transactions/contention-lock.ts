@@ -47,7 +47,7 @@ interface HeldTurn {
 /** A turn of a transaction or a process ends after this time, so a slow one stops nobody. */
 export const MAX_TURN_MS = 2000;
 /** A process that dies with the lock delays the others for this long. */
-export const LOCK_TTL_MS = 3000;
+export const LOCK_TTL_MS = 2000;
 /** Acquiring and releasing take two log entries, which this many transactions share. */
 const TRANSACTIONS_PER_TURN = 8;
 const MAX_ABOUT_BYTES = 768;

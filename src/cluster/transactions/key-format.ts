@@ -1,5 +1,6 @@
 // How a transaction converts the values of a namespace: as JSON, or as a client does.
 import { isUint8Array } from 'node:util/types';
+import { CoxswainError } from '../../errors.ts';
 import {
   decodeVersion,
   jsonValues,
@@ -41,14 +42,20 @@ export function formatOf(call: string, target: unknown, proposer: KvProposer): K
 
 /** Returns bytes of its own, so that the caller may go on to change its value. */
 export function encodeValue(
-  { codec, schema }: KeyFormat,
+  { codec, namespace, schema }: KeyFormat,
   key: string,
   value: unknown,
 ): MaybeAsync<Uint8Array> {
-  if (schema !== undefined) return schema.encode('tx.set', key, value, codec);
-  const bytes: unknown = codec.encode(value);
-  if (!isUint8Array(bytes)) throw wrongArgument('the encoded value', bytes, 'bytes from the codec');
-  return Buffer.from(bytes);
+  try {
+    if (schema !== undefined) return schema.encode('tx.set', key, value, codec);
+    const bytes: unknown = codec.encode(value);
+    if (isUint8Array(bytes)) return Buffer.from(bytes);
+    throw wrongArgument('the encoded value', bytes, 'bytes from the codec');
+  } catch (error) {
+    // A codec does not know which of several keys it has refused.
+    if (!(error instanceof CoxswainError) || error.code !== 'ERR_INVALID_OPTION') throw error;
+    throw invalidArgument(`tx.set ${namespace}/${key}: ${error.message}`, error);
+  }
 }
 
 /** Each call returns a new value. Rejects with ERR_VERSION_RECORD. */

@@ -14,6 +14,7 @@ export interface KeyTransaction {
    * value cannot be decoded, or fails the schema.
    */
   get<Out, In>(keys: KvClient<Out, In>, key: string): Promise<Out | undefined>;
+  /** Reads a JSON value, which no schema checks. */
   get<V = unknown>(namespace: string, key: string): Promise<V | undefined>;
 
   /**
@@ -21,6 +22,7 @@ export interface KeyTransaction {
    * refuses. The refusal of an asynchronous schema rejects the transaction.
    */
   set<Out, In>(keys: KvClient<Out, In>, key: string, value: NoInfer<In>): void;
+  /** Writes a JSON value, which no schema checks. */
   set(namespace: string, key: string, value: unknown): void;
 
   /** Deletes the key when the transaction commits. A key that does not exist is no error. */

@@ -20,7 +20,7 @@ const FROM_ZERO: Rule = {
 };
 const LEASE: Rule = { accepted: 'the number of a lease', accepts: REVISION.accepts };
 
-export const READ_OPTIONS: Rules = {
+const READ_OPTIONS: Rules = {
   // The member that answers the read checks the level.
   consistency: {
     accepted: "a level such as 'linearizable'",

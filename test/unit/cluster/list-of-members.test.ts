@@ -13,7 +13,7 @@ async function bootstrapped(ids: string) {
 const bannerOn = async (world: ListedWorld, id: string) =>
   (await world.settled(world.keys(id).get('banner')))?.content;
 
-test('founding waits for every listed member, and the log names the silent one', async () => {
+test('a bootstrap waits for every listed member, and the log names the silent one', async () => {
   const world = new ListedWorld();
   await world.start('abcd', 'abcde');
   await world.clock.advance(5000);
@@ -23,7 +23,7 @@ test('founding waits for every listed member, and the log names the silent one',
   await world.untilVoters('abcde');
 });
 
-test('members with different lists found nothing until the wrong list is corrected', async () => {
+test('members with different lists bootstrap nothing until one list is corrected', async () => {
   const world = new ListedWorld();
   await world.start('ab', 'abc');
   await world.start('c', 'bc');

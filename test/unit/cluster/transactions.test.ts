@@ -209,6 +209,7 @@ const many = (count: number) => Array.from({ length: count }, (_, at) => `key ${
 test.each<[RegExp, (tx: Loose) => unknown]>([
   [/returned before tx.get of n\/a/, (tx) => tx.set('n', 'a', `${tx.get('n', 'a')}1`)],
   [/returned before tx.get of n\/b/, (tx) => void tx.get('n', 'b').then(() => tx.set('n', 'b', 1))],
+  [/returned before tx.get of n\/c/, (tx) => void tx.get('n', 'c').then(() => tx.get('n', 'd'))],
   [/n\/a is a promise/, (tx) => tx.set('n', 'a', tx.get('n', 'a'))],
   [/n\/a is undefined; use tx.delete/, (tx) => tx.set('n', 'a')],
   [/tx.get: key is undefined/, (tx) => tx.get('a')],
@@ -216,7 +217,7 @@ test.each<[RegExp, (tx: Loose) => unknown]>([
   [/tx.set: key is 5/, (tx) => tx.set('a', 5)],
   [/tx.get: namespace is "n\/a"/, (tx) => tx.get('n/a')],
   [/tx.set takes no options/, (tx) => tx.set('n', 'a', 1, { ifRevision: 1 })],
-  [/JSON/, (tx) => tx.set('n', 'a', new Date())],
+  [/tx.set n\/a: value .*JSON/, (tx) => tx.set('n', 'a', new Date())],
   [/write at most 1024 keys/, (tx) => many(1024).map((key) => tx.set('n', key, 1))],
   [/read or delete at most 1024/, (tx) => Promise.all(many(1025).map((key) => tx.get('n', key)))],
 ])('a mistake in a transaction rejects with %s, and writes nothing', async (message, mistake) => {
