@@ -75,14 +75,16 @@ export async function reportBulk(
   const rows: (readonly string[])[] = [];
   for (const row of summary.rows) if (rows.push(row) === (dryRun ? MAX_DRY_ROWS : MAX_ROWS)) break;
   const counts = Object.entries(summary.counts).map(([what, count]) => `${count} ${what}`);
-  const { undoRevision } = result;
+  const { undoRevision, undoShortages } = result;
+  const undo =
+    undoShortages.length > 0 ? 'To undo it, if that revision is still stored' : 'To undo it';
+  const rollback = `rollback ${shellWord(summary.target)} --revision`;
   const lines = [
     table(rows),
     summary.rowCount > rows.length && `… and ${summary.rowCount - rows.length} more`,
     `${dryRun ? 'Dry run, nothing was written: ' : ''}${counts.join(', ')}`,
     ...summary.notes,
-    undoRevision !== undefined &&
-      `To undo it: npx coxswain rollback ${shellWord(summary.target)} --revision ${undoRevision}`,
+    undoRevision !== undefined && `${undo}: npx coxswain ${rollback} ${undoRevision}`,
   ];
   return call.report({ ...result, dryRun }, lines.filter(Boolean).join('\n'));
 }

@@ -7,6 +7,7 @@ import {
   printTable,
   table,
 } from '../../command-line/index.ts';
+import { printable } from '../../errors.ts';
 import {
   changeSettings,
   compactHistory,
@@ -149,6 +150,18 @@ export async function rewritePrefix(
     rowCount: count,
     writeCount: count,
     counts: revision === undefined ? { deleted } : { created, changed, deleted, unchanged },
-    notes: [expired > 0 && `${expired} stay deleted, because their lease or their time has ended`],
+    notes: [
+      siblingNote(prefix, result),
+      expired > 0 && `${expired} stay deleted, because their lease or their time has ended`,
+    ],
   });
+}
+
+/** People who type the prefix `db` often mean `db/` or `db.`, and not `db2`. */
+function siblingNote(prefix: string, { changes }: PrefixResult): string | false {
+  if (!/[\p{L}\p{N}]$/u.test(prefix)) return false;
+  const sibling = changes.find(({ key }) => /^[^/.:]/.test(key.slice(prefix.length)));
+  return (
+    sibling !== undefined && printable(`The prefix '${prefix}' also matches '${sibling.key}'.`)
+  );
 }

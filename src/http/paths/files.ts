@@ -10,7 +10,7 @@ import { proposerOf } from '../request-proposer.ts';
 import { jsonResponse } from '../responses.ts';
 import { keyOrNamespaceOf, QueryParameters } from './request-parts.ts';
 
-const MAX_FILE_BYTES = 256 * 1024;
+const MAX_FILE_BYTES = 128 * 1024;
 /** Parsing YAML takes ten times as long. */
 const MAX_YAML_BYTES = 32 * 1024;
 const MAX_READ_BYTES = 16 * 1024 * 1024;

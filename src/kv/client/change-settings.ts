@@ -19,6 +19,9 @@ import { type KvProposer, refusalError } from './propose-writes.ts';
  * That takes it a few entries.
  */
 const MAX_ATTEMPTS = 10;
+/** The machine removes this much history in a few milliseconds. */
+const SMALL_BYTES = 1024 * 1024;
+const STEP_REVISIONS = 8192;
 
 /**
  * Changes these settings on all members at once, and leaves the others as they are. Versions that
@@ -41,10 +44,8 @@ export async function changeSettings(
   checkOptions('changeSettings', wait, WAIT);
   const command = { type: 'configure', settings } as const;
   checkCommand(command);
-  const { keepRevisions, site } = settings;
   // A member refuses `site` from a client, and then nothing may have been removed.
-  if (keepRevisions !== undefined && site === undefined)
-    await compactFor(proposer, keepRevisions, wait);
+  if (settings.site === undefined) await compactAhead(proposer, settings, wait);
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
     const { result } = await proposer.propose(command, wait);
     if (result.ok) return;
@@ -57,16 +58,27 @@ export async function changeSettings(
   throw new CoxswainError('ERR_CONDITION', message, details);
 }
 
-/** The command would compact all at once, which blocks the members if that is much. */
-async function compactFor(
+/** The command would remove all of it at once, which blocks the members if that is much. */
+async function compactAhead(
   proposer: KvProposer,
-  keepRevisions: number,
+  { keepBytes, keepRevisions }: Partial<KvSettings>,
   wait: WaitOptions,
 ): Promise<void> {
-  if (typeof proposer.read !== 'function') return;
+  if ((keepBytes ?? keepRevisions) === undefined || typeof proposer.read !== 'function') return;
   const info = await readSettings(proposer, wait).catch((error: CoxswainError) => {
     if (error.code !== 'ERR_VERSION_UNSUPPORTED') throw error;
   });
-  const revision = (info?.revision ?? 0) - keepRevisions;
-  if (revision > (info?.oldestRevision ?? 0)) await compactHistory(proposer, { ...wait, revision });
+  if (info === undefined) return;
+  const compactTo = (revision: number) => compactHistory(proposer, { ...wait, revision });
+  const wanted = info.revision - (keepRevisions ?? info.revision);
+  let { historyBytes, oldestRevision } =
+    wanted > info.oldestRevision ? await compactTo(wanted) : info;
+  // The machine goes down to three quarters of `keepBytes`, once that is exceeded.
+  const enoughBytes = ((keepBytes ?? historyBytes) * 3) / 4 + SMALL_BYTES;
+  if (historyBytes <= (keepBytes ?? historyBytes)) return;
+  while (historyBytes > enoughBytes && oldestRevision < info.revision) {
+    const step = await compactTo(Math.min(info.revision, oldestRevision + STEP_REVISIONS));
+    if (step.freedBytes === 0 && oldestRevision === step.oldestRevision) return;
+    ({ historyBytes, oldestRevision } = step);
+  }
 }

@@ -32,7 +32,11 @@ export class Histories {
     from: string,
     revision: number | undefined,
   ): Generator<readonly [string, KeyHistory], void, undefined> {
+    let count = 0;
     for (const id of this.#rows.undeletedFrom(from, revision)) {
+      const isLater = revision !== undefined && this.#rows.row(id, 0).revision > revision;
+      // Reading a name takes longest. The caller needs one now and then, to see its prefix end.
+      if (isLater && ++count % 64 !== 0) continue;
       yield [this.#rows.latest(id).name, new KeyHistory(this.#rows, id)];
     }
   }

@@ -20,7 +20,7 @@ test('a long import warns first, prints a summary, and its printed command undoe
   const { complaint, out } = await run('import - --format env --into shop --delete-missing', file);
   expect(complaint).toMatch(/^note: 1501 writes are not atomic.*\nwarning: .*keepRevisions/);
   expect(out).toMatch(/^(add +K\d+\n){20}… and 1481 more\n1500 added, 0 changed, 1 deleted/);
-  const [, undo] = /To undo it: npx coxswain (.*)/.exec(out);
+  const [, undo] = /To undo it, if .*: npx coxswain (.*)/.exec(out);
   const refused = await run(undo);
   expect(refused.code).toBe(2);
   await run(/run: coxswain (.*)/.exec(refused.complaint)[1]);
@@ -51,6 +51,8 @@ test('flags for many keys never act on one key, and the other way round', async 
   expect((await run('delete a --prefix --dry-run')).out).toContain(
     'nothing was written: 1 deleted',
   );
+  await run('set a/x2 1');
+  expect((await run('delete a/x --prefix --dry-run')).out).toContain("also matches 'x2'");
   expect((await run('get a/x')).out).toBe('1\n');
 });
 

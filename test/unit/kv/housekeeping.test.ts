@@ -66,6 +66,18 @@ test('compaction takes short steps, and so does a lower keepRevisions', async ()
   await expect(compactHistory(proposer, { revision: 10_001 })).rejects.toThrow('not exist yet');
 });
 
+test('a much lower keepBytes is reached in steps, which keep the latest revisions', async () => {
+  const { client, load, proposer } = await shop();
+  await load(fileOf(12_000));
+  await client.deletePrefix('');
+  const propose = vi.spyOn(proposer, 'propose');
+  await changeSettings(proposer, { keepBytes: 1_500_000 });
+  const { historyBytes, oldestRevision } = await readSettings(proposer);
+  expect(propose.mock.calls.filter(([{ type }]) => type === 'compact').length).toBeGreaterThan(2);
+  expect(historyBytes).toBeLessThanOrEqual(1_500_000);
+  expect(oldestRevision).toBeLessThan(21_000);
+});
+
 test('a key with ttlMs expires although it is the first write of a new cluster', async () => {
   const cluster = await createMemoryCluster({ stateMachine: () => KvMachine.create() });
   onTestFinished(() => cluster.close());
