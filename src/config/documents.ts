@@ -13,7 +13,7 @@ export const ON_PROFILE: RegExp =
   /^spring\.(config\.activate\.on[-_]?profile|profiles)(\[\d+\])?$/i;
 const ON_PLATFORM = /^spring\.config\.activate\.on[-_]?cloud[-_]?platform$/i;
 const INCLUDE_OR_GROUP = /^spring\.profiles\.(?:include|group\.(.+?))(?:\[\d+\])?$/;
-const OPTION = 'the option document (--document)';
+const OPTION = 'the option document';
 /** Spring's name for having no profile. */
 const DEFAULT = 'default';
 

@@ -82,7 +82,7 @@ async function* textsOf(
   if (options.nested !== true) {
     for await (const values of groupsOf(options)) yield syntax.print(values, warn);
   } else if (syntax.NESTING === undefined) {
-    throw invalidArgument('nested (--nested) is only for JSON and YAML files');
+    throw invalidArgument('nested is only for JSON and YAML files');
   } else yield* printNested(groupsOf(options), syntax.NESTING, syntax.FRAME.between);
 }
 

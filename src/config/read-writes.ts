@@ -96,11 +96,11 @@ export async function readWrites(
 
 function checkFormatHas(format: ConfigFormat, { document, keepVariables }: ConfigSource): void {
   if (document !== undefined && format !== 'yaml' && format !== 'properties') {
-    throw invalidArgument('document (--document) is only for YAML and .properties files');
+    throw invalidArgument('document is only for YAML and .properties files');
   }
   if (keepVariables === true && format !== 'env') {
     const why = 'other formats always keep variables as text';
-    throw invalidArgument(`keepVariables (--keep-variables) is only for .env files; ${why}`);
+    throw invalidArgument(`keepVariables is only for .env files; ${why}`);
   }
 }
 

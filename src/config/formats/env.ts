@@ -71,7 +71,7 @@ function checkUndisputed(source: string, line: number, { keepVariables }: ParseO
   if (source.startsWith("'") || source.startsWith('`')) return;
   if (!keepVariables && /\$[{(A-Za-z_]/.test(source)) {
     const message = '$ may refer to a variable, and variables are not expanded';
-    const option = 'or set keepVariables (--keep-variables)';
+    const option = 'or set keepVariables';
     throw new LineError(line, `${message}; ${USE_SINGLE_QUOTES}, ${option}`);
   }
   if (source.startsWith('"') && /\\[^nr]|^"[A-Za-z]:\\/.test(source)) {

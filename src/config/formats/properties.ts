@@ -41,7 +41,11 @@ export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): Fi
     }
     const end = endOfName(source);
     const name = unescaped(source.slice(0, end), line);
-    const value = unescaped(source.slice(end).replace(SEPARATOR, ''), line);
+    const rest = source.slice(end).replace(SEPARATOR, '');
+    const value = unescaped(rest, line);
+    if (source.slice(0, end).includes('\u00a0') || rest.startsWith('\u00a0')) {
+      warn('a no-break space is part of the name, or begins the value', name);
+    }
     if (bannerLine !== undefined && ON_PROFILE.test(name)) throw new LineError(bannerLine, BANNER);
     bannerLine = undefined;
     const earlier = map.fields.get(name)?.tree;

@@ -152,6 +152,21 @@ describe('the commands for keys', () => {
   });
 });
 
+describe('the flags for files', () => {
+  it('choose a document, keep variables, and nest an export', async () => {
+    const { out, run } = await centre();
+    const yaml = { stdin: Buffer.from('a.b: 1\n---\nspring.profiles: p\na.b: 2') };
+    const env = { stdin: Buffer.from('a.c=$HOME') };
+    const [importYaml, importEnv] = ['yaml', 'env'].map((f) => `import - --into n --format ${f}`);
+    expect((await run(importYaml, yaml)).complaint).toContain('choose with --document; accepted');
+    expect((await run(importEnv, env)).complaint).toMatch(/or set --keep-variables\n/);
+    await out(`${importYaml} --document p`, yaml);
+    await out(`${importEnv} --keep-variables`, env);
+    expect(JSON.parse(await out('export n --nested'))).toEqual({ a: { b: 2, c: '$HOME' } });
+    expect((await run('export n --nested --format env')).complaint).toContain(' --nested is only');
+  });
+});
+
 describe('the commands for operators', () => {
   it('show the status and the locks', async () => {
     const { out, url } = await centre();

@@ -39,16 +39,19 @@ describe('a .properties file', () => {
     ['a=x, \\\r\n    y\\\n#z\nb=\\\\\nc=1\\', { a: 'x, y#z', b: '\\', c: '1' }],
     ['a=1\\\n\nb=2\n\\\n#c=3', { a: '1', b: '2' }],
     ['a\\ b\\=\\:=\\ \\t\\n\\q\\u00e9\\u00\\\n  E9', { 'a b=:': ' \t\nqéé' }],
-    [
-      'a=\\ud83d\\ude00\\\\u0041\n\u00a0b=\u2028\u00a0',
-      { a: '😀\\u0041', '\u00a0b': '\u2028\u00a0' },
-    ],
+    ['a=\\ud83d\\ude00\\\\u0041\nb=\u2028\u00a0', { a: '😀\\u0041', b: '\u2028\u00a0' }],
     ['a=1\na.b=2\n$value=3\nl[0]=4', { a: '1', 'a.b': '2', $value: '3', 'l[0]': '4' }],
     ['l[0]=1\nl[1]=2\n#---\nl[0]=3', { 'l[0]': '3', 'l[1]': '2' }],
   ])('is read as Java reads it: %j', async (content, keys) => {
     expect(await imported(content, { format })).toEqual(
       expect.objectContaining({ keys, warnings: [] }),
     );
+  });
+
+  it('keeps a no-break space from a web page, with a warning', async () => {
+    const { keys, warnings } = await imported('\u00a0a=1\nb=\u00a02\nc=\\u00a0', { format });
+    expect(keys).toEqual({ '\u00a0a': '1', b: '\u00a02', c: '\u00a0' });
+    expect(warnings).toEqual([expect.stringMatching(/^a no-break space .* and 1 more$/)]);
   });
 
   it('keeps the last value of a name, with one warning that shows no value', async () => {
@@ -138,7 +141,7 @@ db.host: other
   });
 
   it.each<[Partial<ImportOptions>, RegExp]>([
-    [{}, /line 6: .*--document.*: 'default', 'prod', 'test', 'eu', or a number from 1 to 3$/],
+    [{}, /line 6: .*option document.*: 'default', 'prod', 'test', 'eu', or a number from 1 to 3$/],
     [{ document: 'prd' }, /^the content: there is no profile 'prd'; accepted: 'default', 'prod'/],
     [{ document: 4 }, /there is no document 4/],
     [{ document: '0' }, /there is no document 0/],
@@ -199,7 +202,7 @@ db.host: other
 it('a .env file keeps its variables as text only on request', async () => {
   const values = { A: `\${B:-x}/y`, B: `$A \${C}`, C: '$(id)' };
   const content = `A=${values.A}\nB="${values.B}" # note\nC=${values.C}`;
-  await expect(imported(content, { format: 'env' })).rejects.toThrow('--keep-variables');
+  await expect(imported(content, { format: 'env' })).rejects.toThrow('set keepVariables');
   expect((await imported(content, { format: 'env', keepVariables: true })).keys).toEqual(values);
 });
 
