@@ -31,9 +31,11 @@ test('the fuzzer finds a request that reads outside the namespaces of its token'
   const { Authenticator } = await import('../../src/http/index.ts');
   const unlimited = { name: 'shop', may: 'admin', namespaces: undefined };
   vi.spyOn(Authenticator.prototype, 'principalOf').mockReturnValue(unlimited);
-  await expect(fuzzRequests(1, 300, { tried: 0, read: 0 })).rejects.toThrow(
-    /outside its namespace/,
-  );
+  // Each new sample changes what a seed tries, so no single seed is sure to find it.
+  const search = async () => {
+    for (let seed = 1; seed <= 20; seed++) await fuzzRequests(seed, 300, { tried: 0, read: 0 });
+  };
+  await expect(search()).rejects.toThrow(/outside its namespace/);
   vi.restoreAllMocks();
 });
 
