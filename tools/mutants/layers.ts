@@ -20,6 +20,7 @@ export const LAYERS = [
   'sites',
   'services',
   'shared',
+  'transactions',
 ] as const;
 export type Layer = (typeof LAYERS)[number];
 
@@ -71,6 +72,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   sites: 240,
   services: 120,
   shared: 180,
+  transactions: 120,
 };
 
 /** How many runs of several sites have to catch a bug. */
@@ -81,9 +83,10 @@ const LISTED_SEEDS = 150;
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
 const OF_MACHINES =
-  /^src\/(defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
+  /^src\/(machines\/defined\/|cluster\/(machines\/|supervision\/|member\/member-|rules\/co))/;
 const OF_HAND_WRITTEN = /^src\/(cluster\/hand-written\/|http\/(gateway|checked-)|host\/send-order)/;
-const OF_LIVE_QUERIES = /^src\/(live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
+const OF_LIVE_QUERIES =
+  /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/data\/value-schema)/;
 const OF_SHARING = /^src\/cluster\/(shared\/|rules\/succession)/;
 const SYNC_FOLDERS: readonly string[] = ['src/sync/', 'src/versions/', 'src/conflicts/'];
 
@@ -98,6 +101,7 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_HAND_WRITTEN.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_LIVE_QUERIES.test(file))) return ['machines'];
   if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
+  if (isIn('src/cluster/transactions/')) return ['transactions'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/tcp/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
@@ -128,6 +132,7 @@ const TESTS = {
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
   services: ['test/unit/services'],
   shared: ['test/unit/cluster/shared-'],
+  transactions: ['test/unit/cluster/transaction'],
 } as const;
 
 /** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
