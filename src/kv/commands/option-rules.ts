@@ -41,6 +41,7 @@ export const WATCH_OPTIONS: Rules = {
   sendInitialEvents: BOOLEAN,
   ...READ_OPTIONS,
 };
+/** @internal */
 export const WRITE_OPTIONS: Rules = {
   ifRevision: REVISION,
   // The check of the command looks at the fields.
