@@ -1,18 +1,19 @@
-// Measures keys through `coxswain/client` beside etcd's own Go client, each with three processes
-// that fsync; and how soon many clients have a change. A round takes a few minutes.
+// Measures what a Node.js program gets from three `coxswain serve`, beside NATS JetStream's
+// key-value store and etcd, each through its own Node.js client; and how soon many clients have a
+// change. A round of four stores takes about two minutes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
+import { measureRound, type Sample } from './clients/round.ts';
+import { ROW_NAMES } from './clients/row-names.ts';
 import { startServers } from './clients/start-servers.ts';
+import { storeTables } from './clients/store-tables.ts';
+import { findStores } from './clients/stores.ts';
 import type { WatchLoad } from './clients/watchers.ts';
-import { etcdStarter, type StartKeyCluster } from './keys/key-clusters.ts';
-import { clientPlan } from './keys/key-plans.ts';
-import { callsTable, type KeyRow } from './keys/key-tables.ts';
-import { type KeySystem, measureClusters } from './keys/measure-clusters.ts';
+import { compileScript } from './processes/compile-script.ts';
 import { startScript } from './processes/contenders.ts';
 import type { ProcessResult } from './processes/messages.ts';
-import { findPeers, noPeers } from './processes/peers.ts';
 import { ProcessGroup } from './processes/process-group.ts';
 import { formatNumber } from './report/numbers.ts';
 import { median } from './report/statistics.ts';
@@ -20,8 +21,6 @@ import type { Table } from './report/table.ts';
 
 const CLIENT = new URL('./clients/client.ts', import.meta.url);
 const WATCHERS = new URL('./clients/watchers.ts', import.meta.url);
-const WINDOWS = 5;
-const CALLERS = { title: 'clients: one client of', place: 'a process of their own' };
 
 export const clients: Bench = {
   name: 'clients',
@@ -38,35 +37,32 @@ export const clients: Bench = {
 async function measureAll({ options, progress }: BenchContext, dir: string): Promise<BenchReport> {
   const { rounds, smoke } = options;
   const [keys = smoke ? 2000 : 20_000] = options.keys ?? [];
-  const peers = smoke ? noPeers('a smoke run is without etcd') : await findPeers(dir);
-  const systems: KeySystem[] = [['coxswain', startWithClient]];
-  if (peers.etcdClient !== undefined) systems.push(['etcd', etcdStarter(peers.etcdClient)]);
-  const rows = clientPlan(keys, smoke).map((step): KeyRow => ({ step, coxswain: [], etcd: [] }));
+  const rows = new Set(options.rows ?? ROW_NAMES);
+  const { missing, stores } = await findStores(options.checkout);
+  const plan = { rows, keys, smoke, folder: dir, clientScript: await compileScript(CLIENT, dir) };
   const load: WatchLoad = smoke
     ? { clients: 10, changes: 1, settleMs: 0, windowMs: 0 }
     : { clients: 1000, changes: 9, settleMs: 700, windowMs: 0 };
-  const windows = smoke ? 1 : WINDOWS;
+  const order = [...stores];
+  const samples: Sample[][] = [];
   const watches: ProcessResult[] = [];
   for (let round = 1; round <= rounds; round++) {
-    progress(`clients, round ${round}: sets and gets`);
-    await measureClusters(rows, systems, dir, windows);
-    systems.reverse();
-    progress(`clients, round ${round}: watchers`);
-    watches.push(await measureWatchers(load, mkdtempSync(join(dir, 'watchers'))));
+    if ([...rows].some((row) => row !== 'watchers')) {
+      progress(`clients, round ${round}: ${order.map(({ name }) => name).join(', ')}`);
+      samples.push(await measureRound(order, plan));
+      order.push(...order.splice(0, 1));
+    }
+    if (rows.has('watchers')) {
+      progress(`clients, round ${round}: watchers`);
+      watches.push(await measureWatchers(load, mkdtempSync(join(dir, 'watchers'))));
+    }
   }
-  const notes = [
-    `warm rows: medians of all windows, also for p99 and max; windows a round: ${windows}`,
-    ...peers.missing.socket,
-  ];
-  const tables = [callsTable(CALLERS, rows, notes), watchTable(load, watches)];
-  return { tables, records: [...rows, ...watches] };
+  const names = stores.map(({ name }) => name);
+  const notes = [`all data was in ${tmpdir()}; set TMPDIR to use another disk`, ...missing];
+  const tables = storeTables(names, samples, notes);
+  if (watches.length > 0) tables.push(watchTable(load, watches));
+  return { tables, records: [...samples, ...watches] };
 }
-
-const startWithClient: StartKeyCluster = async (group, root) => {
-  const client = startScript(group, CLIENT, await startServers(group, root));
-  await client.ready();
-  return { leader: client, follower: client };
-};
 
 async function measureWatchers(load: WatchLoad, root: string): Promise<ProcessResult> {
   const group = new ProcessGroup();

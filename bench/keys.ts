@@ -10,10 +10,8 @@ import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { etcdStarter, startCoxswain } from './keys/key-clusters.ts';
 import { keyPlans } from './keys/key-plans.ts';
 import { callsTable, type KeyRow, type KeyStateRow, stateTable } from './keys/key-tables.ts';
-import { type KeySystem, measureClusters } from './keys/measure-clusters.ts';
+import { type KeySystem, measureCluster } from './keys/measure-cluster.ts';
 import { findPeers, noPeers } from './processes/peers.ts';
-
-const CALLERS = { title: 'keys: KvClient on', place: "a member's process" };
 
 const IMPORT_SCRIPT = `const startMs = performance.now();
 await Promise.all(['', '/kv', '/file', '/tcp'].map((entry) => import('coxswain' + entry)));
@@ -46,7 +44,7 @@ async function measureAll(context: BenchContext, folder: string): Promise<BenchR
     for (const [at, rows] of plans.entries()) {
       for (const system of systems) {
         progress(`keys, round ${round}: ${system[0]}, cluster ${at + 1} of ${plans.length}`);
-        await measureClusters(rows, [system], folder);
+        await measureCluster(rows, system, folder);
       }
     }
     systems.reverse();
@@ -55,7 +53,7 @@ async function measureAll(context: BenchContext, folder: string): Promise<BenchR
     state.results.push({ ...result, importMs: await measureImport() });
   }
   const rows = plans.flat();
-  const tables = [callsTable(CALLERS, rows, peers.missing.socket), stateTable(state)];
+  const tables = [callsTable(rows, peers.missing.socket), stateTable(state)];
   return { tables, records: [...rows, state] };
 }
 

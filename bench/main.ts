@@ -1,5 +1,5 @@
-// npm run bench -- [NAME …] [--rounds N] [--keys N,…] [--negentropy PATH] [--json FILE]: measures
-// and prints tables. It never fails because of a time.
+// npm run bench -- [NAME …] [OPTION …]: measures and prints tables. It never fails because of a
+// time. `options.ts` has the options.
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { balancing } from './balancing.ts';

@@ -1,5 +1,8 @@
 // The command line of npm run bench.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { ROW_NAMES, type RowName } from './clients/row-names.ts';
 
 export interface BenchOptions {
   /** The names of the benches, in this order. Empty means all. */
@@ -12,6 +15,10 @@ export interface BenchOptions {
   readonly rounds: number;
   /** The numbers of keys for the benches keys, clients, sync, reconcile and shared. */
   readonly keys: readonly number[] | undefined;
+  /** The rows of the bench clients. Undefined means all. */
+  readonly rows: readonly RowName[] | undefined;
+  /** Another built checkout of coxswain, which the bench clients measures too. */
+  readonly checkout: string | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
   /** The file for all results. */
@@ -22,7 +29,7 @@ export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
   '[cluster] [failover] [restart] [shared] [--smoke] [--rounds N] [--keys N,…] ' +
-  '[--negentropy PATH] [--json FILE]';
+  '[--rows NAME,…] [--checkout PATH] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;
 
@@ -35,6 +42,8 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       smoke: { type: 'boolean', default: false },
       rounds: { type: 'string' },
       keys: { type: 'string' },
+      rows: { type: 'string' },
+      checkout: { type: 'string' },
       negentropy: { type: 'string' },
       json: { type: 'string' },
     },
@@ -48,6 +57,16 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     const accepted = `whole numbers from ${MIN_KEYS}, with commas between them`;
     throw new RangeError(`--keys is ${values.keys}; accepted: ${accepted}`);
   }
-  const { json, negentropy, smoke } = values;
-  return { names: positionals, smoke, rounds, keys, negentropy, json };
+  const rows = values.rows?.split(',').map(toRowName);
+  const { checkout, json, negentropy, smoke } = values;
+  if (checkout !== undefined && !existsSync(join(checkout, 'dist/cli/main.js'))) {
+    throw new RangeError(`--checkout is ${checkout}, which has no dist; run npm run build there`);
+  }
+  return { names: positionals, smoke, rounds, keys, rows, checkout, negentropy, json };
+}
+
+function toRowName(text: string): RowName {
+  const name = ROW_NAMES.find((each) => each === text);
+  if (name !== undefined) return name;
+  throw new RangeError(`--rows has '${text}'; accepted: ${ROW_NAMES.join(', ')}`);
 }

@@ -1,4 +1,4 @@
-// Makes the calls of a load on keys, in a member's process or in a client's.
+// Makes the calls of a load on keys, in a member's process.
 import { jsonValues, type KvClient, type KvProposer, proposeWrites } from 'coxswain/kv';
 import type { ProcessResult } from '../processes/messages.ts';
 import { measureLoad } from '../processes/serve-loads.ts';

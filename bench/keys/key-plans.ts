@@ -57,20 +57,6 @@ function onlySets(seconds: number, target?: number): readonly Outline[] {
   ];
 }
 
-/** For a client in its own process. A single caller reaches its rate after thousands of calls. */
-const THROUGH_CLIENT: readonly Outline[] = [
-  ['cold', 'leader', 'set', 1, 4],
-  FILL,
-  ['preparation', 'leader', 'set', 1, 15],
-  ['warm', 'leader', 'set', 1, 1, 0.8],
-  ['preparation', 'leader', 'set', 64, 2],
-  ['warm', 'leader', 'set', 64, 2, 2],
-  ['preparation', 'leader', 'get', 64, 1],
-  ['preparation', 'leader', 'get', 1, 2],
-  ['warm', 'leader', 'get', 1, 1, 0.8],
-  ['warm', 'leader', 'get', 64, 1, 2],
-];
-
 /** The first number of keys gets every kind of load, and the others only sets. */
 export function keyPlans(sizes: readonly number[], smoke: boolean): readonly KeyStep[][] {
   const [first = 0, ...others] = sizes;
@@ -80,10 +66,6 @@ export function keyPlans(sizes: readonly number[], smoke: boolean): readonly Key
     stepsOf(onlySets(4), first, 2000, smoke),
     ...others.map((keys) => stepsOf(onlySets(6, 2.5), keys, 100, smoke)),
   ];
-}
-
-export function clientPlan(keys: number, smoke: boolean): readonly KeyStep[] {
-  return stepsOf(THROUGH_CLIENT, keys, 100, smoke);
 }
 
 function stepsOf(

@@ -24,16 +24,9 @@ export interface KeyStateRow {
   readonly results: (KeyStateResult & { readonly importMs: number })[];
 }
 
-const COLD_NOTE =
-  'cold: the first calls of a new, empty cluster. snapshots: of that member, in one window';
-
-export function callsTable(
-  { place, title }: { readonly title: string; readonly place: string },
-  rows: readonly KeyRow[],
-  notes: readonly string[],
-): Table {
+export function callsTable(rows: readonly KeyRow[], notes: readonly string[]): Table {
   return {
-    title: `${title} 3 processes with fsync, beside 3 of etcd; closed loop`,
+    title: 'keys: KvClient on 3 processes with fsync, beside 3 of etcd; closed loop',
     columns: [
       'call',
       'at',
@@ -54,9 +47,9 @@ export function callsTable(
     ],
     rows: rows.filter(({ step }) => step.phase !== 'preparation').map(cellsOf),
     notes: [
-      `coxswain's callers are in ${place}, and encode and decode JSON; etcd's are in a`,
+      "coxswain's callers are in a member's process, and encode and decode JSON; etcd's are in a",
       'Go process beside it, and send bytes of the same length. All gets are linearizable',
-      ...(rows.some(({ step }) => step.phase === 'cold') ? [COLD_NOTE] : []),
+      'cold: the first calls of a new, empty cluster. snapshots: of that member, in one window',
       'cpu: the processor time of all members and clients for one call. ▼: below the target',
       `all data was in ${tmpdir()}; set TMPDIR to use another disk`,
       ...notes,

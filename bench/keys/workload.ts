@@ -35,7 +35,11 @@ export function keyNumber(call: number, keys: number): number {
 
 /** Keys are 3 to 65 bytes long, and one in a hundred is not ASCII. */
 export function keyName(n: number): string {
-  if (n % 100 === 99) return `städte/${n}/größe`;
+  return n % 100 === 99 ? `städte/${n}/größe` : asciiKeyName(n);
+}
+
+/** NATS accepts only ASCII in keys. */
+export function asciiKeyName(n: number): string {
   if (n % 4 === 0) return `u/${n}`;
   if (n % 4 === 1) return `service/${n}/address`;
   if (n % 4 === 2) return `tenants/tenant-${n % 97}/devices/${n}/configuration/current/settings`;

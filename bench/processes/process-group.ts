@@ -1,5 +1,5 @@
 // The processes of one row. They end together, whatever happens.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { BenchProcess } from './bench-process.ts';
 
 /** The unit in which Linux counts processor time. */
@@ -41,12 +41,32 @@ export class ProcessGroup {
   }
 }
 
+/**
+ * Linux has two counts, and either can be too low. That of the process is rounded down to ticks,
+ * which is too coarse for an idle server. Those of its threads are exact, but end with them.
+ */
 function cpuUsOf(pid: number): number {
   try {
     const [, fields = ''] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ');
     const [user, system] = fields.split(' ').slice(11, 13).map(Number);
-    return (((user ?? Number.NaN) + (system ?? Number.NaN)) / TICKS_PER_SECOND) * 1e6;
+    const processUs = (((user ?? Number.NaN) + (system ?? Number.NaN)) / TICKS_PER_SECOND) * 1e6;
+    const threadsUs = readdirSync(`/proc/${pid}/task`).map((id) => threadCpuUs(pid, id));
+    return Math.max(
+      processUs,
+      threadsUs.reduce((sum, us) => sum + us, 0),
+    );
   } catch {
     return Number.NaN;
+  }
+}
+
+/** Zero if the thread has just ended, or the kernel does not count. */
+function threadCpuUs(pid: number, thread: string): number {
+  try {
+    return (
+      Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10) / 1000
+    );
+  } catch {
+    return 0;
   }
 }

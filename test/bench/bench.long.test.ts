@@ -88,8 +88,14 @@ describe('npm run bench -- --smoke', () => {
   });
 
   it('has sets and gets through a client, and a change that many clients watch', () => {
-    const [calls, watches] = tablesOf('clients');
-    expect(column(calls, 'call')).toEqual(['set, cold', 'set', 'set', 'get', 'get']);
+    const [rates, times, footprint, watches] = tablesOf('clients');
+    expect(column(rates, 'row')).toEqual([
+      'set, 1 in flight, first 4 s',
+      ...['set', 'get'].flatMap((call) => [`${call}, 1 in flight`, `${call}, 64 in flight`]),
+      'set, 64 in flight, 2 kB',
+    ]);
+    expect(column(times, 'row')).toEqual(column(rates, 'row'));
+    expect(column(footprint, 'row')).toHaveLength(7);
     expect(column(watches, 'clients')).toEqual(['10']);
   });
 
