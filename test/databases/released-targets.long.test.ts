@@ -30,7 +30,7 @@ describe.each(KINDS.filter((kind) => kind !== 'sqlite' && has('postgres', kind))
       await to.run(schema('decimal(5, 2)', kind === 'postgres' ? 'timestamp(1)' : 'datetime(1)'));
       await (await streams.start(from, to, ['sums'])).close();
       // That build has the same tables and the same row for the cursor, but no registry.
-      await to.run(`delete from ${cursors} where stream like 'coxswain registry%'`);
+      await to.run(`delete from ${cursors} where stream like 'coxswain register%'`);
       await from.run(`alter table sums drop constraint sums_up_fkey;
         insert into sums values (1, -9.995, '2024-01-01 10:00:00.14', 'a', null),
           (2, 1, null, 'a' || repeat(' ', 14), null), (3, 1, null, 'a', 9)`);

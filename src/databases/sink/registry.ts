@@ -38,7 +38,8 @@ export const NO_STREAMS: Registry = { entries: [], unregistered: [] };
 /** The names of the two streams of two-way tables begin with this. Only they may form a loop. */
 export const TWO_WAY_PREFIX = 'coxswain two-way ';
 
-const PREFIX = 'coxswain registry ';
+/** Targets store this prefix, so it must not change. */
+const PREFIX = 'coxswain register ';
 
 /** The name of the row that holds the entry of a stream. */
 export function entryName(stream: string): string {

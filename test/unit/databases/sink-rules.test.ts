@@ -73,3 +73,7 @@ test.each([
   expect(runSync(attempts.settle(first))).toHaveLength(refused);
   expect(statements).toBeLessThan(3 * rows.length);
 });
+
+test('an entry of the registry has the name under which released builds stored it', () => {
+  expect(entryName('Büro')).toBe('coxswain register 96eecebccfb49c81');
+});
