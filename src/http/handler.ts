@@ -38,6 +38,7 @@ import {
   getStatus,
   transferLeadership,
 } from './paths/operators.ts';
+import { getToken } from './paths/token.ts';
 import { forEventSource, watchKeys } from './paths/watch.ts';
 import { errorResponse, refuseUpgrade } from './responses.ts';
 import { WatcherLimit } from './watcher-limit.ts';
@@ -81,6 +82,7 @@ const RESOURCES = [
   'locks',
   'jobs',
   'backup',
+  'token',
   'namespaces',
   'settings',
   'compact',
@@ -187,6 +189,7 @@ class ApiRouter {
       ['locks', { GET: getLocks, DELETE: evictHolders }],
       ['jobs', { GET: getJobs }],
       ['backup', { GET: getBackup }],
+      ['token', { GET: getToken }],
       ['namespaces', { GET: getNamespaces }],
       ['settings', { GET: getSettings, POST: postSettings }],
       ['compact', { POST: compact }],

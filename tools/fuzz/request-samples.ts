@@ -75,6 +75,7 @@ const LINES: readonly (readonly [line: string, body: string, header?: string, va
   ['GET /v1/history/shop/k?before=9&after=0&limit=10', ''],
   ['POST /v1/rollback/shop/k', '{"version":1}'],
   ['GET /v1/watch/shop?prefix=k&after=0', '', 'last-event-id', '0123456789abcdef:1'],
+  ['GET /v1/token', ''],
   ['GET /v1/namespaces?after=a&limit=10', ''],
   ['PUT /v1/keys/shop/t?ttl=1.5h', '1'],
   ['DELETE /v1/keys/shop/?prefix=a&atomic&dryRun=false', '', 'if-match', '"9999"'],

@@ -47,7 +47,7 @@ export function parseJson(body: Uint8Array): ParsedJson | undefined {
  *
  * @internal
  */
-export function versionJson(version: Version): string {
+export function versionJson(version: Version, more: object = {}): string {
   const { content, contentType, createdAt, createdBy, deleted, key, labels, reason } = version;
   const { revision, rolledBackTo } = version;
   const fields = {
@@ -61,6 +61,7 @@ export function versionJson(version: Version): string {
     reason,
     labels,
     rolledBackTo,
+    ...more,
   };
   const json = JSON.stringify(fields);
   return content === undefined
@@ -69,7 +70,7 @@ export function versionJson(version: Version): string {
 }
 
 export function versionsJson(versions: readonly Version[]): string {
-  return `[${versions.map(versionJson).join(',')}]`;
+  return `[${versions.map((version) => versionJson(version)).join(',')}]`;
 }
 
 function contentField(content: Uint8Array, contentType: string | undefined): string {

@@ -47,9 +47,10 @@ export async function getKeys(exchange: ApiExchange): Promise<OutgoingResponse> 
   if (cached !== undefined && matches(cached, version)) {
     return { status: 304, headers: { etag }, body: new Uint8Array(0) };
   }
-  return isMeta
-    ? jsonResponse(versionJson(version), 200, { etag })
-    : contentResponse(version, etag);
+  if (!isMeta) return contentResponse(version, etag);
+  const isCurrent = Object.keys(which).length === 0;
+  const expires = isCurrent && exchange.parts.gateway.keys.overview.expires(name);
+  return jsonResponse(versionJson(version, expires ? { expires } : {}), 200, { etag });
 }
 
 export async function putKey(exchange: ApiExchange): Promise<OutgoingResponse> {

@@ -1,4 +1,6 @@
-// What the inspector reads from a KvState besides queries.
+// What the inspector and the paths read from a KvState besides queries.
+import type { KeyName } from '../commands/commands.ts';
+import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
 
 /** @internal */
@@ -7,9 +9,13 @@ export interface StateOverview {
   readonly namespaces: ReadonlyMap<string, number>;
   /** The claims that wait for a lock, in the order of their arrival. */
   waiters(lock: string): Iterable<{ readonly lease: number; readonly about: string }>;
+  /** True if the key is deleted when its lease ends, or its `keepMs` is over. */
+  expires(key: KeyName): boolean;
 }
 
 /** @internal */
-export function overviewOf({ locks, writer }: KvState): StateOverview {
-  return { namespaces: writer.sizes, waiters: (lock) => locks.waiters(lock) };
+export function overviewOf({ expiries, leases, locks, writer }: KvState): StateOverview {
+  const expires = (key: KeyName) =>
+    leases.of(nameOf(key)) !== undefined || expiries.has(nameOf(key));
+  return { namespaces: writer.sizes, waiters: (lock) => locks.waiters(lock), expires };
 }

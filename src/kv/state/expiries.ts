@@ -23,6 +23,10 @@ export class Expiries {
     return this.#byName.size;
   }
 
+  has(name: string): boolean {
+    return this.#byName.has(name);
+  }
+
   /** When the next key expires. */
   get nextMs(): number | undefined {
     return this.size === 0 ? undefined : this.#byTime.values().next().value?.[1];

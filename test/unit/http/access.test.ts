@@ -57,6 +57,7 @@ test('each path admits exactly the tokens that have its right', async () => {
     ['GET /v1/leader', ADMIN],
     ['POST /v1/leader', ADMIN, '{"to":"z"}'],
     ['GET /v1/backup', ADMIN],
+    ['GET /v1/token', `other ${READ}`],
     ['GET /v1/namespaces', `other ${READ}`],
     ['PUT /v1/keys/app/k?ttl=1h', WRITE, '1'],
     ['DELETE /v1/keys/app/?prefix=&dryRun', READ],
@@ -188,6 +189,13 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
   });
   await clients[2].propose(write([{ ...name, content, by: 'boss' }], { by: 'boss' }));
   expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
+});
+
+test('a token learns its own name and rights, and no secret', async () => {
+  const { url } = await served({ handler: { tokens } });
+  const about = async (who) => (await ask(url, 'GET /v1/token', { token: secret(who) })).json();
+  expect(await about('app')).toEqual({ name: 'app', may: 'write', namespaces: ['app'] });
+  expect(await about('reader')).toEqual({ name: 'reader', may: 'read' });
 });
 
 test('only tokens that may write open and close sessions', async () => {

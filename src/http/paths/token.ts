@@ -1,0 +1,12 @@
+// The path that tells a caller the name and the rights of its own token.
+import type { OutgoingResponse } from '../common/index.ts';
+import type { ApiExchange } from '../exchange.ts';
+import { jsonResponse } from '../responses.ts';
+import { requireBarePath } from './request-parts.ts';
+
+/** It needs no leader. On a member without tokens, a local program has no name. */
+export async function getToken(exchange: ApiExchange): Promise<OutgoingResponse> {
+  requireBarePath(exchange);
+  const { may, name, namespaces } = exchange.principal;
+  return jsonResponse(JSON.stringify({ name, may, namespaces: namespaces && [...namespaces] }));
+}
