@@ -1,4 +1,5 @@
 // The command `serve`: `openCluster` and a signal handler.
+import { randomBytes } from 'node:crypto';
 import { type ClusterBackups, type OwnMachines, openCluster } from '../../cluster/index.ts';
 import {
   type CliCommand,
@@ -24,6 +25,7 @@ const OPTIONS: Flags = {
   token: { value: 'TOKEN', help: 'a token with all rights; default: only this machine is served' },
   tokens: { value: 'FILE', help: 'a JSON file with more tokens and their rights' },
   'show-values': { help: 'lets the inspector show the values of keys' },
+  edit: { help: 'lets the inspector edit keys; without tokens, it makes one for this run' },
   compression: { help: 'compresses long frames to members that have this flag too' },
   insecure: { help: 'allows plain text to and from other machines' },
 };
@@ -38,6 +40,10 @@ const NOTES = `The module in --machines names its machines as the option of open
 
 Without that export, its default export or module.exports is taken as such an object.
 Without either, each export from defineMachine is served under its exported name.`;
+
+const RUN_TOKEN =
+  '--edit has made this token, with all rights, for this run. Every client needs it, also on\n' +
+  'this machine. To keep one token across restarts, set COXSWAIN_TOKEN before serve.\n';
 
 const BACKUPS: Flags = {
   'backup-folder': { value: 'FOLDER', help: 'backs up this member there, on a schedule' },
@@ -75,15 +81,16 @@ export const serve: CliCommand = {
     const machines = await machinesOf(call);
     const stop = catchSignals();
     const options = { ...optionsOf(call), data, http, https, tls, backups, machines };
-    const cluster = await openCluster(options);
+    const token = canEdit(call) && !hasTokens(call) ? randomBytes(24).toString('hex') : undefined;
+    const cluster = await openCluster({ ...options, ...(token && { token }) });
     // A fault also rejects `closed`, which is awaited below.
     const close = () => void cluster.close().catch(() => undefined);
     if (stop.aborted) close();
     else stop.addEventListener('abort', close);
     const address = http.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:');
     const url = `${https === undefined ? 'http' : 'https'}://${address}`;
-    const text = welcome(call, url, address, Object.keys(machines ?? {}));
-    await Promise.all([call.report({ url }, text), cluster.closed]);
+    const text = welcome(call, url, address, Object.keys(machines ?? {}), token);
+    await Promise.all([call.report({ url, token }, text), cluster.closed]);
   },
 };
 
@@ -133,35 +140,48 @@ function pemFiles<Name extends string>(
   return read;
 }
 
+function hasTokens(call: Invocation): boolean {
+  const isSet = (name: string) => Boolean(call.terminal.env[`COXSWAIN_${name}`]?.trim());
+  return call.has('token') || call.has('tokens') || ['TOKEN', 'TOKEN_FILE', 'TOKENS'].some(isSet);
+}
+
+function canEdit(call: Invocation): boolean {
+  return call.has('edit') || /^(true|1)$/i.test(call.terminal.env['COXSWAIN_EDIT']?.trim() ?? '');
+}
+
+/** `token` is the one that was made for this run. A token that was given is never printed. */
 function welcome(
   call: Invocation,
   url: string,
   address: string,
   machines: readonly string[],
+  token: string | undefined,
 ): string {
-  const { env } = call.terminal;
   const isSecure = call.has('cert');
   const isRemote = !isLoopback(parseAddress('--http', address).host);
   const flags = [
     url === `http://${DEFAULT_HTTP}` ? '' : ` --url ${shellWord(url)}`,
     isRemote && !isSecure ? ' --insecure' : '',
   ].join('');
-  const hasTokens =
-    call.has('token') ||
-    call.has('tokens') ||
-    ['TOKEN', 'TOKEN_FILE', 'TOKENS'].some((name) => env[`COXSWAIN_${name}`]?.trim());
   const notes = [
-    hasTokens ? 'Set COXSWAIN_TOKEN there first.\n' : '',
+    hasTokens(call) ? 'Set COXSWAIN_TOKEN there first.\n' : '',
+    token === undefined ? '' : RUN_TOKEN,
     isSecure ? 'Use a host name from the certificate, and --ca for a private authority.\n' : '',
     machines.length > 0
       ? `${printable(`The machines are at ${url}/v1/machines: ${machines.join(', ')}`)}.\n`
       : '',
   ].join('');
+  const setToken = token === undefined ? '' : `  export COXSWAIN_TOKEN=${token}\n`;
+  const page = `${printable(url)}/inspector/`;
+  const inspector = canEdit(call)
+    ? `Edit keys at ${page}#tab=Keys with ${token === undefined ? 'a' : 'that'} token.`
+    : `The inspector is at ${page}. To edit keys there, add --edit.`;
   return `coxswain is listening at ${printable(url)}. In another terminal, try:
 
-  npx coxswain set flags/beta true${flags}
+${setToken}  npx coxswain set flags/beta true${flags}
   npx coxswain get flags/beta${flags}
   npx coxswain watch flags${flags}
 
-${notes}The inspector is at ${printable(url)}/inspector/. Ctrl+C stops this member.`;
+${notes}${inspector}
+Ctrl+C stops this member.`;
 }

@@ -91,6 +91,35 @@ describe('coxswain serve', () => {
     expect(await member.stop('SIGTERM')).toBe(0);
   }, 60_000);
 
+  it('makes a token for --edit only if it has none, and otherwise hints at that flag', async () => {
+    const http = await freeAddress();
+    const args = ['--data', tempFolder(), '--http', http];
+    const env = { COXSWAIN_MEMBERS: `a=${await freeAddress()}` };
+    const statusWith = async (token) => {
+      const headers = token ? { authorization: `Bearer ${token}` } : {};
+      return (await fetch(`http://${http}/v1/token`, { headers })).status;
+    };
+    const plain = await serve(args, env);
+    expect(plain.welcome).toMatch(/add --edit/);
+    await plain.stop('SIGTERM');
+
+    const first = await serve([...args, '--edit'], env);
+    const [, token] = /export COXSWAIN_TOKEN=(\w+)/.exec(first.welcome) ?? [];
+    await expect.poll(() => statusWith(token), { timeout: 20_000 }).toBe(200);
+    expect(await statusWith('')).toBe(401);
+    await first.stop('SIGTERM');
+
+    const second = await serve([...args, '--json'], { ...env, COXSWAIN_EDIT: 'true' });
+    const { token: next } = JSON.parse(second.welcome);
+    await expect.poll(() => statusWith(next), { timeout: 20_000 }).toBe(200);
+    expect(await statusWith(token)).toBe(401);
+    await second.stop('SIGTERM');
+
+    const given = await serve([...args, '--edit'], { ...env, COXSWAIN_TOKEN: token });
+    await expect.poll(() => statusWith(token), { timeout: 20_000 }).toBe(200);
+    expect(given.welcome).not.toMatch(new RegExp(`${token}|COXSWAIN_TOKEN=`));
+  }, 90_000);
+
   it('asks for a folder if it has none', async () => {
     await expect(run('serve')).rejects.toMatchObject({
       code: 2,
