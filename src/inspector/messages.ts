@@ -312,9 +312,7 @@ export interface ListPage<T> {
   readonly next?: string | undefined;
 }
 
-/** `/v1/` does not count the keys. */
-export interface NamespacesView
-  extends ListPage<{ readonly name: string; readonly keys?: number }> {
+export interface NamespacesView extends ListPage<{ readonly name: string; readonly keys: number }> {
   readonly view: 'namespaces';
 }
 

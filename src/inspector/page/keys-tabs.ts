@@ -94,10 +94,8 @@ function contents(
   if (view.view === 'key') return keyPage(view, controls?.versionAction);
   if (view.items.length === 0) return html`<p>No ${view.view} were found.</p>`;
   if (view.view === 'namespaces') {
-    const rows = view.items.map(({ keys, name }) => {
-      return [link(name, { namespace: name }), ...(keys === undefined ? [] : [count(keys)])];
-    });
-    return table(['Namespace', 'Keys'].slice(0, rows[0]?.length), rows);
+    const rows = view.items.map(({ keys, name }) => [link(name, { namespace: name }), count(keys)]);
+    return table(['Namespace', 'Keys'], rows);
   }
   if (view.view === 'locks') {
     const rows = view.items.map(({ holders, name, permits, waiters }) => {

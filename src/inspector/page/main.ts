@@ -161,11 +161,13 @@ class InspectorPage {
       if (token !== editToken) {
         this.#settings.token = editToken;
         this.#restart();
+      } else if (token === this.#wrongToken) {
+        this.#drawKeysOnly(editor);
+        return;
       }
-      this.#drawKeysOnly(editor);
-      return;
     }
-    const isWrong = token !== '' && token === this.#wrongToken && !editor?.account.isChecking;
+    const { isChecking = false, owner } = editor?.account ?? {};
+    const isWrong = token !== '' && token === this.#wrongToken && !isChecking && !owner;
     this.#tokenForm.classList.toggle('wrong', isWrong);
     // `/v1/` also refuses a good token that has come without TLS, and says so.
     const cause = editor?.account.problem ?? '';

@@ -170,11 +170,20 @@ export class Tab {
   }
 
   /** Presses a key as a person does. */
-  async press(key: string, code: number): Promise<void> {
+  async press(key: string, code: number, modifiers = 0): Promise<void> {
     const text = key === 'Enter' ? '\r' : undefined;
-    const event = { key, code: key, windowsVirtualKeyCode: code, text };
+    const event = { key, code: key, windowsVirtualKeyCode: code, text, modifiers };
     await this.#call('Input.dispatchKeyEvent', { type: 'keyDown', ...event });
     await this.#call('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
+  }
+
+  /** Types into the field that has the focus, in place of its selection. */
+  async type(text: string): Promise<void> {
+    await this.#call('Input.insertText', { text });
+  }
+
+  async setTimeZone(timezoneId: string): Promise<void> {
+    await this.#call('Emulation.setTimezoneOverride', { timezoneId });
   }
 
   async screenshot(): Promise<Buffer> {

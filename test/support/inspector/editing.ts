@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import type { ClusterOptions } from 'coxswain/cluster';
 import { open, tempFolder } from '../front-door/members.ts';
 import { ask, listen } from '../http/served.ts';
 
@@ -30,8 +29,8 @@ export const loseResponse: Interceptor = (_request, response, pass) => {
 
 export const loseRequest: Interceptor = (_request, response) => response.writeHead(502).end();
 
-/** `base` is the path under which a proxy serves the member. */
-export async function editable({ base = '', ...options }: ClusterOptions & { base?: string } = {}) {
+/** A proxy serves the member under the path `base`, and passes each URL through `rewrite`. */
+export async function editable({ base = '', rewrite = (url: string) => url, ...options } = {}) {
   const tokens = join(tempFolder(), 'tokens.json');
   const revoke = (name: string) =>
     writeFileSync(tokens, JSON.stringify(TOKENS.filter((entry) => entry.name !== name)));
@@ -42,7 +41,7 @@ export async function editable({ base = '', ...options }: ClusterOptions & { bas
   const { url: direct } = await listen(cluster.handler);
   const { url } = await listen((request, response) => {
     if (!request.url.startsWith(`${base}/`)) return void response.writeHead(404).end();
-    request.url = request.url.slice(base.length);
+    request.url = rewrite(request.url.slice(base.length));
     const pass = () => cluster.handler(request, response);
     const isWrite = request.method !== 'GET' && !request.url.includes('dryRun');
     const intercept = isWrite ? interceptors.shift() : undefined;

@@ -1,5 +1,5 @@
 // Builds the views of the keys tab from `/v1/`, so that they show what the token may read.
-import type { KeyHistoryView, KeysView, VersionSample } from '../../messages.ts';
+import type { KeyHistoryView, KeysView, NamespacesView, VersionSample } from '../../messages.ts';
 import type { KeyAddress, KeysApi, KeyVersion } from './keys-api.ts';
 
 const PAGE_ITEMS = 50;
@@ -13,16 +13,27 @@ export async function loadKeysView(api: KeysApi, place: URLSearchParams): Promis
   const namespace = parameter('namespace');
   const key = parameter('key');
   const range = { prefix: parameter('prefix'), after: parameter('after'), limit: PAGE_ITEMS };
-  if (namespace === undefined) {
-    const { more, namespaces, revision } = await api.namespaces(range);
-    const items = namespaces.map((name) => ({ name }));
-    return { view: 'namespaces', revision, items, next: more ? namespaces.at(-1) : undefined };
-  }
+  if (namespace === undefined) return loadNamespaces(api, range.prefix ?? '', range.after);
   if (key !== undefined) return loadHistory(api, { namespace, key }, parameter);
   const { keys, more, revision } = await api.list(namespace, range);
   const items = keys.map((one) => sampleOf(one, PREVIEW_LENGTH));
   const next = more ? keys.at(-1)?.key : undefined;
   return { view: 'keys', revision, showsValues: true, items, next };
+}
+
+/** `/v1/namespaces` takes no prefix, but is sorted. So the page begins just before the prefix. */
+async function loadNamespaces(
+  api: KeysApi,
+  prefix: string,
+  from: string | undefined,
+): Promise<NamespacesView> {
+  const lower = (last: string) => `${String.fromCodePoint((last.codePointAt(0) || 1) - 1)}\uffff`;
+  const after = from ?? (prefix.replace(/.$/su, lower) || undefined);
+  const { more, namespaces, revision } = await api.namespaces({ after, limit: PAGE_ITEMS });
+  const items = namespaces.filter(({ name }) => name.startsWith(prefix));
+  const last = namespaces.at(-1)?.name;
+  const next = more && last?.startsWith(prefix) ? last : undefined;
+  return { view: 'namespaces', revision, items, next };
 }
 
 /** By default it compares the latest version with the one before it. */

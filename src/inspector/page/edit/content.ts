@@ -28,6 +28,8 @@ const SENDABLE_TYPE = /^[!-~][ -~]*$/;
 /** A member stores a body with one of these types as JSON, if it is valid JSON. */
 const MEANS_JSON = /^application\/(json|x-www-form-urlencoded) *(;|$)/i;
 const MAY_BE_JSON = 'text/plain;charset=UTF-8';
+/** In Chromium, the time for a keystroke grows with the square of the lines in a text area. */
+const MAX_LINES = 2000;
 
 export function textContent(type: string, text: string): KeyContent {
   return { type, bytes: new TextEncoder().encode(text), text };
@@ -52,8 +54,8 @@ export function formatOf({ text, type }: KeyContent): DraftFormat {
 export function draftOf(content: KeyContent): ValueDraft {
   const { bytes, text } = content;
   const format = formatOf(content);
-  if (text === undefined) return { format, text: base64Lines(bytes).join('\n') };
-  if (isCompact(content)) return { format, text: jsonLines(text).join('\n') };
+  if (text === undefined) return { format, text: joinLines(base64Lines(bytes), '') };
+  if (isCompact(content)) return { format, text: joinLines(jsonLines(text), ' ') };
   return { format, text: text.replace(/\r\n?/g, '\n') };
 }
 
@@ -99,6 +101,15 @@ export function base64Lines(bytes: Uint8Array): string[] {
   return Array.from({ length: Math.ceil(bytes.length / 57) }, (_, line) => {
     return btoa(String.fromCharCode(...bytes.subarray(57 * line, 57 * (line + 1))));
   });
+}
+
+/** If there are too many lines, it puts several on one. */
+function joinLines(lines: readonly string[], separator: string): string {
+  const group = Math.ceil(lines.length / MAX_LINES);
+  return lines
+    .map((line, at) => (at % group === 0 ? `\n${line}` : separator + line.trimStart()))
+    .join('')
+    .slice(1);
 }
 
 function isCompact(content: KeyContent): boolean {

@@ -28,15 +28,25 @@ export interface KeyVersion {
   readonly content: KeyContent | undefined;
 }
 
+export interface NamespacePage {
+  readonly namespaces: readonly { readonly name: string; readonly keys: number }[];
+  readonly revision: number;
+  readonly more: boolean;
+}
+
 export interface RollbackPlan {
   /** The revision with which the member has compared, or which it has written. */
   readonly revision: number;
   readonly created: number;
   readonly changed: number;
   readonly deleted: number;
+  /** The keys that stay deleted, because their lease or their TTL has ended. */
+  readonly expired: number;
   readonly atomic: boolean;
   readonly changes: readonly { readonly key: string; readonly action: string }[];
   readonly undoRevision?: number;
+  /** The settings that are too low to keep that revision. */
+  readonly undoShortages: readonly { readonly setting: string }[];
 }
 
 export interface RollbackTarget {
@@ -80,7 +90,7 @@ export class KeysApi {
     return (await sendRequest(`${this.#url}token`, this.#token(), {})).json();
   }
 
-  namespaces(query: Query): Promise<{ namespaces: string[]; revision: number; more?: boolean }> {
+  namespaces(query: Query): Promise<NamespacePage> {
     return this.#json('namespaces', { query });
   }
 

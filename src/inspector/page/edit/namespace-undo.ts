@@ -31,6 +31,8 @@ export class NamespaceUndo extends Edit {
   /** The revision of the cluster when the dialog was opened. */
   latest = 0;
   reviewed: UndoReview | undefined;
+  /** The revision before the first attempt that may have written a part of the keys. */
+  #before: number | undefined;
 
   constructor(parts: EditParts, namespace: string, prefix: string) {
     super(parts);
@@ -78,15 +80,18 @@ export class NamespaceUndo extends Edit {
     const { plan, target } = this.reviewed;
     const terms = { reason, revision: plan.revision };
     const done = await this.attempt(() => this.parts.api.rollBackAll(target, terms));
+    if (this.isUncertain) this.#before ??= plan.revision;
     if (done === undefined) await this.#compare(target);
     if (done === undefined && !this.changesNothing) {
       this.problem ||= OVERTAKEN;
       return;
     }
     this.isUncertain = false;
+    const { undoRevision = plan.revision, undoShortages } = done ?? plan;
     const keys = amount(sizeOf(done ?? plan), 'key is', 'keys are');
-    const undo = `To take that back, undo to revision ${done?.undoRevision ?? plan.revision}.`;
-    this.result = `${keys} back at revision ${target.revision}. ${undo}`;
+    const undo = ` To take that back, undo to revision ${this.#before ?? undoRevision}.`;
+    const isUndoable = undoShortages.length === 0;
+    this.result = `${keys} back at revision ${target.revision}.${isUndoable ? undo : ''}`;
   }
 
   async #compare(target: RollbackTarget): Promise<void> {

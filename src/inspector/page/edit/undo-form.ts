@@ -1,9 +1,10 @@
 // What the dialog shows for the undo of a namespace.
 import { html, type TemplateResult } from 'lit-html';
 import { printable } from '../../../errors.ts';
-import { amount, count } from '../format.ts';
+import { amount, count, list } from '../format.ts';
 import type { DialogForm } from './dialog-form.ts';
 import { difference } from './difference.ts';
+import type { RollbackPlan } from './keys-api.ts';
 import { type NamespaceUndo, sizeOf, type UndoReview } from './namespace-undo.ts';
 import { textField } from './text-field.ts';
 
@@ -35,7 +36,7 @@ export function undoForm(undo: NamespaceUndo): DialogForm {
 }
 
 function review(undo: NamespaceUndo, { differences, plan }: UndoReview): TemplateResult {
-  const { atomic, changed, changes, created, deleted } = plan;
+  const { changed, changes, created, deleted } = plan;
   const unlisted = sizeOf(plan) - changes.length;
   const item = ({ action, key }: (typeof changes)[number]) => {
     const sides = differences.get(key) ?? 'Loading…';
@@ -48,7 +49,16 @@ function review(undo: NamespaceUndo, { differences, plan }: UndoReview): Templat
     </details>`;
   };
   return html`<p>This creates ${amount(created, 'key', 'keys')}, changes ${count(changed)} and
-    deletes ${count(deleted)}.</p>${atomic ? '' : html`<p class="warning">${NOT_ATOMIC}</p>`}
+    deletes ${count(deleted)}.</p>${warnings(plan)}
     <div class="changes">${changes.map(item)}
       ${unlisted > 0 ? html`<p>And ${count(unlisted)} more.</p>` : ''}</div>`;
+}
+
+function warnings({ atomic, expired, undoShortages }: RollbackPlan): readonly TemplateResult[] {
+  const settings = list(undoShortages.map(({ setting }) => setting));
+  return [
+    !atomic && NOT_ATOMIC,
+    settings && `This cannot be taken back, unless an admin first raises ${settings}.`,
+    expired > 0 && `${amount(expired, 'key has', 'keys have')} expired, and will not come back.`,
+  ].flatMap((text) => (text ? html`<p class="warning">${text}</p>` : []));
 }

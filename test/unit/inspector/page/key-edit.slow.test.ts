@@ -63,6 +63,25 @@ describe('the edit of a key', () => {
     });
   });
 
+  test('shows long JSON on few lines, and saves only what was typed', async () => {
+    const { get, put, reviewed } = await page();
+    const text = JSON.stringify(Array.from({ length: 3000 }, (_, id) => ({ id, name: ` ${id}` })));
+    await put('k', text);
+    const edit = await reviewed('change', 'k', (old) => old.replace('" 2999"', '"last"'));
+    expect(edit.draft.text.split('\n').length).toBeLessThanOrEqual(2000);
+    await edit.advance();
+    expect((await get('k')).text).toBe(text.replace('" 2999"', '"last"'));
+  });
+
+  test('does not edit another key behind a proxy that merges slashes', async () => {
+    const rewrite = (url) => url.replaceAll('%2F', '/').replaceAll('//', '/');
+    const { begin, put } = await page({ rewrite });
+    for (const key of ['a/b', 'a//b']) await put(key, '1');
+    expect((await begin('delete', 'a/b')).step).toBe('review');
+    const problem = expect.stringMatching(/A proxy has changed the key/);
+    expect(await begin('delete', 'a//b')).toMatchObject({ step: 'loading', problem });
+  });
+
   test('saves neither invalid JSON nor without a reason', async () => {
     const { get, reviewed } = await page();
     expect((await reviewed('create', 'k', () => '{')).step).toBe('input');
