@@ -16,6 +16,7 @@ import { machines } from './machines.ts';
 import { memory } from './memory.ts';
 import { monitor } from './monitor.ts';
 import { type BenchOptions, parseOptions, USAGE } from './options.ts';
+import { overload } from './overload.ts';
 import { reads } from './reads.ts';
 import { reconcile } from './reconcile.ts';
 import { registry } from './registry.ts';
@@ -48,6 +49,7 @@ const benches: readonly Bench[] = [
   machines,
   cluster,
   failover,
+  overload,
   restart,
   shared,
 ];

@@ -17,7 +17,7 @@ export interface BenchOptions {
   readonly keys: readonly number[] | undefined;
   /** The rows of the bench clients. Undefined means all. */
   readonly rows: readonly RowName[] | undefined;
-  /** Another built checkout of coxswain, which the bench clients measures too. */
+  /** Another built checkout of coxswain, which the benches clients and overload measure too. */
   readonly checkout: string | undefined;
   /** A checkout of github.com/hoytech/negentropy, to compare with. It is not on npm. */
   readonly negentropy: string | undefined;
@@ -28,7 +28,7 @@ export interface BenchOptions {
 export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [core] [idle] [store] ' +
   '[versions] [sync] [reconcile] [balancing] [locks] [registry] [databases] [monitor] [machines] ' +
-  '[cluster] [failover] [restart] [shared] [--smoke] [--rounds N] [--keys N,…] ' +
+  '[cluster] [failover] [overload] [restart] [shared] [--smoke] [--rounds N] [--keys N,…] ' +
   '[--rows NAME,…] [--checkout PATH] [--negentropy PATH] [--json FILE]';
 
 const MIN_KEYS = 10;

@@ -68,6 +68,7 @@ describe('npm run bench -- --smoke', () => {
       'machines',
       'cluster',
       'failover',
+      'overload',
       'restart',
       'shared',
     ]);
