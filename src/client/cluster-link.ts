@@ -63,6 +63,8 @@ export function retryDelaysFor(members: number): RetryDelays {
 export class ClusterLink {
   /** The highest revision that a member has reported. */
   revision = 0;
+  /** The limit for a batch of writes, or 0 if the member that has answered last takes none. */
+  maxBatchBytes = 0;
   /** When a member last answered. */
   contactMs: number = Number.NEGATIVE_INFINITY;
   readonly #settings: ClientSettings;
@@ -162,6 +164,7 @@ export class ClusterLink {
     this.saw(index);
     this.revision = Math.max(this.revision, revision);
     this.contactMs = systemClock.now();
+    this.maxBatchBytes = Number(response.maxBatchBytes) || 0;
     if (response.canUpgrade === true) endpoint.upgraded.offered();
     if (urls !== undefined && urls.length > 0) this.#learn(urls);
     if (isLeader && urls !== undefined) this.#moveTo(endpoint);

@@ -13,6 +13,7 @@ import {
   QUERY,
 } from '../http/protocol/index.ts';
 import type { KvAnswer, KvCommand, KvQuery, KvResult, WatchedMachine } from '../kv/index.ts';
+import { WriteBatcher } from '../kv/index.ts';
 import { ANYTHING, checkOptions, type Rules, WAIT } from '../lib/check-arguments.ts';
 import { wasClosed } from '../lib/error-helpers.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
@@ -112,6 +113,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   /** Reads have their own requests, so that they do not wait for the disk. */
   readonly #reads: CallBatcher;
   readonly #writes: CallBatcher;
+  readonly #batcher = new WriteBatcher({
+    send: (command, options) => this.#propose(command, options),
+    maxBytes: () => this.#link.maxBatchBytes,
+  });
   readonly #ended = new AbortController();
   #leases = new AbortController();
   #isEnded = false;
@@ -148,7 +153,11 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
     return this.#leases.signal;
   }
 
-  async propose(command: C, options?: WaitOptions): Promise<Proposed<R>> {
+  propose(command: C, options?: WaitOptions): Promise<Proposed<R>> {
+    return this.#batcher.propose(command, options) as Promise<Proposed<R>>;
+  }
+
+  async #propose(command: unknown, options?: WaitOptions): Promise<Proposed<R>> {
     if (options !== undefined) checkOptions('propose', options, WAIT);
     const call = this.#callOf(COMMAND, command, options);
     call.namesLease = namesLease(command as KvCommand);
@@ -197,6 +206,7 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
   }
 
   async #close(): Promise<void> {
+    this.#batcher.flush();
     const error = wasClosed('the client');
     const briefly = (work: () => unknown) =>
       withDeadline(

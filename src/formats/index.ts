@@ -50,7 +50,7 @@ export {
   type StoreIdentity,
 } from './identity.ts';
 export { decodeMembers, encodeMembers, firstMembers, type MembersEntry } from './members-entry.ts';
-export { msgpack, msgpackCodec, rawCodec } from './msgpack-codec.ts';
+export { MsgpackCodec, msgpack, msgpackCodec, rawCodec } from './msgpack-codec.ts';
 export { PackedEntries } from './packed-entries.ts';
 export { readStored } from './read-stored.ts';
 export {

@@ -4,11 +4,15 @@
 // other code that looks into commands never meet the short form. Nor does a host's machine that
 // wraps such a machine: it is another object, for which nothing is shortened.
 
-/**
- * Returns a list with the same effect as `command`, or undefined. The bytes in such a list reach
- * `apply` as views of the log, so the machine must copy those that it keeps.
- */
-export type Shorten = (command: unknown) => readonly unknown[] | undefined;
+export interface Shorten {
+  /**
+   * Returns a list with the same effect as `command`, or undefined. The bytes in such a list reach
+   * `apply` as views of the log, so the machine must copy those that it keeps.
+   */
+  (command: unknown): readonly unknown[] | undefined;
+  /** True if proposers may merge writes into the command `batch`, which no wrapper would know. */
+  readonly takesBatches?: () => boolean;
+}
 
 /** A fact about machine objects, not state of the module: each goes with its machine. */
 const SHORTENERS = new WeakMap<object, Shorten>();

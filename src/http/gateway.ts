@@ -166,6 +166,9 @@ export class Gateway {
     const leases = checkCommandRights(principal, command as KvCommand);
     setAuthor(principal, command as KvCommand);
     const given = command as KvCommand;
+    if (given.type === 'batch' && this.node.relay.maxBatchBytes() === 0) {
+      throw badRequest('this member takes no batches');
+    }
     const mayOutlive =
       keys.versionInForce < KV_SINCE.strictChecks &&
       given.type === 'write' &&

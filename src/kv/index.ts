@@ -73,6 +73,8 @@ export {
   type ValueCodec,
 } from './client/value-codec.ts';
 export type { KvEvent, WatchedMachine } from './client/watch.ts';
+/** @internal */
+export { WriteBatcher } from './client/write-batcher.ts';
 export { checkCommand } from './commands/check-command.ts';
 export type {
   ComposedContent,

@@ -42,6 +42,7 @@ const CALLS: readonly (readonly [kind: number, value: unknown, isAdmin?: true])[
   [COMMAND, { type: 'write', writes: [{ ...WRITE, keepMs: 9000 }], labels: { a: 'b' } }],
   [COMMAND, { type: 'write', writes: [{ ...WRITE, lease: 5 }], conditions: CONDITIONS }],
   [COMMAND, { type: 'write', writes: [{ ...NAME, rollbackTo: 1, by: 'x' }], reason: 'y' }],
+  [COMMAND, { type: 'batch', namespace: 'shop', writes: Uint8Array.of(0, 1, 0, 1, 1, 0x6b, 0x31) }],
   [COMMAND, { type: 'grant', ttlMs: 9000 }],
   [COMMAND, { type: 'renew', leases: [5, 6] }],
   [COMMAND, { type: 'revoke', lease: 6 }],

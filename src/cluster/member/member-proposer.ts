@@ -5,6 +5,7 @@
 import type { Clock, Proposed, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause, Waits } from '../../host/index.ts';
+import { WriteBatcher } from '../../kv/index.ts';
 import { ANYTHING, checkOptions, WAIT } from '../../lib/check-arguments.ts';
 import type { NodeStatus, RaftNode } from '../../node/index.ts';
 import type { ClusterCommand, ClusterProposer, ClusterQuery } from '../machines/commands.ts';
@@ -27,6 +28,11 @@ export class MemberProposer implements ClusterProposer {
   #reading: MemberNode | undefined;
   #writing: MemberNode | undefined;
   #session: MemberSession | undefined;
+  readonly #batcher = new WriteBatcher({
+    send: (command, options) =>
+      this.#send(this.#writing as MemberNode, command as ClusterCommand, options),
+    maxBytes: () => this.#writing?.relay.maxBatchBytes() ?? 0,
+  });
 
   /** `explain` says what the member is waiting for. */
   constructor(clock: Clock, explain: () => string, defaultMs: number = DEFAULT_MS) {
@@ -53,11 +59,12 @@ export class MemberProposer implements ClusterProposer {
 
   /** Rejects the calls that wait, and later ones that would have to. */
   close(error: CoxswainError): void {
+    this.#batcher.flush();
     this.#waits.close(error);
   }
 
   propose(command: ClusterCommand, options?: WaitOptions): Promise<Proposed<unknown>> {
-    if (this.#writing !== undefined) return this.#send(this.#writing, command, options);
+    if (this.#writing !== undefined) return this.#batcher.propose(command, options);
     const send = (node: MemberNode, left: WaitOptions) => this.#send(node, command, left);
     return this.#later('propose', () => this.#writing, options ?? {}, send);
   }

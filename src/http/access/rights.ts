@@ -62,6 +62,9 @@ export function checkCommandRights(principal: Principal, command: KvCommand): re
   switch (command?.type) {
     case 'write':
       return checkTransaction(principal, command);
+    case 'batch':
+      checkWrite(principal, { namespace: command.namespace, key: '' });
+      return NO_LEASES;
     case 'grant':
       return NO_LEASES;
     case 'renew':
@@ -145,8 +148,9 @@ export function visibleQuery({ namespaces }: Principal, query: KvQuery): KvQuery
 
 /** Makes the token's name the author. It changes the command, which the handler owns. */
 export function setAuthor({ name }: Principal, command: KvCommand): void {
-  if (name === undefined || command.type !== 'write') return;
+  if (name === undefined || (command.type !== 'write' && command.type !== 'batch')) return;
   Object.assign(command, { by: name });
+  if (command.type === 'batch') return;
   for (const write of command.writes) if ('by' in write) Object.assign(write, { by: name });
 }
 

@@ -131,6 +131,7 @@ export class CallServer {
       revision: gateway.revision,
       isLeader: status.role === 'leader',
       urls: request.calls.length === 0 ? urls : undefined,
+      maxBatchBytes: relay.maxBatchBytes(),
       replies,
       ...(ancestors !== undefined && request.cluster !== cluster && { ancestors }),
     };

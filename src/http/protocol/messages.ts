@@ -67,6 +67,8 @@ export interface CallsResponse {
   readonly ancestors?: readonly string[];
   /** The client may upgrade a connection to this URL: see `upgrade.ts`. */
   readonly canUpgrade?: true;
+  /** The limit for a command of the type `batch`. Undefined or 0 if the member takes none. */
+  readonly maxBatchBytes?: number;
   /** Undefined if this cluster lacks the history that the client has seen. No call was made. */
   readonly replies: readonly Uint8Array[] | undefined;
 }

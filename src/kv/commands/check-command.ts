@@ -104,6 +104,8 @@ function faultOfKnown(command: KvCommand, machineVersion: number): string | unde
     return faultOfChunk(command);
   if (machineVersion >= KV_SINCE.restamp && command?.type === 'restamp')
     return faultOfRestamp(command);
+  // The machine checks each write of a batch when it applies it.
+  if (machineVersion >= KV_SINCE.batch && command?.type === 'batch') return undefined;
   if (machineVersion >= KV_SINCE.skip && command?.type === 'skip') {
     return isCount(command.to, MAX_SKIPPED_TO) ? undefined : `to is 1 to ${MAX_SKIPPED_TO}`;
   }

@@ -152,6 +152,18 @@ export type KvCommand =
       readonly offset: number;
       readonly bytes: Uint8Array;
     }
+  /**
+   * Independent writes, each with its own revision, condition and result. Workers and members
+   * build it from the writes of one tick. From machine version 10 on.
+   */
+  | {
+      readonly type: 'batch';
+      readonly namespace: string;
+      readonly contentType?: string;
+      readonly by?: string;
+      /** Keys, contents and conditions, in the format of `write-batch.ts`. */
+      readonly writes: Uint8Array;
+    }
   /** Grants a lease. It ends after `ttlMs`, unless it is renewed before. */
   | { readonly type: 'grant'; readonly ttlMs: number }
   | { readonly type: 'renew' | 'revoke'; readonly lease: number }
@@ -275,6 +287,8 @@ export type KvResult =
       readonly revision: number;
       /** The new version numbers of the keys, in the order of the writes. */
       readonly versions?: readonly number[];
+      /** After `batch`: the results of the refused writes, whose entries in `versions` are 0. */
+      readonly refusals?: readonly KvResult[];
       readonly lease?: number;
       /** After `acquire`: the fencing token. Undefined while the claim waits. */
       readonly token?: number;

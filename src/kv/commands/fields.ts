@@ -30,6 +30,7 @@ const COMMANDS: {
   write: { type: true, writes: true, conditions: true, by: true, reason: true, labels: true },
   compose: { type: true, transaction: true, contents: true },
   chunk: { type: true, id: true, length: true, offset: true, bytes: true },
+  batch: { type: true, namespace: true, contentType: true, by: true, writes: true },
   restamp: { type: true, from: true, epoch: true },
   skip: { type: true, to: true },
   grant: { type: true, ttlMs: true },

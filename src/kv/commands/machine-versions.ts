@@ -63,4 +63,6 @@ export const KV_SINCE = {
 
   /** A deletion may have `ifExists`, which skips it if its key is gone. */
   ifExists: 10,
+  /** The command `batch`, with independent writes. */
+  batch: 10,
 } as const;

@@ -5,14 +5,25 @@
 // The content type is 0 for JSON, and the last two may be missing. A list has no field names to
 // store, decode and check. The content always fits into a row, which copies it, so it may be a view
 // of the log.
+import type { Shorten } from '../../host/index.ts';
 import { isValidWrite, SYNC_NAMESPACE } from './check-command.ts';
 import type { Write, WriteCommand } from './commands.ts';
+import { KV_SINCE } from './machine-versions.ts';
 
 /** Results must be equal on every member, so neither this limit nor this message may change. */
 const MAX_CONTENT_BYTES = 4096;
 export const INVALID_SHORT_WRITE =
   'a list is [namespace, key, content, contentType, by], with a short content';
 const JSON_TYPE = 'application/json';
+
+/** A host that has replaced `apply` to observe commands knows only their long form. */
+export function shortCommandsOf(machine: { readonly versionInForce: number }): Shorten {
+  const has = (since: number) =>
+    machine.versionInForce >= since && !Object.hasOwn(machine, 'apply');
+  const shorten = (command: unknown) =>
+    has(KV_SINCE.shortWrites) ? shortenWrite(command) : undefined;
+  return Object.assign(shorten, { takesBatches: () => has(KV_SINCE.batch) });
+}
 
 /** Undefined for any command but a valid write of one short content, without options. */
 export function shortenWrite(given: unknown): readonly unknown[] | undefined {

@@ -25,7 +25,8 @@ import type {
 import { KV_SINCE, NEWEST_KV_VERSION } from '../commands/machine-versions.ts';
 import { checkChangeArguments, checkGrantArguments } from '../commands/option-rules.ts';
 import { checkSettings, defined, initialSettings, type KvSettings } from '../commands/settings.ts';
-import { shortenWrite } from '../commands/short-write.ts';
+import { shortCommandsOf } from '../commands/short-write.ts';
+import { applyBatch } from '../commands/write-batch.ts';
 import { growthOf } from '../quota/growth.ts';
 import { maxBytesQuota } from '../quota/max-bytes.ts';
 import { type KvMachineOptions, MemoryQuota } from '../quota/memory-quota.ts';
@@ -117,11 +118,7 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     this.#checksum = checksum;
     this.#state = new KvState(initialSettings(given), checksum);
     markExclusive(this, 'KvMachine');
-    offerShortCommands(this, (command) => {
-      // A host that has replaced `apply` to observe commands knows only their long form.
-      const isOn = this.versionInForce >= KV_SINCE.shortWrites && !Object.hasOwn(this, 'apply');
-      return isOn ? shortenWrite(command) : undefined;
-    });
+    offerShortCommands(this, shortCommandsOf(this));
   }
 
   /** The settings in force. They are the same on every member. */
@@ -155,6 +152,8 @@ export class KvMachine implements StateMachine<KvCommand, KvResult, KvQuery, KvA
     switch (command.type) {
       case 'write':
         return this.#write(command, dateMs, checked);
+      case 'batch':
+        return applyBatch(command, this.revision, (write) => this.apply(write, context));
       case 'chunk':
         return this.#chunk(command, context);
       case 'grant':

@@ -38,6 +38,7 @@ export function growthOf(state: KvState, given: KvCommand): Growth {
     case 'grant':
     case 'acquire':
       return 'lock';
+    case 'batch':
     case 'compose':
     case 'chunk':
     case 'pin':

@@ -6,6 +6,7 @@ import {
   CopyRoom,
   encodeCommand,
   type ForwardedKind,
+  MsgpackCodec,
   placeSessionCommand,
 } from '../../formats/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
@@ -159,6 +160,13 @@ export class Requests<C, R> implements TicketOwner {
     }
     if (body.length <= maxCommandBytes) return body;
     throw this.#refused(commandTooLarge(body.length, maxCommandBytes));
+  }
+
+  /** The limit for a batch of writes, or 0 if the machine or a host's codec would not know one. */
+  maxBatchBytes(): number {
+    const { codec, limits, stateMachine } = this.#parts.options;
+    const isOn = MsgpackCodec.isUnchanged(codec.command) && stateMachine.shorten?.takesBatches?.();
+    return isOn ? limits.maxCommandBytes : 0;
   }
 
   /** The body of a `session-command`. `command` is from `encode`. */

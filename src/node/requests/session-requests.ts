@@ -32,6 +32,8 @@ export interface SessionRelay<C, R> {
   close(session: number, options: WaitOptions): Promise<void>;
   /** Throws ERR_COMMAND_TOO_LARGE if `propose` would. */
   checkLength(command: C): void;
+  /** The limit for a batch of writes, or 0 if this member takes none. */
+  maxBatchBytes(): number;
   /** The fields of the status that go into each response. A whole status is too costly for that. */
   standing(): Pick<NodeStatus, 'applied' | 'cluster' | 'role' | 'running'>;
 }
@@ -77,6 +79,7 @@ export class SessionRequests<C, R> {
       open: async (options) =>
         this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', options)),
       standing,
+      maxBatchBytes: () => requests.maxBatchBytes(),
       checkLength: (command) => void requests.encode(command),
       propose: (name, command, options) => {
         const wait = checkWait('propose', options);
