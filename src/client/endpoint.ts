@@ -26,6 +26,7 @@ const POST_HEADERS = ['connection', DIRECT_CONNECTION, 'content-type', CALLS_TYP
 const MAX_RETRY_AFTER_MS = 60_000;
 const UNTRUSTED = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_|^EPROTO$/;
 
+/** A request for another path than that of calls. */
 export interface PathRequest {
   /** What follows `/v1/`, percent-encoded. */
   readonly path: string;
@@ -34,6 +35,7 @@ export interface PathRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The connections to one member. */
 export class MemberEndpoint {
   readonly url: URL;
   readonly upgraded: UpgradedPool;

@@ -29,7 +29,8 @@ function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean):
   const start = (leftMs: number) => {
     const isLast = !(leftMs > MAX_TIMER_MS);
     const next = isLast ? callback : () => start(leftMs - MAX_TIMER_MS);
-    timer = setTimeout(next, isLast ? leftMs : MAX_TIMER_MS);
+    // Node.js drops a fraction. The timer would fire early, and its owner would need a second one.
+    timer = setTimeout(next, isLast ? Math.ceil(leftMs) : MAX_TIMER_MS);
     if (!keepsAlive) timer.unref();
   };
   start(delayMs);

@@ -5,7 +5,7 @@ import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { backgroundClock } from '../host/index.ts';
 import { createGuard } from './access.ts';
 import { Handler } from './handler.ts';
-import { Observer } from './observer.ts';
+import { Observer, type Publish } from './observer.ts';
 import { apiPathOf, checkInspectorOptions, type InspectorOptions } from './options.ts';
 import { PageFiles } from './page-files.ts';
 import { Reporter } from './reporter.ts';
@@ -47,7 +47,7 @@ export interface Inspector extends AsyncDisposable {
  * }
  * ```
  *
- * While it is open, it samples each node twice a second, and keeps the last 15 minutes.
+ * While it is open, it samples each node every two seconds, and keeps the last 15 minutes.
  * Throws ERR_INVALID_OPTION.
  */
 export function createInspector(options: InspectorOptions): Inspector {
@@ -56,7 +56,9 @@ export function createInspector(options: InspectorOptions): Inspector {
   const { alerts, conflicts, keys, machines, namespaces, showValues, sync } = options;
   const streams = new Streams(clock);
   const find = typeof nodes === 'function' ? nodes : () => nodes;
-  const observer = new Observer(find, clock, (event, message) => streams.send(event, message));
+  const isWatched = () => !streams.isEmpty;
+  const publish: Publish = (event, message) => streams.send(event, message);
+  const observer = new Observer(find, clock, publish, isWatched);
   const reporter = new Reporter({
     alerts,
     conflicts,
@@ -64,7 +66,7 @@ export function createInspector(options: InspectorOptions): Inspector {
     showValues,
     sync,
     clock,
-    isWatched: () => !streams.isEmpty,
+    isWatched,
     publish: (report) => streams.send('report', report),
   });
   const guard = createGuard(access);

@@ -159,6 +159,7 @@ export class Handler {
       (await this.#parts.guard(request, 'data')) === undefined &&
       (isRestricted || namespaces?.(request) === undefined);
     streams.add(response, hello, { isRestricted, isStillAllowed });
+    observer.watched();
     reporter.send();
   }
 

@@ -87,7 +87,7 @@ function keyView(
   return { view: 'key', revision, showsValues, items, next, from, to };
 }
 
-/** It has no checksum, from which a short value could be guessed. */
+/** Omits the checksum, which could reveal a short value. */
 function versionSample(version: Version, showsValues: boolean, maxBytes: number): VersionSample {
   const { content, contentType = '', createdAt, createdBy, key, kind, reason = '' } = version;
   const sample = {

@@ -3,8 +3,8 @@ import type { HistogramBucket, HistogramSnapshot } from '../node/index.ts';
 import type { MemberSample, PeerSample } from './messages.ts';
 import type { InspectedNode } from './options.ts';
 
-/** The number of samples over which commit latency is measured: five seconds. */
-const WINDOW = 10;
+/** Commit latency is measured over about this time. */
+const WINDOW_MS = 5000;
 
 /** Takes the samples of one node. */
 export class NodeSampler {
@@ -12,20 +12,20 @@ export class NodeSampler {
   /**
    * The commit histograms at the last samples. Totals since the start would hide recent changes.
    */
-  readonly #before: HistogramSnapshot[] = [];
+  readonly #before: (readonly [atMs: number, HistogramSnapshot])[] = [];
 
   constructor(node: InspectedNode) {
     this.#node = node;
   }
 
-  take(atMs: number): MemberSample {
+  take(atMs: number, nowMs: number): MemberSample {
     const status = this.#node.status();
     const { cluster, gauges, health, histograms } = this.#node.metrics();
     const { applied, base, commit, durable, last, leader, learners, role, term, terms } = status;
     const { canCommit, faultTolerance, hasLeader, votersHeard } = health.cluster;
     const [electionTimeoutMs] = status.electionTimeoutMs;
     const { snapshot, voters } = status;
-    const buckets = this.#recent(histograms.commitMs);
+    const buckets = this.#recent(histograms.commitMs, nowMs);
     return {
       member: status.id,
       atMs,
@@ -55,10 +55,10 @@ export class NodeSampler {
     };
   }
 
-  #recent(now: HistogramSnapshot): readonly HistogramBucket[] {
-    const [oldest] = this.#before;
-    this.#before.push(now);
-    if (this.#before.length > WINDOW) this.#before.shift();
+  #recent(now: HistogramSnapshot, nowMs: number): readonly HistogramBucket[] {
+    const oldest = this.#before[0]?.[1];
+    this.#before.push([nowMs, now]);
+    while ((this.#before[0]?.[0] ?? nowMs) <= nowMs - WINDOW_MS) this.#before.shift();
     return oldest === undefined ? [] : difference(now, oldest);
   }
 }

@@ -1,5 +1,5 @@
-// Samples the nodes of this process twice a second, and keeps the last minutes for pages that are
-// opened later. Everything that it keeps is bounded.
+// Samples the nodes of this process, twice a second while a page is open, and keeps the last
+// minutes for pages that are opened later. Everything that it keeps is bounded.
 
 import type { Cancel, Clock } from '../contracts/index.ts';
 import { HostMistakes, silentLogger } from '../host/index.ts';
@@ -17,8 +17,8 @@ import { NodeSampler } from './node-sample.ts';
 import type { InspectedNode } from './options.ts';
 
 const SAMPLE_MS = 500;
-/** One in this many samples is kept as a history point. */
-const KEPT_EVERY = 4;
+/** The time between history points. While no page is open, no other samples are taken. */
+const KEPT_MS = 2000;
 /** The history points kept for each member: 15 minutes. */
 const MAX_MOMENTS = 450;
 const MAX_EVENTS = 400;
@@ -40,10 +40,18 @@ export class Observer {
   readonly #history = new Map<string, PackedPoint[]>();
   readonly #happened: Happened[] = [];
   readonly #mistakes = new HostMistakes(silentLogger);
-  #samples = 0;
+  readonly #isWatched: () => boolean;
+  #keptMs = Number.NEGATIVE_INFINITY;
+  #isSlow = false;
   #cancel: Cancel;
 
-  constructor(nodes: () => readonly InspectedNode[], clock: Clock, publish: Publish) {
+  constructor(
+    nodes: () => readonly InspectedNode[],
+    clock: Clock,
+    publish: Publish,
+    isWatched: () => boolean,
+  ) {
+    this.#isWatched = isWatched;
     this.#nodes = nodes;
     this.#clock = clock;
     this.#publish = publish;
@@ -72,6 +80,13 @@ export class Observer {
     this.#publish('happened', event);
   }
 
+  /** A page was opened. */
+  watched(): void {
+    if (!this.#isSlow) return;
+    this.#cancel();
+    this.#pollLater();
+  }
+
   close(): void {
     this.#cancel();
     for (const { leave } of this.#followed.values()) leave();
@@ -79,7 +94,6 @@ export class Observer {
   }
 
   #poll(): void {
-    this.#cancel = this.#clock.after(SAMPLE_MS, () => this.#poll());
     try {
       this.#follow(this.#nodes());
       this.#sample();
@@ -87,13 +101,21 @@ export class Observer {
       // Thrown in a timer, the error would crash the host's process.
       this.#mistakes.tell('the inspector could not read its nodes', error);
     }
+    this.#pollLater();
+  }
+
+  #pollLater(): void {
+    this.#isSlow = this.#followed.size > 0 && !this.#isWatched();
+    this.#cancel = this.#clock.after(this.#isSlow ? KEPT_MS : SAMPLE_MS, () => this.#poll());
   }
 
   #sample(): void {
     const atMs = this.#clock.wallMs();
-    const isKept = this.#samples++ % KEPT_EVERY === 0;
+    const nowMs = this.#clock.now();
+    const isKept = nowMs - this.#keptMs > KEPT_MS - SAMPLE_MS / 2;
+    if (isKept) this.#keptMs = nowMs;
     for (const { sampler } of this.#followed.values()) {
-      const sample = sampler.take(atMs);
+      const sample = sampler.take(atMs, nowMs);
       if (isKept) this.#keep(sample);
       this.#publish('sample', sample);
     }
@@ -110,7 +132,7 @@ export class Observer {
       if (this.#followed.has(node)) continue;
       const leave = listenTo(node, (event) => this.record(node.id, event));
       this.#followed.set(node, { sampler: new NodeSampler(node), leave });
-      if (this.#samples > 0) this.record(node.id, { what: 'opened' });
+      if (Number.isFinite(this.#keptMs)) this.record(node.id, { what: 'opened' });
     }
   }
 

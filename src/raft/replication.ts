@@ -226,12 +226,26 @@ function hasQuorumContact(state: RaftState, leading: Leading): boolean {
 export function heartbeat(state: RaftState): void {
   const { leading } = state;
   if (leading === undefined) return;
-  leading.heartbeatDueMs = state.now + state.options.heartbeatMs;
+  const { heartbeatMs, idleHeartbeatMs = heartbeatMs } = state.options;
+  const isSlow = idleHeartbeatMs !== heartbeatMs && isIdle(state, leading, idleHeartbeatMs);
+  leading.heartbeatDueMs = state.now + (isSlow ? idleHeartbeatMs : heartbeatMs);
   startRound(state, leading);
   for (const [id, progress] of leading.progress) {
     sendHeartbeat(state, id, progress, progress.sentAtHeartbeat);
     progress.sentAtHeartbeat = progress.sent;
   }
+}
+
+/**
+ * Waking a process for a heartbeat is most of what an idle member costs its host. Frequent ones
+ * only find lost messages sooner, which is needless while all followers answer and lack nothing.
+ */
+function isIdle(state: RaftState, leading: Leading, idleHeartbeatMs: number): boolean {
+  if (leading.handover !== undefined || leading.reads.batch !== undefined) return false;
+  for (const { contactMs, match } of leading.progress.values()) {
+    if (match < state.log.last || state.now - contactMs > 1.5 * idleHeartbeatMs) return false;
+  }
+  return true;
 }
 
 /**

@@ -21,6 +21,8 @@ import {
 /** Limits and times of the core. Times are in ms of the monotonic clock, sizes in bytes. */
 export interface RaftOptions {
   readonly heartbeatMs: number;
+  /** The time between heartbeats while no follower lacks anything. Default: `heartbeatMs`. */
+  readonly idleHeartbeatMs?: number;
   /** A follower campaigns after it has not heard from a leader for a random time in [min, max). */
   readonly electionMinMs: number;
   readonly electionMaxMs: number;

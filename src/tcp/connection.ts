@@ -64,6 +64,8 @@ export class Connection {
   #peer: MemberId = '';
   #maxBytes = 0;
   #heardMs: number;
+  /** True if something was sent since the last check of the silence. */
+  #hasSent = false;
   #cancelLook: Cancel;
   #reason: string | undefined;
   /** True: asks the other side for signs of life. */
@@ -103,6 +105,7 @@ export class Connection {
     let bytes = 0;
     for (const part of parts) bytes += part.length;
     if (this.#state !== 'open' || bytes > this.#maxBytes) return false;
+    this.#hasSent = true;
     return this.#writer.send(lane, { parts, bytes });
   }
 
@@ -180,6 +183,7 @@ export class Connection {
   /** Sends a sign of life, unless other data waits to be sent: that is a sign of life, too. */
   #sign(kind: 'ping' | 'pong'): void {
     if (!this.#socket.writableNeedDrain) this.#say(kind);
+    this.#hasSent ||= kind === 'pong';
   }
 
   /** Tells the other side why it is refused, and closes the connection. */
@@ -215,11 +219,17 @@ export class Connection {
       clock.soon(() => {
         if (this.#silentMs() >= silenceMs) this.#fail(`nothing was heard for ${silenceMs} ms`);
       });
-    } else if (this.isOpen && (this.isWanted || this.#reader.isAmidst)) {
+    } else if (this.isOpen && ((this.isWanted && !this.#isLively()) || this.#reader.isAmidst)) {
       // The sender of a long message has no other sign that it arrives.
       this.#sign('ping');
     }
+    this.#hasSent = false;
     this.#cancelLook = this.#lookLater();
+  }
+
+  /** A ping would only wake both processes: each has heard the other since the last check. */
+  #isLively(): boolean {
+    return this.#hasSent && this.#silentMs() < this.#settings.silenceMs / CHECKS;
   }
 
   #silentMs(): number {

@@ -29,6 +29,8 @@ export interface ReconcilerParts {
 const RACES: readonly string[] = ['ERR_CONDITION', 'ERR_MEMBERS_CHANGED', 'ERR_NOT_LEADER'];
 /** With nothing to do, the membership is compared with the list only once in so many polls. */
 const IDLE_POLLS = 5;
+/** A follower has nothing to do until its role changes, which wakes it. */
+const FOLLOWER_POLLS = 600;
 
 export class Reconciler {
   readonly #parts: ReconcilerParts;
@@ -50,7 +52,8 @@ export class Reconciler {
       transport.callListed(isLeader);
       const isBusy =
         isLeader && (await this.#reconcile(signal).catch((error) => this.#fail(error)));
-      await wakeup.pause(list.pollMs * (isBusy ? 1 : IDLE_POLLS), signal);
+      const idlePolls = isLeader ? IDLE_POLLS : FOLLOWER_POLLS;
+      await wakeup.pause(list.pollMs * (isBusy ? 1 : idlePolls), signal);
     }
   }
 

@@ -18,6 +18,7 @@ export function bytesOfWrite(namespace: string, key: string): number {
   return 2 * Buffer.byteLength(namespace + key) + WRITE_OVERHEAD_BYTES;
 }
 
+/** True if so many writes of that total length make one command. */
 export function fitsTransaction(writes: number, bytes: number): boolean {
   return writes <= MAX_WRITES && bytes <= MAX_COMMAND_BYTES;
 }
@@ -96,6 +97,7 @@ export interface StoppedSeries {
   readonly advice: string;
 }
 
+/** Says how far a series has come. Its outcome is `unknown` once anything may be written. */
 export function seriesError(cause: unknown, series: StoppedSeries): unknown {
   if (!(cause instanceof CoxswainError)) return cause;
   const { advice, keys, total, what, written } = series;

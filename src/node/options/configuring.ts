@@ -114,6 +114,8 @@ export function changeOptions(current: CurrentOptions, changes: OptionChanges): 
   checkKnown('', changes, names);
   const checked = names.map((name) => checkOne(name, current, changes));
   for (const change of checked) change?.();
+  if (changes.heartbeatMs !== undefined)
+    Object.assign(current, { idleHeartbeatMs: changes.heartbeatMs });
 }
 
 /** Checks one option, and returns a function that changes it. */

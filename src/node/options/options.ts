@@ -61,7 +61,10 @@ export interface RaftNodeOptions<C, R, Q = never, A = never> {
   readonly transport: Transport;
   /** Encodes commands and results, in the same way on every member. Default: `msgpackCodec()`. */
   readonly codec?: MachineCodec<C, R>;
-  /** How often a leader sends heartbeats, in ms, at least 1. Default 100. */
+  /**
+   * How often a leader sends heartbeats, in ms, at least 1. Default 100; while no follower lacks an
+   * entry, 250, or a quarter of the shortest election timeout if that is between the two.
+   */
   readonly heartbeatMs?: number;
   /**
    * A member that hears nothing from a leader campaigns after a random time from [min, max), in ms.
@@ -227,6 +230,7 @@ export interface CheckedOptions<C, R, Q, A> {
   readonly transport: Transport;
   readonly codec: MachineCodec<C, R>;
   readonly heartbeatMs: number;
+  readonly idleHeartbeatMs: number;
   readonly electionMinMs: number;
   readonly electionMaxMs: number;
   readonly requestTimeoutMs: number;
@@ -311,6 +315,7 @@ export function checkNodeOptions<C, R, Q, A>(
     transport: options.transport,
     codec: checkCodec(codec),
     heartbeatMs,
+    idleHeartbeatMs: options.heartbeatMs ?? Math.max(100, Math.min(250, electionMinMs / 4)),
     electionMinMs,
     electionMaxMs,
     requestTimeoutMs: checkRequestTimeout(requestTimeoutMs),

@@ -56,6 +56,7 @@ type CoreSource = Pick<
   | 'electionMaxMs'
   | 'electionMinMs'
   | 'heartbeatMs'
+  | 'idleHeartbeatMs'
   | 'lease'
   | 'limits'
   | 'maxClockOffsetMs'
@@ -289,6 +290,7 @@ export function coreOptions(options: CoreSource): RaftOptions {
   const { maxClockDrift } = lease;
   return {
     heartbeatMs,
+    idleHeartbeatMs: options.idleHeartbeatMs,
     electionMinMs,
     electionMaxMs,
     maxAppendBytes,

@@ -99,6 +99,20 @@ describe('signs of life', () => {
     expect(talk.clock.pendingTimers).toBe(0);
   });
 
+  test('are requested only while one direction carries no frames', async () => {
+    const talk = new Talk('a', true).become('open');
+    const pingsAfter = async (hears: boolean, sends: boolean) => {
+      await talk.clock.advance(1);
+      if (hears) talk.hear(messageOf('frame', Uint8Array.of(1)));
+      if (sends) talk.connection.send([Uint8Array.of(1)], 'control');
+      await talk.clock.advance(SILENCE_MS / 3 - 1);
+      return talk.said().filter((kind) => kind === 'ping').length;
+    };
+    expect(await pingsAfter(true, true)).toBe(0);
+    expect(await pingsAfter(true, false)).toBe(1);
+    expect(await pingsAfter(false, true)).toBe(1);
+  });
+
   test('are sent while a long message arrives, even from a peer that is not needed', async () => {
     const talk = new Talk('a', false).become('open');
     talk.connection.isWanted = false;
