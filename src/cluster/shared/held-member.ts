@@ -113,12 +113,12 @@ export class HeldMember {
     }
   }
 
-  #prepared({ node }: MemberBackend): void {
+  #prepared({ feed, node }: MemberBackend): void {
     if (this.#phase !== 'open' || node === undefined) return;
     const { logger, node: options } = this.#parts.settings;
     // A host that has set this has said how long its log may be.
     const isOurs = options.snapshot?.everyEntries === undefined;
-    if (isOurs) this.#log = new ShortLog(node, systemClock, logger);
+    if (isOurs) this.#log = new ShortLog(node, feed, systemClock, logger);
     this.#enter('prepared');
   }
 

@@ -18,10 +18,20 @@ export class ShortLog {
   readonly #node: SnapshotNode;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #logger: Logger;
+  /** One entry may hold many writes of keys, so those count too. */
+  readonly #keys: { readonly revision: number };
+  #savedRevision: number;
   #notBeforeMs = 0;
   #lastWarning = '';
 
-  constructor(node: SnapshotNode, clock: Pick<Clock, 'now'>, logger: Logger) {
+  constructor(
+    node: SnapshotNode,
+    keys: { readonly revision: number },
+    clock: Pick<Clock, 'now'>,
+    logger: Logger,
+  ) {
+    this.#keys = keys;
+    this.#savedRevision = keys.revision;
     this.#node = node;
     this.#clock = clock;
     this.#logger = logger;
@@ -32,6 +42,7 @@ export class ShortLog {
     const startMs = this.#clock.now();
     if (startMs < this.#notBeforeMs || !this.#isLonger(MAX_ENTRIES)) return;
     this.#notBeforeMs = Number.POSITIVE_INFINITY;
+    this.#savedRevision = this.#keys.revision;
     await this.#node.takeSnapshot({ signal, timeoutMs: LONGEST_MS }).catch((err: unknown) => {
       if (signal.aborted || String(err) === this.#lastWarning) return;
       this.#lastWarning = String(err);
@@ -49,6 +60,7 @@ export class ShortLog {
 
   #isLonger(entries: number): boolean {
     const { applied, running, snapshot } = this.#node.status();
-    return running && applied - (snapshot?.index ?? 0) > entries;
+    const writes = this.#keys.revision - this.#savedRevision;
+    return running && Math.max(applied - (snapshot?.index ?? 0), writes) > entries;
   }
 }

@@ -122,11 +122,11 @@ test('a holder takes snapshots early, and one before it leaves', async () => {
   const write = (count: number) =>
     Promise.all(range(count).map(() => next.keys('app').set('k', 1)));
   await write(2100);
-  await expect.poll(() => holder.node?.status().snapshot?.index, PATIENTLY).toBeGreaterThan(2000);
-  await write(600);
+  await expect.poll(() => holder.node?.status().snapshot, PATIENTLY).toBeDefined();
+  const { index } = (await write(600)).at(-1);
   await holder.close();
   await write(1);
-  expect(next.node?.status().snapshot?.index).toBeGreaterThan(2700);
+  expect(next.node?.status().snapshot?.index).toBeGreaterThanOrEqual(index);
 });
 
 test('early snapshots of a large state take at most a twentieth of the time', async () => {
@@ -136,7 +136,7 @@ test('early snapshots of a large state take at most a twentieth of the time', as
     return { index: ++taken };
   };
   const node = { status: () => ({ applied: 1e6, running: true }), takeSnapshot };
-  const log = new ShortLog(node, { now: () => nowMs }, console);
+  const log = new ShortLog(node, { revision: 0 }, { now: () => nowMs }, console);
   for (; nowMs < 1_000_000; nowMs += 1000) await log.step(new AbortController().signal);
   expect(taken).toBe(5);
 });
