@@ -276,6 +276,74 @@ describe('a host', () => {
   });
 });
 
+describe('the start of a member', () => {
+  /** Prints the URL of each script that `serve`, a member on disk and a write have loaded. */
+  const START = `
+    import { mkdtempSync } from 'node:fs';
+    import { Session } from 'node:inspector';
+    const { write } = process.stdout;
+    process.stdout.write = () => true;
+    process.argv.push('serve', '--help');
+    await import('./node_modules/coxswain/dist/cli/main.js');
+    process.stdout.write = write;
+    const { openCluster } = await import('coxswain/cluster');
+    // Other systems lock a folder with LevelDB.
+    const data = process.platform === 'linux' ? mkdtempSync('start-') : ':memory:';
+    const cluster = await openCluster({ data });
+    await cluster.keys('flags').set('beta', true);
+    await cluster.close();
+    const [session, urls] = [new Session(), []];
+    session.connect();
+    session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
+    session.post('Debugger.enable');
+    console.log(JSON.stringify(urls));`;
+  const NOT_NEEDED = [
+    /src.(carriers|config|databases|level|maintenance|reconcile|testkit)\b/,
+    /src.sync.(engine|checker|observer)\b/,
+    /src.services.(balancing|health|pooling|recovery)\b/,
+    /src.monitor.alerts\b/,
+    /src.machines.defined.function-machine/,
+  ];
+
+  it('loads few files, and no code or package of a feature that it does not use', () => {
+    const urls = runInHost<string[]>('start.mjs', START);
+    const own = urls.flatMap((url) => /\/coxswain\/(dist\/.*)/.exec(url)?.[1] ?? []);
+    const packages = urls.flatMap((url) => /.*\/node_modules\/([^/]+)/.exec(url)?.[1] ?? []);
+    const sources = own
+      .filter((path) => packed.paths.includes(`${path}.map`))
+      .flatMap((path): string[] => JSON.parse(readPacked(`${path}.map`)).sources);
+    expect(sources).toContain('../../src/cluster/open-cluster.ts');
+    expect(sources.filter((path) => NOT_NEEDED.some((part) => part.test(path)))).toEqual([]);
+    expect(own).not.toContain('dist/chunks/read-page-file.js');
+    expect(own.length).toBeLessThanOrEqual(35);
+    expect(new Set(packages)).toEqual(
+      new Set(['coxswain', 'croner', 'eventemitter3', 'msgpackr', 'xxhash-wasm']),
+    );
+  });
+
+  it('names the code for sites if a deploy has removed it, and needs its file only once', () => {
+    const code = `
+      import { renameSync } from 'node:fs';
+      import { openCluster } from 'coxswain/cluster';
+      const file = 'node_modules/coxswain/dist/chunks/sites.js';
+      const sites = { site: 'eu', peers: 'us', replicate: 'shop', peerSecret: 's'.repeat(32) };
+      const open = () => openCluster({ data: ':memory:', ...sites }).then(
+        (cluster) => cluster.close().then(() => 'opened'),
+        ({ code, message }) => code + ': ' + message,
+      );
+      const withoutFile = () => {
+        renameSync(file, file + '.gone');
+        return open().finally(() => renameSync(file + '.gone', file));
+      };
+      console.log(JSON.stringify([await withoutFile(), await open(), await withoutFile()]));`;
+    expect(runInHost('deploy.mjs', code)).toEqual([
+      expect.stringMatching(/^ERR_INVALID_OPTION: the option peers needs .*sites\.js/),
+      'opened',
+      'opened',
+    ]);
+  });
+});
+
 /** Programs as users have written them against a release: its own examples. */
 function unpackReleasedExamples(): readonly string[] {
   const archive = join(REPOSITORY, 'test/released/0.1.0.tar.gz');

@@ -7,9 +7,11 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { rolldown } from 'rolldown';
 import { bundlePage } from '../page/bundle.js';
+import { directImports } from './direct-imports.js';
+import { checkNoCycles, memberChunks } from './member-chunks.js';
 
 const DIST = 'dist';
 
@@ -60,25 +62,21 @@ const bundle = await rolldown({
   ),
   platform: 'node',
   external: (name) => !name.startsWith('.') && !isAbsolute(name),
-  plugins: [embeddedFiles, compiledSources],
+  plugins: [embeddedFiles, compiledSources, directImports],
+  // rolldown demands this for `memberChunks`.
+  preserveEntrySignatures: 'allow-extension',
 });
 const { output } = await bundle.write({
   dir: DIST,
-  chunkFileNames: ({ moduleIds, name }) => `chunks/${mainFolderOf(moduleIds) ?? name}.js`,
+  codeSplitting: memberChunks(DIST),
+  chunkFileNames: 'chunks/[name].js',
   minifyInternalExports: false,
   comments: { jsdoc: false },
   sourcemap: true,
   sourcemapExcludeSources: true,
 });
 await bundle.close();
+checkNoCycles(output);
 
 const kept = new Set(output.map(({ fileName }) => join(fileName)));
 for (const name of compiled) if (!kept.has(name)) rmSync(join(DIST, name));
-
-/** Names a large chunk after the folder with most of its modules, for readers of stack traces. */
-function mainFolderOf(paths) {
-  const folders = paths.map((path) => relative(DIST, path).split(sep)[0]);
-  const countOf = (folder) => folders.filter((each) => each === folder).length;
-  const [main] = [...new Set(folders)].sort((a, b) => countOf(b) - countOf(a));
-  return countOf(main) > 2 ? main : undefined;
-}

@@ -1,4 +1,4 @@
-// The commands `import` and `export`.
+// The commands `import` and `export`. They load `config` on use, so that others start without it.
 import { writeFile } from 'node:fs/promises';
 import {
   type CliCommand,
@@ -7,12 +7,7 @@ import {
   type Invocation,
   table,
 } from '../../command-line/index.ts';
-import {
-  type ConfigFormat,
-  exportPieces,
-  type ImportResult,
-  importKeys,
-} from '../../config/index.ts';
+import type { ConfigFormat, ImportResult } from '../../config/index.ts';
 import { printable } from '../../errors.ts';
 import { type KvProposer, listNamespaces } from '../../kv/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
@@ -52,6 +47,7 @@ export const importFile: CliCommand = {
     if (call.has('force') && !call.has('delete-missing')) {
       throw new CommandUsageError('--force needs --delete-missing');
     }
+    const { importKeys } = await import('../../config/index.ts');
     const result = await withClient(call, (proposer) =>
       importKeys({
         proposer,
@@ -120,6 +116,7 @@ export const exportFile: CliCommand = {
     }
     const { catchSignals, complain, isInteractive, print } = call.terminal;
     const onWarning = (message: string) => void complain(`warning: ${message}\n`);
+    const { exportPieces } = await import('../../config/index.ts');
     // Nothing is printed before the last key is accepted, so a refusal leaves no partial file.
     const pieces = await withClient(call, async (proposer) => {
       const revision = call.number('revision');

@@ -34,6 +34,7 @@ import { stderrLogger } from '../options/stderr-logger.ts';
 import { MachineFiles } from '../supervision/machine-files.ts';
 import { guardMachine, Supervisor } from '../supervision/supervisor.ts';
 import { closeNode } from './close-node.ts';
+import { loadSites } from './load-sites.ts';
 import { machineStats } from './machine-stats.ts';
 import { type MemberNode, MemberProposer } from './member-proposer.ts';
 import { NOT_ADDED, nodeLogger } from './node-logger.ts';
@@ -41,7 +42,7 @@ import { checkMemberPort, closeServer, listenForHttp } from './ports.ts';
 import { prepare } from './prepare.ts';
 import { ProcessClaim } from './process-claim.ts';
 import { serveMachines } from './serve-machines.ts';
-import { Sites } from './sites.ts';
+import type { Sites } from './sites.ts';
 
 const POLL_MS = 100;
 
@@ -91,7 +92,7 @@ export class MemberBackend implements Backend {
       { memoryBytes },
     );
     const handWritten = new HandWrittenMachines(await createMachines(settings.factories));
-    const backend = new MemberBackend(settings, keys, handWritten);
+    const backend = new MemberBackend(settings, keys, handWritten, await loadSites(settings));
     try {
       await backend.#claim.take(() => backend.#start());
       return backend;
@@ -105,6 +106,7 @@ export class MemberBackend implements Backend {
     settings: ClusterSettings,
     keys: KvMachine,
     handWritten: HandWrittenMachines,
+    SitesClass: typeof Sites | undefined,
   ) {
     const { api, clock, folder, logger, machines, sites } = settings;
     const hasTokens = api.token !== undefined || api.tokens !== undefined;
@@ -136,7 +138,7 @@ export class MemberBackend implements Backend {
     this.clock = clock;
     this.logger = logger;
     this.site = sites.site;
-    this.sites = sites.peers.length > 0 ? new Sites(settings, keys, this.proposer) : undefined;
+    this.sites = SitesClass && new SitesClass(settings, keys, this.proposer);
     this.peers = sites.peers.map(({ site }) => site);
     this.fault = new Promise((resolve) => {
       this.#reportFault = resolve;

@@ -3,7 +3,7 @@
 import { KvMachine, type KvProposer } from '../../kv/index.ts';
 import { TcpTransport } from '../../tcp/index.ts';
 import { ClusterMachine } from '../machines/cluster-machine.ts';
-import { Sites } from '../member/sites.ts';
+import { loadSites } from '../member/load-sites.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
 
 /** It opens nothing, and calls no factory. Rejects with ERR_INVALID_OPTION. */
@@ -15,5 +15,6 @@ export async function checkStart(settings: ClusterSettings): Promise<void> {
   const site = sites.isNamed ? { site: `${sites.site}@1` } : {};
   const keys = await KvMachine.create({ ...kv, ...site }, { memoryBytes });
   new ClusterMachine(keys, machines, { clock });
-  if (sites.peers.length > 0) await new Sites(settings, keys, {} as KvProposer).engine.close();
+  const Sites = await loadSites(settings);
+  if (Sites !== undefined) await new Sites(settings, keys, {} as KvProposer).engine.close();
 }

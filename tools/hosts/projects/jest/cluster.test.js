@@ -56,6 +56,17 @@ test(
   PATIENCE_MS,
 );
 
+test(
+  'a member with another site loads the code for sites',
+  async () => {
+    const sites = { site: 'eu', peers: 'us', replicate: 'shop', peerSecret: 's'.repeat(32) };
+    const cluster = await openCluster({ data: ':memory:', ...sites });
+    await cluster.close();
+    expect(cluster.sync).toBeDefined();
+  },
+  PATIENCE_MS,
+);
+
 describe('a resolver that merges', () => {
   const onOverlap = resolvers.lastWriterWins();
   const cases = resolverSuite(() => resolvers.threeWayJson({ onOverlap }), { converges: true });
