@@ -27,7 +27,7 @@ export {
 } from './client/bulk-writes.ts';
 export { changeSettings } from './client/change-settings.ts';
 /** @internal */
-export { untilKeysExpire } from './client/expiry-version.ts';
+export { untilKeysExpire, writeRefusalError } from './client/expiry-version.ts';
 /** @internal */
 export { FailureLog, isRefusal } from './client/failure-log.ts';
 /** @internal */

@@ -4,8 +4,8 @@ import {
   type KeyCondition,
   type KeyName,
   type KvResult,
-  refusalError,
   type Write,
+  writeRefusalError,
 } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 import { requireKey, requireRight } from '../access/rights.ts';
@@ -133,7 +133,7 @@ async function write(exchange: ApiExchange, one: Write): Promise<OutgoingRespons
     const { revision, versions: [version] = [] } = result;
     return jsonResponse(JSON.stringify({ revision, version }), 200, { etag: `"${revision}"` });
   }
-  const error = refusalError(result);
+  const error = writeRefusalError(result);
   if (result.reason !== 'condition' && result.reason !== 'missing') throw error;
   throw new HttpError(result.reason === 'missing' ? 404 : 412, error.code, error.message);
 }

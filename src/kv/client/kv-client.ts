@@ -33,7 +33,7 @@ import {
   WRITE_OPTIONS,
 } from '../commands/option-rules.ts';
 import type { WatchedNames } from '../machine/watchers.ts';
-import { untilKeysExpire } from './expiry-version.ts';
+import { untilKeysExpire, writeRefusalError } from './expiry-version.ts';
 import { grantLease, renewLeases, revokeLease } from './lease-calls.ts';
 import { Pages, readHistory } from './pages.ts';
 import { type PrefixOptions, type PrefixResult, PrefixRewrite } from './prefix-rewrite.ts';
@@ -440,7 +440,7 @@ export class KvClient<V, Input = V> {
     const upgrading = ttlMs === undefined ? undefined : untilKeysExpire(proposer, wait);
     if (upgrading !== undefined) await upgrading;
     const { index, result } = await proposer.propose(command, wait);
-    if (!result.ok) throw refusalError(result);
+    if (!result.ok) throw writeRefusalError(result);
     return { index, revision: result.revision, version: result.versions?.[0] ?? 0 };
   }
 
