@@ -1,0 +1,56 @@
+// Builds an earlier commit, and finds out what a build offers.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { UsageError } from '../sim/command.ts';
+
+export const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
+
+export interface Build {
+  readonly age: 'old' | 'new';
+  /** The folder with its `package.json` and `dist`. */
+  readonly folder: string;
+  /** False for a build from before `openCluster`, workers and defined machines. */
+  readonly hasCluster: boolean;
+  /** The newest version of `KvMachine` that it knows. */
+  readonly kvVersion: number;
+}
+
+/** Imports an entry point of a build, such as `kv`, or `.` for the main one. */
+export function importFrom<T>(folder: string, entry: string): Promise<T> {
+  return import(pathToFileURL(join(folder, 'dist', entry, 'index.js')).href);
+}
+
+export async function describeBuild(age: Build['age'], given: string): Promise<Build> {
+  const folder = resolve(given);
+  const has = (entry: string) => existsSync(join(folder, 'dist', entry, 'index.js'));
+  const missing = ['kv', 'file', 'tcp', 'sync', 'carriers'].filter((entry) => !has(entry));
+  if (missing.length > 0) {
+    throw new UsageError(`${folder} is not built, or too old: dist lacks ${missing.join(', ')}`);
+  }
+  const { KvMachine } = await importFrom<typeof import('coxswain/kv')>(folder, 'kv');
+  const kvVersion = (await KvMachine.create()).version;
+  return { age, folder, hasCluster: has('cluster'), kvVersion };
+}
+
+/** It uses this checkout's packages if they include the commit's dependencies. */
+export function buildCommit(commit: string, folder: string): void {
+  const run = (cwd: string, program: string, ...args: string[]) =>
+    execFileSync(program, args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
+  try {
+    run(REPOSITORY, 'git', 'rev-parse', '--verify', '--quiet', `${commit}^{commit}`);
+  } catch {
+    throw new UsageError(`${commit} is not a commit of this clone; a shallow one needs git fetch`);
+  }
+  mkdirSync(folder);
+  run(REPOSITORY, 'git', 'archive', '--output', `${folder}.tar`, commit);
+  run(folder, 'tar', '-xf', `${folder}.tar`);
+  const [own, earlier] = [REPOSITORY, folder].map(
+    (root) => JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).dependencies ?? {},
+  );
+  if (Object.keys(earlier).every((name) => earlier[name] === own[name])) {
+    symlinkSync(join(REPOSITORY, 'node_modules'), join(folder, 'node_modules'));
+  } else run(folder, 'npm', 'ci', '--ignore-scripts');
+  execFileSync('npm', ['run', '-s', 'build'], { cwd: folder, stdio: 'inherit' });
+}

@@ -1,0 +1,84 @@
+// What the processes of an upgrade write down, and what the judge reads. It uses nothing from src.
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** The namespace that both sites replicate. */
+export const SHARED = 'shop';
+/** The namespace that stays in its site. */
+export const LOCAL = 'local';
+/** The key in `LOCAL` that each transaction increments. */
+export const COUNTER = 'counter';
+
+export type Site = 'eu' | 'us';
+
+export type CallKind =
+  | 'set'
+  /** One of many sets that are made in one tick. */
+  | 'burst'
+  | 'long-ttl'
+  | 'short-ttl'
+  | 'transaction'
+  /** A command from version 1 of the defined machine. */
+  | 'append'
+  /** A command from version 2 of the defined machine. */
+  | 'append-v2'
+  | 'delete-prefix'
+  /** The write that a run of a job returns. Its key is `job/NAME/DUE/ID`. */
+  | 'job-run'
+  /** A wait until another run of a job is recorded. */
+  | 'job-wait';
+
+/** It is written before the call is made. */
+export interface Call {
+  readonly type: 'call';
+  readonly id: string;
+  readonly process: string;
+  readonly site: Site;
+  readonly kind: CallKind;
+  /** The key that it writes, as `NAMESPACE/KEY`, or the prefix that it deletes. */
+  readonly key?: string | undefined;
+  /** The stage whose check has made this call. The background load has none. */
+  readonly stage?: string | undefined;
+}
+
+/** A call without an ending has an unknown outcome. */
+export interface Ending {
+  readonly type: 'ending';
+  readonly id: string;
+  readonly outcome: 'confirmed' | 'not-applied' | 'unknown';
+  readonly error?: string | undefined;
+  readonly code?: string | undefined;
+  /** The log index of a confirmed set. */
+  readonly index?: number | undefined;
+}
+
+/** A time at which all members run, and none is being replaced. */
+export interface Stage {
+  readonly type: 'stage';
+  readonly name: string;
+  /** The version of `KvMachine`, and of the defined machine, that each site must have in force. */
+  readonly versions: Readonly<Record<Site, { readonly keys: number; readonly ledger: number }>>;
+}
+
+export type JournalLine = Call | Ending | Stage;
+
+/** What one member has at the end. */
+export interface MemberState {
+  readonly member: string;
+  readonly site: Site;
+  /** By `NAMESPACE/KEY`. A key's version counts its writes. */
+  readonly keys: Readonly<Record<string, { readonly value: unknown; readonly version: number }>>;
+  /** The ids that the defined machine has appended. */
+  readonly ledger: readonly string[];
+}
+
+export function appendToJournal(folder: string, process: string, line: JournalLine): void {
+  appendFileSync(join(folder, `${process}.journal`), `${JSON.stringify(line)}\n`);
+}
+
+export function readJournals(folder: string): readonly JournalLine[] {
+  return readdirSync(folder)
+    .filter((name) => name.endsWith('.journal'))
+    .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n').slice(0, -1))
+    .map((line) => JSON.parse(line));
+}

@@ -1,0 +1,159 @@
+// Compares the journals of an upgrade with what the members have at its end. It uses nothing from
+// src, so the versions below are repeated from docs/reference/formats.md.
+import { isDeepStrictEqual } from 'node:util';
+import {
+  type Call,
+  COUNTER,
+  type Ending,
+  type JournalLine,
+  LOCAL,
+  type MemberState,
+  SHARED,
+  type Stage,
+} from './journal.ts';
+
+const TTL_SINCE = 7;
+const DELETE_PREFIX_SINCE = 10;
+const BATCH_SINCE = 10;
+
+export type EndedCall = Omit<Call, 'type'> & Omit<Ending, 'type'>;
+
+export function endedCalls(journal: readonly JournalLine[]): readonly EndedCall[] {
+  const endings = new Map(journal.flatMap((one) => (one.type === 'ending' ? [[one.id, one]] : [])));
+  return journal.flatMap((line) =>
+    line.type === 'call' ? [{ ...line, outcome: 'unknown' as const, ...endings.get(line.id) }] : [],
+  );
+}
+
+/** Returns a sentence for each broken promise about the data. */
+export function judgeStates(
+  journal: readonly JournalLine[],
+  states: readonly MemberState[],
+): readonly string[] {
+  const calls = endedCalls(journal);
+  const ofMembers = states.flatMap((state) => {
+    const own = calls.filter(({ key, site }) => site === state.site || isShared(key));
+    const findings = [judgeKeys, judgeLedger, judgeCounter, judgeJobs].flatMap((judge) => [
+      ...judge(own, state),
+    ]);
+    return findings.map((finding) => `${state.member}: ${finding}`);
+  });
+  return [...ofMembers, ...judgeEquality(states)];
+}
+
+/** Returns a sentence for each call that a stage has wrongly served or refused. */
+export function judgeStages(journal: readonly JournalLine[]): readonly string[] {
+  const calls = endedCalls(journal);
+  return journal.flatMap((stage) => {
+    if (stage.type !== 'stage') return [];
+    const own = calls.filter((call) => call.stage === stage.name);
+    if (own.length === 0) return [`${stage.name}: no call was made`];
+    const groups = groupBy(own, ({ kind, process }) => `${kind} of ${process}`);
+    return [...groups].flatMap(([name, group]) => {
+      const finding = judgeGroup(stage, group);
+      return finding === undefined ? [] : [`${stage.name}: ${name} ${finding}`];
+    });
+  });
+}
+
+/** The calls of one kind that one process has made in a stage. */
+function judgeGroup({ versions }: Stage, calls: readonly EndedCall[]): string | undefined {
+  const { code, error, kind, outcome, site } = calls.at(-1) as EndedCall;
+  const { keys, ledger } = versions[site];
+  const confirmed = calls.filter((call) => call.outcome === 'confirmed');
+  const isTooNew =
+    (kind.endsWith('-ttl') && keys < TTL_SINCE) ||
+    (kind === 'delete-prefix' && keys < DELETE_PREFIX_SINCE) ||
+    (kind === 'append' && ledger < 1) ||
+    (kind === 'append-v2' && ledger < 2);
+  if (isTooNew) {
+    if (confirmed.length > 0) return 'was confirmed before its version was in force';
+    const isClean = code === 'ERR_VERSION_UNSUPPORTED' && outcome === 'not-applied';
+    return isClean ? undefined : `was not refused cleanly: ${code}, ${outcome}, ${error}`;
+  }
+  if (confirmed.length === 0) return `failed: ${code}, ${error}`;
+  if (kind !== 'burst') return undefined;
+  const isBatched = new Set(confirmed.map(({ index }) => index)).size < confirmed.length;
+  if (isBatched === keys >= BATCH_SINCE) return undefined;
+  return `${isBatched ? 'shared a log entry' : 'shared no log entry'} under version ${keys}`;
+}
+
+function* judgeKeys(calls: readonly EndedCall[], { keys }: MemberState): Generator<string> {
+  const deletions = calls.filter(({ kind }) => kind === 'delete-prefix');
+  const unexplained = new Set(Object.keys(keys));
+  unexplained.delete(`${LOCAL}/${COUNTER}`);
+  for (const { id, key, kind, outcome } of calls) {
+    if (key === undefined || kind === 'delete-prefix') continue;
+    unexplained.delete(key);
+    const stored = keys[key];
+    const deletion = deletions.find((one) => key.startsWith(one.key as string))?.outcome;
+    if (stored === undefined) {
+      const mayBeGone = kind === 'short-ttl' || (deletion ?? 'not-applied') !== 'not-applied';
+      if (outcome === 'confirmed' && !mayBeGone) yield `${key} was confirmed, and is missing`;
+    } else if (outcome === 'not-applied') yield `${key} was refused, and exists`;
+    else if (kind === 'short-ttl') yield `${key} has not expired`;
+    else if (deletion === 'confirmed') yield `${key} was deleted, and exists`;
+    else if (stored.version !== 1) yield `${key} was written ${stored.version} times`;
+    else if (kind !== 'transaction' && stored.value !== id) yield `${key} has a wrong value`;
+  }
+  for (const key of unexplained) yield `${key} exists, and is in no journal`;
+}
+
+function* judgeLedger(calls: readonly EndedCall[], { ledger }: MemberState): Generator<string> {
+  const unexplained = groupBy(ledger, (id) => id);
+  for (const { id, kind, outcome } of calls) {
+    if (kind !== 'append' && kind !== 'append-v2') continue;
+    const count = unexplained.get(id)?.length ?? 0;
+    unexplained.delete(id);
+    const [least, most] = [outcome === 'confirmed' ? 1 : 0, outcome === 'not-applied' ? 0 : 1];
+    if (count < least || count > most) yield `the ledger has ${id} (${outcome}) ${count} times`;
+  }
+  for (const id of unexplained.keys()) yield `the ledger has ${id}, which is in no journal`;
+}
+
+/** Each transaction stores the count that it has reached, so the counts are 1, 2, 3 and so on. */
+function* judgeCounter(calls: readonly EndedCall[], { keys }: MemberState): Generator<string> {
+  const counts = calls
+    .flatMap(({ key = '', kind }) => (kind === 'transaction' ? (keys[key] ?? []) : []))
+    .map(({ value }) => Number(value))
+    .sort((a, b) => a - b);
+  const counter = keys[`${LOCAL}/${COUNTER}`]?.value ?? 0;
+  if (counter !== counts.length) yield `${counts.length} transactions have counted to ${counter}`;
+  const wrong = counts.findIndex((count, at) => count !== at + 1);
+  if (wrong >= 0) yield `transaction ${wrong + 1} has stored the count ${counts[wrong]}`;
+}
+
+function* judgeJobs(calls: readonly EndedCall[], { keys }: MemberState): Generator<string> {
+  const runs = calls.flatMap(({ key = '', kind }) => (kind === 'job-run' && keys[key] ? key : []));
+  for (const [run, all] of groupBy(runs, (key) => key.slice(0, key.lastIndexOf('/')))) {
+    if (all.length > 1) yield `${run} was recorded ${all.length} times`;
+  }
+}
+
+function* judgeEquality(states: readonly MemberState[]): Generator<string> {
+  const sharedOf = ({ keys }: MemberState) =>
+    Object.fromEntries(Object.entries(keys).filter(([key]) => isShared(key)));
+  for (const state of states) {
+    const first = states.find(({ site }) => site === state.site) as MemberState;
+    const other = first === state ? (states[0] as MemberState) : first;
+    const isEqual =
+      first === state
+        ? isDeepStrictEqual(sharedOf(state), sharedOf(other))
+        : isDeepStrictEqual([state.keys, state.ledger], [other.keys, other.ledger]);
+    if (!isEqual) yield `${state.member} differs from ${other.member}`;
+  }
+}
+
+function isShared(key: string | undefined): boolean {
+  return key?.startsWith(`${SHARED}/`) === true;
+}
+
+function groupBy<T>(items: readonly T[], nameOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const group = groups.get(nameOf(item)) ?? [];
+    group.push(item);
+    groups.set(nameOf(item), group);
+  }
+  return groups;
+}

@@ -1,0 +1,155 @@
+// The calls of one process. Each is in its journal before it is made, and writes a key of its own.
+import { setTimeout } from 'node:timers/promises';
+import type { CoxswainError } from 'coxswain';
+import { appendToJournal, type CallKind, COUNTER, LOCAL, SHARED } from './journal.ts';
+import type { ProcessSettings } from './messages.ts';
+import type { Service } from './open-service.ts';
+
+const PAUSE_MS = 150;
+const BURST = 24;
+const JOB_PERIOD_MS = 1000;
+/** A job whose process has lost its lock waits about 10 s for that lock to expire. */
+const JOB_WAIT_MS = 15_000;
+const ATTEMPTS = 3;
+
+/** Resolves with false if it has failed for a reason that may pass, such as an election. */
+type Step = (stage: string | undefined) => Promise<boolean>;
+
+export class Load {
+  readonly #settings: ProcessSettings;
+  readonly #service: Service;
+  readonly #steps: readonly Step[];
+  #lastId = 0;
+  #isStopped = false;
+  #running: Promise<void> | undefined;
+
+  constructor(settings: ProcessSettings, service: Service) {
+    this.#settings = settings;
+    this.#service = service;
+    const { ledger } = service;
+    const steps: Step[] = [(stage) => this.#set('set', stage, SHARED)];
+    if (ledger) steps.push((stage) => this.#call('append', stage, (id) => ledger.append(id)));
+    this.#steps = settings.build.age === 'old' ? steps : [...steps, ...this.#newSteps()];
+  }
+
+  /** Workers also run a job of their own, and one that old and new workers share. */
+  start(): void {
+    const { member, name } = this.#settings;
+    if (member === undefined) for (const job of ['all', name]) this.#schedule(job);
+    this.#running = (async () => {
+      for (let turn = 0; !this.#isStopped; turn++) {
+        await this.#steps[turn % this.#steps.length]?.(undefined);
+        await setTimeout(PAUSE_MS);
+      }
+    })();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#running;
+  }
+
+  /** Makes every kind of call, for the judge of this stage. */
+  async check(stage: string): Promise<void> {
+    const jobs: Step[] = this.#settings.member ? [] : [() => this.#waitForJob(stage)];
+    for (const step of [...this.#steps, ...jobs]) {
+      for (let attempt = 1; attempt <= ATTEMPTS; attempt++) if (await step(stage)) break;
+    }
+  }
+
+  #newSteps(): readonly Step[] {
+    const { cluster, ledger } = this.#service as Required<Service>;
+    const count = (id: string) =>
+      cluster.transaction(async (tx) => {
+        const next = ((await tx.get<number>(LOCAL, COUNTER)) ?? 0) + 1;
+        tx.set(LOCAL, COUNTER, next);
+        tx.set(LOCAL, id, next);
+      });
+    return [
+      (stage) => all(BURST, () => this.#set('burst', stage, SHARED)),
+      (stage) => this.#call('transaction', stage, count, (id) => `${LOCAL}/${id}`),
+      (stage) => this.#set('long-ttl', stage, LOCAL, '', 3_600_000),
+      (stage) => this.#set('short-ttl', stage, LOCAL, '', 1000),
+      (stage) => this.#call('append-v2', stage, (id) => ledger.appendV2(id)),
+      (stage) => this.#deletePrefix(stage),
+    ];
+  }
+
+  #set(kind: CallKind, stage: string | undefined, namespace: string, prefix = '', ttlMs?: number) {
+    const keys = this.#service.keys(namespace);
+    const set = (id: string) =>
+      ttlMs === undefined ? keys.set(prefix + id, id) : keys.set(prefix + id, id, { ttlMs });
+    return this.#call(kind, stage, set, (id) => `${namespace}/${prefix}${id}`);
+  }
+
+  async #deletePrefix(stage: string | undefined): Promise<boolean> {
+    const prefix = `deleted/${this.#nextId()}/`;
+    if (!(await all(3, () => this.#set('set', stage, SHARED, prefix)))) return false;
+    const remove = () => this.#service.keys(SHARED).deletePrefix(prefix);
+    return this.#call('delete-prefix', stage, remove, () => `${SHARED}/${prefix}`);
+  }
+
+  #schedule(job: string): void {
+    this.#service.cluster?.every(job, JOB_PERIOD_MS, (dueAt) => {
+      const keyOf = (id: string) => `job/${job}/${dueAt.getTime()}/${id}`;
+      const id = this.#begin('job-run', undefined, (own) => `${LOCAL}/${keyOf(own)}`);
+      const content = Buffer.from(JSON.stringify(id));
+      return [{ namespace: LOCAL, key: keyOf(id), content, contentType: 'application/json' }];
+    });
+  }
+
+  #waitForJob(stage: string): Promise<boolean> {
+    const prefix = `job/${this.#settings.name}/`;
+    return this.#call('job-wait', stage, async () => {
+      const sinceMs = Date.now();
+      while (Date.now() < sinceMs + JOB_WAIT_MS) {
+        await setTimeout(JOB_PERIOD_MS / 2);
+        for await (const { key } of this.#service.keys(LOCAL).list(prefix)) {
+          if (Number.parseInt(key.slice(prefix.length), 10) >= sinceMs) return;
+        }
+      }
+      throw new Error(`no run was recorded in ${JOB_WAIT_MS} ms`);
+    });
+  }
+
+  async #call(
+    kind: CallKind,
+    stage: string | undefined,
+    make: (id: string) => Promise<unknown>,
+    keyOf?: (id: string) => string,
+  ): Promise<boolean> {
+    const { journals, name } = this.#settings;
+    const id = this.#begin(kind, stage, keyOf);
+    const ending = await make(id).then(
+      (result) => {
+        const index = (result as { index?: number } | undefined)?.index;
+        return { outcome: 'confirmed', index, code: undefined } as const;
+      },
+      ({ code, message, outcome }: CoxswainError) =>
+        ({
+          outcome: outcome === 'not-applied' ? outcome : 'unknown',
+          code,
+          error: message,
+        }) as const,
+    );
+    appendToJournal(journals, name, { type: 'ending', id, ...ending });
+    return ending.outcome === 'confirmed' || ending.code === 'ERR_VERSION_UNSUPPORTED';
+  }
+
+  #begin(kind: CallKind, stage: string | undefined, keyOf?: (id: string) => string): string {
+    const { journals, name, site } = this.#settings;
+    const id = this.#nextId();
+    const key = keyOf?.(id);
+    appendToJournal(journals, name, { type: 'call', id, process: name, site, kind, key, stage });
+    return id;
+  }
+
+  #nextId(): string {
+    return `${this.#settings.name}.${++this.#lastId}`;
+  }
+}
+
+/** Makes all calls in one tick. */
+async function all(count: number, call: () => Promise<boolean>): Promise<boolean> {
+  return (await Promise.all(Array.from({ length: count }, call))).every(Boolean);
+}

@@ -1,0 +1,77 @@
+// npm run upgrade: takes real processes from an earlier build to this one, under load.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { findAddresses } from '../../bench/processes/addresses.ts';
+import { buildMember } from '../chaos/build-member.ts';
+import { runCommand, UsageError } from '../sim/command.ts';
+import { type Build, buildCommit, describeBuild, REPOSITORY } from './builds.ts';
+import { Deployment, MEMBERS } from './deployment.ts';
+import { type JournalLine, readJournals } from './journal.ts';
+import { endedCalls, judgeStages } from './judge.ts';
+import { RollingUpgrade } from './rolling-upgrade.ts';
+
+const USAGE = `npm run upgrade -- COMMIT | --built FOLDER [--keep]
+
+Takes two sites and their workers from an earlier build to this one, with a step back on the way.
+
+  COMMIT          the earlier commit, which is built in a temporary folder
+  --built FOLDER  a checkout that is built already, in place of COMMIT; it is only read
+  --keep          keeps the journals, logs and data of a run without findings too`;
+
+const SHOWN_FINDINGS = 30;
+const WITHOUT_CLUSTER = `The old build has no openCluster, so it runs plain RaftNodes. Left out:
+  - old workers and their jobs, because it has neither
+  - the defined machine on old members, because it has no defineMachine; the upgrade adds it
+  - the checks of the new worker while all members are old, because those serve no workers`;
+
+async function upgrade(folder: string, old: Build, current: Build): Promise<readonly string[]> {
+  const program = await buildMember(folder, '../upgrade/service-worker.ts');
+  const deployment = new Deployment(program, folder, await findAddresses(2 * MEMBERS.length));
+  const findings = await new RollingUpgrade(deployment, folder, old, current)
+    .run()
+    .catch((error: Error) => [`the upgrade has stopped: ${error.message}`]);
+  await deployment.kill();
+  const journal = readJournals(folder);
+  printFigures(journal);
+  return [...judgeStages(journal), ...findings];
+}
+
+function printFigures(journal: readonly JournalLine[]): void {
+  const rows: Record<string, Record<string, number>> = {};
+  for (const { kind, outcome } of endedCalls(journal)) {
+    const row = rows[kind] ?? { confirmed: 0, 'not-applied': 0, unknown: 0 };
+    rows[kind] = { ...row, [outcome]: (row[outcome] ?? 0) + 1 };
+  }
+  const { 'job-run': runs, 'job-wait': _, ...calls } = rows;
+  console.table(calls);
+  console.log(`Jobs were run ${runs?.['unknown'] ?? 0} times.`);
+}
+
+await runCommand(USAGE, async () => {
+  const { positionals, values } = parseArgs({
+    allowPositionals: true,
+    options: { built: { type: 'string' }, keep: { type: 'boolean' } },
+  });
+  if (positionals.length !== (values.built === undefined ? 1 : 0)) {
+    throw new UsageError('give either one commit or --built');
+  }
+  const current = await describeBuild('new', REPOSITORY);
+  const folder = mkdtempSync(join(tmpdir(), 'coxswain-upgrade-'));
+  let findings: readonly string[] = [];
+  try {
+    const built = values.built ?? join(folder, 'old');
+    if (positionals[0] !== undefined) buildCommit(positionals[0], built);
+    const old = await describeBuild('old', built);
+    console.log(`From version ${old.kvVersion} of KvMachine to version ${current.kvVersion}.`);
+    if (!old.hasCluster) console.log(WITHOUT_CLUSTER);
+    findings = await upgrade(folder, old, current);
+  } finally {
+    if (findings.length > 0 || values.keep) console.log(`Journals, logs and data: ${folder}`);
+    else rmSync(folder, { recursive: true, force: true });
+  }
+  for (const finding of findings.slice(0, SHOWN_FINDINGS)) console.log(finding);
+  console.log(`Findings: ${findings.length}`);
+  return findings.length === 0 ? 0 : 1;
+});

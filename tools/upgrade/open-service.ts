@@ -1,0 +1,147 @@
+// The service that is upgraded, on the library of one build. Its new release also brings version 2
+// of its defined machine. Without `openCluster`, a member is put together from the older parts.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { RaftNode } from 'coxswain';
+import type { Cluster } from 'coxswain/cluster';
+import type { KvAnswer, KvClient, KvCommand, KvQuery, KvResult } from 'coxswain/kv';
+import { importFrom } from './builds.ts';
+import { SHARED } from './journal.ts';
+import type { MemberSettings, ProcessSettings } from './messages.ts';
+
+type Library = typeof import('coxswain');
+
+interface Ledger {
+  append(id: string): Promise<unknown>;
+  appendV2(id: string): Promise<unknown>;
+  ids(input: undefined, options: { consistency: 'local' }): Promise<readonly string[]>;
+}
+
+export interface Service {
+  /** Both are undefined in a build without `openCluster`. */
+  readonly cluster?: Pick<Cluster, 'every' | 'transaction'>;
+  readonly ledger?: Ledger;
+  keys(namespace: string): KvClient<unknown>;
+  node(): RaftNode<KvCommand, KvResult, KvQuery, KvAnswer> | undefined;
+  isReady(): Promise<boolean>;
+  close(drain: () => Promise<unknown>): Promise<void>;
+}
+
+/** A short log, so that a member that was down needs a snapshot from the other build. */
+const SNAPSHOT = { keepEntries: 1 };
+const log = (fields: object, text: string) =>
+  console.error(new Date().toISOString(), text, JSON.stringify(fields));
+const logger = { debug() {}, info: log, warn: log, error: log };
+
+export async function openService(
+  settings: ProcessSettings,
+  fail: (error: unknown) => void,
+): Promise<Service> {
+  const { build, member, site, urls } = settings;
+  if (!build.hasCluster) return openPlainMember(settings, member as MemberSettings, fail);
+  const library = await importFrom<Library>(build.folder, '.');
+  const { openCluster } = await importFrom<typeof import('coxswain/cluster')>(
+    build.folder,
+    'cluster',
+  );
+  const machines = { ledger: build.age === 'old' ? ledgerV1(library) : ledgerV2(library) };
+  const role = member && {
+    name: site,
+    site,
+    id: member.id,
+    data: member.data,
+    members: member.members,
+    http: member.http,
+    secret: member.secret,
+    peers: [member.peer],
+    peerSecret: member.secret,
+    replicate: SHARED,
+    ...(build.age === 'new' && { node: { snapshot: { ...SNAPSHOT, keepBytes: 0 } } }),
+  };
+  const cluster = await openCluster({ ...(role ?? { urls }), machines, logger });
+  cluster.closed.catch(fail);
+  return {
+    cluster,
+    ledger: cluster.machines.ledger as unknown as Ledger,
+    keys: (namespace) => cluster.keys(namespace),
+    node: () => cluster.node,
+    isReady: async () => (await fetch(`http://${member?.http}/ready`, { method: 'HEAD' })).ok,
+    close: (drain) => cluster.close(drain),
+  };
+}
+
+interface LedgerState {
+  readonly ids: string[];
+  /** From version 2 on. */
+  counts?: Map<string, number>;
+}
+
+const state = (): LedgerState => ({ ids: [] });
+const append = ({ ids }: LedgerState, id: string) => ids.push(id);
+const queries = { ids: ({ ids }: LedgerState) => ids };
+
+function ledgerV1({ defineMachine }: Library) {
+  return defineMachine({ state, commands: { append }, queries });
+}
+
+function ledgerV2({ defineMachine }: Library) {
+  const run = ({ counts, ids }: LedgerState, id: string) => {
+    if (counts === undefined) throw new Error('the state was not migrated');
+    counts.set(id, ids.push(id));
+  };
+  const migrate = (ledger: LedgerState) => {
+    ledger.counts = new Map();
+  };
+  const commands = { append, appendV2: { since: 2, run } };
+  return defineMachine({ state, version: 2, migrate, commands, queries });
+}
+
+async function openPlainMember(
+  { build: { folder }, site }: ProcessSettings,
+  { data, http, id, members, peer, secret }: MemberSettings,
+  fail: (error: unknown) => void,
+): Promise<Service> {
+  const { RaftNode } = await importFrom<Library>(folder, '.');
+  const { KvClient, KvMachine } = await importFrom<typeof import('coxswain/kv')>(folder, 'kv');
+  const { FileStorage } = await importFrom<typeof import('coxswain/file')>(folder, 'file');
+  const { TcpTransport } = await importFrom<typeof import('coxswain/tcp')>(folder, 'tcp');
+  const { HttpCarrier } = await importFrom<typeof import('coxswain/carriers')>(folder, 'carriers');
+  const sync = await importFrom<typeof import('coxswain/sync')>(folder, 'sync');
+  const machine = await KvMachine.create({ site: `${site}@1` });
+  const address = members.find((member) => member.id === id)?.address ?? '';
+  const node = await RaftNode.open({
+    cluster: site,
+    id,
+    address,
+    bootstrap: members,
+    logger,
+    snapshot: SNAPSHOT,
+    stateMachine: machine,
+    storage: await FileStorage.open(data),
+    transport: new TcpTransport({ secret }),
+  });
+  node.on('fault', fail);
+  const parts = { proposer: node, machine };
+  const receivers = [new sync.VersionReceiver({ ...parts, namespace: SHARED })];
+  const carrier = new HttpCarrier({ secrets: { [peer.site]: secret } });
+  const engine = new sync.SyncEngine({ ...parts, receivers, carrier, peers: [peer], logger });
+  const { hostname, port } = new URL(`http://${http}`);
+  const server = createServer(carrier.handler).listen(Number(port), hostname);
+  await once(server, 'listening');
+  await engine.start();
+  const keys = (namespace: string) => new KvClient<unknown>({ ...parts, namespace });
+  return {
+    keys,
+    node: () => node,
+    isReady: () =>
+      keys(SHARED)
+        .get('any')
+        .then(() => true),
+    async close(drain) {
+      await drain();
+      server.close();
+      await engine.close();
+      await node.close({ transfer: true });
+    },
+  };
+}

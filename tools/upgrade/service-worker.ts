@@ -1,0 +1,65 @@
+// One process of an upgrade: a member or a worker, from either build. It answers its parent, and
+// closes at SIGTERM.
+import { LOCAL, type MemberState, SHARED } from './journal.ts';
+import { Load } from './load.ts';
+import type { MemberStatus, ProcessSettings, Reply, Request } from './messages.ts';
+import { openService } from './open-service.ts';
+
+const settings: ProcessSettings = JSON.parse(process.argv[2] as string);
+const tell = (reply: Reply, then = () => {}) => process.send?.(reply, undefined, {}, then);
+
+function fail(error: unknown): void {
+  console.error(error);
+  tell({ type: 'fault', code: (error as { code?: string }).code }, () => process.exit(1));
+}
+
+process.once('disconnect', () => process.exit());
+process.on('uncaughtException', fail);
+const service = await openService(settings, fail);
+const load = new Load(settings, service);
+
+async function readStatus(): Promise<MemberStatus> {
+  const isReady = await service.isReady();
+  const { leader, machineVersion = 0 } = service.node()?.status() ?? {};
+  return { leader, machineVersion, isReady };
+}
+
+async function readState(): Promise<MemberState> {
+  const local = { consistency: 'local' } as const;
+  const keys: Record<string, MemberState['keys'][string]> = {};
+  for (const namespace of [SHARED, LOCAL]) {
+    for await (const { content, key, version } of service.keys(namespace).list('', local)) {
+      keys[`${namespace}/${key}`] = { value: content, version };
+    }
+  }
+  const ledger = (await service.ledger?.ids(undefined, local)) ?? [];
+  return { member: settings.name, site: settings.site, keys, ledger };
+}
+
+async function answer(request: Request): Promise<unknown> {
+  switch (request.type) {
+    case 'start-load':
+      return load.start();
+    case 'stop-load':
+      return load.stop();
+    case 'check':
+      return load.check(request.stage);
+    case 'status':
+      return readStatus();
+    case 'state':
+      return readState();
+    case 'snapshot':
+      return service.node()?.takeSnapshot();
+    case 'transfer':
+      return service.node()?.transferLeadership(request.to);
+  }
+}
+
+process.on('message', ({ id, ...request }: Request & { id: number }) => {
+  answer(request).then(
+    (value) => tell({ type: 'reply', id, value }),
+    (error: unknown) => tell({ type: 'reply', id, error: String(error) }),
+  );
+});
+process.once('SIGTERM', () => service.close(() => load.stop()).then(() => process.exit(), fail));
+tell({ type: 'open' });
