@@ -4,11 +4,14 @@
 //
 // The content type is 0 for JSON, and the last two may be missing. A list has no field names to
 // store, decode and check. The content always fits into a row, which copies it, so it may be a view
-// of the log.
+// of the log. So may the writes of a batch, whose short form from version 10 on is:
+//
+//   [writes, namespace, content type, author]
 import type { Shorten } from '../../host/index.ts';
 import { isValidWrite, SYNC_NAMESPACE } from './check-command.ts';
 import type { Write, WriteCommand } from './commands.ts';
 import { KV_SINCE } from './machine-versions.ts';
+import type { WriteBatch } from './write-batch.ts';
 
 /** Results must be equal on every member, so neither this limit nor this message may change. */
 const MAX_CONTENT_BYTES = 4096;
@@ -20,9 +23,26 @@ const JSON_TYPE = 'application/json';
 export function shortCommandsOf(machine: { readonly versionInForce: number }): Shorten {
   const has = (since: number) =>
     machine.versionInForce >= since && !Object.hasOwn(machine, 'apply');
-  const shorten = (command: unknown) =>
-    has(KV_SINCE.shortWrites) ? shortenWrite(command) : undefined;
+  const shorten = (command: unknown) => {
+    if ((command as WriteBatch | undefined)?.type === 'batch')
+      return shortenBatch(command as WriteBatch);
+    return has(KV_SINCE.shortWrites) ? shortenWrite(command) : undefined;
+  };
   return Object.assign(shorten, { takesBatches: () => has(KV_SINCE.batch) });
+}
+
+/** Before machine version 10, that list is refused as the command is. */
+function shortenBatch(batch: WriteBatch): readonly unknown[] | undefined {
+  const { by, contentType, namespace, type: _, writes, ...others } = batch;
+  const isShort = writes instanceof Uint8Array && Object.keys(others).length === 0;
+  return isShort ? [writes, namespace, contentType, by] : undefined;
+}
+
+/** Returns undefined unless the list is the short form of a batch. */
+export function expandBatch(list: readonly unknown[]): WriteBatch | undefined {
+  if (!(list[0] instanceof Uint8Array) || list.length !== 4) return undefined;
+  const [writes, namespace, contentType, by] = list;
+  return { type: 'batch', writes, namespace, contentType, by } as WriteBatch;
 }
 
 /** Undefined for any command but a valid write of one short content, without options. */

@@ -4,7 +4,7 @@ import { findFault, findLooseFault } from '../commands/check-command.ts';
 import type { CheckedWrites } from '../commands/checked-writes.ts';
 import type { KvCommand, KvRefusal } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
-import { expandWrite, INVALID_SHORT_WRITE } from '../commands/short-write.ts';
+import { expandBatch, expandWrite, INVALID_SHORT_WRITE } from '../commands/short-write.ts';
 import { expandCommand } from '../commands/version-blocks.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
@@ -21,7 +21,8 @@ export function openCommand(
   machineVersion: number,
 ): OpenedCommand | KvRefusal {
   if (Array.isArray(given) && machineVersion >= KV_SINCE.shortWrites) {
-    const command = expandWrite(given);
+    const batch = machineVersion < KV_SINCE.batch ? undefined : expandBatch(given);
+    const command = batch ?? expandWrite(given);
     if (command === undefined) return { reason: 'invalid', message: INVALID_SHORT_WRITE };
     return { command, own: 0, names: [], received: [], parts: undefined };
   }

@@ -30,7 +30,7 @@ import type { OutcomeLog } from './outcome-log.ts';
 import { Refusal } from './refusal.ts';
 
 export interface SessionApplierParts<C, R> {
-  readonly machine: Pick<StateMachine<C, R>, 'apply'>;
+  readonly machine: Pick<StateMachine<C, R>, 'apply'> & { readonly shorten?: unknown };
   readonly command: Pick<Codec<C>, 'decode'>;
   readonly result: Pick<Codec<R>, 'encode'>;
   readonly outcomes?: Pick<OutcomeLog, 'add'> | undefined;
@@ -75,7 +75,10 @@ export class SessionApplier<C, R> {
     const { machine, command: codec } = this.#parts;
     const { command } = judged;
     const context = new EntryContext(entry, log, command.session);
-    const result = machine.apply(decodeSessionBody(codec, entry), context);
+    const result = machine.apply(
+      decodeSessionBody(codec, entry, machine.shorten !== undefined),
+      context,
+    );
     if (!isPending(result)) return this.keep(entry, command, result);
     return result.then((value) => this.keep(entry, command, value));
   }

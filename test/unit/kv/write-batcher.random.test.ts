@@ -165,3 +165,20 @@ test('a host that observes commands never sees a batch', async () => {
   expect(await entriesOf(new KvClient({ proposer, namespace: 'n' }))).toBe(20);
   expect(types.has('batch')).toBe(false);
 });
+
+test('the short form of a batch is refused before machine version 10', async () => {
+  const kv = await TestMachine.create();
+  const list = [Uint8Array.of(0, 1, 0, 1, 0, 0x6b, 0x31), 'n', 'text/plain', 'anna'];
+  kv.machineVersion = 9;
+  expect(kv.apply(list)).toMatchObject({ reason: 'invalid' });
+  kv.machineVersion = 10;
+  kv.apply(list);
+  // The bytes are a view of the log, which is reused.
+  list[0].fill(0);
+  const [version] = kv.machine.query({ type: 'get', namespace: 'n', key: 'k' }).versions;
+  expect(version).toMatchObject({
+    content: Uint8Array.of(0x31),
+    contentType: 'text/plain',
+    createdBy: 'anna',
+  });
+});
