@@ -24,6 +24,7 @@ const MAX_ENTRIES_A_WRITE = 1.1;
 export const overload: Bench = {
   name: 'overload',
   async run({ options, progress }: BenchContext): Promise<BenchReport> {
+    if (process.platform !== 'linux') return { tables: [tableOf([])], records: [] };
     const { stores } = await findStores(options.checkout);
     const root = mkdtempSync(join(tmpdir(), 'coxswain-overload-'));
     const rows: Row[] = [];
@@ -42,7 +43,7 @@ export const overload: Bench = {
   },
 };
 
-const SMOKE: OverloadPlan = { share: 0.5, inFlight: 16, hasReason: true, windowMs: 200 };
+const SMOKE: OverloadPlan = { share: 0.2, inFlight: 16, hasReason: true, windowMs: 200 };
 
 function plansFor(windowMs: number): readonly OverloadPlan[] {
   return [0.1, 0.04].flatMap((share) =>
@@ -91,6 +92,7 @@ function tableOf(rows: readonly Row[]): Table {
       `targets: no election, and at most ${MAX_ENTRIES_A_WRITE} entries for each confirmed write`,
       'wasted: commands that were logged twice or whose call failed, and one for each election',
       'quota and used: of one core, for each member. A call fails after 10 s',
+      ...(rows.length === 0 ? ['nothing was measured, because the throttle needs Linux'] : []),
     ],
   };
 }

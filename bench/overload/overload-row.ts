@@ -5,10 +5,10 @@ import { pathToFileURL } from 'node:url';
 import type { ClusterClient } from 'coxswain/client';
 import type { Store } from '../clients/stores.ts';
 import { asciiKeyName, keyValue, NAMESPACE } from '../keys/workload.ts';
+import { compileScript } from '../processes/compile-script.ts';
 import { foldersIn } from '../processes/contenders.ts';
 import { ProcessGroup } from '../processes/process-group.ts';
 import { percentile } from '../report/statistics.ts';
-import { throttle } from './throttle.ts';
 
 export interface OverloadPlan {
   /** The share of a core that each member gets. */
@@ -38,6 +38,7 @@ interface MemberStatus {
   readonly revision: number;
 }
 
+const THROTTLE = new URL('./throttle.ts', import.meta.url);
 const KEYS = 1000;
 const START_TIMEOUT_MS = 60_000;
 /** The time for members to finish what they have begun, once they run at full speed again. */
@@ -50,19 +51,24 @@ export async function measureOverload(
 ): Promise<OverloadResult> {
   const servers = await store.servers(foldersIn(root));
   const urls = servers.map(({ address }) => `http://${address}`);
+  const throttle = await compileScript(THROTTLE, root);
   const group = new ProcessGroup();
+  const throttling = new ProcessGroup();
   let writer: Writer | undefined;
   try {
     const pids = servers.map(({ args }) => group.startGuarded(store.program, args).pid);
     writer = await connectWriter(store.clientFolder, urls);
     const before = await statusOf(urls);
     const [startMs, startUs] = [performance.now(), group.cpuUs()];
-    const release = throttle(pids, plan.share);
-    const { failed, times } = await write(writer, plan).finally(release);
+    throttling.startGuarded(process.execPath, [throttle, ...[plan.share, ...pids].map(String)]);
+    const { failed, times } = await write(writer, plan);
     const seconds = (performance.now() - startMs) / 1000;
     const usedShare = (group.cpuUs() - startUs) / 1e6 / seconds / pids.length;
-    await sleep(SETTLE_MS);
     group.check();
+    throttling.check();
+    await throttling.end();
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+    await sleep(SETTLE_MS);
     const after = await statusOf(urls);
     const [confirmed, applied] = [times.length, after.revision - before.revision];
     if (applied < confirmed || applied > confirmed + failed) {
@@ -73,6 +79,7 @@ export async function measureOverload(
     const [elections, p99Ms] = [after.term - before.term, percentile(times, 0.99)];
     return { seconds, usedShare, confirmed, failed, p99Ms, elections, entries, wastedEntries };
   } finally {
+    await throttling.end();
     await writer?.client.close();
     await group.end();
   }

@@ -1,36 +1,41 @@
-// Gives processes a share of a core, much as the CPU quota of a container does: each runs for that
-// share of every period, and is stopped for the rest.
+// Gives processes a share of a core, much as the CPU quota of a container does. In every period,
+// each runs until it has used its quota, and is stopped for the rest. What it has used too much is
+// taken from the next period. The processes take turns, so they do not compete for cores.
+//
+// This is a process of its own, because a busy client would delay its signals:
+// throttle.ts SHARE PID …
+import { cpuUsOf } from '../processes/process-group.ts';
 
 const PERIOD_MS = 100;
 
-/**
- * Returns the function that ends the throttling. The periods of the processes are staggered, like
- * those of containers on different machines.
- */
-export function throttle(pids: readonly number[], share: number): () => void {
-  const timers = new Map<number, NodeJS.Timeout>();
-  const stop = (pid: number, forMs: number) => {
-    signal(pid, 'SIGSTOP');
-    timers.set(pid, setTimeout(run, forMs, pid));
-  };
-  const run = (pid: number) => {
-    signal(pid, 'SIGCONT');
-    timers.set(pid, setTimeout(stop, share * PERIOD_MS, pid, (1 - share) * PERIOD_MS));
-  };
-  for (const [at, pid] of pids.entries()) stop(pid, (at * PERIOD_MS) / pids.length);
-  return () => {
-    for (const [pid, timer] of timers) {
-      clearTimeout(timer);
-      signal(pid, 'SIGCONT');
-    }
-  };
+const [share = 1, ...pids] = process.argv.slice(2).map(Number);
+const quotaMs = share * PERIOD_MS;
+const members = pids.map((pid) => ({ pid, allowedMs: usedMsOf(pid) }));
+const never = new Int32Array(new SharedArrayBuffer(4));
+
+function sleep(ms: number): void {
+  Atomics.wait(never, 0, 0, Math.max(0, ms));
 }
 
-function signal(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(pid, name);
-  } catch (error) {
-    // `ProcessGroup.check` reports a process that has ended, with its log.
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+function usedMsOf(pid: number): number {
+  const usedMs = cpuUsOf(pid) / 1000;
+  if (Number.isNaN(usedMs)) throw new Error(`/proc has no processor time for the process ${pid}`);
+  return usedMs;
+}
+
+for (const { pid } of members) process.kill(pid, 'SIGSTOP');
+for (;;) {
+  for (const member of members) {
+    const endMs = performance.now() + PERIOD_MS / members.length;
+    const usedMs = usedMsOf(member.pid);
+    member.allowedMs = Math.min(member.allowedMs, usedMs) + quotaMs;
+    let leftMs = member.allowedMs - usedMs;
+    if (leftMs > 0) process.kill(member.pid, 'SIGCONT');
+    while (leftMs > 0 && performance.now() < endMs) {
+      sleep(Math.min(Math.max(1, leftMs), endMs - performance.now()));
+      leftMs = member.allowedMs - usedMsOf(member.pid);
+    }
+    process.kill(member.pid, 'SIGSTOP');
+    sleep(endMs - performance.now());
   }
 }

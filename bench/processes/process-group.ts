@@ -45,7 +45,7 @@ export class ProcessGroup {
  * Linux has two counts, and either can be too low. That of the process is rounded down to ticks,
  * which is too coarse for an idle server. Those of its threads are exact, but end with them.
  */
-function cpuUsOf(pid: number): number {
+export function cpuUsOf(pid: number): number {
   try {
     const [, fields = ''] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ');
     const [user, system] = fields.split(' ').slice(11, 13).map(Number);
