@@ -80,15 +80,17 @@ export function decodeSessionCommand(body: Uint8Array): SessionCommand {
   return { session, sequence, floor, command: reader.bytes(reader.remaining) };
 }
 
+type PlacedBody = Pick<PlacedEntry, 'at' | 'block' | 'size'>;
+
 /** Reads the name in a `session-command`, and makes no view of its body. */
-export function nameOfCommand({ at, block, size }: PlacedEntry): SequenceName {
+export function nameOfCommand({ at, block, size }: PlacedBody): SequenceName {
   if (size < SESSION_COMMAND_BYTES)
     throw frameError(`${SESSION_COMMAND_BYTES - size} bytes missing`);
   return readName(new ByteReader(block.bytes, at));
 }
 
 /** The checksum by which a session knows the command in a `session-command` again. */
-export function checksumOfCommand({ at, block, size }: PlacedEntry): number {
+export function checksumOfCommand({ at, block, size }: PlacedBody): number {
   return fingerprint(block.bytes, at + SESSION_COMMAND_BYTES, at + size);
 }
 

@@ -269,9 +269,11 @@ class RemoteTicket implements Ticket {
     this.#delegates = delegates;
   }
 
-  applied(result: unknown): void {
+  applied(result: unknown, index: number, term: number): void {
     if (this.settled) return;
     this.settled = true;
+    this.index = index;
+    this.term = term;
     this.#delegates.settled(this);
     if (result instanceof Refusal) this.#delegates.failed(this, result.error);
     else this.#delegates.applied(this, result);

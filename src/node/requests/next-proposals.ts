@@ -6,6 +6,7 @@ import { type DiskOptions, diskOf } from '../log/disk.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { Admission } from './admission.ts';
 import type { Proposals } from './proposals.ts';
+import type { RepeatedCommands } from './repeated-commands.ts';
 import type { TicketKind } from './ticket.ts';
 
 export interface NextProposalsParts {
@@ -16,6 +17,7 @@ export interface NextProposalsParts {
   };
   readonly proposals: Proposals;
   readonly admission: Pick<Admission<unknown>, 'admit'>;
+  readonly repeats: RepeatedCommands;
   readonly upkeep: Pick<MachineUpkeep, 'proposing'>;
 }
 
@@ -37,18 +39,22 @@ export class NextProposals {
 
   /** Undefined when nothing waits, or this member may not append. */
   take(): Propose | undefined {
-    const { admission, options, proposals, state, upkeep } = this.#parts;
+    const { admission, options, proposals, repeats, state, upkeep } = this.#parts;
     const { leading, snapshots } = state;
     if (leading === undefined || leading.handover !== undefined) return undefined;
     // A state machine that differs from the others would give results that are of no use.
     if (snapshots.repairFrom > 0) return undefined;
-    if (proposals.queued().length > 0) this.#refuseWithoutRoom();
+    if (proposals.queued().length > 0) {
+      repeats.removeFromQueue();
+      this.#refuseWithoutRoom();
+    }
     upkeep.proposing();
     if (proposals.waiting === 0) return undefined;
     const count = Math.min(admission.admit(), MAX_STEP_PROPOSALS);
     const queued = proposals.queued();
     const some = queued.length > count ? queued.slice(0, count) : queued;
     if (some.length === 0) return undefined;
+    repeats.proposed(some);
     const bodies = some.map((ticket) => ticket.body);
     return { type: 'propose', bodies, wallMs: Math.max(0, Math.floor(options.clock.wallMs())) };
   }

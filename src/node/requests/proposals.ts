@@ -86,6 +86,24 @@ export class Proposals {
     return taken;
   }
 
+  /** The proposals whose entry is in the log and not applied yet, including settled ones. */
+  logged(): readonly Ticket[] {
+    return this.#logged.slice(0, this.#logged.length);
+  }
+
+  /** Each key is a queued proposal, which from now on waits for the entry of its value. */
+  join(originals: ReadonlyMap<Ticket, Ticket>): void {
+    this.#queue = this.#queue.filter((ticket) => !originals.has(ticket));
+    for (const [ticket, { index, term }] of originals) {
+      this.#release(ticket);
+      ticket.place = 'logged';
+      ticket.index = index;
+      ticket.term = term;
+    }
+    const all = [...this.#logged.clear(), ...originals.keys()];
+    for (const ticket of all.sort((a, b) => a.index - b.index)) this.#logged.push(ticket);
+  }
+
   /** The first `count` proposals of the queue were sent to the leader. */
   forward(count: number): void {
     for (const ticket of this.#queue.splice(0, count)) ticket.place = 'forwarded';
