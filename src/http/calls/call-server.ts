@@ -1,5 +1,6 @@
-// Answers `POST /v1/calls`. All calls of a request reach the node in one turn of the event loop, so
-// its commands share one write to disk, and its reads one round of confirmations.
+// Answers `POST /v1/calls`. Unless that takes too long, all calls of a request reach the node in
+// one turn of the event loop, so its commands share one write to disk, and its reads one round of
+// confirmations.
 import type { Consistency, WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isJoinerClusterId } from '../../formats/index.ts';
@@ -37,6 +38,7 @@ import {
   WATCH,
   type WireCall,
 } from '../protocol/index.ts';
+import { CallIntake } from './call-intake.ts';
 import { LongPolls } from './long-polls.ts';
 import { QueryPolls } from './query-polls.ts';
 import { UnsentAnswers } from './unsent-answers.ts';
@@ -65,12 +67,14 @@ interface CallBatch {
 
 export class CallServer {
   readonly #parts: ApiParts;
+  readonly #intake: CallIntake;
   readonly #polls: LongPolls;
   readonly #queryPolls: QueryPolls;
   readonly #sessions: SessionProofs;
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
+    this.#intake = new CallIntake(parts.clock);
     const unsent = new UnsentAnswers(parts);
     this.#polls = new LongPolls(parts, unsent);
     this.#queryPolls = new QueryPolls(parts, unsent);
@@ -138,7 +142,7 @@ export class CallServer {
     return encodeValue(canUpgrade ? { ...response, canUpgrade } : response);
   }
 
-  #replies(batch: CallBatch): Promise<Uint8Array[]> {
+  async #replies(batch: CallBatch): Promise<Uint8Array[]> {
     let bytes = 0;
     const failed = (error: unknown) => this.#failure(error);
     const { sharing } = this.#parts;
@@ -160,8 +164,14 @@ export class CallServer {
         return failed(refusalOf(error));
       }
     };
-    const replies = batch.request.calls.map(replyTo);
+    const { calls, waitMs } = batch.request;
+    const replies: (Promise<Uint8Array> | Uint8Array)[] = [];
+    await this.#intake.takeAll(calls, waitMs, (call) => replies.push(replyTo(call)));
     batch.exchange.reservation.hold(batch.decoder.items * ITEM_BYTES);
+    if (replies.length < calls.length) {
+      const reply = failed(tooBusy());
+      while (replies.length < calls.length) replies.push(reply);
+    }
     return Promise.all(replies);
   }
 
@@ -224,6 +234,11 @@ function encodeReturned(value: unknown): Uint8Array {
     const error = new CoxswainError('ERR_COMMAND_ENCODING', message, { outcome: 'unknown' });
     return encodeValue([FAILED, encodeError(error)]);
   }
+}
+
+function tooBusy(): CoxswainError {
+  const message = 'this member was too busy to begin the call in time';
+  return new CoxswainError('ERR_TIMEOUT', message, { outcome: 'not-applied', retryable: true });
 }
 
 /** A call that throws at once has not reached the node. */

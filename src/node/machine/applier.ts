@@ -17,8 +17,8 @@
 // opposite order starves entries. Say that query a takes 5 ms, b comes after 3 ms and c after 6 ms:
 // each joins the one before, and the state machine is never idle. So they take turns:
 //
-// - After `limits.maxApplyBatch` entries, or after an entry that took a promise, all queries that
-//   wait by then are run.
+// - After `limits.maxApplyBatch` entries, a time slice, or an entry that took a promise, all
+//   queries that wait by then are run.
 // - While an entry or a job waits, no further query joins those that are under way. Only a query
 //   that is asked by another query does: the other one waits for it.
 // - A job that is asked for while entries are applied begins after the entry at hand. All jobs that
@@ -35,6 +35,7 @@ import type { Limits } from '../options/options.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { AppliedAt, AppliedPoint } from './applied-point.ts';
+import { ApplySlice } from './apply-slice.ts';
 import { UndecodedError } from './batches.ts';
 import { EntryFeed, type EntryFeedParts } from './entry-feed.ts';
 import { type ExclusiveJob, JobQueue } from './exclusive-jobs.ts';
@@ -72,6 +73,7 @@ type ApplierState =
   | 'stopped';
 
 export class Applier<C, R, Q, A> {
+  readonly slice: ApplySlice;
   readonly #parts: ApplierParts<C, R, Q, A>;
   readonly #point: AppliedPoint;
   readonly #feed: EntryFeed<C, R>;
@@ -98,6 +100,7 @@ export class Applier<C, R, Q, A> {
     this.#point = parts.point;
     this.#feed = new EntryFeed(parts);
     this.#work = new WorkWatch(parts.clock);
+    this.slice = new ApplySlice(parts.clock);
     this.#target = parts.point.index;
   }
 
@@ -252,8 +255,10 @@ export class Applier<C, R, Q, A> {
     const stop = Math.min(this.#target, start + this.#parts.limits.maxApplyBatch);
     const jobs = this.#jobs.length;
     this.#state = 'applying';
+    this.slice.begin();
     while (this.#point.index < stop && this.#jobs.length === jobs && this.#is('applying')) {
       if (!this.#applyNext(stop)) return;
+      if (this.#point.index < stop && this.slice.isOver()) break;
     }
     this.#leave('applying');
   }

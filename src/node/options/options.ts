@@ -194,7 +194,10 @@ export interface Limits {
   readonly memoryWindowBytes: number;
   /** Members of the cluster, including learners: a count. Default 64. */
   readonly maxMembers: number;
-  /** Entries applied in one go before other work has its turn: a count. Default 4096. */
+  /**
+   * Entries applied in one go before other work has its turn: a count. Default 4096. Other work
+   * also has its turn after about 20 ms.
+   */
   readonly maxApplyBatch: number;
 }
 

@@ -11,6 +11,10 @@
 // the event loop, and there is a timer for the moment at which a limit is exceeded. A blocked event
 // loop has no such moment: it is noticed afterwards, as the next turn comes late. The host is told
 // at once, and the core, which then offers its leadership to b and c (see raft/stalls.ts).
+//
+// Overload is not a stall. The load would follow the leadership, and each election would add to it.
+// So a late turn is no reason to hand over while entries come faster than they can be applied. And
+// a write whose end the event loop is too late to see is not the fault of the disk.
 import type { Logger } from '../../contracts/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Writer } from '../log/writer.ts';
@@ -23,7 +27,7 @@ export interface StallsParts {
   readonly limits: StallLimits;
   readonly logger: Logger;
   readonly writer: Pick<Writer, 'busySinceMs'>;
-  readonly applier: Pick<Applier<never, unknown, never, unknown>, 'lateSinceMs'>;
+  readonly applier: Pick<Applier<never, unknown, never, unknown>, 'lateSinceMs' | 'slice'>;
   readonly announcer: Pick<Announcer, 'stall'>;
   readonly queue: Pick<EventQueue, 'push'>;
 }
@@ -34,6 +38,9 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
   loop: 'the event loop',
 };
 
+/** How long a member counts as overloaded after the last sign of it. */
+const OVERLOAD_MS = 10_000;
+
 /** One thing that can stall. */
 interface StallWatch {
   readonly what: 'store' | 'apply';
@@ -42,6 +49,8 @@ interface StallWatch {
   readonly sinceMs: () => number;
   /** Start of the stall that was reported; undefined while there is none. */
   begunMs: number | undefined;
+  /** How long the event loop was late during the work that began at `sinceMs`. */
+  excused: { readonly sinceMs: number; readonly ms: number } | undefined;
 }
 
 export class Stalls {
@@ -61,12 +70,14 @@ export class Stalls {
         limit: 'storeMs',
         sinceMs: () => writer.busySinceMs,
         begunMs: undefined,
+        excused: undefined,
       },
       {
         what: 'apply',
         limit: 'applyMs',
         sinceMs: () => applier.lateSinceMs,
         begunMs: undefined,
+        excused: undefined,
       },
     ];
   }
@@ -77,36 +88,43 @@ export class Stalls {
   }
 
   expire(nowMs: number): void {
-    for (const watch of this.#watches) this.#look(watch, nowMs);
     const forMs = this.#lateMs;
     this.#lateMs = 0;
+    const isOverloaded = nowMs - this.#parts.applier.slice.overrunMs < OVERLOAD_MS;
+    for (const watch of this.#watches) {
+      if (isOverloaded) excuse(watch, forMs, nowMs);
+      this.#look(watch, nowMs);
+    }
     const isStalled = this.#watches.some(({ begunMs }) => begunMs !== undefined);
     if (forMs >= this.#parts.limits.loopMs) {
       this.#tell({ what: 'loop', forMs, ended: true });
       // The stall is over, but there may be more of them, so the core has to know.
-      this.#tellCore(true);
+      if (!isOverloaded) this.#tellCore(true);
     }
     this.#tellCore(isStalled);
   }
 
   /** When the next limit is exceeded, unless the work ends before; Infinity for never. */
   nextExpiry(): number {
-    const { limits } = this.#parts;
     let next = Number.POSITIVE_INFINITY;
-    for (const { begunMs, limit, sinceMs } of this.#watches) {
-      if (begunMs === undefined) next = Math.min(next, sinceMs() + limits[limit]);
+    for (const watch of this.#watches) {
+      if (watch.begunMs === undefined) next = Math.min(next, this.#dueMs(watch));
     }
     return next;
   }
 
+  #dueMs(watch: StallWatch): number {
+    return watch.sinceMs() + excusedMs(watch) + this.#parts.limits[watch.limit];
+  }
+
   #look(watch: StallWatch, nowMs: number): void {
-    const { begunMs, limit, what } = watch;
+    const { begunMs, what } = watch;
     const busySinceMs = watch.sinceMs();
     if (begunMs !== undefined && begunMs !== busySinceMs) {
       watch.begunMs = undefined;
       this.#tell({ what, forMs: nowMs - begunMs, ended: true });
     }
-    if (watch.begunMs !== undefined || nowMs < busySinceMs + this.#parts.limits[limit]) return;
+    if (watch.begunMs !== undefined || nowMs < this.#dueMs(watch)) return;
     watch.begunMs = busySinceMs;
     this.#tell({ what, forMs: nowMs - busySinceMs, ended: false });
   }
@@ -124,4 +142,14 @@ export class Stalls {
     this.#isKnown = stalled;
     this.#parts.queue.push({ type: 'stall', stalled });
   }
+}
+
+function excusedMs({ excused, sinceMs }: StallWatch): number {
+  return excused !== undefined && excused.sinceMs === sinceMs() ? excused.ms : 0;
+}
+
+function excuse(watch: StallWatch, lateMs: number, nowMs: number): void {
+  const sinceMs = watch.sinceMs();
+  if (sinceMs > nowMs) return;
+  watch.excused = { sinceMs, ms: Math.min(excusedMs(watch) + lateMs, nowMs - sinceMs) };
 }

@@ -116,8 +116,8 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: WATCH,
-        find: 'next = Math.min(next, sinceMs() + limits[limit]);',
-        replace: 'next = Math.max(next, sinceMs() + limits[limit]);',
+        find: 'next = Math.min(next, this.#dueMs(watch));',
+        replace: 'next = Math.max(next, this.#dueMs(watch));',
       },
     ],
   },

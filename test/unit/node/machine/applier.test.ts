@@ -44,6 +44,20 @@ describe('the applier', () => {
     expect([bench.applier.applied, bench.advanced]).toEqual([5, [2, 4, 5]]);
   });
 
+  it('lets other work have its turn when entries have used up a time slice', () => {
+    const bench = new ApplierBench();
+    bench.apply = (command) => {
+      bench.nowMs += 12;
+      return command;
+    };
+    bench.append('abcde');
+    bench.applier.advance(5);
+    expect(bench.applier.applied).toBe(2);
+    bench.runSoon();
+    bench.runSoon();
+    expect([bench.advanced, bench.applier.slice.overrunMs]).toEqual([[2, 4, 5], 48]);
+  });
+
   it('starts no entry before the promise of the one before it is settled', async () => {
     const bench = new ApplierBench();
     const asked: string[] = [];

@@ -7,7 +7,7 @@ const never = Number.POSITIVE_INFINITY;
 
 class Bench {
   readonly store = { busySinceMs: never };
-  readonly machine = { lateSinceMs: never };
+  readonly machine = { lateSinceMs: never, slice: { overrunMs: -never } };
   readonly limits = { storeMs: 100, applyMs: 200, loopMs: 50 };
   readonly told: StallEvent[] = [];
   readonly warnings: string[] = [];
@@ -26,6 +26,34 @@ class Bench {
     },
   });
 }
+
+describe('a watch over the stalls of an overloaded member', () => {
+  it('reports a late turn, and has the leadership offered only once the overload is over', () => {
+    const { core, machine, stalls, told } = new Bench();
+    machine.slice.overrunMs = 1000;
+    stalls.beginTurn(60);
+    stalls.expire(2000);
+    expect([told.length, core]).toEqual([1, []]);
+    stalls.beginTurn(60);
+    stalls.expire(11_000);
+    expect([told.length, core]).toEqual([2, [true, false]]);
+  });
+
+  it('does not blame the store for late turns, and still finds a write that hangs', () => {
+    const { core, machine, stalls, store } = new Bench();
+    machine.slice.overrunMs = 1000;
+    store.busySinceMs = 1000;
+    for (const nowMs of [1050, 1100]) {
+      stalls.beginTurn(40);
+      stalls.expire(nowMs);
+    }
+    expect([core, stalls.nextExpiry()]).toEqual([[], 1180]);
+    store.busySinceMs = 1110;
+    expect(stalls.nextExpiry()).toBe(1210);
+    stalls.expire(1210);
+    expect(core).toEqual([true]);
+  });
+});
 
 describe('a watch over stalls', () => {
   it('asks to be woken when a bound is passed, the nearest one', () => {

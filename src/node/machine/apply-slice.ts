@@ -1,0 +1,37 @@
+// Limits how long entries are applied in one go. A limit on their number is not enough: a process
+// that is short of processor time may need seconds for a few hundred, and sends no heartbeat
+// meanwhile.
+import type { Clock } from '../../contracts/index.ts';
+
+const SLICE_MS = 20;
+/** Reading the clock costs as much as a short entry, so it is read after 1, 2, 4, … entries. */
+const MAX_UNTIMED_ENTRIES = 64;
+
+export class ApplySlice {
+  /** `clock.now()` when entries last had to wait because the slice was used up. */
+  overrunMs: number = Number.NEGATIVE_INFINITY;
+  readonly #clock: Pick<Clock, 'now'>;
+  #endMs = 0;
+  #entries = 0;
+  #checkAt = 1;
+
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock;
+  }
+
+  begin(): void {
+    this.#endMs = this.#clock.now() + SLICE_MS;
+    this.#entries = 0;
+    this.#checkAt = 1;
+  }
+
+  /** Is called between two entries. True if the second one has to wait. */
+  isOver(): boolean {
+    if (++this.#entries < this.#checkAt) return false;
+    this.#checkAt += Math.min(this.#entries, MAX_UNTIMED_ENTRIES);
+    const nowMs = this.#clock.now();
+    if (nowMs < this.#endMs) return false;
+    this.overrunMs = nowMs;
+    return true;
+  }
+}
