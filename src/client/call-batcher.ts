@@ -19,14 +19,12 @@ import { Deque } from '../lib/deque.ts';
 import { retryDelayMs } from '../lib/retry-delay.ts';
 import { ClientSession } from './client-session.ts';
 import { type ClusterLink, isMemberFault } from './cluster-link.ts';
+import { CongestionControl, FIRST_WAIT_MS } from './congestion-control.ts';
 import type { MemberEndpoint } from './endpoint.ts';
 import type { RemoteCall } from './remote-call.ts';
 
 const MAX_REQUESTS = 4;
-const BATCH_BYTES = 1024 * 1024;
 const MAX_WAITING = 100_000;
-/** A member gets this long for the first attempt, and twice as long for each of the next three. */
-const FIRST_WAIT_MS = 1000;
 /** A member gives up this much earlier than the caller, who then learns the outcome. */
 const MARGIN_MS = 50;
 
@@ -41,6 +39,7 @@ export class CallBatcher {
   /** They go first, since they hold the sequence numbers that later commands may wait for. */
   readonly #repeats = new Deque<RemoteCall>();
   readonly #batches = new Set<readonly RemoteCall[]>();
+  readonly #congestion = new CongestionControl();
   readonly #maxRequests: number;
   #isScheduled = false;
   #isOpening = false;
@@ -111,11 +110,16 @@ export class CallBatcher {
   #take(): readonly RemoteCall[] {
     const { session } = this;
     const batch: RemoteCall[] = [];
+    const nowMs = systemClock.now();
     let bytes = 0;
     for (let queue = this.#peek(); queue && batch.length < MAX_CALLS; queue = this.#peek()) {
       const call = queue.at(0) as RemoteCall;
+      if (call.attempts === 0 && this.#congestion.isTooLate(call, nowMs)) {
+        call.giveUp();
+        continue;
+      }
       bytes += call.body.length;
-      if (bytes > BATCH_BYTES && batch.length > 0) break;
+      if (bytes > this.#congestion.maxBytes && batch.length > 0) break;
       if (session !== undefined && call.session !== session) {
         if (call.mayBeApplied) {
           const message = 'the session ended before the result arrived; read the state to find it';
@@ -135,13 +139,16 @@ export class CallBatcher {
   #send(batch: readonly RemoteCall[]): void {
     let dueMs = Number.POSITIVE_INFINITY;
     let attempts = 0;
+    let bytes = 0;
     const calls = batch.map((call): WireCall => {
       dueMs = Math.min(dueMs, call.dueMs);
       attempts = Math.max(attempts, call.attempts++);
+      bytes += call.body.length;
       call.isSent = true;
       return [call.kind, call.sequence, call.body];
     });
-    const leftMs = dueMs - systemClock.now();
+    const sentMs = systemClock.now();
+    const leftMs = dueMs - sentMs;
     const longestMs = FIRST_WAIT_MS * 2 ** Math.min(attempts, 3);
     const waitMs = Math.ceil(
       Math.max(1, Math.min(longestMs, Math.max(leftMs - MARGIN_MS, leftMs / 2))),
@@ -149,9 +156,14 @@ export class CallBatcher {
     const { floor = 0, id: session = 0, proof } = this.session ?? {};
     const { endpoint, replies } = this.#link.send({ waitMs, session, proof, floor, calls });
     this.#batches.add(batch);
+    const ended = (hasFailed: boolean) => {
+      // Reads leave no work behind, and those that need no leader must not wait for the others.
+      if (session !== 0) this.#congestion.ended(bytes, systemClock.now() - sentMs, hasFailed);
+      this.#ended(batch, endpoint, hasFailed);
+    };
     replies.then(
-      (bodies) => this.#ended(batch, endpoint, this.#answered(batch, bodies)),
-      (error: CoxswainError) => this.#ended(batch, endpoint, this.#refused(batch, error)),
+      (bodies) => ended(this.#answered(batch, bodies)),
+      (error: CoxswainError) => ended(this.#refused(batch, error)),
     );
   }
 

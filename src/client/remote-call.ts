@@ -9,6 +9,7 @@ import type { ClientSession } from './client-session.ts';
 export class RemoteCall {
   readonly kind: number;
   readonly body: Uint8Array;
+  readonly timeoutMs: number;
   readonly dueMs: number;
   readonly promise: Promise<unknown>;
   session: ClientSession | undefined;
@@ -33,6 +34,7 @@ export class RemoteCall {
   constructor(kind: number, body: Uint8Array, timeoutMs: number, signal?: AbortSignal) {
     this.kind = kind;
     this.body = body;
+    this.timeoutMs = timeoutMs;
     this.dueMs = systemClock.now() + timeoutMs;
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve;
