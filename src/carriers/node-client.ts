@@ -1,21 +1,16 @@
 // An HTTP client that uses node:http and node:https, with keep-alive connections.
 
-import {
-  type ClientRequest,
-  Agent as HttpAgent,
-  request as httpRequest,
-  type IncomingMessage,
-} from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { systemClock } from '../host/index.ts';
-import { type HttpHeaders, readStream } from '../http/common/index.ts';
+import { type HttpHeaders, nodeHttp, readStream } from '../http/common/index.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
 
 /** A later reset has another cause, such as a proxy's idle timeout, and must be reported. */
 const STALE_MS = 400;
 
 export class NodeHttpClient implements HttpClient {
-  readonly #http = new HttpAgent({ keepAlive: true });
+  readonly #http = new nodeHttp.Agent({ keepAlive: true });
   readonly #https = new HttpsAgent({ keepAlive: true });
 
   async post(
@@ -47,7 +42,7 @@ export class NodeHttpClient implements HttpClient {
     const options = { method: 'POST', headers: { 'accept-encoding': 'br', ...headers }, signal };
     return url.protocol === 'https:'
       ? httpsRequest(url, { ...options, agent: this.#https })
-      : httpRequest(url, { ...options, agent: this.#http });
+      : nodeHttp.request(url, { ...options, agent: this.#http });
   }
 }
 

@@ -1,17 +1,11 @@
 // Sends requests to one member, over keep-alive connections. It never repeats a request: only its
 // caller knows whether that is safe.
-import {
-  type ClientRequest,
-  Agent as HttpAgent,
-  request as httpRequest,
-  type IncomingMessage,
-  type RequestOptions,
-} from 'node:http';
+import type { ClientRequest, Agent as HttpAgent, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import { CoxswainError } from '../errors.ts';
 import { systemClock } from '../host/index.ts';
-import { noAnswerFrom, readRetryAfter, readStream } from '../http/common/index.ts';
+import { noAnswerFrom, nodeHttp, readRetryAfter, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, DIRECT_CONNECTION, decodeError } from '../http/protocol/index.ts';
 import type { ClientSettings } from './options.ts';
 import { MAX_RESPONSE_BYTES, type Posted } from './upgraded-connection.ts';
@@ -53,8 +47,8 @@ export class MemberEndpoint {
     this.url = url;
     this.#socket = socket;
     const trusted = ca && [ca].flat();
-    this.#agent = isSecure ? new HttpsAgent({ ...AGENT, ca: trusted }) : new HttpAgent(AGENT);
-    this.#send = isSecure ? httpsRequest : httpRequest;
+    this.#agent = isSecure ? new HttpsAgent({ ...AGENT, ca: trusted }) : new nodeHttp.Agent(AGENT);
+    this.#send = isSecure ? httpsRequest : nodeHttp.request;
     this.#target = urlToHttpOptions(url);
     const authorization = token === undefined ? [] : ['authorization', `Bearer ${token}`];
     this.#headers = ['host', url.host, ...authorization];

@@ -1,7 +1,13 @@
 // JSON responses, and the status of each error.
-import { type IncomingMessage, STATUS_CODES } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { ErrorCode } from '../errors.ts';
-import { HttpError, type HttpHeaders, headersOf, type OutgoingResponse } from './common/index.ts';
+import {
+  HttpError,
+  type HttpHeaders,
+  headersOf,
+  nodeHttp,
+  type OutgoingResponse,
+} from './common/index.ts';
 import { encodeError, type WireError } from './protocol/index.ts';
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
@@ -49,6 +55,8 @@ export function refuseUpgrade({ socket }: IncomingMessage, thrown: unknown): voi
   const headers = Object.entries({ ...headersOf(outgoing), connection: 'close' });
   const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
   const destroy = () => void socket.destroy();
-  socket.on('error', destroy).write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines}\r\n`);
+  socket
+    .on('error', destroy)
+    .write(`HTTP/1.1 ${status} ${nodeHttp.STATUS_CODES[status]}\r\n${lines}\r\n`);
   socket.end(body, destroy);
 }

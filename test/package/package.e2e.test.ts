@@ -321,6 +321,11 @@ describe('the start of a member', () => {
     );
   });
 
+  it('has no import of node:http, which would load undici in Node.js 24', () => {
+    const files = listPacked(/^dist\/.*\.js$/);
+    expect(files.filter((path) => /^import .*"node:http";/m.test(readPacked(path)))).toEqual([]);
+  });
+
   it('names the code for sites if a deploy has removed it, and needs its file only once', () => {
     const code = `
       import { renameSync } from 'node:fs';

@@ -1,9 +1,10 @@
 // An HTTP server on which clients may upgrade their connections.
-import { type RequestListener, Server } from 'node:http';
+import type { RequestListener } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { nodeHttp } from '../../http/common/index.ts';
 import { UpgradableRequest } from '../../http/index.ts';
 
-export class HttpServer extends Server {
+export class HttpServer extends nodeHttp.Server {
   readonly #upgraded = new Set<Duplex>();
 
   constructor(handler: RequestListener) {

@@ -1,8 +1,8 @@
 // What the processes that share a folder tell each other, and how one asks another. A reload runs
 // two releases side by side, so readers ignore fields that they do not know.
-import { type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { withDeadline } from '../../host/index.ts';
-import { readStream } from '../../http/common/index.ts';
+import { nodeHttp, readStream } from '../../http/common/index.ts';
 import { PausingClock } from '../../memory/index.ts';
 import type { MachineVersions } from '../machines/commands.ts';
 import type { Contender } from '../rules/index.ts';
@@ -65,7 +65,10 @@ export async function askProcess(
   try {
     return await withDeadline({ clock, ms, late, signal }, async (signal) => {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        request({ socketPath, path, agent: false, signal }, resolve).on('error', reject).end();
+        nodeHttp
+          .request({ socketPath, path, agent: false, signal }, resolve)
+          .on('error', reject)
+          .end();
       });
       const body = await readStream(response, LIMITS, response.headers['content-length']);
       return JSON.parse(Buffer.from(body).toString()) as ProcessState;

@@ -1,13 +1,7 @@
 // `cluster.handler` in a process that shares its folder. It passes each request to the member, in
 // whichever process that runs, and waits for it during a takeover. `/live` is about this process,
 // and so is `/ready` while it closes, or has no member to ask.
-import {
-  type ClientRequest,
-  request as httpRequest,
-  type IncomingMessage,
-  type RequestOptions,
-  type ServerResponse,
-} from 'node:http';
+import type { ClientRequest, IncomingMessage, RequestOptions, ServerResponse } from 'node:http';
 import { CoxswainError, type Outcome } from '../../errors.ts';
 import {
   backgroundClock,
@@ -16,7 +10,13 @@ import {
   systemClock,
   whenAborted,
 } from '../../host/index.ts';
-import { Connections, type NodeHandler, originForm, writeHead } from '../../http/common/index.ts';
+import {
+  Connections,
+  type NodeHandler,
+  nodeHttp,
+  originForm,
+  writeHead,
+} from '../../http/common/index.ts';
 import { Authenticator, isApiRequest, refuseRequest } from '../../http/index.ts';
 import { Endpoints } from '../endpoints.ts';
 import type { ClusterSettings } from '../options/check-options.ts';
@@ -134,7 +134,7 @@ export class SharedHandler {
 
   #send({ isSafe, options, request, response }: Relay): Promise<Attempt> {
     return new Promise((resolve) => {
-      const outgoing = httpRequest({ ...options, agent: false });
+      const outgoing = nodeHttp.request({ ...options, agent: false });
       const giveUp = () => void outgoing.destroy();
       let isAccepted = false;
       // A frozen holder may wake up and carry the request out, so only a safe one is given up.

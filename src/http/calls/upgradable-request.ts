@@ -1,6 +1,5 @@
 // The requests of a server on which clients may upgrade their connections.
-import { IncomingMessage } from 'node:http';
-import { isForwarded, RELAYED_FROM } from '../common/index.ts';
+import { isForwarded, nodeHttp, RELAYED_FROM } from '../common/index.ts';
 import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
 
 /**
@@ -10,7 +9,7 @@ import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
  *
  * @internal
  */
-export class UpgradableRequest extends IncomingMessage {
+export class UpgradableRequest extends nodeHttp.IncomingMessage {
   /** The constructor of the base class sets it, before a `#private` field would exist. */
   declare private asksForUpgrade: boolean | null;
 

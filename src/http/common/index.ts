@@ -18,6 +18,7 @@ export { Connections, sendResponse, writeHead } from './connections.ts';
 export { noAnswerFrom, readRetryAfter } from './failures.ts';
 export { badRequest, HttpError, unavailable, wrongMethod } from './http-error.ts';
 export { type FrameworkRequest, type NodeHandler, originForm, pathUnder } from './mount.ts';
+export { nodeHttp } from './node-http.ts';
 export {
   type HttpHeaders,
   headersOf,
