@@ -277,13 +277,13 @@ describe('a host', () => {
 });
 
 describe('the start of a member', () => {
-  /** Prints the URL of each script that `serve`, a member on disk and a write have loaded. */
+  /** Prints the URL of each script that the command line, a member on disk and a write have loaded. */
   const START = `
     import { mkdtempSync } from 'node:fs';
     import { Session } from 'node:inspector';
     const { write } = process.stdout;
     process.stdout.write = () => true;
-    process.argv.push('serve', '--help');
+    process.argv.push('--help');
     await import('./node_modules/coxswain/dist/cli/main.js');
     process.stdout.write = write;
     const { openCluster } = await import('coxswain/cluster');
