@@ -16,6 +16,7 @@ import { LIVENESS } from './liveness.ts';
 import { LOCKS } from './locks.ts';
 import { LOG } from './log.ts';
 import { MACHINES } from './machines.ts';
+import { MANY_KEYS } from './many-keys.ts';
 import { MEMBERSHIP } from './membership.ts';
 import { READS_MUTANTS } from './reads.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
@@ -61,6 +62,7 @@ export const CATALOG: readonly Mutant[] = [
   ...TCP,
   ...KV,
   ...TRANSACTIONS,
+  ...MANY_KEYS,
   ...LOCKS,
   ...SYNC,
   ...SITES,
