@@ -1,8 +1,7 @@
 // Reads from flags and variables how to reach a running cluster, and connects the client.
-import { type ClusterClient, connect } from '../client/index.ts';
+import type { ClusterClient } from '../client/index.ts';
 import { readVariables } from '../cluster/index.ts';
 import { CommandUsageError, type Flags, type Invocation } from '../command-line/index.ts';
-import { CoxswainError } from '../errors.ts';
 import { checkAuthorities, checkToken, parseHttpUrl } from '../http/common/index.ts';
 
 export const DEFAULT_HTTP = '127.0.0.1:7480';
@@ -71,11 +70,8 @@ export async function withClient<T>(
   call: Invocation,
   work: (client: ClusterClient) => Promise<T>,
 ): Promise<T> {
-  // Closing a client never rejects, so no SuppressedError can hide the code of the work's error.
-  await using client = await connect(connectionOf(call)).catch((error: unknown) => {
-    if (!(error instanceof CoxswainError)) throw error;
-    const why = error.cause instanceof CoxswainError ? error.cause : error;
-    throw new CoxswainError(why.code, why.message, { outcome: 'not-applied', cause: error });
-  });
-  return await work(client);
+  const connection = connectionOf(call);
+  // Its `await using` needs tslib, whose import would be a tenth of the start of `serve`.
+  const { useClient } = await import('./use-client.ts');
+  return useClient(connection, work);
 }

@@ -1,6 +1,12 @@
 // Checks src against the import table: parts, packages, and paths that do not exist.
 import type { Finding } from './finding.ts';
-import { findPart, IMPORT_TABLE, type ImportRow, type ImportTable } from './import-table.ts';
+import {
+  findPart,
+  IMPLICIT_PACKAGES,
+  IMPORT_TABLE,
+  type ImportRow,
+  type ImportTable,
+} from './import-table.ts';
 import { type Import, listImports, packageOf } from './imports.ts';
 import type { Source, Tree } from './tree.ts';
 
@@ -55,7 +61,7 @@ function judgePackage(
 ): string | undefined {
   if (row.packages === 'anything') return undefined;
   const file = path.slice(`src/${part}/`.length);
-  const allowed = [...row.packages, ...(row.filePackages?.[file] ?? [])];
+  const allowed = [...IMPLICIT_PACKAGES, ...row.packages, ...(row.filePackages?.[file] ?? [])];
   const name = packageOf(specifier);
   if (allowed.includes(name)) return undefined;
   if (name.startsWith('node:') && allowed.includes('node:*')) return undefined;

@@ -18,6 +18,9 @@ export interface ImportRow {
 
 export type ImportTable = Readonly<Record<string, ImportRow>>;
 
+/** The compiler adds this import (`importHelpers`), so any part may have it. */
+export const IMPLICIT_PACKAGES: readonly string[] = ['tslib'];
+
 const LEAVES = ['lib', 'errors.ts'] as const;
 
 export const IMPORT_TABLE: ImportTable = {

@@ -120,5 +120,9 @@ export function ask(
 
 export function needsUpgrade(cause: unknown): CoxswainError {
   const message = 'this needs coxswain 0.2 or later on every member: finish the upgrade first';
-  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied', cause });
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, {
+    outcome: 'not-applied',
+    retryable: true,
+    cause,
+  });
 }

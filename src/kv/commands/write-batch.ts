@@ -7,7 +7,7 @@
 import type { Condition, KvCommand, KvRefusal, KvResult, WriteCommand } from './commands.ts';
 
 /** Results must be equal on every member, so neither these limits nor this message may change. */
-export const MAX_BATCH_WRITES = 1024;
+const MAX_BATCH_WRITES = 1024;
 /** A row copies such a content. A longer one would keep the whole batch in memory. */
 export const MAX_BATCH_CONTENT_BYTES = 4096;
 const INVALID: KvRefusal = {
