@@ -90,7 +90,7 @@ function tableOf(rows: readonly Row[]): Table {
     ]),
     notes: [
       `targets: no election, and at most ${MAX_ENTRIES_A_WRITE} entries for each confirmed write`,
-      'wasted: commands that were logged twice or whose call failed, and one for each election',
+      "wasted: commands that were logged twice or whose call failed, and the leader's own entries",
       'quota and used: of one core, for each member. A call fails after 10 s',
       ...(rows.length === 0 ? ['nothing was measured, because the throttle needs Linux'] : []),
     ],

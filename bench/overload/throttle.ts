@@ -7,6 +7,8 @@
 import { cpuUsOf } from '../processes/process-group.ts';
 
 const PERIOD_MS = 100;
+/** The kernel misses a quota by about one tick. More than that is the fault of a late signal. */
+const MAX_DEBT_MS = 4;
 
 const [share = 1, ...pids] = process.argv.slice(2).map(Number);
 const quotaMs = share * PERIOD_MS;
@@ -28,7 +30,8 @@ for (;;) {
   for (const member of members) {
     const endMs = performance.now() + PERIOD_MS / members.length;
     const usedMs = usedMsOf(member.pid);
-    member.allowedMs = Math.min(member.allowedMs, usedMs) + quotaMs;
+    const debtMs = Math.min(MAX_DEBT_MS, Math.max(0, usedMs - member.allowedMs));
+    member.allowedMs = usedMs + quotaMs - debtMs;
     let leftMs = member.allowedMs - usedMs;
     if (leftMs > 0) process.kill(member.pid, 'SIGCONT');
     while (leftMs > 0 && performance.now() < endMs) {
