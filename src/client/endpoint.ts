@@ -29,7 +29,11 @@ export interface PathRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The connections to one member. */
+/**
+ * The connections to one member.
+ *
+ * @internal
+ */
 export class MemberEndpoint {
   readonly url: URL;
   readonly upgraded: UpgradedPool;

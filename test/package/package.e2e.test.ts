@@ -277,7 +277,7 @@ describe('a host', () => {
 });
 
 describe('the start of a member', () => {
-  /** Prints the URL of each script that the command line, a member on disk and a write have loaded. */
+  /** Prints the URL of each script that the command line, a member and a write have loaded. */
   const START = `
     import { mkdtempSync } from 'node:fs';
     import { Session } from 'node:inspector';

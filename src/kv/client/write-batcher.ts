@@ -46,7 +46,11 @@ interface OpenBatch {
   readonly calls: BatchedCall[];
 }
 
-/** Stands between the callers of a proposer and its way to the log. */
+/**
+ * Stands between the callers of a proposer and its way to the log.
+ *
+ * @internal
+ */
 export class WriteBatcher {
   readonly #parts: WriteBatcherParts;
   /** Batches follow each other in it. One that was sent stays intact, in case it is refused. */

@@ -70,6 +70,7 @@ describe('changes of options', () => {
     expect(current).toEqual({
       ...settings(),
       heartbeatMs: 500,
+      idleHeartbeatMs: 500,
       requestTimeoutMs: 5,
       maxClockOffsetMs: 7,
       minFreeBytes: 0,

@@ -207,6 +207,7 @@ describe('options that are accepted', () => {
     expect(checked).toEqual({
       ...others,
       heartbeatMs: 100,
+      idleHeartbeatMs: 250,
       electionMinMs: 1000,
       electionMaxMs: 2000,
       requestTimeoutMs: 10_000,
