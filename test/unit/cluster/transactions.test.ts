@@ -235,6 +235,7 @@ test('a transaction refuses wrong arguments, and a client of another cluster', a
   const other = await setUp();
   await expect(run('work' as never)).rejects.toMatchObject(invalid(/work is "work"/));
   await expect(run(() => 1, { lease: 1 } as never)).rejects.toMatchObject(invalid(/'lease'/));
+  await expect(run(() => 1, { ttlMs: 1 } as never)).rejects.toMatchObject(invalid(/'ttlMs'/));
   await expect(run((tx) => tx.get(other.keys, 'a'))).rejects.toMatchObject(invalid(/another/));
 });
 
