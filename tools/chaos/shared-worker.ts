@@ -24,11 +24,13 @@ process.once('disconnect', () => process.exit());
 const cluster = await openCluster({ logger: { debug() {}, info, warn: log, error: log } });
 const calls = new Set<Promise<unknown>>();
 let lastWrite: Proposed<KvResult> | undefined;
+let writeCount = 0;
 
 async function answer(call: SharedCall): Promise<unknown> {
   if ('query' in call) return cluster.proposer.read(call.query, call.options);
   if (call.command.type !== 'write') return cluster.proposer.propose(call.command, call.options);
-  if (losesWrites && call.id % 20 === 0 && lastWrite?.result.ok) return lastWrite;
+  // On a busy machine a short round has few writes, so the canary loses every second one.
+  if (losesWrites && ++writeCount % 2 === 0 && lastWrite?.result.ok) return lastWrite;
   const proposed = await cluster.proposer.propose(call.command, call.options);
   lastWrite = proposed;
   return proposed;
