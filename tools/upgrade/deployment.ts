@@ -3,13 +3,15 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { ProcessEnded, ServiceProcess } from '../processes/service-process.ts';
 import type { Build } from './builds.ts';
 import type { Site } from './journal.ts';
-import type { MemberSettings, MemberStatus } from './messages.ts';
-import { ProcessEnded, ServiceProcess } from './service-process.ts';
+import type { MemberSettings, MemberStatus, ProcessSettings, Request } from './messages.ts';
 
 export const MEMBERS = ['a', 'b', 'c', 'u'] as const;
 export type MemberId = (typeof MEMBERS)[number];
+
+export type UpgradedProcess = ServiceProcess<ProcessSettings, Request>;
 
 const WAIT_MS = 60_000;
 const POLL_MS = 100;
@@ -17,9 +19,9 @@ const POLL_MS = 100;
 export const siteOf = (id: MemberId): Site => (id === 'u' ? 'us' : 'eu');
 
 export class Deployment {
-  readonly members = new Map<MemberId, ServiceProcess>();
-  readonly workers: ServiceProcess[] = [];
-  readonly #all: ServiceProcess[] = [];
+  readonly members = new Map<MemberId, UpgradedProcess>();
+  readonly workers: UpgradedProcess[] = [];
+  readonly #all: UpgradedProcess[] = [];
   readonly #secret = randomBytes(24).toString('hex');
   readonly #program: string;
   readonly #folder: string;
@@ -33,7 +35,7 @@ export class Deployment {
   }
 
   /** Starts the process, and does not wait for it. */
-  launch(id: MemberId, build: Build): ServiceProcess {
+  launch(id: MemberId, build: Build): UpgradedProcess {
     const site = siteOf(id);
     const other = site === 'eu' ? 'us' : 'eu';
     const addressOf = (member: MemberId) => this.#addresses[MEMBERS.indexOf(member)] as string;
@@ -83,7 +85,7 @@ export class Deployment {
     what: string,
     holds: (status: MemberStatus) => boolean | Promise<boolean>,
   ): Promise<void> {
-    const member = this.members.get(id) as ServiceProcess;
+    const member = this.members.get(id) as UpgradedProcess;
     let last = '';
     for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; ) {
       try {
@@ -113,7 +115,7 @@ export class Deployment {
       journals: this.#folder,
       urls: this.#urlsOf(site),
     };
-    const forked = new ServiceProcess(this.#program, settings);
+    const forked = new ServiceProcess<ProcessSettings, Request>(this.#program, settings);
     this.#all.push(forked);
     return forked;
   }

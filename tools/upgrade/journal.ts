@@ -1,6 +1,5 @@
 // What the processes of an upgrade write down, and what the judge reads. It uses nothing from src.
-import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendLine, readLines } from '../processes/journal-files.ts';
 
 /** The namespace that both sites replicate. */
 export const SHARED = 'shop';
@@ -72,13 +71,5 @@ export interface MemberState {
   readonly ledger: readonly string[];
 }
 
-export function appendToJournal(folder: string, process: string, line: JournalLine): void {
-  appendFileSync(join(folder, `${process}.journal`), `${JSON.stringify(line)}\n`);
-}
-
-export function readJournals(folder: string): readonly JournalLine[] {
-  return readdirSync(folder)
-    .filter((name) => name.endsWith('.journal'))
-    .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n').slice(0, -1))
-    .map((line) => JSON.parse(line));
-}
+export const appendToJournal = appendLine<JournalLine>;
+export const readJournals = readLines<JournalLine>;

@@ -1,6 +1,7 @@
 // Compares the journals of an upgrade with what the members have at its end. It uses nothing from
 // src, so the versions below are repeated from docs/reference/formats.md.
 import { isDeepStrictEqual } from 'node:util';
+import { groupBy } from '../processes/group-by.ts';
 import {
   type Call,
   COUNTER,
@@ -146,14 +147,4 @@ function* judgeEquality(states: readonly MemberState[]): Generator<string> {
 
 function isShared(key: string | undefined): boolean {
   return key?.startsWith(`${SHARED}/`) === true;
-}
-
-function groupBy<T>(items: readonly T[], nameOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const group = groups.get(nameOf(item)) ?? [];
-    group.push(item);
-    groups.set(nameOf(item), group);
-  }
-  return groups;
 }

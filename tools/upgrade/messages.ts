@@ -34,13 +34,3 @@ export interface MemberStatus {
   readonly machineVersion: number;
   readonly isReady: boolean;
 }
-
-export type Reply =
-  | { readonly type: 'open' }
-  | { readonly type: 'fault'; readonly code: string | undefined }
-  | {
-      readonly type: 'reply';
-      readonly id: number;
-      readonly value?: unknown;
-      readonly error?: string;
-    };

@@ -1,20 +1,12 @@
 // One process of an upgrade: a member or a worker, from either build. It answers its parent, and
 // closes at SIGTERM.
+import { answerParent, fail } from '../processes/answer-parent.ts';
 import { LOCAL, type MemberState, SHARED } from './journal.ts';
 import { Load } from './load.ts';
-import type { MemberStatus, ProcessSettings, Reply, Request } from './messages.ts';
+import type { MemberStatus, ProcessSettings, Request } from './messages.ts';
 import { openService } from './open-service.ts';
 
 const settings: ProcessSettings = JSON.parse(process.argv[2] as string);
-const tell = (reply: Reply, then = () => {}) => process.send?.(reply, undefined, {}, then);
-
-function fail(error: unknown): void {
-  console.error(error);
-  tell({ type: 'fault', code: (error as { code?: string }).code }, () => process.exit(1));
-}
-
-process.once('disconnect', () => process.exit());
-process.on('uncaughtException', fail);
 const service = await openService(settings, fail);
 const load = new Load(settings, service);
 
@@ -55,11 +47,4 @@ async function answer(request: Request): Promise<unknown> {
   }
 }
 
-process.on('message', ({ id, ...request }: Request & { id: number }) => {
-  answer(request).then(
-    (value) => tell({ type: 'reply', id, value }),
-    (error: unknown) => tell({ type: 'reply', id, error: String(error) }),
-  );
-});
-process.once('SIGTERM', () => service.close(() => load.stop()).then(() => process.exit(), fail));
-tell({ type: 'open' });
+answerParent(answer, () => service.close(() => load.stop()));

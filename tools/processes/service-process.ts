@@ -2,13 +2,20 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ProcessSettings, Reply, Request } from './messages.ts';
+import type { Reply } from './answer-parent.ts';
+
+interface Named {
+  /** No other process of the run has this name. */
+  readonly name: string;
+  /** The folder for its journal and its log. */
+  readonly journals: string;
+}
 
 /** A process that takes longer to open, answer or end is killed, which fails the run. */
 const PATIENCE_MS = 90_000;
 
-export class ServiceProcess {
-  readonly settings: ProcessSettings;
+export class ServiceProcess<Settings extends Named, Request extends { readonly type: string }> {
+  readonly settings: Settings;
   readonly #child: ChildProcess;
   readonly #opened: Promise<void>;
   /** Resolves with the code of its fault, or else its signal or exit code. */
@@ -16,13 +23,13 @@ export class ServiceProcess {
   readonly #waiting = new Map<number, (reply: Reply & { type: 'reply' }) => void>();
   #lastId = 0;
 
-  constructor(program: string, settings: ProcessSettings) {
+  constructor(program: string, settings: Settings, execArgv: string[] = []) {
     this.settings = settings;
     const output = openSync(join(settings.journals, `${settings.name}.log`), 'a');
     const variables = Object.entries(process.env).filter(([name]) => !name.startsWith('COXSWAIN_'));
     const child = fork(program, [JSON.stringify(settings)], {
       env: Object.fromEntries(variables),
-      execArgv: [],
+      execArgv,
       stdio: ['ignore', output, output, 'ipc'],
     });
     closeSync(output);
@@ -72,6 +79,10 @@ export class ServiceProcess {
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.#ended;
+  }
+
+  signal(signal: 'SIGCONT' | 'SIGSTOP'): void {
+    this.#child.kill(signal);
   }
 
   #patiently<T>(waiting: Promise<T>): Promise<T> {
