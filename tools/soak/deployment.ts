@@ -1,0 +1,151 @@
+// The processes of a soak test. Each has a slot, in which a successor replaces it.
+//
+// A leak shows only in a process that lives long. So one of each kind is paused, but never ended.
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { ProcessEnded, ServiceProcess } from '../processes/service-process.ts';
+import type { ProcessSettings, ProcessStatus, Request } from './messages.ts';
+
+export const MEMBERS = ['a', 'b', 'c'] as const;
+/** The processes on the folder of c. */
+export const SHARING = ['c1', 'c2', 'c3'] as const;
+export const WORKERS = ['w1', 'w2'] as const;
+export const SLOTS = ['a', 'b', ...SHARING, ...WORKERS] as const;
+export type Slot = (typeof SLOTS)[number];
+/** The newest process takes over a shared folder, so c2 is normally never its holder. */
+export const LONG_LIVED: readonly Slot[] = ['a', 'c2', 'w1'];
+export const BACKUPS = 'backups';
+
+export type SoakProcess = ServiceProcess<ProcessSettings, Request>;
+
+const WAIT_MS = 120_000;
+const POLL_MS = 250;
+const NODE_FLAGS = ['--expose-gc', '--heapsnapshot-signal=SIGUSR2'];
+
+/** Everything that the cluster keeps reaches its limit within about three minutes. */
+const RETENTION = {
+  settings: { keepRevisions: 2000, keepVersions: 2 },
+  node: {
+    sessions: { idleMs: 120_000 },
+    // The log is so short that a member which was down often needs a snapshot.
+    snapshot: { everyEntries: 500, expansionFactor: 0, keepEntries: 50 },
+  },
+};
+
+export const memberOf = (slot: Slot): string => slot.charAt(0);
+
+export class Deployment {
+  readonly folder: string;
+  readonly #program: string;
+  readonly #seed: number;
+  readonly #addresses: readonly string[];
+  readonly #secret = randomBytes(24).toString('hex');
+  readonly #token = randomBytes(24).toString('hex');
+  readonly #slots = new Map<Slot | 'restored', SoakProcess>();
+  #started = 0;
+
+  /** It needs two addresses for each member. */
+  constructor(program: string, folder: string, addresses: readonly string[], seed: number) {
+    this.#program = program;
+    this.folder = folder;
+    this.#addresses = addresses;
+    this.#seed = seed;
+  }
+
+  in(slot: Slot): SoakProcess {
+    return this.#slots.get(slot) as SoakProcess;
+  }
+
+  /** No process writes before all are watching, so the journals have the whole history. */
+  async open(): Promise<void> {
+    const first: readonly Slot[] = ['a', 'b', 'c1'];
+    for (const slots of [first, ['c2'], ['c3', ...WORKERS]] as const) {
+      await Promise.all(slots.map((slot) => this.#launch(slot)));
+    }
+    await this.askAll({ type: 'start-load' });
+  }
+
+  async restart(slot: Slot): Promise<void> {
+    await this.#launch(slot);
+    await this.in(slot).ask({ type: 'start-load' });
+  }
+
+  /** Starts a cluster of one on a folder that `recover` has made. */
+  openRestored(options: ProcessSettings['options']): SoakProcess {
+    return this.#fork('restored', options);
+  }
+
+  async askAll(request: Request): Promise<void> {
+    await Promise.all(SLOTS.map((slot) => this.in(slot).ask(request)));
+  }
+
+  /** Waits until every process can read, and one leads. Returns the roles of the members. */
+  settle(): Promise<ReadonlyMap<Slot, string>> {
+    return this.until('the cluster did not recover', async () => {
+      const roles = new Map<Slot, string>();
+      for (const slot of SLOTS) {
+        const { role } = await this.statusOf(slot);
+        if (role !== undefined) roles.set(slot, role);
+      }
+      const sorted = [...roles.values()].sort().join();
+      if (sorted !== 'follower,follower,leader') throw new Error(`the roles are ${sorted}`);
+      return roles;
+    });
+  }
+
+  statusOf(slot: Slot): Promise<ProcessStatus> {
+    return this.in(slot).ask({ type: 'status' });
+  }
+
+  /** Repeats `attempt` while it rejects, unless a process has ended. */
+  async until<T>(failure: string, attempt: () => Promise<T>): Promise<T> {
+    for (const endMs = performance.now() + WAIT_MS; ; await setTimeout(POLL_MS)) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (error instanceof ProcessEnded) throw error;
+        if (performance.now() > endMs) throw new Error(`${failure}: ${error}`);
+      }
+    }
+  }
+
+  /** It sends all signals before it returns, so it also works while this process exits. */
+  async kill(): Promise<void> {
+    await Promise.all([...this.#slots.values()].map((each) => each.kill()));
+  }
+
+  async #launch(slot: Slot): Promise<void> {
+    const launched = this.#fork(slot, this.#optionsOf(slot));
+    await this.until(`${slot} did not start`, () => this.statusOf(slot));
+    await this.until(`${slot} did not begin to watch`, () => launched.ask({ type: 'observe' }));
+  }
+
+  #fork(slot: Slot | 'restored', options: ProcessSettings['options']): SoakProcess {
+    const isLongLived = LONG_LIVED.includes(slot as Slot);
+    const name = isLongLived ? slot : `${slot}-${++this.#started}`;
+    const settings = { name, journals: this.folder, seed: this.#seed, isLongLived, options };
+    const flags = [...NODE_FLAGS, `--diagnostic-dir=${this.folder}`];
+    const forked: SoakProcess = new ServiceProcess(this.#program, settings, flags);
+    this.#slots.set(slot, forked);
+    return forked;
+  }
+
+  #optionsOf(slot: Slot): ProcessSettings['options'] {
+    const ports = this.#addresses.slice(MEMBERS.length);
+    const id = memberOf(slot);
+    const at = (MEMBERS as readonly string[]).indexOf(id);
+    if (at < 0) return { urls: ports.map((port) => `http://${port}`), token: this.#token };
+    return {
+      id,
+      data: join(this.folder, id),
+      shared: id === 'c',
+      members: MEMBERS.map((member, index) => `${member}=${this.#addresses[index]}`).join(),
+      http: ports[at],
+      secret: this.#secret,
+      token: this.#token,
+      backups: { folder: join(this.folder, BACKUPS), everyMs: 20_000, keep: 3 },
+      ...RETENTION,
+    };
+  }
+}

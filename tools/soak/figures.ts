@@ -1,0 +1,44 @@
+// Prints what a soak test has done, and how its resources have developed.
+import { groupBy } from '../processes/group-by.ts';
+import { formatAmount, type Growth, LEAST_MINUTES } from './growth.ts';
+import type { History } from './history.ts';
+import { CALL_KINDS, linesOf } from './journal.ts';
+import { fencedAfterPause } from './judge.ts';
+
+export function printCounts(history: History): void {
+  const { calls, events, journal } = history;
+  const rows = CALL_KINDS.map((kind) => {
+    const row = { confirmed: 0, 'not-applied': 0, unknown: 0, applied: 0 };
+    for (const { appliedAt, outcome } of calls.filter((call) => call.kind === kind)) {
+      row[outcome]++;
+      row.applied += appliedAt.length;
+    }
+    return [kind, row];
+  });
+  console.table(Object.fromEntries(rows));
+  const faults = groupBy(linesOf(journal, 'fault'), ({ action }) => action);
+  const struck = [...faults].map(([action, { length }]) => `${length} ${action}`);
+  const fired = events.filter(({ kind }) => kind === 'fire').length;
+  const cancelled = events.filter((event) => event.cancelled !== undefined).length;
+  const [grants, fenced] = [linesOf(journal, 'grant').length, fencedAfterPause(history).length];
+  console.log(`Faults: ${struck.join(', ') || 'none'}.`);
+  console.log(`Timers: ${fired} fired, ${cancelled} cancelled.`);
+  console.log(`Lock: ${grants} grants, ${fenced} writes of paused holders fenced.`);
+}
+
+export function printGrowth(growth: Growth | undefined): void {
+  if (growth === undefined) {
+    console.log(`The run is too short to judge growth, which takes ${LEAST_MINUTES} minutes.`);
+    return;
+  }
+  const minutes = growth.bounds.map((bound) => bound.toFixed(0));
+  const rows = growth.trends.map(({ floors, measure, of }) => {
+    const cells = floors.map((floor, at) => [
+      `minutes ${minutes[at]} to ${minutes[at + 1]}`,
+      formatAmount(measure, floor),
+    ]);
+    return [`${of} ${measure}`, Object.fromEntries(cells)];
+  });
+  console.log('The floor (lower quartile) of each measure, after the warm-up:');
+  console.table(Object.fromEntries(rows));
+}

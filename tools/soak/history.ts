@@ -1,0 +1,74 @@
+// Puts the journals of a soak test together: every call with its outcome, every transaction on the
+// keys, and every event of the machine. It uses nothing from src.
+import { groupBy } from '../processes/group-by.ts';
+import {
+  type JournalLine,
+  type KeyVersion,
+  type LineOf,
+  linesOf,
+  type MachineEvent,
+  type Outcome,
+} from './journal.ts';
+
+export interface EndedCall extends LineOf<'call'> {
+  readonly outcome: Outcome;
+  readonly code: string | undefined;
+  /** Infinity for a call that has not ended. */
+  readonly endedMs: number;
+  /** The revisions, or the numbers of the events, at which it was applied. */
+  readonly appliedAt: readonly number[];
+}
+
+export interface History {
+  readonly journal: readonly JournalLine[];
+  readonly calls: readonly EndedCall[];
+  /** The versions that each transaction has written, in the order of the revisions. */
+  readonly writes: readonly (readonly KeyVersion[])[];
+  /** In the order of their numbers. */
+  readonly events: readonly MachineEvent[];
+  /** The ids that were applied, and are in no journal. */
+  readonly strayIds: readonly string[];
+}
+
+export function revisionOf(versions: readonly KeyVersion[]): number {
+  return versions[0]?.revision ?? 0;
+}
+
+/** Where processes disagree, one of them counts. The judge then reports the others. */
+export function readHistory(journal: readonly JournalLine[]): History {
+  const watched = linesOf(journal, 'watched').map(({ versions }) => versions);
+  const writes = distinct(watched, revisionOf);
+  const read = linesOf(journal, 'events').flatMap(({ events }) => events);
+  const events = distinct(read, ({ number }) => number);
+  const ofKeys = writes.flatMap((versions) => {
+    const ids = new Set(versions.map(({ value }) => value.id));
+    return [...ids].map((id) => ({ id, at: revisionOf(versions) }));
+  });
+  const ofMachine = events.flatMap(({ id, kind, number }) =>
+    kind === 'fire' ? [] : { id, at: number },
+  );
+  const applied = groupBy([...ofKeys, ...ofMachine], ({ id }) => id);
+  const endings = new Map(linesOf(journal, 'ending').map((ending) => [ending.id, ending]));
+  const calls = linesOf(journal, 'call').map((call) => {
+    const { atMs = Infinity, code, outcome = 'unknown' } = endings.get(call.id) ?? {};
+    const appliedAt = applied.get(call.id)?.map(({ at }) => at) ?? [];
+    applied.delete(call.id);
+    return { ...call, outcome, code, endedMs: atMs, appliedAt };
+  });
+  return { journal, calls, writes, events, strayIds: [...applied.keys()] };
+}
+
+/** The keys after the transaction at `revision`. */
+export function keysAt({ writes }: History, revision: number): ReadonlyMap<string, KeyVersion> {
+  const earlier = writes.flat().filter((version) => version.revision <= revision);
+  return byKey(earlier);
+}
+
+export function byKey(versions: readonly KeyVersion[]): ReadonlyMap<string, KeyVersion> {
+  return new Map(versions.map((version) => [version.key, version]));
+}
+
+function distinct<T>(items: readonly T[], positionOf: (item: T) => number): readonly T[] {
+  const byPosition = new Map(items.map((item) => [positionOf(item), item]));
+  return [...byPosition.values()].sort((a, b) => positionOf(a) - positionOf(b));
+}

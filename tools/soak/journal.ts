@@ -1,0 +1,139 @@
+// What the processes of a soak test write down, and what the judge reads. It uses nothing from src.
+//
+// The data must stay bounded, so the cluster cannot keep a record of each call. Instead, every
+// process copies each version of a key, and each event of the machine, to its journal, before the
+// cluster forgets it. Together the journals have the whole history.
+import { appendLine, readLines } from '../processes/journal-files.ts';
+
+/** The namespace of all keys. */
+export const NAMESPACE = 'soak';
+
+/** The value of a key. Each kind of call sets the fields that it needs. */
+export interface Value {
+  /** The call that has written it. */
+  readonly id: string;
+  /** Transactions move money between keys, so all balances add up to 0. */
+  readonly balance?: number;
+  readonly token?: number;
+  readonly dueMs?: number;
+}
+
+export interface KeyVersion {
+  readonly key: string;
+  /** It counts the writes of this key. */
+  readonly version: number;
+  readonly revision: number;
+  readonly value: Value;
+}
+
+export interface MachineEvent {
+  /** It counts the events of the machine. */
+  readonly number: number;
+  readonly kind: 'command' | 'set-timer' | 'cancel-timer' | 'fire';
+  /** The call that has caused it. A timer that fires has the id of the call that has set it. */
+  readonly id: string;
+  readonly timeMs: number;
+  /** For `set-timer`. */
+  readonly delayMs?: number;
+  /** For `cancel-timer`: the id of the call that has set the timer, if the timer was pending. */
+  readonly cancelled?: string | undefined;
+}
+
+export const CALL_KINDS = [
+  'set',
+  'transaction',
+  // A write on the condition that the lock is still held.
+  'fenced-write',
+  // The write that a run of the job returns. Its process never learns the outcome.
+  'job-run',
+  'command',
+  'set-timer',
+  'cancel-timer',
+] as const;
+
+export type CallKind = (typeof CALL_KINDS)[number];
+
+export type Outcome = 'confirmed' | 'not-applied' | 'unknown';
+
+export interface State {
+  readonly keys: readonly KeyVersion[];
+  /** The latest events of the machine. */
+  readonly events: readonly MachineEvent[];
+  readonly pendingTimers: number;
+}
+
+export type Measure =
+  | 'heapBytes'
+  | 'externalBytes'
+  | 'rssBytes'
+  | 'descriptors'
+  | 'timers'
+  | 'handles'
+  | 'sessions'
+  | 'snapshotBytes'
+  | 'files'
+  | 'fileBytes';
+
+export type Measures = Readonly<Partial<Record<Measure, number>>>;
+
+export type Entry =
+  /** It is written before the call is made. A call without an ending has an unknown outcome. */
+  | {
+      readonly type: 'call';
+      readonly id: string;
+      readonly kind: CallKind;
+      /** The fencing token of a fenced write. */
+      readonly token?: number | undefined;
+    }
+  | {
+      readonly type: 'ending';
+      readonly id: string;
+      readonly outcome: Outcome;
+      readonly code?: string | undefined;
+    }
+  /** The process has acquired the lock, for which it has asked at `askedMs`. */
+  | { readonly type: 'grant'; readonly token: number; readonly askedMs: number }
+  /** One event of the process's watch. */
+  | { readonly type: 'watched'; readonly versions: readonly KeyVersion[] }
+  /** The process's live query has given `count`, and then it has read the new events. */
+  | { readonly type: 'events'; readonly count: number; readonly events: readonly MachineEvent[] }
+  /** The sum of all balances in `live`, after a change. */
+  | { readonly type: 'live'; readonly total: number }
+  /** What the process has at the end. `live` has the values in its `live`. */
+  | ({ readonly type: 'state'; readonly live: Readonly<Record<string, Value>> } & State)
+  /** What a new cluster has that was restored from the backup which began at `backupMs`. */
+  | ({ readonly type: 'restored'; readonly backupMs: number } & State)
+  /** `of` is a process or a folder. */
+  | { readonly type: 'sample'; readonly of: string; readonly measures: Measures }
+  /** It is written when the signal is sent. `token` is that of a victim which holds the lock. */
+  | {
+      readonly type: 'fault';
+      readonly action: 'kill' | 'stop' | 'pause';
+      readonly target: string;
+      readonly victim: string;
+      readonly token?: number | undefined;
+    }
+  /** The load has begun, or is about to stop. */
+  | { readonly type: 'begin' | 'end' }
+  /** Something has failed that must never fail, such as a watch. */
+  | { readonly type: 'failure'; readonly message: string };
+
+/** `atMs` is from the wall clock, which all processes share. */
+export type JournalLine = Entry & { readonly process: string; readonly atMs: number };
+
+export type LineOf<Type> = JournalLine & { readonly type: Type };
+
+export type Journal = (entry: Entry) => void;
+
+export function openJournal(folder: string, process: string): Journal {
+  return (entry) => appendLine(folder, process, { ...entry, process, atMs: Date.now() });
+}
+
+export function linesOf<Type extends Entry['type']>(
+  journal: readonly JournalLine[],
+  type: Type,
+): readonly LineOf<Type>[] {
+  return journal.filter((line): line is LineOf<Type> => line.type === type);
+}
+
+export const readJournals = readLines<JournalLine>;

@@ -1,0 +1,196 @@
+// The calls of one process. Each is in its journal before it is made. They write to a fixed set of
+// keys, so the data does not grow.
+import { setTimeout } from 'node:timers/promises';
+import type { CoxswainError } from 'coxswain';
+import type { JobHandle } from 'coxswain/cluster';
+import type { KvClient } from 'coxswain/kv';
+import type { HeldLock } from 'coxswain/services';
+import { Random } from 'coxswain/testkit';
+import { type CallKind, type Journal, NAMESPACE, type Value } from './journal.ts';
+import type { ProcessSettings } from './messages.ts';
+import type { SoakCluster } from './recorder.ts';
+
+const STEP_PAUSE_MS = 400;
+const LOCK_PAUSE_MS = 4000;
+const JOB_PERIOD_MS = 3000;
+/** The lock and a run of the job take this long, so that some faults strike in their middle. */
+const WORK_MS = 200;
+const KEYS = 50;
+const ACCOUNTS = [0, 1, 2, 3, 4, 5, 6, 7].map((number) => `accounts/${number}`);
+const LOCK = 'report';
+const FENCED_ATTEMPTS = 5;
+
+export class Load {
+  readonly #name: string;
+  readonly #cluster: SoakCluster;
+  readonly #keys: KvClient<Value>;
+  readonly #journal: Journal;
+  readonly #random: Random;
+  readonly #stopping = new AbortController();
+  #lastId = 0;
+  #lastTimer = '';
+  #running: Promise<unknown> | undefined;
+  #job: JobHandle | undefined;
+  #kept: HeldLock | undefined;
+
+  constructor({ name, seed }: ProcessSettings, cluster: SoakCluster, journal: Journal) {
+    this.#name = name;
+    this.#cluster = cluster;
+    this.#keys = cluster.keys<Value>(NAMESPACE);
+    this.#journal = journal;
+    this.#random = new Random(seed, name);
+  }
+
+  start(): void {
+    const steps = [
+      () => Promise.all([this.#set(), this.#set(), this.#set()]),
+      () => this.#call('command', (id) => this.#cluster.machines.recorder.command(id)),
+      () => this.#transfer(),
+      () => this.#setTimer(),
+      () => this.#cancelTimer(),
+      () => this.#watchBriefly(),
+    ];
+    this.#running = Promise.all([
+      this.#repeat(STEP_PAUSE_MS, () => this.#random.pick(steps)()),
+      this.#repeat(LOCK_PAUSE_MS, () => this.#workUnderLock()),
+    ]);
+    this.#job = this.#cluster.every('job', JOB_PERIOD_MS, async (dueAt) => {
+      const value: Value = { id: this.#begin('job-run'), dueMs: dueAt.getTime() };
+      await setTimeout(WORK_MS);
+      const content = Buffer.from(JSON.stringify(value));
+      return [{ namespace: NAMESPACE, key: 'job', content, contentType: 'application/json' }];
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all([this.#running, this.#job?.stop(), this.#kept?.release()]);
+  }
+
+  async holdLock(): Promise<number> {
+    this.#kept = await this.#acquire();
+    return this.#kept.token;
+  }
+
+  /** It ignores `signal` and `remainingMs`, like a holder that was paused just after its check. */
+  async useLock(): Promise<void> {
+    const held = this.#kept as HeldLock;
+    for (let attempt = 1; attempt <= FENCED_ATTEMPTS; attempt++) {
+      const code = await this.#writeFenced(held);
+      if (code === undefined || code === 'ERR_CONDITION') break;
+    }
+    this.#kept = undefined;
+    await held.release();
+  }
+
+  async #repeat(pauseMs: number, step: () => Promise<unknown>): Promise<void> {
+    const { signal } = this.#stopping;
+    while (!signal.aborted) {
+      await step();
+      await setTimeout(this.#random.integer(pauseMs / 2, pauseMs * 1.5), 0, { signal }).catch(
+        () => undefined,
+      );
+    }
+  }
+
+  #set(): Promise<unknown> {
+    const key = `keys/${this.#random.integer(1, KEYS)}`;
+    return this.#call('set', (id) => this.#keys.set(key, { id }));
+  }
+
+  #transfer(): Promise<unknown> {
+    const [from, to] = this.#random.shuffle(ACCOUNTS) as [string, string];
+    const amount = this.#random.integer(1, 1000);
+    return this.#call('transaction', (id) =>
+      this.#cluster.transaction(async (tx) => {
+        const [debited, credited] = await Promise.all([
+          tx.get<Value>(NAMESPACE, from),
+          tx.get<Value>(NAMESPACE, to),
+        ]);
+        tx.set(NAMESPACE, from, { id, balance: (debited?.balance ?? 0) - amount });
+        tx.set(NAMESPACE, to, { id, balance: (credited?.balance ?? 0) + amount });
+      }),
+    );
+  }
+
+  #setTimer(): Promise<unknown> {
+    const delayMs = this.#random.integer(0, 8000);
+    return this.#call('set-timer', (id) => {
+      this.#lastTimer = id;
+      return this.#cluster.machines.recorder.setTimer({ id, delayMs });
+    });
+  }
+
+  /** The timer may have fired already, or have been cancelled. */
+  #cancelTimer(): Promise<unknown> {
+    const { recorder } = this.#cluster.machines;
+    return this.#call('cancel-timer', (id) => recorder.cancelTimer({ id, timer: this.#lastTimer }));
+  }
+
+  /** Opens a watch and a live query that no other is equal to. Both must free what they hold. */
+  async #watchBriefly(): Promise<void> {
+    const { eventsAfter } = this.#cluster.machines.recorder;
+    const signal = AbortSignal.timeout(STEP_PAUSE_MS);
+    const watches = [
+      this.#keys.watch({ prefix: `unused/${++this.#lastId}/` }, { signal }),
+      eventsAfter.watch(Number.MAX_SAFE_INTEGER - this.#lastId, { signal }),
+    ];
+    const drain = async (watch: AsyncIterable<unknown>) => {
+      for await (const _ of watch);
+    };
+    await Promise.all(watches.map(drain)).catch((error) => this.#fail('a short watch', error));
+  }
+
+  async #workUnderLock(): Promise<void> {
+    const held = await this.#acquire().catch((error: CoxswainError) => {
+      const mayPass = error.retryable || error.outcome === 'unknown';
+      if (!mayPass && error.code !== 'ERR_LEASE_LOST') this.#fail('acquiring the lock', error);
+    });
+    if (held === undefined) return;
+    await setTimeout(WORK_MS);
+    await this.#writeFenced(held);
+    await held.release();
+  }
+
+  async #acquire(): Promise<HeldLock> {
+    const askedMs = Date.now();
+    const held = await this.#cluster.locks.acquire(LOCK, { signal: this.#stopping.signal });
+    this.#journal({ type: 'grant', token: held.token, askedMs });
+    return held;
+  }
+
+  #writeFenced({ condition, token }: HeldLock): Promise<string | undefined> {
+    const write = (id: string) => this.#keys.set('fenced', { id, token }, { condition });
+    return this.#call('fenced-write', write, token);
+  }
+
+  /** Resolves with the code of the error, if the call has failed. */
+  async #call(
+    kind: CallKind,
+    make: (id: string) => Promise<unknown>,
+    token?: number,
+  ): Promise<string | undefined> {
+    const id = this.#begin(kind, token);
+    try {
+      await make(id);
+    } catch (error) {
+      const { code = String(error), outcome } = error as CoxswainError;
+      const known = outcome === 'not-applied' ? outcome : 'unknown';
+      this.#journal({ type: 'ending', id, outcome: known, code });
+      return code;
+    }
+    this.#journal({ type: 'ending', id, outcome: 'confirmed' });
+    return undefined;
+  }
+
+  #begin(kind: CallKind, token?: number): string {
+    const id = `${this.#name}.${++this.#lastId}`;
+    this.#journal({ type: 'call', id, kind, token });
+    return id;
+  }
+
+  #fail(what: string, error: unknown): void {
+    if (this.#stopping.signal.aborted || this.#cluster.signal.aborted) return;
+    this.#journal({ type: 'failure', message: `${what} has failed: ${error}` });
+  }
+}

@@ -1,0 +1,58 @@
+// Measures what a process holds, and what a folder holds.
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import type { Measures } from './journal.ts';
+
+export const SAMPLE_PERIOD_MS = 10_000;
+
+/** Create it before anything sets a timer. The process needs the flag `--expose-gc`. */
+export class ProcessMeter {
+  readonly #timers = new Set<WeakRef<object>>();
+
+  /** Node.js lists only the timers that keep the process alive, so this tracks all of them. */
+  constructor() {
+    const tracker = {
+      apply: (start: typeof setTimeout, self: unknown, args: unknown[]) => {
+        const timer = Reflect.apply(start, self, args);
+        this.#timers.add(new WeakRef(timer));
+        return timer;
+      },
+    };
+    globalThis.setTimeout = new Proxy(setTimeout, tracker);
+    globalThis.setInterval = new Proxy(setInterval, tracker);
+  }
+
+  async measure(): Promise<Measures> {
+    const collect = globalThis.gc as () => void;
+    collect();
+    for (const timer of this.#timers) if (timer.deref() === undefined) this.#timers.delete(timer);
+    const timers = this.#timers.size;
+    // The second collection frees the references above, and what finalizers have released.
+    await setImmediate();
+    collect();
+    const { external, heapUsed, rss } = process.memoryUsage();
+    return {
+      heapBytes: heapUsed,
+      // This includes array buffers.
+      externalBytes: external,
+      rssBytes: rss,
+      timers,
+      handles: process.getActiveResourcesInfo().filter((kind) => kind !== 'Timeout').length,
+      ...(existsSync('/dev/fd') && { descriptors: readdirSync('/dev/fd').length }),
+    };
+  }
+}
+
+/** Returns undefined if the folder is missing, or a subfolder is removed meanwhile. */
+export function measureFolder(folder: string): Measures | undefined {
+  try {
+    const sizes = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(
+      (name) => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0,
+    );
+    return { files: sizes.length, fileBytes: sizes.reduce((sum, size) => sum + size, 0) };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}

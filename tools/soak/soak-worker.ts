@@ -1,0 +1,73 @@
+// One process of a soak test: a member, a process on the shared folder, or a worker.
+import { openCluster } from 'coxswain/cluster';
+import { answerParent, fail } from '../processes/answer-parent.ts';
+import { openJournal } from './journal.ts';
+import { Load } from './load.ts';
+import { ProcessMeter, SAMPLE_PERIOD_MS } from './measure.ts';
+import type { ProcessSettings, ProcessStatus, Request } from './messages.ts';
+import { Observer, readState } from './observer.ts';
+import { Recorder } from './recorder.ts';
+
+const settings: ProcessSettings = JSON.parse(process.argv[2] as string);
+const journal = openJournal(settings.journals, settings.name);
+const meter = settings.isLongLived ? new ProcessMeter() : undefined;
+
+const log = (level: string) => (fields: object, text: string) => {
+  const { err, ...rest } = fields as { err?: unknown };
+  console.error(new Date().toISOString(), level, text, JSON.stringify(rest), String(err ?? ''));
+};
+const logger = { debug() {}, info: log('info'), warn: log('warn'), error: log('error') };
+const cluster = await openCluster({
+  ...settings.options,
+  machines: { recorder: Recorder },
+  logger,
+});
+cluster.closed.catch(fail);
+const load = new Load(settings, cluster, journal);
+const observer = new Observer(cluster, journal);
+
+process.on('warning', ({ message, name }) => {
+  if (name === 'MaxListenersExceededWarning') journal({ type: 'failure', message });
+});
+
+async function sample(own: ProcessMeter): Promise<void> {
+  const status = cluster.node?.status();
+  const data = status && { sessions: status.sessions, snapshotBytes: status.snapshot?.bytes ?? 0 };
+  // A process that takes over a shared folder grows by a member, which is no leak.
+  const of = settings.options.shared && status ? `${settings.name} as holder` : settings.name;
+  journal({ type: 'sample', of, measures: { ...(await own.measure()), ...data } });
+}
+
+async function readStatus(): Promise<ProcessStatus> {
+  const pendingTimers = await cluster.machines.recorder.pendingTimers();
+  return { role: cluster.node?.status().role, pendingTimers };
+}
+
+async function answer(request: Request): Promise<unknown> {
+  switch (request.type) {
+    case 'observe':
+      return observer.start();
+    case 'start-load':
+      if (meter) setInterval(() => sample(meter), SAMPLE_PERIOD_MS);
+      return load.start();
+    case 'stop-load':
+      return load.stop();
+    case 'status':
+      return readStatus();
+    case 'hold-lock':
+      return load.holdLock();
+    case 'use-lock':
+      return load.useLock();
+    case 'transfer':
+      return cluster.node?.transferLeadership(request.to);
+    case 'record-state':
+      return observer.recordState();
+    case 'record-restored': {
+      await cluster.keys('restored').set('writable', true);
+      const state = await readState(cluster, 'linearizable');
+      return journal({ type: 'restored', backupMs: request.backupMs, ...state });
+    }
+  }
+}
+
+answerParent(answer, () => cluster.close(() => load.stop()));
