@@ -14,7 +14,7 @@ const STEADY: Required<Measures> = {
   sessions: 7,
   snapshotBytes: MIB / 4,
   files: 8,
-  fileBytes: 2 * MIB,
+  fileBytes: 8 * MIB,
 };
 
 /** A run with a sample in every quarter of a minute. `measuresAt` may leave a sample out. */

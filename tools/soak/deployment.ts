@@ -25,9 +25,10 @@ const NODE_FLAGS = ['--expose-gc', '--heapsnapshot-signal=SIGUSR2'];
 
 /** Everything that the cluster keeps reaches its limit within about three minutes. */
 const RETENTION = {
-  settings: { keepRevisions: 2000, keepVersions: 2 },
+  settings: { keepRevisions: 1000, keepVersions: 2 },
   node: {
     sessions: { idleMs: 120_000 },
+    limits: { memoryWindowBytes: 256 * 1024 },
     // The log is so short that a member which was down often needs a snapshot.
     snapshot: { everyEntries: 500, expansionFactor: 0, keepEntries: 50 },
   },

@@ -28,7 +28,8 @@ const MAY_RISE: Readonly<Record<Measure, number>> = {
   sessions: 8,
   snapshotBytes: 64 * KIB,
   files: 3,
-  fileBytes: 2 * MIB,
+  // A member's two segments begin with 1 MiB each, and double twice under this load.
+  fileBytes: 8 * MIB,
 };
 
 export interface Trend {

@@ -13,6 +13,7 @@ import type { SoakCluster } from './recorder.ts';
 const STEP_PAUSE_MS = 400;
 const LOCK_PAUSE_MS = 4000;
 const JOB_PERIOD_MS = 3000;
+const JOB_RECORD_MS = 30_000;
 /** The lock and a run of the job take this long, so that some faults strike in their middle. */
 const WORK_MS = 200;
 const KEYS = 50;
@@ -53,6 +54,7 @@ export class Load {
     this.#running = Promise.all([
       this.#repeat(STEP_PAUSE_MS, () => this.#random.pick(steps)()),
       this.#repeat(LOCK_PAUSE_MS, () => this.#workUnderLock()),
+      this.#repeat(JOB_RECORD_MS, () => this.#deleteJobRecords()),
     ]);
     this.#job = this.#cluster.every('job', JOB_PERIOD_MS, async (dueAt) => {
       const value: Value = { id: this.#begin('job-run'), dueMs: dueAt.getTime() };
@@ -141,10 +143,25 @@ export class Load {
     await Promise.all(watches.map(drain)).catch((error) => this.#fail('a short watch', error));
   }
 
+  /** The record of each run stays for an hour, so without this the data would grow for as long. */
+  async #deleteJobRecords(): Promise<void> {
+    if (this.#cluster.node === undefined) return;
+    const records = this.#cluster.keys('.jobs');
+    try {
+      for await (const { key } of records.list('job ')) {
+        const dueMs = Date.parse(key.slice('job '.length));
+        if (dueMs < Date.now() - JOB_RECORD_MS) await records.delete(key);
+      }
+    } catch (error) {
+      // Another member may have deleted a record first.
+      if ((error as CoxswainError).code === 'ERR_CONDITION') return;
+      this.#failUnlessTransient('deleting the records of the job', error);
+    }
+  }
+
   async #workUnderLock(): Promise<void> {
-    const held = await this.#acquire().catch((error: CoxswainError) => {
-      const mayPass = error.retryable || error.outcome === 'unknown';
-      if (!mayPass && error.code !== 'ERR_LEASE_LOST') this.#fail('acquiring the lock', error);
+    const held = await this.#acquire().catch((error) => {
+      this.#failUnlessTransient('acquiring the lock', error);
     });
     if (held === undefined) return;
     await setTimeout(WORK_MS);
@@ -187,6 +204,11 @@ export class Load {
     const id = `${this.#name}.${++this.#lastId}`;
     this.#journal({ type: 'call', id, kind, token });
     return id;
+  }
+
+  #failUnlessTransient(what: string, error: unknown): void {
+    const { code, outcome, retryable } = error as CoxswainError;
+    if (!retryable && outcome !== 'unknown' && code !== 'ERR_LEASE_LOST') this.#fail(what, error);
   }
 
   #fail(what: string, error: unknown): void {

@@ -3,8 +3,8 @@ import { defineMachine } from 'coxswain';
 import type { Cluster } from 'coxswain/cluster';
 import type { MachineEvent } from './journal.ts';
 
-/** Enough for a few minutes, so a process that was paused misses none. */
-const KEPT_EVENTS = 2000;
+/** Enough for two minutes, so a process that was paused misses none. */
+const KEPT_EVENTS = 1000;
 
 interface RecorderState {
   count: number;
