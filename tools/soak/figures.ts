@@ -1,6 +1,6 @@
 // Prints what a soak test has done, and how its resources have developed.
 import { groupBy } from '../processes/group-by.ts';
-import { formatAmount, type Growth, LEAST_MINUTES } from './growth.ts';
+import { formatAmount, type Growth, LEAST_MINUTES, MAY_RISE } from './growth.ts';
 import type { History } from './history.ts';
 import { CALL_KINDS, linesOf } from './journal.ts';
 import { fencedAfterPause } from './judge.ts';
@@ -37,7 +37,8 @@ export function printGrowth(growth: Growth | undefined): void {
       `minutes ${minutes[at]} to ${minutes[at + 1]}`,
       formatAmount(measure, floor),
     ]);
-    return [`${of} ${measure}`, Object.fromEntries(cells)];
+    const allowed = formatAmount(measure, MAY_RISE[measure]);
+    return [`${of} ${measure}`, { ...Object.fromEntries(cells), 'may rise by': allowed }];
   });
   console.log('The floor (lower quartile) of each measure, after the warm-up:');
   console.table(Object.fromEntries(rows));

@@ -17,16 +17,18 @@ const LEAST_SAMPLES = 3;
 
 export const LEAST_MINUTES = (LEAST_WARM_UP_MS + 3 * LEAST_WINDOW_MS) / MINUTE_MS;
 
-/** How far a floor may rise without a leak, as when the compiler optimises more code. */
-const MAY_RISE: Readonly<Record<Measure, number>> = {
+/** How far a floor may rise without a leak: about twice as far as in sound runs. */
+export const MAY_RISE: Readonly<Record<Measure, number>> = {
+  // V8 goes on compiling code for as long as an hour.
   heapBytes: 2 * MIB,
-  externalBytes: 2 * MIB,
-  rssBytes: 48 * MIB,
-  descriptors: 8,
+  externalBytes: MIB / 2,
+  rssBytes: 64 * MIB,
+  // A member has a dozen more connections while the workers use it.
+  descriptors: 24,
+  handles: 24,
   timers: 8,
-  handles: 8,
   sessions: 8,
-  snapshotBytes: 64 * KIB,
+  snapshotBytes: 16 * KIB,
   files: 3,
   // A member's two segments begin with 1 MiB each, and double twice under this load.
   fileBytes: 8 * MIB,
