@@ -142,7 +142,11 @@ export function isObject(value: unknown): value is object {
 
 function textOf(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(withoutCredentials(value).slice(0, 80));
-  if (typeof value === 'function') return 'a function';
+  if (typeof value === 'function') {
+    const kind = String(Reflect.get(value, Symbol.toStringTag));
+    if (kind.endsWith('GeneratorFunction')) return 'a generator function';
+    return kind === 'AsyncFunction' ? 'an async function' : 'a function';
+  }
   if (Array.isArray(value)) return 'a list';
   if (isObject(value) && typeof Reflect.get(value, 'then') === 'function') return 'a promise';
   return isObject(value) ? 'an object' : String(value);

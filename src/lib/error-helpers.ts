@@ -31,3 +31,9 @@ export function reasonOf(cause: unknown): string {
     return [...new Set(errors.map(reasonOf))].join(', ');
   return String(code ?? name ?? cause);
 }
+
+/** True for the errors that JavaScript throws at faulty code. The name also fits other realms. */
+export function isLikelyBug(thrown: unknown): boolean {
+  const name = (thrown as Partial<Error> | null | undefined)?.name;
+  return name === 'TypeError' || name === 'ReferenceError';
+}

@@ -34,6 +34,7 @@ export interface MachineObserver {
   /** A command or a query is about to run, or a timer has fired. */
   called(own: CustomMachine, kind: CallKind | 'query', name: string, index: number): void;
   timerFailed(own: CustomMachine, timer: string, index: number, error: unknown): void;
+  threw(own: CustomMachine, kind: 'command' | 'query', name: string, error: unknown): void;
   suspended(own: CustomMachine, error: CoxswainError): void;
   /** The error for the calls of a suspended machine, if no other member can repair it. */
   failureOf(own: CustomMachine): CoxswainError | undefined;
@@ -102,8 +103,12 @@ export class CustomMachine {
     this.outcomes = new Outcomes(from);
     this.counts = parts.countsOf(name);
     this.#parts = parts;
-    const fired = this.#fired.bind(this);
-    if ('runner' in machine) machine.runner = { name, fired };
+    if (!('runner' in machine)) return;
+    machine.runner = {
+      name,
+      fired: this.#fired.bind(this),
+      threw: (kind, call, error) => parts.observer()?.threw(this, kind, call, error),
+    };
   }
 
   get isBusy(): boolean {

@@ -11,6 +11,7 @@ import {
   Wakeup,
 } from '../../host/index.ts';
 import { KV_SINCE, type KvMachine } from '../../kv/index.ts';
+import { isLikelyBug } from '../../lib/error-helpers.ts';
 import { replyToError } from '../../machines/defined/index.ts';
 import type { ComparisonStats } from '../../monitor/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
@@ -211,6 +212,15 @@ export class Supervisor implements ClusterObserver {
       `repeated: ${replyToError(err, false)[2]}`;
     const fields = { err, machine, timer, index };
     this.#parts.notices.tell('error', `timer ${machine} ${timer}`, fields, message);
+  }
+
+  /** The caller gets no stack, because it may be on another member. So the log has to show it. */
+  threw({ name: machine }: CustomMachine, kind: string, name: string, err: unknown): void {
+    if (!isLikelyBug(err)) return;
+    const message =
+      `the ${kind} '${name}' of the machine '${machine}' threw an error that looks like a bug. ` +
+      'Its caller gets that error, and it is logged only once';
+    this.#parts.notices.once('warn', { err, machine }, message);
   }
 
   suspended({ name }: CustomMachine, err: CoxswainError): void {

@@ -6,7 +6,7 @@ import type { ExtensibleClass } from './check-extensions.ts';
 import { type Escape, MARK } from './escapes.ts';
 import { ownView } from './own-view.ts';
 import { isReadOnly, strayKeyOf } from './read-only.ts';
-import { propertyStep, refusalText, shownKey } from './value-paths.ts';
+import { instanceText, propertyStep, refusalText, shownKey } from './value-paths.ts';
 
 /** Far below the depth at which the stack overflows, which differs between members. */
 const MAX_DEPTH = 500;
@@ -110,9 +110,7 @@ class Escaper implements Escaped {
     if (ArrayBuffer.isView(value) && VIEWS.has(name as string)) {
       return this.#keep(value, ownView(value, name as string));
     }
-    throw new RefusedPart(
-      `is an instance of ${typeof name === 'string' && name ? name : 'a class'}`,
-    );
+    throw new RefusedPart(instanceText(value, name));
   }
 
   #record(value: object, depth: number): unknown {

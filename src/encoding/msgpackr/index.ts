@@ -1,4 +1,4 @@
 export { isDense, isSafeText, UnsupportedValue } from './escape-value.ts';
 export { decodeValue, encodeValue, msgpackr, msgpackrCodec } from './msgpackr-codec.ts';
 export { guardMethods, isReadOnly, readOnlyView, strayKeyOf } from './read-only.ts';
-export { pathText, propertyStep, refusalText, shownKey } from './value-paths.ts';
+export { instanceText, pathText, propertyStep, refusalText, shownKey } from './value-paths.ts';

@@ -10,6 +10,13 @@ export function refusalText(root: string, steps: readonly string[], what: string
   return `${pathText(root, steps)} ${what}, which cannot be encoded`;
 }
 
+/** Says what an object of an unknown class is. Only from Node.js 22 on, iterators have a class. */
+export function instanceText(value: object, className: unknown): string {
+  const prototype: object = Object.getPrototypeOf(value) ?? {};
+  if ('next' in prototype && Symbol.iterator in prototype) return 'is an iterator';
+  return `is an instance of ${typeof className === 'string' && className ? className : 'a class'}`;
+}
+
 export function pathText(root: string, steps: readonly string[]): string {
   const isLong = steps.length > 2 * SHOWN_STEPS;
   const shown = isLong

@@ -6,10 +6,11 @@ import type {
   StartedMemberInfo,
   StateMachine,
 } from '../../contracts/index.ts';
-import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import { propertyStep, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { HostMistakes, invalidOption, isThenable, silentLogger } from '../../host/index.ts';
-import { isObject } from '../../lib/check-arguments.ts';
+import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { CheckedDefinition, NamedFunction } from './check-definition.ts';
 import {
   isCall,
@@ -47,6 +48,7 @@ export interface TimerFailure {
 export interface MachineRunner {
   readonly name: string;
   fired(timer: string, index: number, failure: TimerFailure | undefined): void;
+  threw(kind: 'command' | 'query', name: string, error: unknown): void;
 }
 
 /**
@@ -139,7 +141,14 @@ export class FunctionMachine
     const { session } = context;
     try {
       const own = this.#scheduler.begin(name, context, session);
-      return this.#run(handler, input, own, session !== undefined && !keepsMessages);
+      return this.#run(
+        'command',
+        name,
+        handler,
+        input,
+        own,
+        session !== undefined && !keepsMessages,
+      );
     } finally {
       this.#scheduler.end();
     }
@@ -163,7 +172,7 @@ export class FunctionMachine
       return [REFUSED, 'unknown', 'the state machine of this member has no such query'];
     }
     if (handler.since > machineVersion) return notInForce(handler.since, machineVersion);
-    return this.#run(handler, input, { machineVersion }, false);
+    return this.#run('query', name, handler, input, { machineVersion }, false);
   }
 
   nextDeadlineMs(): number | undefined {
@@ -263,6 +272,8 @@ export class FunctionMachine
   }
 
   #run(
+    kind: 'command' | 'query',
+    name: string,
     { run }: NamedFunction,
     wrapped: unknown,
     context: unknown,
@@ -280,6 +291,7 @@ export class FunctionMachine
       result = run(this.#state, input, context);
     } catch (error) {
       if (isExhaustion(error)) throw error;
+      this.runner?.threw(kind, name, error);
       return replyToError(error, isStored);
     }
     if (isPromised(result)) {
@@ -298,8 +310,13 @@ export class FunctionMachine
     try {
       const context = this.#scheduler.begin('migrate', entry, undefined);
       for (; this.#stateVersion < entry.machineVersion; this.#stateVersion++) {
-        const next = migrate?.(this.#state, this.#stateVersion, context);
-        if (next !== undefined) this.#state = checkState('the result of migrate', next);
+        if (migrate === undefined) continue;
+        const fields = isPlainObject(this.#state) ? Object.values(this.#state) : [];
+        const next = migrate(this.#state, this.#stateVersion, context);
+        if (next === undefined) continue;
+        checkState('the result of migrate', next);
+        if (next !== this.#state && !fields.includes(next)) refuseNewField(this.#state, next);
+        this.#state = next;
       }
     } finally {
       this.#scheduler.end();
@@ -326,6 +343,17 @@ function checkState(name: string, state: unknown): object {
   if (isObject(state) && !isThenable(state)) return state;
   const accepted = 'an object, an array, a map or a set, which commands change in place';
   throw invalidOption(`defineMachine: ${name}`, state, accepted);
+}
+
+/** `(state) => (state.tags = [])` returns the new field, which would replace the whole state. */
+function refuseNewField(state: unknown, next: unknown): void {
+  if (!isPlainObject(state)) return;
+  const key = Object.keys(state).find((each) => Reflect.get(state, each) === next);
+  if (key === undefined) return;
+  throw invalidArgument(
+    `migrate has returned state${propertyStep(key)}, which it has just set, and a result ` +
+      'replaces the whole state. Put its body in braces, and return nothing',
+  );
 }
 
 /** The reply is the same on a member that does not know the name. */

@@ -13,7 +13,7 @@ import {
   systemClock,
   withWaitOptions,
 } from '../../host/index.ts';
-import { ANYTHING, WAIT } from '../../lib/check-arguments.ts';
+import { ANYTHING, WAIT, wrongArgument } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { NamedFunction } from './check-definition.ts';
 import { callOf, type MachineCall, subjectOf } from './envelopes.ts';
@@ -38,6 +38,7 @@ export class InputChecks {
     const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
     return (input, options) => {
       try {
+        if (isSecondInput(options)) throw secondInput(subject, options);
         // The call has a copy of the input, so the caller may change its own while this waits.
         const call =
           schema === undefined
@@ -56,15 +57,30 @@ export class InputChecks {
   }
 
   query(name: string, schema: StandardSchema | undefined, send: CallMethod): CallMethod {
-    if (schema === undefined) return send;
     const subject = subjectOf(this.#machine, name);
-    return async (input, options) => {
-      const checked = checkBySchema(schema, input, subject, 'input');
-      if (!isThenable(checked)) return send(checked, options);
-      const startMs = systemClock.now();
-      return send(await inTime(subject, checked, options), remaining(options, startMs));
-    };
+    const checkAndSend: CallMethod =
+      schema === undefined
+        ? send
+        : async (input, options) => {
+            const checked = checkBySchema(schema, input, subject, 'input');
+            if (!isThenable(checked)) return send(checked, options);
+            const startMs = systemClock.now();
+            return send(await inTime(subject, checked, options), remaining(options, startMs));
+          };
+    return (input, options) =>
+      isSecondInput(options)
+        ? Promise.reject(secondInput(subject, options))
+        : checkAndSend(input, options);
   }
+}
+
+function isSecondInput(options: unknown): boolean {
+  return options !== undefined && typeof options !== 'object';
+}
+
+function secondInput(subject: string, options: unknown): Error {
+  const accepted = 'options. A call has one input, so put several values into an object';
+  return wrongArgument(`${subject}: the second argument`, options, accepted);
 }
 
 /** Returns the output of the schema. Throws ERR_INVALID_INPUT, or ERR_INVALID_OPTION. */

@@ -13,7 +13,17 @@ export interface MachineCode {
 }
 
 const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/gm;
-const UNREPEATABLE = /\bDate\.now\(|\bnew Date\(\s*\)|\bMath\.random\(|\brandomUUID\)?\(/;
+const UNREPEATABLE: readonly (readonly [pattern: RegExp, advice: string])[] = [
+  [
+    /\bDate\.now\(|\bnew Date\(\s*\)|\bMath\.random\(|\brandomUUID\)?\(/,
+    'which gives each member another value. Use context.wallMs, context.timeMs or ' +
+      'context.random(), or pass the value as the input',
+  ],
+  [
+    /(?<![.\w$])set(?:Timeout|Interval)\(/,
+    'whose callback runs outside the log, and is lost at a restart. Use context.after',
+  ],
+];
 
 export function codeOf(definition: CheckedDefinition, first: Uint8Array): MachineCode {
   const { commands, timers, version } = definition;
@@ -26,19 +36,18 @@ export function codeOf(definition: CheckedDefinition, first: Uint8Array): Machin
   };
 }
 
-/** Returns a warning if a command or a timer reads the clock or draws a random number by itself. */
+/** Returns a warning if a command or a timer uses a clock or draws a random number by itself. */
 export function findUnrepeatable({ commands, timers }: CheckedDefinition): string | undefined {
   const all = [...commands, ...timers];
-  const found = all.flatMap(([name, { run }], at) => {
-    const [call] = UNREPEATABLE.exec(sourceOf(run)) ?? [];
-    const what = `the ${at < commands.size ? 'command' : 'timer'} '${name}'`;
-    return call === undefined ? [] : [`${what} calls ${call.replace(/\)?\(.*/s, '()')}`];
+  const warnings = UNREPEATABLE.flatMap(([pattern, advice]) => {
+    const found = all.flatMap(([name, { run }], at) => {
+      const [call] = pattern.exec(sourceOf(run)) ?? [];
+      const what = `the ${at < commands.size ? 'command' : 'timer'} '${name}'`;
+      return call === undefined ? [] : [`${what} calls ${call.replace(/\)?\(.*/s, '()')}`];
+    });
+    return found.length === 0 ? [] : [`${found.join(', and ')}, ${advice}`];
   });
-  if (found.length === 0) return undefined;
-  return (
-    `defineMachine: ${found.join(', and ')}, which gives each member another value. ` +
-    'Use context.wallMs, context.timeMs or context.random(), or pass the value as the input'
-  );
+  return warnings.length === 0 ? undefined : `defineMachine: ${warnings.join('. Also, ')}`;
 }
 
 function sourceOf(run: unknown): string {

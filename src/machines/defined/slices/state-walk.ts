@@ -5,6 +5,7 @@
 // those of other members, and held within its quota.
 import { isArrayBuffer, isDate, isMap, isSet } from 'node:util/types';
 import {
+  instanceText,
   isDense,
   isReadOnly,
   pathText,
@@ -211,7 +212,7 @@ export class StateWalk {
     const name: unknown = Object.getPrototypeOf(value)?.constructor?.name;
     const expect = (wanted: string | undefined) => {
       if (name === wanted && wanted !== undefined) return;
-      this.#refuse(`is an instance of ${typeof name === 'string' && name ? name : 'a class'}`);
+      this.#refuse(instanceText(value, name));
     };
     if (Array.isArray(value)) {
       expect('Array');

@@ -218,7 +218,7 @@ describe('defineMachine', () => {
     [{ state, commands: {}, querys: {} }, "no option 'querys'"],
     [
       { state, commands: { async pay() {} } },
-      'commands.pay is a function; accepted: a function that is neither async',
+      'commands.pay is an async function; accepted: a function that is neither async',
     ],
     [{ state, commands: { pay: { since: 2, run } } }, 'commands.pay.since is 2'],
     [{ state, commands: { pay: { run } } }, 'commands.pay.since is undefined'],
