@@ -103,7 +103,10 @@ function parse<T extends Output>(
     const values = Object.entries(parsed.values).map(([name, value]) => [name, unmask(value)]);
     call = new Invocation(terminal, parsed.positionals.map(unmask), Object.fromEntries(values));
   } catch (cause) {
-    throw new CommandUsageError((cause as Error).message.replaceAll('\n', ' '));
+    // At an unknown flag, `parseArgs` explains `--`, which does not help with a typo.
+    const accepted = `; accepted: ${types.map(([name]) => `--${name}`).join(', ')}`;
+    const message = messageOf(cause).replaceAll('\n', ' ');
+    throw new CommandUsageError(message.replace(/(?<=^Unknown option '--.*')\. To .*/, accepted));
   }
   if (call.has('help')) return call;
   const names = takes.split(' ').filter((name) => name !== '');

@@ -23,7 +23,7 @@ const WORDS: Readonly<Record<Exclude<MachineStats['state'], 'ok'>, MachineWords>
   outvoted: {
     level: 'bad',
     text: 'Its state differs from that of a majority, so it gives no results here.',
-    todo: "It is being repaired. This member's log names the command.",
+    todo: "It is being repaired. This member's log has the details.",
   },
   suspended: {
     level: 'bad',
@@ -67,7 +67,7 @@ function wordsOf(stats: MachineStats): MachineWords {
   const { codeVersion, comparison, isHandWritten, state, version } = stats;
   if (state !== 'ok') return WORDS[state];
   if (comparison?.isUnequal === true) {
-    const todo = "It is being repaired. The members' logs name the command.";
+    const todo = "It is being repaired. The members' logs have the details.";
     return { level: 'warn', text: 'The last comparison found different states.', todo };
   }
   if (codeVersion > version) {

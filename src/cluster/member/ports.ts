@@ -77,7 +77,8 @@ async function probePort({ listed, name, self, tcp }: ClusterSettings): Promise<
     await transport.open(identityWithoutStore(name, self), () => undefined);
   } catch (error) {
     if (!(error instanceof CoxswainError) || error.code !== 'ERR_TRANSPORT') throw error;
-    const change = `change the port of '${self.id}' in members`;
+    const example = listed.length === 1 ? `, as in COXSWAIN_MEMBERS=${self.id}=127.0.0.1:PORT` : '';
+    const change = `change the port of '${self.id}' in members${example}`;
     const advice = isTaken(error)
       ? `Stop the process that has this port, or ${change}. ${SEVERAL_PROCESSES}`
       : `Check that this machine is '${self.id}'. If its address is translated, set listen`;

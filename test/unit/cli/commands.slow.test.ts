@@ -336,7 +336,7 @@ describe('usage', () => {
     ['set a/b two words', "'words' is one argument too many"],
     ['rollback a/b last', 'VERSION takes a whole number'],
     ['import a.json', '--into is missing'],
-    ['list a --dry-run', "Unknown option '--dry-run'"],
+    ['list a --dry-run', "Unknown option '--dry-run'; accepted: --"],
     ['get a/b --at 1 --at 2', '--at is given twice'],
     ['serve --data d --http 127.0.0.1:0', 'not 0'],
     ['backup no/such/file', 'the folder no/such does not exist'],

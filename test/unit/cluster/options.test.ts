@@ -140,9 +140,10 @@ test.each(['members', 'http'])('a taken port in %s leaves nothing behind', async
   await once(server, 'listening');
   const data = join(tempFolder(), 'data');
   const [member, http] = name === 'http' ? [free, taken] : [taken, free];
+  const advice = name === 'http' ? name : 'members, as in COXSWAIN_MEMBERS=a=';
   await expect(openCluster({ data, members: `a=${member}`, http })).rejects.toMatchObject({
     code: 'ERR_TRANSPORT',
-    message: expect.stringMatching(`${taken}.*Stop the process that has this port.* ${name}`),
+    message: expect.stringMatching(`${taken}.*Stop the process that has this port.* ${advice}`),
   });
   expect(existsSync(data)).toBe(false);
   await open({ data, members: `a=${free}` });
