@@ -52,7 +52,7 @@ it(
       'npm cannot reach its registry, and has not kept what it needs',
     );
     expect(failure).toBe('');
-    expect(runFirstExample(host)).toBe('1\n2\n');
+    expect(runFirstExample(host)).toBe("[ '12A' ]\n[]\n");
   },
   2 * LONGEST_MS,
 );

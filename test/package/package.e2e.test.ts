@@ -189,7 +189,7 @@ describe('the tarball', () => {
 
 describe('a host', () => {
   it('runs the first example of the README', () => {
-    expect(runFirstExample(packed.host)).toBe('1\n2\n');
+    expect(runFirstExample(packed.host)).toBe("[ '12A' ]\n[]\n");
   });
 
   it('imports every subpath and finds values there', () => {

@@ -79,8 +79,8 @@ export function copyRepository(copy: string): string {
 export function runFirstExample(host: string): string {
   const readme = readFileSync(join(REPOSITORY, 'README.md'), 'utf8');
   const [, code = ''] = /```js\n([\s\S]*?)```/.exec(readme) ?? [];
-  writeFileSync(join(host, 'tickets.mjs'), code);
-  return execFileSync(process.execPath, ['tickets.mjs'], { cwd: host, encoding: 'utf8' });
+  writeFileSync(join(host, 'seats.mjs'), code);
+  return execFileSync(process.execPath, ['seats.mjs'], { cwd: host, encoding: 'utf8' });
 }
 
 function packInto(copy: string, folder: string): string {
