@@ -163,7 +163,7 @@ describe('the tarball', () => {
       REPOSITORY,
       `${homedir()}/`,
       'file://',
-      'node_modules',
+      'node_modules/',
     ];
     const found = listPacked(/^dist\//).flatMap((file) => {
       const text = readPacked(file);
