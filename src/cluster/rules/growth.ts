@@ -31,6 +31,8 @@ export interface FollowerView {
   readonly silentMs: number;
   /** True when an unknown store answers under its id. */
   readonly stranger: boolean;
+  /** The store that belongs to its id, if the leader knows it. */
+  readonly incarnation?: string | undefined;
 }
 
 /** What a leader knows while no change of the members is under way. */
@@ -100,6 +102,10 @@ function stepOf(
   if (admitted.length === 0) return undefined;
   let { records } = view;
   for (const { member, need } of admitted) {
+    // The store that has joined may be another one than that which had announced itself.
+    const lost = view.followers.find(({ id }) => id === member.id)?.incarnation;
+    if (need.type === 'replace' && lost !== undefined)
+      records = withJoining(records, member.id, lost);
     if ('store' in need) records = withJoining(records, member.id, need.store);
   }
   const members = admitted.map(({ member }) => member);

@@ -1,6 +1,8 @@
 // What `status()` returns.
 import type { MemberId } from '../../contracts/index.ts';
+import { incarnationText } from '../../formats/index.ts';
 import {
+  incarnationOf,
   isPassive,
   type ProgressMode,
   type RaftState,
@@ -136,6 +138,8 @@ export interface FollowerStatus {
    * does not count until it is removed and added again.
    */
   readonly stranger: boolean;
+  /** The store that belongs to its id, as 14 hex digits. Absent until the leader knows it. */
+  readonly incarnation?: string;
 }
 
 /** The part of a status that does not come from the core. */
@@ -168,7 +172,9 @@ export function statusOf(state: RaftState, more: StatusParts): NodeStatus {
     const silentMs = Math.max(0, more.nowMs - progress.contactMs);
     const isMatchKnown = match > 0 || mode !== 'probe';
     const place = { id, mode, match, isMatchKnown };
-    followers.push({ ...place, snapshot, silentMs, clockOffsetMs, stranger });
+    const incarnation = incarnationOf(state, id);
+    const store = incarnation === undefined ? {} : { incarnation: incarnationText(incarnation) };
+    followers.push({ ...place, ...store, snapshot, silentMs, clockOffsetMs, stranger });
   }
   const { commit, config, id, log, options, snapshots, term } = state;
   const { incoming, latest } = snapshots;

@@ -39,3 +39,23 @@ test('a removed id is added again although its new store answers the leader alre
   });
   expect(step?.change).toEqual({ add: [members[4]] });
 });
+
+test('a replaced store does not return, although another one had announced itself for it', () => {
+  const before = view(0, 0, 0);
+  const bearing = (incarnation) => before.followers.map((one) => ({ ...one, incarnation }));
+  const others = before.records.slice(0, 4);
+  const { step } = planMembers({
+    ...before,
+    followers: bearing('5'),
+    records: [...others, { id: 'e', isJoining: false, stores: ['3'] }],
+  });
+  expect(step?.change).toEqual({ remove: ['e'] });
+  const later = planMembers({
+    ...before,
+    followers: bearing('1'),
+    records: step?.records.map((one) => ({ ...one, isJoining: false })),
+    heard: new Map([['e', { ...before.heard.get('e'), store: '5' }]]),
+  });
+  expect(later.step).toBeUndefined();
+  expect(later.refusals).toEqual([expect.stringContaining('a store that this cluster does not')]);
+});
