@@ -1,7 +1,8 @@
 // Tables that are followed by the time of the last write, with no more than the right to read.
 import { fromPg, type SqlDatabase } from 'coxswain/databases';
 import pg from 'pg';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { CommitBounds } from '../../src/databases/postgres/commit-bounds.ts';
 import { PostgresTimestampSource } from '../../src/databases/postgres/timestamp-source.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
@@ -44,6 +45,20 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
     await sync.caughtUp();
     expect(await pair.same('select * from times order by id')).toHaveLength(3001);
     expect(sync.status().recordsSynced).toBe(3001);
+  });
+
+  test('holds its bound before an open transaction, while the clock goes on', async () => {
+    const slow = await pair.from.connect();
+    onTestFinished(() => slow.release(true));
+    await slow.query('begin');
+    const holds = async (condition: string, ...values: unknown[]) =>
+      (await slow.query(`select ${condition} as so`, values)).rows[0].so;
+    const isNextSecond = "date_trunc('second', clock_timestamp()) > now()";
+    await vi.waitUntil(() => holds(isNextSecond), { timeout: 20_000 });
+    const { times } = await new CommitBounds(fromPg(pair.from), 0).read(
+      new AbortController().signal,
+    );
+    expect(await holds("$1 <= now() - interval '1 second'", times?.withZone)).toBe(true);
   });
 
   test('misses no row that commits behind the place that a long round has reached', async () => {

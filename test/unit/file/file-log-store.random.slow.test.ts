@@ -56,6 +56,19 @@ describe('segments', () => {
     );
   });
 
+  test('keep the identity of the member when the first one has gone', async () => {
+    const disk = diskOf(1);
+    const { log } = await open(disk);
+    await log.load();
+    await log.write({ meta: Uint8Array.of(7) });
+    const [first] = segmentsOf(disk);
+    for (let index = 1; index <= 40; index++) await log.write({ entries: [entry(index, 10_000)] });
+    await log.write({ compactTo: 30 });
+    await log.close();
+    expect(segmentsOf(disk)).not.toContain(first);
+    expect((await (await open(disk)).log.load()).meta).toEqual(Uint8Array.of(7));
+  });
+
   test('that could not be removed are removed before later ones', async () => {
     let failures = 1;
     const disk = diskOf(1, ({ name, path }) => {

@@ -6,7 +6,7 @@ import { createHandler } from 'coxswain/http';
 import { KvClient } from 'coxswain/kv';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { CLOSE, OPEN, POLL } from '../../../src/http/protocol/index.ts';
+import { CLOSE, COMMAND, OPEN, POLL } from '../../../src/http/protocol/index.ts';
 import { open as openMember } from '../../support/front-door/members.ts';
 import {
   ask,
@@ -192,6 +192,8 @@ test('rights are checked on each key, condition, lock and lease in a call', asyn
   });
   await clients[2].propose(write([{ ...name, content, by: 'boss' }], { by: 'boss' }));
   expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
+  await clients[2].propose(write([{ ...name, content: Buffer.from('2') }], { by: 'boss' }));
+  expect((await leader.read({ type: 'get', ...name })).versions[0].createdBy).toBe('app');
 });
 
 test('a token learns its own name and rights, and no secret', async () => {
@@ -207,6 +209,15 @@ test('only tokens that may write open and close sessions', async () => {
     const [[, error]] = await sendCalls(url, [[kind, 0]], { token: secret('reader'), session: 1 });
     expect(error.code).toBe('ERR_ACCESS_DENIED');
   }
+});
+
+test('a token that may only read cannot write in the session of another', async () => {
+  const { url } = await served({ handler: { tokens } });
+  const [[, [session]]] = await sendCalls(url, [[OPEN, 0]], { token: secret('admin') });
+  const calls = [[COMMAND, 1, { type: 'write', writes: [{ ...name, content }] }]];
+  const send = async (who) => (await sendCalls(url, calls, { token: secret(who), session }))[0][1];
+  expect(await send('reader')).toMatchObject({ code: 'ERR_ACCESS_DENIED' });
+  expect((await send('admin'))[0]).toMatchObject({ ok: true });
 });
 
 test('metrics need a token for all namespaces, and the inspector that of an admin', async () => {

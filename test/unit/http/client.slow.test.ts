@@ -175,10 +175,13 @@ test('a local read on a lagging member is never older than what the client saw',
   expect((await keys.get('k', { consistency: 'local' })).content).toBe('new');
 });
 
-test('a cluster that was recreated fails watches, and takes writes again', async () => {
+test.each([
+  ['the same members and a shorter history', 1, 0],
+  ['other members and a longer history', 2, 20],
+])('a cluster recreated with %s fails watches, and takes writes', async (_, size, writes) => {
   const [old, fresh] = [
     await served({ handler: { urls: [] } }),
-    await served({ handler: { urls: [] } }),
+    await served({ size, handler: { urls: [] } }),
   ];
   let target = old;
   const keys = keysOf(
@@ -192,6 +195,8 @@ test('a cluster that was recreated fails watches, and takes writes again', async
     }),
   );
   for (const at of range(9)) await keys.set('k', at);
+  const others = new KvClient({ proposer: fresh.leader, namespace: 'app' });
+  for (const at of range(writes)) await others.set('k', at);
   const failure = keys
     .watch({ key: 'k' })
     .next()
@@ -199,7 +204,25 @@ test('a cluster that was recreated fails watches, and takes writes again', async
   target = fresh;
   old.members.a.handler.close();
   expect(await failure).toMatchObject({ code: 'ERR_COMPACTED' });
-  expect(await keys.set('k', 'again')).toMatchObject({ version: 1 });
+  expect(await keys.set('k', 'again')).toMatchObject({ version: writes + 1 });
+});
+
+test('a write that is aborted before its answer has the outcome unknown', async () => {
+  const { url } = await served({ handler: { urls: [] } });
+  let beforeAnswer = () => undefined;
+  const between = await proxy(
+    () => url,
+    () => beforeAnswer(),
+  );
+  const keys = keysOf(await connected({ urls: between.url }));
+  await keys.set('k', 1);
+  const caller = new AbortController();
+  beforeAnswer = () => caller.abort();
+  await expect(keys.set('k', 2, { signal: caller.signal })).rejects.toMatchObject({
+    code: 'ERR_ABORTED',
+    outcome: 'unknown',
+  });
+  expect(await keys.get('k')).toMatchObject({ content: 2 });
 });
 
 test('a lost answer has the outcome unknown, and a refused connection not-applied', async () => {

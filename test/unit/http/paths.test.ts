@@ -30,6 +30,13 @@ test('a key comes from the raw path, is decoded once, and may have any character
   expect((await ask(url, 'GET /v1/keys/.sync%2Fa/b')).status).toBe(400);
 });
 
+test('a DELETE without a key is refused, and deletes nothing', async () => {
+  const { url } = await served();
+  await ask(url, 'PUT /v1/keys/app/k', { body: '1' });
+  expect((await ask(url, 'DELETE /v1/keys/app/')).status).toBe(400);
+  expect((await ask(url, 'GET /v1/keys/app/k')).status).toBe(200);
+});
+
 test('a long number keeps its digits in a read, a list, the history and a watch', async () => {
   const { url } = await served();
   await put(url, 'k', '\ufeff{\r\n"id": 1795292668348461057\n}\n');

@@ -62,6 +62,13 @@ describe('a defined machine', () => {
     expect(await shelf.get('one')).toEqual({ count: 1 });
   });
 
+  test('shares no nested object with its callers', async () => {
+    const shelf = Shelf.on((await startCluster(Shelf, { size: 1 })).leader);
+    (await shelf.put(['one', { box: { count: 0 } }])).box.count = 50;
+    (await shelf.get('one')).box.count = 99;
+    expect(await shelf.get('one')).toEqual({ box: { count: 0 } });
+  });
+
   test('shares no state between members, even if state returns a constant', () => {
     const constant = { list: [] };
     const { create } = defineMachine({ state: () => constant, commands: {} });
