@@ -1,12 +1,11 @@
-// The corpus of planted bugs: each still applies, and the tool tells the caught from the survivors.
+// The tool that plants bugs tells the caught ones from the survivors.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CATALOG } from '../../tools/mutants/catalog/index.ts';
 import { Copy } from '../../tools/mutants/copy.ts';
 import { hunt } from '../../tools/mutants/hunt.ts';
-import { LAYERS, type Layer, layersFor } from '../../tools/mutants/layers.ts';
+import { type Catch, LAYERS, type Layer, layersFor } from '../../tools/mutants/layers.ts';
 import { edited, type Mutant } from '../../tools/mutants/mutant.ts';
 import { parseWanted } from '../../tools/mutants/options.ts';
 import { isCaught, type Trial, tryMutant } from '../../tools/mutants/trial.ts';
@@ -18,49 +17,25 @@ const SIM = {
   everyLayer: false,
   huntSeconds: 1,
   budgetSeconds: 60,
+  jobs: 1,
+  record: false,
   list: false,
   help: false,
 } as const;
+
+const ONE_TEST = 'test/unit/services/one.test.ts';
+
+interface TrialSetup {
+  readonly replace?: string;
+  readonly last?: Catch;
+  readonly testSeconds?: number;
+}
 
 /** Another word in a comment. */
 const HARMLESS: Mutant = {
   ...BASE,
   edits: [{ file: 'src/raft/quorum.ts', find: '// Majorities', replace: '// MAJORITIES' }],
 };
-
-function sourceOf(file: string): string {
-  return readFileSync(join(REPOSITORY, file), 'utf8');
-}
-
-function plantedTexts({ edits, name }: Mutant): ReadonlyMap<string, string> {
-  const texts = new Map<string, string>();
-  for (const edit of edits) {
-    texts.set(edit.file, edited(texts.get(edit.file) ?? sourceOf(edit.file), edit, name));
-  }
-  return texts;
-}
-
-describe('the catalog', () => {
-  it('has at least 60 mutants, no two of one name', () => {
-    const names = CATALOG.map(({ name }) => name);
-    expect(names.length).toBeGreaterThanOrEqual(60);
-    expect(new Set(names).size).toBe(names.length);
-    for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);
-  });
-
-  it.each(CATALOG.map((mutant) => [mutant.name, mutant] as const))('plants %s', (_, mutant) => {
-    expect(mutant.bug).toMatch(/^[a-z].{20,}[^.]$/);
-    // A rule of this library has the page that promises it as its source.
-    if (mutant.source.startsWith('docs/')) expect(sourceOf(mutant.source)).toMatch(/^# /);
-    else
-      expect(mutant.source).toMatch(/#\d|§\d|fig\. 2|\d\.\d|\d{4}|^seed \d|CCF: |etcd-io\/raft: /);
-    for (const [file, text] of plantedTexts(mutant)) {
-      expect(text).not.toBe(sourceOf(file));
-      const { diagnostics } = ts.transpileModule(text, { reportDiagnostics: true });
-      expect(diagnostics, 'what does not parse is caught by nothing but the parser').toEqual([]);
-    }
-  });
-});
 
 describe('an edit', () => {
   const edit = { file: 'a.ts', find: 'old', replace: 'new' };
@@ -120,7 +95,8 @@ describe('a hunt', () => {
     copy.remove();
   });
 
-  it('counts a failing test only if it passes without the planted bug', async () => {
+  /** A copy whose layer `services` has only the given tests, and a bug that makes `one` a two. */
+  function createProject() {
     const copy = new Copy();
     onTestFinished(() => copy.remove());
     const folder = join(copy.root, 'test/unit/services');
@@ -128,36 +104,59 @@ describe('a hunt', () => {
     mkdirSync(folder);
     const file = 'src/services/one.ts';
     writeFileSync(join(copy.root, file), 'export const one = 1;');
-    const tryExpecting = (value: number) => {
-      const text = `import { expect, test } from 'vitest'; import { one } from '../../../${file}';
-        test('it is one', () => expect(one).toBe(${value}));`;
-      writeFileSync(join(folder, 'one.test.ts'), text);
-      const mutant = { ...BASE, edits: [{ file, find: '1', replace: '2' }] };
-      return tryMutant(copy, mutant, { ...SIM, layers: ['services'] });
+    const imports = `import { expect, test } from 'vitest'; import { one } from '../../../${file}';`;
+    return (tests: string, { replace = '2', last, testSeconds }: TrialSetup = {}) => {
+      writeFileSync(join(folder, 'one.test.ts'), `${imports}\n${tests}`);
+      const mutant = { ...BASE, edits: [{ file, find: '1', replace }] };
+      return tryMutant(copy, mutant, { ...SIM, layers: ['services'], testSeconds }, last);
     };
-    expect((await tryExpecting(1)).verdicts).toMatchObject([{ caught: true, rule: 'it is one' }]);
-    await expect(tryExpecting(3)).rejects.toThrow('fails without a planted bug: it is one');
+  }
+
+  it('counts a failing test only if it passes without the planted bug', async () => {
+    const tryWith = createProject();
+    const { verdicts } = await tryWith("test('it is (one)', () => expect(one).toBe(1));");
+    const reason = expect.stringContaining('expected 2 to be 1');
+    expect(verdicts).toMatchObject([{ caught: true, file: ONE_TEST, test: 'it is (one)', reason }]);
+    const broken = await tryWith("test('it is (one)', () => expect(one).toBe(3));");
+    expect(broken.misfit).toBe('services fails without a planted bug: it is (one)');
+    expect(isCaught(broken, 60)).toBe(false);
+  });
+
+  it('does not count a bug whose own code does not run', async () => {
+    const tests = "test('it is one', () => expect(one).toBe(1));";
+    const trial = await createProject()(tests, { replace: 'renamed' });
+    expect(trial.misfit).toMatch(/does not run: .*renamed is not defined/);
+    expect(isCaught(trial, 60)).toBe(false);
+  });
+
+  it('first runs the test that caught the bug last time, and the others if that passes', async () => {
+    const tryWith = createProject();
+    const tests = `test('a', () => expect(one).toBe(1)); test('b', () => expect(one).toBe(1));
+      test('weak', () => expect(one).toBeGreaterThan(0));`;
+    const verdictsAfter = async (test: string) => {
+      const last = { layer: 'services', file: ONE_TEST, test, reason: '' } as const;
+      return (await tryWith(tests, { last })).verdicts;
+    };
+    expect(await verdictsAfter('b')).toMatchObject([{ caught: true, test: 'b' }]);
+    expect(await verdictsAfter('weak')).toMatchObject([
+      { caught: false },
+      { caught: true, test: 'a' },
+    ]);
+    expect(await verdictsAfter('gone')).toMatchObject([
+      { caught: false },
+      { caught: true, test: 'a' },
+    ]);
   });
 
   it('neither stops at a test that runs out of time, nor counts it as a catch', async () => {
-    const copy = new Copy();
-    onTestFinished(() => copy.remove());
-    const folder = join(copy.root, 'test/unit/services');
-    rmSync(folder, { recursive: true });
-    mkdirSync(folder);
-    const file = 'src/services/one.ts';
-    writeFileSync(join(copy.root, file), 'export const one = 1;');
-    const tryWith = async (body: string) => {
-      const text = `import { test } from 'vitest'; import { one } from '../../../${file}';
-        test('it ends', () => new Promise((resolve) => { ${body} }));`;
-      writeFileSync(join(folder, 'one.test.ts'), text);
-      const mutant = { ...BASE, edits: [{ file, find: '1', replace: '2' }] };
-      const wanted = { ...SIM, layers: ['services'], testSeconds: 1 } as const;
-      return (await tryMutant(copy, mutant, wanted)).verdicts;
+    const tryWith = createProject();
+    const verdictsOf = async (body: string) => {
+      const tests = `test('it ends', () => new Promise((resolve) => { ${body} }));`;
+      return (await tryWith(tests, { testSeconds: 1 })).verdicts;
     };
-    expect(await tryWith('')).toMatchObject([{ caught: false }]);
+    expect(await verdictsOf('')).toMatchObject([{ caught: false }]);
     // This test hangs because of the planted bug.
-    expect(await tryWith('if (one === 1) resolve();')).toMatchObject([{ caught: true }]);
+    expect(await verdictsOf('if (one === 1) resolve();')).toMatchObject([{ caught: true }]);
   });
 
   it('runs of the layers those that run the mutated code, the core ones first', () => {
@@ -167,12 +166,14 @@ describe('a hunt', () => {
     expect(of('src/tcp/link.ts')).toEqual(['tcp']);
     expect(of('src/kv/client/watch.ts')).toEqual(['sync', 'sites', 'disks']);
     expect(of('src/sync/receiver/version-receiver.ts')).toEqual(['sync', 'sites']);
+    expect(of('src/client/connect.ts')).toEqual(['http']);
+    expect(of('src/databases/sync-tables.ts')).toEqual(['databases']);
     expect(of('src/node/log/writer.ts')).toEqual(['cluster']);
   });
 
   it('counts what was caught after the budget as not caught', () => {
     const verdict = (layer: Layer, caught: boolean, seconds: number) => {
-      return { layer, caught, seconds, effort: '', rule: '' };
+      return { layer, caught, seconds, effort: '', reason: '' };
     };
     const trial = (seconds: number): Trial => ({
       mutant: HARMLESS,

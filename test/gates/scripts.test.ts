@@ -63,7 +63,7 @@ describe('the scripts', () => {
       `npm run -s sim:disk -- --authors --seeds $((24 / ${slowdown}))`,
       `npm run -s sim:sites -- --seeds $((150 / ${slowdown}))`,
       'npm run -s sim:tables -- --seeds 200 --budget 32',
-      `npm run -s mutants -- --rotate $((64 * ${slowdown})) --budget $((240 * ${slowdown}))`,
+      `npm run -s mutants -- --rotate $((4 * ${slowdown})) --budget $((240 * ${slowdown}))`,
     ];
     expect(listCommands('search')).toEqual(commands);
     expect(listCommands('test:search')).toEqual(commands);

@@ -13,7 +13,8 @@ const MAX_TEXT = 1 << 20;
 
 export function runNode(args: readonly string[], cwd: string, limitMs: number): Promise<Outcome> {
   const started = performance.now();
-  const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' };
+  // Long tests would draw a fresh seed, and the run without the bug would then be another one.
+  const env = { TEST_SEED: '1', ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' };
   // It has its own process group, since a test runner has children, too.
   const child = spawn(process.execPath, [...args], { cwd, env, detached: true });
   const endWithUs = () => killGroup(child);

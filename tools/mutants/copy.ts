@@ -12,6 +12,7 @@ const COPIED = [
   'test',
   'tools',
   'examples',
+  'docs',
   'package.json',
   'vitest.config.ts',
   'tsconfig.json',
@@ -19,6 +20,8 @@ const COPIED = [
   'tsconfig.build.json',
   'tsconfig.pure.json',
 ];
+
+const INSTALLED = ['node_modules', 'test/databases/node_modules'];
 
 export class Copy {
   readonly root: string;
@@ -31,7 +34,9 @@ export class Copy {
     for (const name of COPIED) {
       cpSync(join(REPOSITORY, name), join(this.root, name), { recursive: true, filter: wanted });
     }
-    symlinkSync(join(REPOSITORY, 'node_modules'), join(this.root, 'node_modules'), 'junction');
+    for (const name of INSTALLED) {
+      symlinkSync(join(REPOSITORY, name), join(this.root, name), 'junction');
+    }
   }
 
   /**

@@ -1,8 +1,10 @@
 // The layers of tests that can catch a planted bug: how each is run, for how long, and what it
 // reports.
 import { rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { type Outcome, runNode } from './child.ts';
+import { likelyTests } from './likely-tests.ts';
 import type { Mutant } from './mutant.ts';
 import { failedTest } from './test-report.ts';
 
@@ -21,23 +23,29 @@ export const LAYERS = [
   'services',
   'shared',
   'transactions',
+  'http',
+  'databases',
 ] as const;
 export type Layer = (typeof LAYERS)[number];
 
-export interface Verdict {
+/** What has failed, in enough detail to run it again. */
+export interface Catch {
   readonly layer: Layer;
+  /** The seed of a simulator. */
+  readonly seed?: number | undefined;
+  /** The file of the test, relative to the repository. */
+  readonly file?: string | undefined;
+  /** The full name of the test. */
+  readonly test?: string | undefined;
+  /** The rule that was broken, or the first line of the test's error. */
+  readonly reason: string;
+}
+
+export interface Verdict extends Catch {
   readonly caught: boolean;
   readonly seconds: number;
   /** The seed that caught it, or the number of states that were explored. */
   readonly effort: string;
-  /** The rule that was broken, or the test that failed. */
-  readonly rule: string;
-  /** The seed of the simulator that broke a rule. */
-  readonly seed?: number;
-  /** The file of the test that failed. */
-  readonly file?: string;
-  /** True if it failed with the long tests, which have more seeds. */
-  readonly isLong?: boolean;
   /** The time limit that was reached, if nothing else failed. */
   readonly limitSeconds?: number;
 }
@@ -54,7 +62,8 @@ export interface LayerOptions {
 /** How many seconds the workers search. The tests take as long as they take. */
 export const HUNT_SECONDS = 15;
 const EXPLORER_SECONDS = 12;
-const TEST_SECONDS = 40;
+const TEST_SECONDS = 20;
+const REASON_CHARACTERS = 160;
 /**
  * After that time a process counts as hanging: several times what each layer takes without a bug.
  */
@@ -73,6 +82,8 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   services: 120,
   shared: 180,
   transactions: 120,
+  http: 240,
+  databases: 480,
 };
 
 /** How many runs of several sites have to catch a bug. */
@@ -103,7 +114,9 @@ export function layersFor({ edits }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
   if (isIn('src/cluster/transactions/')) return ['transactions'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
-  if (isIn('src/tcp/')) return ['tcp'];
+  if (isIn('src/client/') || isIn('src/http/')) return ['http'];
+  if (isIn('src/databases/')) return ['databases'];
+  if (isIn('src/tcp/') || isIn('src/encoding/framing/')) return ['tcp'];
   if (isIn('src/services/')) return ['services'];
   if (isIn('src/kv/')) return ['sync', 'sites', 'disks'];
   if (SYNC_FOLDERS.some(isIn)) return ['sync', 'sites'];
@@ -122,46 +135,62 @@ const TESTS = {
     'test/unit/cluster/live-queries',
     'test/unit/http/live-queries',
     'test/unit/cluster/hand-written.test',
-    'test/unit/machines/defined/inputs',
-    'test/unit/machines/defined/large-map',
-    'test/unit/machines/defined/timers',
+    'test/unit/cluster/large-map',
+    'test/unit/cluster/member-session',
+    'test/unit/machines/defined/',
     'test/unit/encoding/msgpackr/values',
     'test/sim/authors',
   ],
-  tcp: ['test/unit/tcp', 'test/contracts/tcp'],
+  tcp: ['test/unit/tcp', 'test/unit/encoding/framing', 'test/contracts/tcp'],
   sync: ['test/unit/sync', 'test/unit/kv', 'test/unit/versions', 'test/unit/conflicts'],
   services: ['test/unit/services'],
   shared: ['test/unit/cluster/shared-'],
   transactions: ['test/unit/cluster/transaction'],
+  http: [
+    'test/unit/http/',
+    'test/unit/cluster/live',
+    'test/unit/cluster/worker',
+    'test/unit/cluster/restore',
+    'test/unit/kv/housekeeping',
+  ],
+  databases: ['test/unit/databases/', 'test/databases/'],
 } as const;
 
 /** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
 const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow'];
-const LONG_PROJECTS = ['random', 'e2e', 'long'];
+const LONG_PROJECTS = ['e2e', 'long'];
+export const LONG_FILE: RegExp = /\.(e2e|long)\.test\.ts$/;
 
 export async function runLayer(
   layer: Layer,
   root: string,
+  mutant: Mutant,
   options: LayerOptions,
 ): Promise<Verdict> {
   if (layer === 'sim') return runWorker(layer, root, 'hunt-worker.ts', [options.huntSeconds]);
   if (layer === 'explorer') return runWorker(layer, root, 'explorer-worker.ts', [EXPLORER_SECONDS]);
   if (layer === 'sites') return runSites(root, 1, SITES_SEEDS);
   if (layer === 'listed') return runListed(root, 1, LISTED_SEEDS);
-  const quick = await runTests(layer, root, TESTS[layer], false, options);
-  if (quick.caught) return quick;
-  const long = await runTests(layer, root, TESTS[layer], true, options);
+  const { testSeconds, without = [] } = options;
+  const files = likelyTests(root, TESTS[layer], mutant).filter((file) => !without.includes(file));
+  const longFiles = files.filter((file) => LONG_FILE.test(file));
+  const quickFiles = files.filter((file) => !LONG_FILE.test(file));
+  const quick = await runTests(layer, root, quickFiles, testSeconds);
+  if (quick.caught || longFiles.length === 0) return quick;
+  const long = await runTests(layer, root, longFiles, testSeconds);
   return { ...long, seconds: quick.seconds + long.seconds };
 }
 
-/** Runs the seed or the file that has failed. After a crash or a hang, that is the whole layer. */
+/** Runs the seed or the test that has failed. After a crash or a hang, that is the whole layer. */
 export async function runAgain(
-  { file, isLong = false, layer, seed }: Verdict,
+  { file, layer, seed, test }: Catch,
   root: string,
+  mutant: Mutant,
   options: LayerOptions,
 ): Promise<Verdict> {
-  if (file !== undefined) return runTests(layer, root, [file], isLong, options);
-  if (seed === undefined) return runLayer(layer, root, options);
+  const only = test === undefined ? [] : [test];
+  if (file !== undefined) return runTests(layer, root, [file], options.testSeconds, only);
+  if (seed === undefined) return runLayer(layer, root, mutant, options);
   if (layer === 'sites') return runSites(root, seed, 1);
   if (layer === 'listed') return runListed(root, seed, 1);
   return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
@@ -176,9 +205,7 @@ async function runWorker(
   const args = ['--import', 'tsx', join('tools/mutants', file), ...numbers.map(String)];
   const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
   const said = workerSaid(outcome.output);
-  const rule = said?.message ?? '';
-  const text = rule === '' ? lastLine(outcome) : rule;
-  const verdict = verdictOf(layer, outcome, said?.effort ?? '', text);
+  const verdict = verdictOf(layer, outcome, said?.effort ?? '', said?.message || lastLine(outcome));
   return said?.seed === undefined ? verdict : { ...verdict, seed: said.seed };
 }
 
@@ -204,43 +231,50 @@ async function runSeeds(
   return { ...verdictOf(layer, outcome, `seed ${seed}`, failure), seed: Number(seed) };
 }
 
-/** Long tests keep their own time limit. */
-async function runTests(
+/** Runs the files in order, up to the first failure. Long tests keep their own time limit. */
+export async function runTests(
   layer: Layer,
   root: string,
-  paths: readonly string[],
-  isLong: boolean,
-  { testSeconds = TEST_SECONDS, without = [] }: LayerOptions,
+  files: readonly string[],
+  testSeconds: number = TEST_SECONDS,
+  only: readonly string[] = [],
 ): Promise<Verdict> {
+  if (files.length === 0) return { layer, caught: false, seconds: 0, effort: '', reason: '' };
+  const isLong = files.some((file) => LONG_FILE.test(file));
+  const pattern = only.map((test) => test.replace(/[^\w ]/g, '\\$&')).join('|');
   const report = join(root, 'report.json');
   rmSync(report, { force: true });
   const args = [
     'node_modules/vitest/vitest.mjs',
     'run',
-    ...paths,
+    ...files,
+    '--config=tools/mutants/vitest.config.ts',
     '--bail=1',
     '--no-cache',
     ...(isLong ? LONG_PROJECTS : QUICK_PROJECTS).map((name) => `--project=${name}`),
     ...(isLong ? [] : [`--testTimeout=${testSeconds * 1000}`]),
-    ...without.map((file) => `--exclude=${relative(root, file)}`),
+    ...(pattern === '' ? [] : [`--testNamePattern=^(${pattern})$`]),
     '--passWithNoTests',
     '--reporter=json',
-    `--outputFile=${report}`,
+    '--reporter=dot',
+    `--outputFile.json=${report}`,
   ];
   const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
   const failed = failedTest(report);
   if (failed === undefined) return verdictOf(layer, outcome, '', lastLine(outcome));
-  const { file, isTimeout, title } = failed;
-  const verdict = { ...verdictOf(layer, outcome, '', title), file, isLong };
+  const { isTimeout, message, test } = failed;
+  const file = relative(root, failed.file);
+  const verdict = { ...verdictOf(layer, outcome, '', message), file, test };
   return isTimeout ? { ...verdict, limitSeconds: testSeconds } : verdict;
 }
 
-function verdictOf(layer: Layer, outcome: Outcome, effort: string, rule: string): Verdict {
+function verdictOf(layer: Layer, outcome: Outcome, effort: string, message: string): Verdict {
   const { code, seconds } = outcome;
-  if (code === 0) return { layer, caught: false, seconds, effort, rule: '' };
-  const failed = { layer, caught: true, seconds, effort, rule };
+  if (code === 0) return { layer, caught: false, seconds, effort, reason: '' };
+  const [line = ''] = message.replaceAll(tmpdir(), '').split('\n');
+  const failed = { layer, caught: true, seconds, effort, reason: line.slice(0, REASON_CHARACTERS) };
   if (code !== undefined) return failed;
-  return { ...failed, rule: 'does not end', limitSeconds: LIMIT_SECONDS[layer] };
+  return { ...failed, reason: 'does not end', limitSeconds: LIMIT_SECONDS[layer] };
 }
 
 interface Said {

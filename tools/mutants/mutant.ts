@@ -29,3 +29,12 @@ export function edited(text: string, { file, find, replace }: Edit, name: string
   }
   return text.slice(0, first) + replace + text.slice(first + find.length);
 }
+
+/** A bug of a single edit, in short. */
+export type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
+
+export function fromRows(source: string, rows: readonly Row[]): readonly Mutant[] {
+  return rows.map(([name, bug, file, find, replace]) => {
+    return { name, bug, source, edits: [{ file, find, replace }] };
+  });
+}

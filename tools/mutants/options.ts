@@ -1,12 +1,15 @@
 // The command line of npm run mutants.
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { HUNT_SECONDS, LAYERS, type Layer } from './layers.ts';
 import type { Mutant } from './mutant.ts';
 
 export const USAGE: string = `npm run mutants -- [--only NAME] [--part K/N | --rotate N] \
-[--layers ${LAYERS.join(',')}] [--every-layer] [--seconds S] [--budget S] [--list]`;
+[--layers ${LAYERS.join(',')}] [--every-layer] [--seconds S] [--budget S] [--jobs N] \
+[--record] [--list]`;
 
-const BUDGET_SECONDS = 60;
+const BUDGET_SECONDS = 300;
+const MAX_JOBS = 256;
 
 export interface Wanted {
   readonly mutants: readonly Mutant[];
@@ -17,6 +20,10 @@ export interface Wanted {
   readonly huntSeconds: number;
   /** A bug for which all layers together take longer is not caught. */
   readonly budgetSeconds: number;
+  /** How many bugs are planted at once, each in its own copy. */
+  readonly jobs: number;
+  /** Write what caught each bug into `catches.jsonl`. */
+  readonly record: boolean;
   readonly list: boolean;
   readonly help: boolean;
 }
@@ -39,6 +46,8 @@ export function parseWanted(
       'every-layer': { type: 'boolean' },
       seconds: { type: 'string' },
       budget: { type: 'string' },
+      jobs: { type: 'string' },
+      record: { type: 'boolean' },
       list: { type: 'boolean' },
       help: { type: 'boolean' },
     },
@@ -51,8 +60,10 @@ export function parseWanted(
     mutants: chosen(catalog, { only, part, rotate }, nowMs),
     layers: layers === undefined ? LAYERS : layersOf(layers),
     everyLayer: values['every-layer'] === true,
-    huntSeconds: secondsOf('seconds', values.seconds, HUNT_SECONDS, HUNT_SECONDS),
-    budgetSeconds: secondsOf('budget', values.budget, BUDGET_SECONDS, 10 * BUDGET_SECONDS),
+    huntSeconds: numberOf('seconds', values.seconds, HUNT_SECONDS, HUNT_SECONDS),
+    budgetSeconds: numberOf('budget', values.budget, BUDGET_SECONDS, 10 * BUDGET_SECONDS),
+    jobs: numberOf('jobs', values.jobs, availableParallelism(), MAX_JOBS),
+    record: values.record === true,
     list: values.list === true,
     help: values.help === true,
   };
@@ -97,12 +108,7 @@ function partOf(
   return [k, n];
 }
 
-function secondsOf(
-  name: string,
-  text: string | undefined,
-  otherwise: number,
-  most: number,
-): number {
+function numberOf(name: string, text: string | undefined, otherwise: number, most: number): number {
   if (text === undefined) return otherwise;
   if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text);
   throw new TypeError(`--${name} is ${text}; accepted: 1 to ${most}. ${USAGE}`);

@@ -42,10 +42,10 @@ function summaryOf(trial: Trial, budgetSeconds: number) {
   const { misfit } = trial;
   const { hit, seconds: all } = firstHit(trial);
   const seconds = all.toFixed(1);
-  if (misfit !== undefined) return { layer: 'DOES NOT APPLY', effort: '', seconds, rule: misfit };
+  if (misfit !== undefined) return { layer: 'NOT TRIED', effort: '', seconds, rule: misfit };
   if (hit === undefined) return { layer: 'SURVIVES', effort: '', seconds, rule: '' };
   const layer = isCaught(trial, budgetSeconds) ? hit.layer : `TOO LATE: ${hit.layer}`;
-  return { layer, effort: hit.effort, seconds, rule: shortText(hit.rule) };
+  return { layer, effort: hit.effort, seconds, rule: shortText(hit.test ?? hit.reason) };
 }
 
 function resultOf(layer: Layer, verdicts: readonly Verdict[]): string {

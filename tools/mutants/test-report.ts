@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 
 export interface FailedTest {
   readonly file: string;
-  readonly title: string;
+  /** The full name of the test. Undefined if the file has failed outside its tests. */
+  readonly test: string | undefined;
+  readonly message: string;
   /** True if the test, or one of its hooks, has only run out of time. */
   readonly isTimeout: boolean;
 }
@@ -34,11 +36,13 @@ export function failedTest(path: string): FailedTest | undefined {
   const failures = report.testResults.flatMap(({ assertionResults, message, name: file }) => {
     const tests = assertionResults
       .filter(({ status }) => status === 'failed')
-      .map(({ failureMessages, fullName: title }) => {
-        return { file, title, isTimeout: failureMessages.every((text) => TIMEOUT.test(text)) };
-      });
-    if (tests.length > 0 || message === '') return tests;
-    return [{ file, title: message.split('\n')[0] ?? '', isTimeout: TIMEOUT.test(message) }];
+      .map(({ failureMessages, fullName }) => failureOf(file, fullName, failureMessages));
+    return tests.length > 0 || message === '' ? tests : [failureOf(file, undefined, [message])];
   });
   return failures.find(({ isTimeout }) => !isTimeout) ?? failures[0];
+}
+
+function failureOf(file: string, test: string | undefined, texts: readonly string[]): FailedTest {
+  const message = texts.find((text) => !TIMEOUT.test(text));
+  return { file, test, message: message ?? 'does not end', isTimeout: message === undefined };
 }

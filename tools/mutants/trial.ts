@@ -1,6 +1,9 @@
-// Plants one bug, and runs one layer after another until one fails.
+// Plants one bug, and runs what caught it last time. If that passes, it runs one layer after
+// another until one fails.
+import { canWait } from './confirm.ts';
 import type { Copy } from './copy.ts';
 import {
+  type Catch,
   type Layer,
   type LayerOptions,
   layersFor,
@@ -14,65 +17,92 @@ import type { Wanted } from './options.ts';
 /** How long the simulator runs to show that it finds nothing without a planted bug. */
 const BASELINE_HUNT_SECONDS = 3;
 
+/** An edit that names something that is gone breaks any test, whatever that test checks. */
+const DOES_NOT_RUN = /ReferenceError|SyntaxError|Transform failed|\w is not defined/;
+
 export interface Trial {
   readonly mutant: Mutant;
   /** The results of the layers that ran, in order. */
   readonly verdicts: readonly Verdict[];
-  /** Why the bug could not be planted. */
+  /** Why the trial says nothing about the tests. */
   readonly misfit: string | undefined;
+}
+
+export interface TrialOptions extends Pick<Wanted, 'everyLayer' | 'layers'>, LayerOptions {
+  /** The caller runs the failed tests without their bugs, with `findUnconfirmed`. */
+  readonly confirmsLater?: boolean;
 }
 
 export async function tryMutant(
   copy: Copy,
   mutant: Mutant,
-  want: Omit<Wanted, 'mutants' | 'list'> & LayerOptions,
+  options: TrialOptions,
+  last?: Catch,
 ): Promise<Trial> {
+  const { everyLayer, layers } = options;
   const verdicts: Verdict[] = [];
   try {
-    copy.plant(mutant);
-    copy.restore();
+    if (last !== undefined && !everyLayer && layers.includes(last.layer)) {
+      const verdict = await withBug(copy, mutant, () => runAgain(last, copy.root, mutant, options));
+      const caught = verdict.caught && (await isDueToBug(verdict, copy, mutant, options));
+      verdicts.push({ ...verdict, caught });
+    }
+    for (const layer of layersFor(mutant).filter((each) => layers.includes(each))) {
+      if (verdicts.at(-1)?.caught === true && !everyLayer) break;
+      verdicts.push(await tryLayer(copy, mutant, layer, options));
+    }
   } catch (error) {
     return { mutant, verdicts, misfit: error instanceof Error ? error.message : String(error) };
-  }
-  for (const layer of layersFor(mutant)) {
-    if (!want.layers.includes(layer)) continue;
-    const verdict = await tryLayer(copy, mutant, layer, want);
-    verdicts.push(verdict);
-    if (verdict.caught && !want.everyLayer) break;
   }
   return { mutant, verdicts, misfit: undefined };
 }
 
-/**
- * A failure counts if the same passes without the planted bug; otherwise this throws. A test that
- * ran out of time may just be slow, so it proves nothing, and the layer runs again without its
- * file. The exception is a hang: without the bug, the test needs under half of that time.
- */
+/** If a test is too slow to prove anything, the layer runs again without its file. */
 async function tryLayer(
   copy: Copy,
   mutant: Mutant,
   layer: Layer,
-  options: LayerOptions,
+  options: TrialOptions,
 ): Promise<Verdict> {
-  const huntSeconds = Math.min(options.huntSeconds, BASELINE_HUNT_SECONDS);
   for (const without: string[] = []; ; ) {
-    copy.plant(mutant);
-    const verdict = await runLayer(layer, copy.root, { ...options, without }).finally(() => {
-      copy.restore();
-    });
-    if (!verdict.caught) return verdict;
-    const { file, limitSeconds, rule } = verdict;
-    const quickSeconds = (limitSeconds ?? Number.POSITIVE_INFINITY) / 2;
-    const testSeconds = file !== undefined && limitSeconds ? quickSeconds : options.testSeconds;
-    const baseline = await runAgain(verdict, copy.root, { huntSeconds, testSeconds, without });
-    if (baseline.caught && baseline.limitSeconds === undefined) {
-      throw new Error(`${layer} fails without a planted bug: ${baseline.rule}`);
-    }
-    if (!baseline.caught && (file !== undefined || baseline.seconds < quickSeconds)) return verdict;
-    console.error(`${layer}: too slow to tell anything about ${mutant.name}: ${rule}`);
+    const run = () => runLayer(layer, copy.root, mutant, { ...options, without });
+    const verdict = await withBug(copy, mutant, run);
+    if (!verdict.caught || (await isDueToBug(verdict, copy, mutant, options))) return verdict;
+    const { file, reason, test } = verdict;
+    console.error(`${layer}: too slow to tell anything about ${mutant.name}: ${test ?? reason}`);
     if (file === undefined || without.includes(file)) return { ...verdict, caught: false };
     without.push(file);
   }
+}
+
+function withBug(copy: Copy, mutant: Mutant, run: () => Promise<Verdict>): Promise<Verdict> {
+  copy.plant(mutant);
+  return run().finally(() => copy.restore());
+}
+
+/**
+ * A failure counts if the same passes without the planted bug; otherwise this throws. A test that
+ * ran out of time may just be slow, so it proves nothing. The exception is a hang: without the bug,
+ * the test needs under half of that time.
+ */
+async function isDueToBug(
+  verdict: Verdict,
+  copy: Copy,
+  mutant: Mutant,
+  options: TrialOptions,
+): Promise<boolean> {
+  const { file, layer, limitSeconds, reason } = verdict;
+  if (DOES_NOT_RUN.test(reason)) throw new Error(`${mutant.name} does not run: ${reason}`);
+  if (options.confirmsLater === true && canWait(verdict)) return true;
+  const quickSeconds = (limitSeconds ?? Number.POSITIVE_INFINITY) / 2;
+  const baseline = await runAgain(verdict, copy.root, mutant, {
+    huntSeconds: Math.min(options.huntSeconds, BASELINE_HUNT_SECONDS),
+    testSeconds: file !== undefined && limitSeconds ? quickSeconds : options.testSeconds,
+  });
+  if (baseline.caught && baseline.limitSeconds === undefined) {
+    throw new Error(`${layer} fails without a planted bug: ${baseline.test ?? baseline.reason}`);
+  }
+  return !baseline.caught && (file !== undefined || baseline.seconds < quickSeconds);
 }
 
 /** The first layer that failed, and how many seconds all layers took up to then. */

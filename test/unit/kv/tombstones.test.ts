@@ -47,6 +47,14 @@ test('in a log without an epoch, a deletion goes with the change log', async () 
   expect(versionsOf(machine)).toEqual([]);
 });
 
+test('compaction up to a write leaves the deletion that follows it', async () => {
+  const machine = await TestMachine.create({ keepVersions: 1 });
+  for (const text of ['1', '2']) machine.set('a', text);
+  machine.write([{ key: 'a' }]);
+  expect(machine.apply({ type: 'compact', revision: 2 })).toMatchObject({ ok: true });
+  expect(versionsOf(machine)).toEqual([3, 2]);
+});
+
 test('a deletion outlives older versions, and its number is not used again', async () => {
   const machine = await withDeletion();
   expect(versionsOf(machine)).toEqual([5, 4, 3]);

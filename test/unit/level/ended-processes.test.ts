@@ -65,6 +65,16 @@ test('a vote that was read is made durable before it counts', async () => {
   expect([...found]).toEqual(['term 2, snapshot undefined']);
 });
 
+test('a process that ends before it has stored its vote leaves no log that is ahead', async () => {
+  const found = await findAfter({
+    call: 'write',
+    path: '/data/vote',
+    before: (storage) => storage.log.write(voteOf(2)),
+    after: async () => {},
+  });
+  expect([...found]).toEqual(['term 1, snapshot undefined']);
+});
+
 test('a vote file whose creation was interrupted survives a power cut', async () => {
   const found = await findAfter({
     call: 'write',

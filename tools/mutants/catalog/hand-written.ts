@@ -1,9 +1,7 @@
 // Bugs in how `openCluster` runs machines that are written by hand.
-import type { Mutant } from '../mutant.ts';
+import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const GUIDE = 'docs/guide/state-machine-interface.md';
-
-type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
 
 const ROWS: readonly Row[] = [
   [
@@ -29,6 +27,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const HAND_WRITTEN: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
-  return { name, bug, source: GUIDE, edits: [{ file, find, replace }] };
-});
+export const HAND_WRITTEN: readonly Mutant[] = fromRows(GUIDE, ROWS);

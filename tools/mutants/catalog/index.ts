@@ -1,12 +1,16 @@
 // Every mutant, in the order in which they are planted.
 import type { Mutant } from '../mutant.ts';
+import { CLIENT } from './client.ts';
 import { COMMIT } from './commit.ts';
+import { DATABASES } from './databases.ts';
+import { DEFINED } from './defined.ts';
 import { DIVERGENCE } from './divergence.ts';
 import { DRIVER } from './driver.ts';
 import { DURABILITY } from './durability.ts';
 import { ELECTION } from './election.ts';
 import { FILES } from './files.ts';
 import { HAND_WRITTEN } from './hand-written.ts';
+import { HTTP } from './http.ts';
 import { IDENTITY } from './identity.ts';
 import { KV } from './kv.ts';
 import { LARGE_MAP } from './large-map.ts';
@@ -66,4 +70,8 @@ export const CATALOG: readonly Mutant[] = [
   ...LOCKS,
   ...SYNC,
   ...SITES,
+  ...DEFINED,
+  ...CLIENT,
+  ...HTTP,
+  ...DATABASES,
 ];

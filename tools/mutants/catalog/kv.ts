@@ -142,7 +142,7 @@ export const KV: readonly Mutant[] = [
     name: 'marks-not-in-the-snapshot',
     bug: 'a member that starts from a snapshot no longer knows the history that others remember',
     source: '389ds/389-ds-base#6035',
-    edits: [{ file: SNAPSHOT, find: 'mark: log.hashes?.first', replace: 'mark: undefined' }],
+    edits: [{ file: SNAPSHOT, find: 'state.log.restoreHashes(hashes)', replace: 'void hashes' }],
   },
   {
     name: 'decision-lost-in-a-copy',

@@ -1,13 +1,11 @@
 // Bugs in how `openCluster` supervises the custom machines.
-import type { Mutant } from '../mutant.ts';
+import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const OWN = 'src/cluster/machines/custom-machine.ts';
 const SUPERVISOR = 'src/cluster/supervision/supervisor.ts';
 const SNAPSHOTS = 'src/cluster/supervision/early-snapshots.ts';
 const QUOTA = 'src/cluster/machines/machine-quota.ts';
 const GUIDE = 'docs/guide/machine-faults.md';
-
-type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
 
 const ROWS: readonly Row[] = [
   [
@@ -180,6 +178,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const MACHINES: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
-  return { name, bug, source: GUIDE, edits: [{ file, find, replace }] };
-});
+export const MACHINES: readonly Mutant[] = fromRows(GUIDE, ROWS);

@@ -1,9 +1,7 @@
 // Bugs in how several processes share one folder.
-import type { Mutant } from '../mutant.ts';
+import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const GUIDE = 'docs/guide/shared-folder.md';
-
-type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
 
 const ROWS: readonly Row[] = [
   [
@@ -50,6 +48,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const SHARED_FOLDER: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
-  return { name, bug, source: GUIDE, edits: [{ file, find, replace }] };
-});
+export const SHARED_FOLDER: readonly Mutant[] = fromRows(GUIDE, ROWS);

@@ -112,7 +112,7 @@ export const STORAGE: readonly Mutant[] = [
       {
         file: 'src/level/level-storage.ts',
         find: "if (dropped === undefined || voteFile.record.damage !== '') return;",
-        replace: 'if (dropped !== undefined || voteFile.isEmpty) return;',
+        replace: 'if (voteFile) return;',
       },
     ],
   },

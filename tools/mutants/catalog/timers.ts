@@ -1,10 +1,8 @@
 // Bugs in the timers and the checked inputs of defined machines.
-import type { Mutant } from '../mutant.ts';
+import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
 const MACHINE = 'src/machines/defined/function-machine.ts';
 const TIMERS = 'src/machines/defined/timers/timers.ts';
-
-type Row = readonly [name: string, bug: string, file: string, find: string, replace: string];
 
 const ROWS: readonly Row[] = [
   [
@@ -44,6 +42,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const TIMERS_AND_INPUTS: readonly Mutant[] = ROWS.map(([name, bug, file, find, replace]) => {
-  return { name, bug, source: 'docs/guide/timers.md', edits: [{ file, find, replace }] };
-});
+export const TIMERS_AND_INPUTS: readonly Mutant[] = fromRows('docs/guide/timers.md', ROWS);
