@@ -50,7 +50,8 @@ export class KeyReader {
     this.#confirmations.set(consistency, confirmed);
     return confirmed.then(() => {
       if (this.#bytes >= ANSWER_BYTES || !this.#reservation.hasRoom()) return undefined;
-      const isLong = query.type === 'list' && query.limit > PAGE_KEYS;
+      const isLong =
+        query.type === 'list' && typeof query.limit === 'number' && query.limit > PAGE_KEYS;
       const asked = isLong ? { ...query, limit: PAGE_KEYS } : visibleQuery(this.#principal, query);
       const { answer, bytes } = keys.queryPage(asked, this.#pageBytes);
       this.#bytes += bytes;

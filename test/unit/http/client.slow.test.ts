@@ -289,6 +289,13 @@ test('an error keeps its code and outcome, and fails only its own call', async (
   expect(short.status).toBe('fulfilled');
 });
 
+test.each([['5000'], [{ toString: 1, valueOf: 1 }]])('a limit of %j is refused', async (limit) => {
+  const client = await connected({ urls: (await served()).url });
+  await expect(
+    client.read({ type: 'list', namespace: 'app', prefix: '', limit }),
+  ).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
+});
+
 test('a command that the defined machine lacks never enters the log', async () => {
   const { leader, url } = await served({ stateMachine: Counter.create });
   const client = await connected({ urls: url });
