@@ -104,7 +104,8 @@ describe('a hunt', () => {
     mkdirSync(folder);
     const file = 'src/services/one.ts';
     writeFileSync(join(copy.root, file), 'export const one = 1;');
-    const imports = `import { expect, test } from 'vitest'; import { one } from '../../../${file}';`;
+    const imports = `import { expect, test } from 'vitest';
+      import { one } from '../../../${file}';`;
     return (tests: string, { replace = '2', last, testSeconds }: TrialSetup = {}) => {
       writeFileSync(join(folder, 'one.test.ts'), `${imports}\n${tests}`);
       const mutant = { ...BASE, edits: [{ file, find: '1', replace }] };
@@ -129,7 +130,7 @@ describe('a hunt', () => {
     expect(isCaught(trial, 60)).toBe(false);
   });
 
-  it('first runs the test that caught the bug last time, and the others if that passes', async () => {
+  it('first runs the test that last caught the bug, and the others if that passes', async () => {
     const tryWith = createProject();
     const tests = `test('a', () => expect(one).toBe(1)); test('b', () => expect(one).toBe(1));
       test('weak', () => expect(one).toBeGreaterThan(0));`;

@@ -10,15 +10,16 @@ export const CLIENT: readonly Mutant[] = fromRows('docs/guide/http.md', [
     'repeated-call-is-a-new-one',
     'a call that is sent again gets a new sequence number, and is applied twice',
     BATCHER,
-    '    else this.#repeats.push(call);',
-    '    else this.#repeats.push(Object.assign(call, { session: undefined, mayBeApplied: false }));',
+    'else this.#repeats.push(call);',
+    'else this.#repeats.push(Object.assign(call, { session: undefined, mayBeApplied: false }));',
   ],
   [
     'call-repeated-in-a-new-session',
     'a command that may have been applied is sent again after its session has expired',
     BATCHER,
-    "        call.attemptFailed(error);\n        const isExpired = error.code === 'ERR_SESSION_EXPIRED';",
-    "        call.attemptFailed(error);\n        const isExpired = error.code === 'ERR_SESSION_EXPIRED';\n        if (isExpired) call.mayBeApplied = false;",
+    "const isExpired = error.code === 'ERR_SESSION_EXPIRED';",
+    "const isExpired = error.code === 'ERR_SESSION_EXPIRED';\n" +
+      'if (isExpired) call.mayBeApplied = false;',
   ],
   [
     'last-attempt-decides-the-outcome',

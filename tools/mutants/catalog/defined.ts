@@ -9,8 +9,10 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'command-runs-before-its-version',
     'a new command runs although its version is not in force, so members differ',
     MACHINE,
-    'if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);\n    const handler = this.#definition.commands.get(name);',
-    'const handler = this.#definition.commands.get(name);\n    if (handler) Object.assign(handler, { since: 1 });',
+    'if (since > this.#stateVersion) return notInForce(since, this.#stateVersion);\n' +
+      '    const handler = this.#definition.commands.get(name);',
+    'const handler = this.#definition.commands.get(name);\n' +
+      'if (handler) Object.assign(handler, { since: 1 });',
   ],
   [
     'unknown-command-is-skipped',
@@ -37,8 +39,8 @@ export const DEFINED: readonly Mutant[] = fromRows('docs/guide/state-machines.md
     'migration-skips-a-version',
     'a state that is two versions behind gets only the first migration',
     MACHINE,
-    '        if (next === undefined) continue;\n',
-    '        this.#stateVersion = entry.machineVersion - 1;\n        if (next === undefined) continue;\n',
+    'if (next === undefined) continue;\n',
+    'this.#stateVersion = entry.machineVersion - 1;\nif (next === undefined) continue;\n',
   ],
   [
     'async-command-is-accepted',
