@@ -42,6 +42,9 @@ export async function tryMutant(
   const { everyLayer, layers } = options;
   const verdicts: Verdict[] = [];
   try {
+    // A patch that no longer fits is reported even if none of the chosen layers runs its code.
+    copy.plant(mutant);
+    copy.restore();
     if (last !== undefined && !everyLayer && layers.includes(last.layer)) {
       const verdict = await withBug(copy, mutant, () => runAgain(last, copy.root, mutant, options));
       const caught = verdict.caught && (await isDueToBug(verdict, copy, mutant, options));
