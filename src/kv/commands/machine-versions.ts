@@ -5,7 +5,7 @@
 // snapshot needs a new version here, and a row in docs/reference/formats.md.
 
 /** The version that this code supports. */
-export const NEWEST_KV_VERSION = 10;
+export const NEWEST_KV_VERSION = 11;
 
 /** The first version of `KvMachine` with each feature. */
 export const KV_SINCE = {
@@ -65,4 +65,7 @@ export const KV_SINCE = {
   ifExists: 10,
   /** The command `batch`, with independent writes. */
   batch: 10,
+
+  /** In `openCluster`, each custom machine has its own random numbers at each entry. */
+  separateRandom: 11,
 } as const;
