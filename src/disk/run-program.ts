@@ -31,8 +31,9 @@ export async function runProgram(
       child.once('close', resolve);
     });
     const { stderr, stdout } = child;
-    if (stdout === null || stderr === null) return undefined;
-    const [status, output, complaint] = await Promise.all([ended, text(stdout), text(stderr)]);
+    // A process that is out of descriptors gets no pipes, and `ended` rejects.
+    const read = (pipe: typeof stdout) => (pipe ? text(pipe) : '');
+    const [status, output, complaint] = await Promise.all([ended, read(stdout), read(stderr)]);
     return { status, output, complaint: complaint.trim() };
   } catch (error) {
     if (NONE.includes((error as { code?: string }).code ?? '')) return undefined;

@@ -1,5 +1,5 @@
 // A folder has one owner, whoever asks, from wherever, and by whatever path.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chownSync,
@@ -8,6 +8,8 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
+  readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -175,4 +177,95 @@ test('a refused lock leaves no file open', async () => {
   closeSync(then);
   expect(then).toBe(next);
   await lock.close();
+});
+
+describe.runIf(process.platform === 'linux')('processes with and without flock', () => {
+  const PATH = process.env['PATH'];
+  const useFlock = (isFound: boolean) => vi.stubEnv('PATH', isFound ? PATH : root);
+  const fakeFlock = (lines: string) => {
+    writeFileSync(join(root, 'flock'), `#!/bin/sh\nPATH='${PATH}'\n${lines}\n`, { mode: 0o700 });
+    vi.stubEnv('PATH', root);
+  };
+  const startOwner = async () => {
+    const child = start(folder, 'console.log(said); setInterval(() => {}, 1000);');
+    expect(String(await once(child.stdout, 'data'))).toBe('locked\n');
+    return () => child.kill('SIGKILL') && once(child, 'exit');
+  };
+
+  test.each([true, false])(
+    'exclude each other until the owner is killed (flock: %s)',
+    async (has) => {
+      useFlock(has);
+      const kill = await startOwner();
+      useFlock(!has);
+      await expect(lockFolder(folder)).rejects.toMatchObject(LOCKED);
+      await kill();
+      const lock = await lockFolder(folder);
+      useFlock(has);
+      await expect(lockFolder(folder)).rejects.toMatchObject(LOCKED);
+      await lock.close();
+      await (await lockFolder(folder)).close();
+    },
+  );
+
+  test('a lock by flock keeps out the databases of earlier releases', async () => {
+    const lock = await lockFolder(folder);
+    await expect(new Level(join(folder, 'lock-in-process')).open()).rejects.toMatchObject({
+      cause: { code: 'EEXIST' },
+    });
+    useFlock(false);
+    await expect(lockFolder(folder)).rejects.toMatchObject(LOCKED);
+    await lock.close();
+    expect(readdirSync(folder)).toEqual(['lock']);
+  });
+
+  test('a process without flock sees the lock of an earlier release', async () => {
+    const file = openSync(join(folder, 'lock'), 'w');
+    spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', file] });
+    useFlock(false);
+    await expect(lockFolder(folder)).rejects.toMatchObject(LOCKED);
+    closeSync(file);
+    await (await lockFolder(folder)).close();
+  });
+
+  test('without flock, a folder with an unseen owner is refused, but not its copy', async () => {
+    await (await startOwner())();
+    const notice = join(folder, 'lock-in-process');
+    const owner = JSON.parse(readFileSync(notice, 'utf8'));
+    writeFileSync(notice, JSON.stringify({ ...owner, scope: 'another container' }));
+    useFlock(false);
+    await expect(lockFolder(folder)).rejects.toThrow(
+      /may be open.*remove the file lock-in-process/,
+    );
+    cpSync(folder, join(root, 'copy'), { recursive: true });
+    await (await lockFolder(join(root, 'copy'))).close();
+    useFlock(true);
+    await (await lockFolder(folder)).close();
+  });
+
+  test("a warning of the loader does not hide flock's answer", async () => {
+    fakeFlock('echo "ERROR: ld.so: object cannot be preloaded" >&2; exec flock "$@"');
+    const lock = await lockFolder(folder);
+    await expect(lockFolder(folder)).rejects.toMatchObject(LOCKED);
+    await lock.close();
+    expect(readdirSync(folder)).toEqual(['lock']);
+  });
+
+  test('flock runs again after a signal has ended it', async () => {
+    fakeFlock(`mkdir '${root}/once' 2>/dev/null && kill -TERM $$; exec flock "$@"`);
+    await (await lockFolder(folder)).close();
+    expect(readdirSync(folder)).toEqual(['lock']);
+  });
+
+  test.each([
+    ['kill -KILL $$', 'was ended by a signal'],
+    ['exit 127', 'failed with status 127'],
+    ['echo "flock: I/O error" >&2; exit 1', 'failed with status 1 (flock: I/O error)'],
+  ])('a flock that gives no answer refuses the folder: %s', async (lines, why) => {
+    fakeFlock(lines);
+    await expect(lockFolder(folder)).rejects.toMatchObject({
+      code: 'ERR_STORE_FAILED',
+      message: expect.stringContaining(why),
+    });
+  });
 });
