@@ -35,7 +35,8 @@ export async function listenForHttp(
   server.keepAliveTimeout = KEEP_ALIVE_MS;
   server.on('upgrade', (request, _socket, head) => endpoints.upgrade(request, head));
   try {
-    await once(server.listen(http), 'listening');
+    // Without `exclusive`, other clusters under one primary of node:cluster could share the port.
+    await once(server.listen({ ...http, exclusive: true }), 'listening');
   } catch (cause) {
     const text = `could not listen at ${http.host}:${http.port}: ${messageOf(cause)}`;
     throw portError(`${text}. Stop the process that has this port, or change http`, cause);

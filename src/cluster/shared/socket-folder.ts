@@ -1,5 +1,5 @@
 // The subfolder in which the processes that share a member's folder find each other. Only its owner
-// may enter it, which is why the sockets need no token. It holds no data.
+// may enter it or use its sockets, which is why they need no token. It holds no data.
 //
 //   processes/ORDER-PID-RANDOM   the socket of each process
 //   processes/holder             a symbolic link to the socket of the last one that took the lock
@@ -9,7 +9,7 @@
 // closed too, so that a successor finds them free.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import {
   chmod,
   type FileHandle,
@@ -22,7 +22,7 @@ import {
   stat,
   symlink,
 } from 'node:fs/promises';
-import type { Server } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { diskError, diskSystem, type FolderLock, makeFolder } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -42,6 +42,8 @@ export class SocketFolder {
   readonly #path: string;
   /** Is open only if the path is too long for a socket. */
   readonly #handle: FileHandle | undefined;
+  /** Is set while connections may be waiting that were made when the socket was open to others. */
+  #distrust: NodeJS.Immediate | undefined;
 
   /** Rejects with ERR_INVALID_OPTION, ERR_ACCESS_DENIED, ERR_DISK_FULL or ERR_STORE_FAILED. */
   static async open(folder: string): Promise<SocketFolder> {
@@ -87,13 +89,34 @@ export class SocketFolder {
     try {
       // Without `exclusive`, the socket would belong to the primary process of node:cluster.
       await once(server.listen({ path: this.pathOf(early), exclusive: true }), 'listening');
+      await chmod(join(this.#path, early), 0o600);
       await rename(join(this.#path, early), join(this.#path, this.name));
+      server.prependListener('connection', (socket) => this.#admit(socket));
     } catch (cause) {
       const message =
         `could not listen at a socket in ${this.#path}: ${messageOf(cause)}. ` +
         'The option shared needs a local disk';
       throw new CoxswainError('ERR_TRANSPORT', message, { cause });
     }
+  }
+
+  /**
+   * `chmod -R` may open the folder and the socket to other users at any time, and Node.js cannot
+   * tell who has connected. So the modes are put right, and every connection is dropped until the
+   * backlog is empty. The other processes connect again.
+   */
+  #admit(socket: Socket): void {
+    const wasOpen = restrict(join(this.#path, this.name), 0o600);
+    restrict(this.#path, 0o700);
+    if (!wasOpen && this.#distrust === undefined) return;
+    socket.destroy();
+    clearImmediate(this.#distrust);
+    // The event loop polls between these two, and would accept a connection that waits.
+    this.#distrust = setImmediate(() => {
+      this.#distrust = setImmediate(() => {
+        this.#distrust = undefined;
+      });
+    });
   }
 
   /** The names of all other sockets. */
@@ -161,6 +184,18 @@ export async function tryLock(folder: string): Promise<FolderLock | undefined> {
     if ((error as CoxswainError).code === 'ERR_STORE_LOCKED') return undefined;
     throw error;
   }
+}
+
+/** Takes away the rights of other users. Returns true if they could write. */
+function restrict(path: string, mode: number): boolean {
+  let found = 0;
+  try {
+    found = lstatSync(path).mode;
+    if ((found & 0o077) !== 0) chmodSync(path, mode);
+  } catch {
+    // `checkAnnounced` reports a socket that was deleted.
+  }
+  return (found & 0o022) !== 0;
 }
 
 /** A copy of the folder, or `chmod -R`, may have opened it to others. */

@@ -11,7 +11,8 @@ const program = join(programs, 'test/unit/cluster/cluster-workers-process.mjs');
 test.each([
   ['same', 'ERR_STORE_LOCKED true,ERR_STORE_LOCKED true,open\n'],
   ['own', 'ERR_TRANSPORT true,open\n'],
-])('only one worker of node:cluster opens the member (folders: %s)', async (which, output) => {
+  ['http', 'ERR_TRANSPORT false,open\n'],
+])('only one worker of node:cluster opens the member (%s)', async (which, output) => {
   const outcome = await run(process.execPath, [program, tempFolder(), which], REPOSITORY);
   expect(outcome).toEqual({ code: 0, output });
 });

@@ -9,7 +9,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { join as joinPath } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
@@ -357,3 +357,23 @@ function deferred() {
   });
   return { promise, resolve };
 }
+
+test('connections that were made while chmod had opened the socket get no answer', async () => {
+  const { join, options } = await sharedFolder();
+  const holder = await join();
+  const folder = joinPath(options.data, 'processes');
+  const socket = joinPath(folder, readlinkSync(joinPath(folder, 'holder')));
+  const modes = () => [folder, socket].map((path) => statSync(path).mode & 0o777);
+  const ask = () =>
+    new Promise((resolve) => {
+      const connection = connect(socket).on('error', () => undefined);
+      connection.write('GET /state HTTP/1.0\r\n\r\n');
+      connection.once('data', () => resolve('answered')).once('close', () => resolve('dropped'));
+    });
+  expect(modes()).toEqual([0o700, 0o600]);
+  for (const path of [folder, socket]) chmodSync(path, 0o777);
+  expect(await Promise.all(range(5).map(ask))).toEqual(range(5).map(() => 'dropped'));
+  expect(modes()).toEqual([0o700, 0o600]);
+  await holder.keys('app').set('later', 1);
+  expect(await ask()).toBe('answered');
+});
