@@ -20,6 +20,7 @@ import { lengthOf } from '../state/rows/parted-version.ts';
 
 const MAX_NAMESPACES = 1000;
 const MAX_SCANNED_KEYS = 4096;
+const MAX_SCANNED_VERSIONS = 65_536;
 const MAX_CHANGES = 1024;
 const MAX_COMPARED_BYTES = 16 * 1024 * 1024;
 /** The authors of the deletions that the machine makes by itself. They are stored, and frozen. */
@@ -83,16 +84,20 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
   const keys: KeyChange[] = [];
   const found = { since: since ?? 0, keys, unchanged: 0, expired: 0, lastRevision: 0 };
   let scanned = 0;
+  let scannedVersions = 0;
   let comparedBytes = 0;
   let last = '';
   for (const [name, history] of state.histories.entriesFrom(from < beginning ? beginning : from)) {
     if (!name.startsWith(beginning)) break;
     const isFull = keys.length === MAX_CHANGES || comparedBytes > MAX_COMPARED_BYTES;
-    if (isFull || scanned++ === MAX_SCANNED_KEYS) return { ...found, after: last };
+    const isLong = scanned++ === MAX_SCANNED_KEYS || scannedVersions > MAX_SCANNED_VERSIONS;
+    if (isFull || isLong) return { ...found, after: last };
     last = name.slice(namespace.length + 1);
     const { contentBytes: bytes, isDeletion, revision } = state.rows.latest(history.id);
     found.lastRevision = Math.max(found.lastRevision, revision);
-    const verdict = compare(history, since, isDeletion);
+    const isTemporary = state.expiries.has(name) || state.leases.of(name) !== undefined;
+    const verdict = compare(history, since, { isDeleted: isDeletion, isTemporary });
+    if (since !== undefined && revision > since) scannedVersions += history.countAfter(since);
     if (verdict === 'unchanged') comparedBytes += revision > found.since ? bytes : 0;
     if (verdict === 'unchanged' || verdict === 'expired') found[verdict]++;
     else if (verdict !== 'absent') {
@@ -106,7 +111,7 @@ function findChanges(state: KvState, query: HousekeepingOf<'changes'>): KeyChang
 function compare(
   history: KeyHistory,
   since: number | undefined,
-  isDeleted: boolean,
+  { isDeleted, isTemporary }: { readonly isDeleted: boolean; readonly isTemporary: boolean },
 ): 'absent' | 'unchanged' | 'expired' | Pick<KeyChange, 'earlier'> {
   if (since !== undefined && history.revision <= since) return isDeleted ? 'absent' : 'unchanged';
   const then = since === undefined ? undefined : history.at(since);
@@ -115,7 +120,16 @@ function compare(
   const next = history.get(then.version + 1);
   if (next?.deleted && EXPIRY_AUTHOR.test(next.createdBy)) return isDeleted ? 'expired' : {};
   if (!isDeleted && isSameContent(then, history.latest)) return 'unchanged';
+  // A key is written again to prolong it, so its end need not be the next version.
+  if ((isDeleted || isTemporary) && hasExpired(history, then)) return isDeleted ? 'expired' : {};
   return { earlier: { version: then.version, bytes: lengthOf(then) ?? 0 } };
+}
+
+function hasExpired(history: KeyHistory, { revision }: Version): boolean {
+  for (const { createdBy } of history.deletionsAfter(revision)) {
+    if (EXPIRY_AUTHOR.test(createdBy)) return true;
+  }
+  return false;
 }
 
 function isSameContent(a: Version, b: Version): boolean {

@@ -93,6 +93,19 @@ export class KeyHistory {
     return this.#at(this.#countUpTo(revision));
   }
 
+  /** The number of versions that were written after `revision`. */
+  countAfter(revision: number): number {
+    return this.length - this.#countUpTo(revision);
+  }
+
+  /** The deletions after `revision`, the oldest first. */
+  *deletionsAfter(revision: number): Generator<Version, void, undefined> {
+    for (let at = this.#countUpTo(revision); at < this.length; at++) {
+      const row = this.#rows.row(this.id, at);
+      if (row.isDeletion) yield row.version();
+    }
+  }
+
   /** The row that `revision` wrote, which must be stored. */
   rowOf(revision: number): RowCursor {
     return this.#rows.row(this.id, this.#countUpTo(revision - 1));

@@ -204,6 +204,24 @@ test('a rollback does not make an expired key permanent', async () => {
   await expect(client.delete('renewed', { ttlMs: 1 })).rejects.toThrow('ttlMs');
 });
 
+test('a rollback does not revive a key that was written again before it expired', async () => {
+  const { client, kv } = await setUp();
+  const lease = await client.grant(50);
+  const lives = { prolonged: { ttlMs: 50 }, leased: { lease }, again: { ttlMs: 50 } };
+  for (const [key, life] of Object.entries(lives)) await client.set(key, 1, life);
+  await client.set('returned', 1, { ttlMs: 50 });
+  await client.set('permanent', 1);
+  await client.delete('again');
+  for (const [key, life] of Object.entries(lives)) await client.set(key, 2, life);
+  for (const key of ['returned', 'permanent']) await client.set(key, 2, { ttlMs: 50 });
+  kv.timeMs += 51;
+  kv.tick();
+  await client.set('returned', 3, { ttlMs: 50 });
+  await client.set('permanent', 3);
+  expect(await client.rollbackPrefix('', 5)).toMatchObject({ created: 0, expired: 3, deleted: 1 });
+  expect(await valuesOf(client)).toEqual({ permanent: 1 });
+});
+
 test('before machine version 10, a deletion of a prefix asks for the upgrade', async () => {
   const { client, kv } = await setUp();
   kv.machineVersion = 9;
