@@ -2,9 +2,11 @@
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { isObject, type Rule } from '../lib/check-arguments.ts';
+import { clip } from '../lib/clip.ts';
 import { messageOf } from '../lib/error-helpers.ts';
 import { pathStep } from './path-step.ts';
 import { isThenable } from './thenable.ts';
+import { validateOnce } from './validate-once.ts';
 
 export const SCHEMA: Rule = {
   accepted: 'a Standard Schema, such as one from zod or valibot',
@@ -28,7 +30,7 @@ export function checkBySchema<Out>(
   root: string,
 ): Out | Promise<Out> {
   const threw = (cause: unknown): never => {
-    const text = clip(messageOf(cause));
+    const text = clip(messageOf(cause), MAX_TEXT_LENGTH);
     throw invalidInput(`${subject}: the schema of the ${root} threw: ${text}`, cause);
   };
   const open = (result: SchemaResult<Out>): Out => {
@@ -41,7 +43,7 @@ export function checkBySchema<Out>(
   };
   let result: SchemaResult<Out> | Promise<SchemaResult<Out>>;
   try {
-    result = schema['~standard'].validate(value);
+    result = validateOnce(schema, value);
   } catch (cause) {
     return threw(cause);
   }
@@ -53,11 +55,8 @@ function textOf({ message, path = [] }: SchemaIssue, root: string): string {
     const key = typeof step === 'object' ? step.key : step;
     return typeof key === 'string' ? pathStep(key) : `[${String(key)}]`;
   });
-  return `${clip(root + steps.join(''))}: ${clip(String(message))}`;
-}
-
-function clip(text: string): string {
-  return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text;
+  const parts = [root + steps.join(''), String(message)];
+  return parts.map((part) => clip(part, MAX_TEXT_LENGTH)).join(': ');
 }
 
 function invalidInput(message: string, cause: unknown): CoxswainError {

@@ -3,7 +3,8 @@
 //
 // The problem: if a write stored the schema's output, a transformation would run twice, or refuse
 // its own result. If it stored the input, a default such as a random id would differ at each read.
-// The rule: a write stores the output if the schema returns that unchanged, and the input if not.
+// The rule: a write stores the output if the schema returns that unchanged. If not, it stores the
+// input, with the defaults that the schema has filled in.
 import { isDeepStrictEqual } from 'node:util';
 import { isUint8Array } from 'node:util/types';
 import type { Clock } from '../../contracts/index.ts';
@@ -17,6 +18,7 @@ import {
 } from '../../host/index.ts';
 import type { KvVersion, ValueCodec } from '../../kv/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import { findStableInput, type SchemaReading, type StableInput } from './stable-input.ts';
 
 /** It is a promise only if the schema is asynchronous. */
 export type MaybeAsync<T> = T | Promise<T>;
@@ -51,16 +53,37 @@ export class ValueSchema<In, Out> {
     const checked = this.check(call, key, 'error' in input ? value : input.value.copy);
     return andThen(checked, (output) => {
       if ('value' in input && isDeepStrictEqual(output, input.value.copy)) return asGiven();
-      const stored = attempt(() => roundTrip(output as unknown as In, codec));
-      if ('error' in stored) return asGiven();
-      const again = attempt(() => this.check(call, key, stored.value.copy));
-      if ('error' in again) return asGiven();
-      const choose = (own: Out) =>
-        isDeepStrictEqual(own, output) ? stored.value.bytes : asGiven();
-      return isThenable(again.value)
-        ? (again.value as Promise<Out>).then(choose, asGiven)
-        : choose(again.value);
+      const read = (candidate: unknown) => this.#reading(call, key, candidate as In, codec);
+      const bytesOf = (chosen: unknown) => roundTrip(chosen as In, codec).bytes;
+      return andThen(read(output), (again) => {
+        if (again !== undefined && isDeepStrictEqual(again.output, output)) return bytesOf(output);
+        if ('error' in input) return asGiven();
+        // The schema may have changed the copy that it was given.
+        const search = findStableInput(codec.decode(Buffer.from(input.value.bytes)), output);
+        return andThen(finish(search, read, undefined), ({ unstable, value: chosen }) => {
+          if (unstable !== undefined) throw this.#unstable(call, key, unstable);
+          return chosen === undefined ? asGiven() : bytesOf(chosen);
+        });
+      });
     });
+  }
+
+  #reading(call: string, key: string, value: In, codec: ValueCodec<In>): MaybeAsync<SchemaReading> {
+    const checked = attempt(() => this.check(call, key, roundTrip(value, codec).copy));
+    if ('error' in checked) return undefined;
+    if (!isThenable(checked.value)) return { output: checked.value };
+    return (checked.value as Promise<Out>).then(
+      (output) => ({ output }),
+      () => undefined,
+    );
+  }
+
+  #unstable(call: string, key: string, path: string): CoxswainError {
+    const message =
+      `${call} ${this.#namespace}/${key}: the schema fills in value${path} anew at each read, ` +
+      'and does not take its own result as an input. Pass that field yourself, or let the ' +
+      'schema accept it as it is stored, as z.coerce.date() does';
+    return new CoxswainError('ERR_INVALID_INPUT', message, { outcome: 'not-applied' });
   }
 
   /** Returns the version with the schema's output as its content, or with an `error`. */
@@ -99,6 +122,16 @@ export function andThen<T, U>(
   next: (value: T) => MaybeAsync<U>,
 ): MaybeAsync<U> {
   return isThenable(value) ? (value as Promise<T>).then(next) : next(value);
+}
+
+/** Stays synchronous for as long as `read` does. */
+function finish(
+  search: ReturnType<typeof findStableInput>,
+  read: (value: unknown) => MaybeAsync<SchemaReading>,
+  last: SchemaReading,
+): MaybeAsync<StableInput> {
+  const step = search.next(last);
+  return step.done ? step.value : andThen(read(step.value), (next) => finish(search, read, next));
 }
 
 function roundTrip<V>(value: V, codec: ValueCodec<V>): { bytes: Uint8Array; copy: V } {

@@ -222,3 +222,87 @@ test('a restarted live has the last good values from its cache and defaults', as
   const cached = await settled(cutOff.live('prices', options));
   expect([cached.state.source, cached.toJSON()]).toEqual(['cache', { milk: 300, tea: 200 }]);
 });
+
+let made = 0;
+const newId = () => `id-${++made}`;
+const ID = z.string().default(newId);
+const CENTS = z.number().transform((euros) => euros * 100);
+
+test.each([
+  [
+    'a date',
+    z.object({ id: ID, at: z.coerce.date().default(() => new Date()) }),
+    { secret: 1 },
+    { id: expect.any(String), at: expect.any(String) },
+  ],
+  [
+    'a transformation, in each item of a list',
+    z.array(z.object({ id: ID, price: CENTS })),
+    [{ price: 1, secret: 1 }, { price: 2 }],
+    [1, 2].map((price) => ({ id: expect.any(String), price })),
+  ],
+  [
+    'a default that is transformed',
+    z.object({ id: ID, price: z.number().default(3).pipe(CENTS) }),
+    { secret: 1 },
+    { id: expect.any(String) },
+  ],
+  [
+    'a time that is given as a number',
+    z.object({
+      at: z
+        .number()
+        .default(Date.now)
+        .transform((ms) => new Date(ms)),
+    }),
+    {},
+    { at: expect.any(Number) },
+  ],
+  [
+    'an asynchronous check, and a value that replaces a bad one',
+    z.object({ id: z.string().catch(newId), price: CENTS.refine(async () => true) }),
+    { id: 7, price: 1 },
+    { id: expect.any(String), price: 1 },
+  ],
+])(
+  'a generated default is stored, and a stripped field is not, beside %s',
+  async (_, schema, given, stored) => {
+    const { cluster, settled } = await onManualClock();
+    const keys = cluster.keys('n', { schema });
+    await settled(keys.set('set', given));
+    await settled(cluster.transaction((tx) => tx.set(keys, 'tx', given)));
+    for (const key of ['set', 'tx']) {
+      expect((await settled(cluster.keys('n').get(key))).content).toEqual(stored);
+      expect(await settled(keys.get(key))).toEqual(await settled(keys.get(key)));
+    }
+  },
+);
+
+test.each([
+  z.object({ made: ID.transform((id) => `order-${id}`) }),
+  z.object({ made: z.date().default(() => new Date()) }),
+])('a write is refused if its default would differ at each read (%#)', async (schema) => {
+  const { cluster, settled } = await onManualClock();
+  await expect(settled(cluster.keys('n', { schema }).set('a', {}))).rejects.toMatchObject({
+    code: 'ERR_INVALID_INPUT',
+    message: expect.stringContaining('fills in value.made anew at each read'),
+  });
+});
+
+test('a transformation may rename fields and add functions', async () => {
+  const { cluster, settled } = await onManualClock();
+  const schema = z.object({ ms: z.number() }).transform(({ ms }) => ({ at: ms, show: () => ms }));
+  const given = { ms: Date.now() };
+  await settled(cluster.keys('n', { schema }).set('a', given));
+  expect((await settled(cluster.keys('n').get('a'))).content).toEqual(given);
+});
+
+test('an asynchronous zod check that rejects leaves no promise unhandled', async () => {
+  const { cluster, settled } = await onManualClock();
+  let runs = 0;
+  const schema = z.string().refine(() => Promise.reject(new Error(`down ${++runs}`)));
+  const keys = cluster.keys('n', { schema });
+  await expect(settled(keys.set('a', 'x'))).rejects.toThrow('threw: down 1');
+  await settled(cluster.keys('n').set('a', 'x'));
+  await expect(settled(keys.get('a'))).rejects.toThrow('threw: down 2');
+});
