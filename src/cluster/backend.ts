@@ -13,6 +13,8 @@ export interface Backend {
   readonly proposer: KvProposer & ClusterProposer;
   /** Applies a command of keys exactly once. Default: `proposer` does that. */
   readonly committer?: Pick<KvProposer, 'propose'>;
+  /** `limits.maxCommandBytes`, if this process knows it. */
+  readonly maxCommandBytes?: number;
   readonly feed: ChangeFeed;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -49,6 +49,7 @@ const POLL_MS = 100;
 export class MemberBackend implements Backend {
   readonly proposer: Backend['proposer'];
   readonly committer: Pick<KvProposer, 'propose'>;
+  readonly maxCommandBytes: number;
   readonly feed: KvMachine;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -134,6 +135,7 @@ export class MemberBackend implements Backend {
     // The machine answers the commands of keys as a KvMachine does, which the types cannot say.
     this.proposer = proposer as unknown as Backend['proposer'];
     this.committer = new SelfCallGuard(this.#gate.inSession(), () => all) as unknown as KvProposer;
+    this.maxCommandBytes = settings.node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes;
     this.feed = keys;
     this.clock = clock;
     this.logger = logger;
@@ -306,7 +308,7 @@ export class MemberBackend implements Backend {
       archive: files,
       edited: this.#edited,
       versionsChanged: () => files?.record(),
-      maxCommandBytes: this.#settings.node.limits?.maxCommandBytes ?? defaultLimits.maxCommandBytes,
+      maxCommandBytes: this.maxCommandBytes,
       clock: this.clock,
       logger: this.logger,
       signal: this.#stopping.signal,

@@ -1,4 +1,5 @@
 // One run of a transaction's function: the `tx` that it gets, and the writes that it collects.
+import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import { checkCommand, type KeyName, type KvProposer, type Write } from '../../kv/index.ts';
 import { checkArgument, type Rule } from '../../lib/check-arguments.ts';
@@ -13,6 +14,8 @@ export interface AttemptParts {
   /** Clients must have this proposer. */
   readonly proposer: KvProposer;
   readonly reads: SnapshotReads;
+  /** The longest command that the cluster may take. */
+  readonly maxBytes: number;
   /** Is called before each read. */
   readonly reading: (namespace: string) => void;
 }
@@ -31,6 +34,9 @@ export class TransactionAttempt {
   readonly #parts: AttemptParts;
   /** The last write of each key. */
   readonly #writes = new Map<string, BufferedWrite>();
+  /** The length of each content among those writes. */
+  readonly #lengths = new Map<string, number>();
+  #writtenBytes = 0;
   /** All writes that wait for a schema or a read, also those that a later one has replaced. */
   readonly #preparing: Promise<unknown>[] = [];
   /** The calls of `tx.get` that have not settled. */
@@ -73,7 +79,11 @@ export class TransactionAttempt {
 
   readonly #get = (target: unknown, key: string, ...rest: unknown[]): Promise<unknown> => {
     if (this.#state === 'ended') return Promise.reject(usedAfterEnd('tx.get'));
-    const getting = this.#valueOf(this.#check('tx.get', target, key, rest), key);
+    const format = this.#check('tx.get', target, key, rest);
+    // These throw at once, which ends a loop that would otherwise fill the heap with promises.
+    this.#parts.reads.requireRoom();
+    this.#requireFewReads();
+    const getting = this.#valueOf(format, key);
     // A call that is not awaited fails the transaction, and must not end the process as well.
     getting.catch(() => undefined);
     return getting;
@@ -103,10 +113,12 @@ export class TransactionAttempt {
     }
     const { contentType } = codec;
     const more = { ...(contentType !== undefined && { contentType }), ...authorOf(by) };
-    this.#plan({ namespace, key }, () =>
+    const name = { namespace, key };
+    this.#plan(name, () =>
       andThen(encodeValue(format, key, value), (content) => {
         const write = { namespace, key, content, ...more };
         checkCommand({ type: 'write', writes: [write] });
+        this.#count(name, content.length);
         return write;
       }),
     );
@@ -119,7 +131,28 @@ export class TransactionAttempt {
     // The machine refuses to delete a key that does not exist.
     const write = { ...name, delete: true, ...authorOf(by) };
     this.#plan(name, () => this.#read(name).then((version) => version && write));
+    this.#count(name, undefined);
   };
+
+  /** Counts the content of a key in place of its earlier one. Undefined is for a deletion. */
+  #count(name: KeyName, length: number | undefined): void {
+    const id = nameOf(name);
+    this.#writtenBytes += (length ?? 0) - (this.#lengths.get(id) ?? 0);
+    if (length === undefined) this.#lengths.delete(id);
+    else this.#lengths.set(id, length);
+    const { maxBytes, reads } = this.#parts;
+    if (this.#writtenBytes <= maxBytes) return;
+    const message =
+      `transaction: its values take over ${maxBytes} bytes, which is more than ` +
+      'limits.maxCommandBytes allows; split it';
+    reads.refuse(new CoxswainError('ERR_COMMAND_TOO_LARGE', message, { outcome: 'not-applied' }));
+  }
+
+  /** The commit would be refused, after all those reads. */
+  #requireFewReads(): void {
+    const { reads } = this.#parts;
+    if (this.#lengths.size > 0 && reads.size > MAX_KEYS) reads.refuse(tooManyReads('more'));
+  }
 
   #read(name: KeyName): Promise<Version | undefined> {
     this.#parts.reading(name.namespace);
@@ -145,6 +178,13 @@ export class TransactionAttempt {
     if (rest[0] === undefined) return format;
     throw invalidArgument(`${call} takes no options; pass them to cluster.transaction`);
   }
+}
+
+export function tooManyReads(count: number | 'more'): Error {
+  return invalidArgument(
+    `a transaction that writes can read or delete at most ${MAX_KEYS} keys, and its condition ` +
+      `counts as one; this one has ${count}`,
+  );
 }
 
 function usedAfterEnd(call: string): Error {

@@ -16,11 +16,11 @@ import {
   type Write,
 } from '../../kv/index.ts';
 import { checkArgument, checkOptions, FUNCTION, TEXT } from '../../lib/check-arguments.ts';
-import { invalidArgument, messageOf, wasClosed } from '../../lib/error-helpers.ts';
+import { messageOf, wasClosed } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { Locks } from '../../services/index.ts';
 import type { Backend } from '../backend.ts';
-import { MAX_KEYS, TransactionAttempt } from './attempt.ts';
+import { MAX_KEYS, TransactionAttempt, tooManyReads } from './attempt.ts';
 import { LOCK_TTL_MS, readContested } from './contention-lock.ts';
 import { nameOf, SnapshotReads } from './snapshot-reads.ts';
 import type { TransactionOptions, TransactionWork } from './transaction.ts';
@@ -33,6 +33,8 @@ export interface TransactionContext {
   readonly committer: Pick<KvProposer, 'propose'>;
   readonly clock: Clock;
   readonly queues: Queues;
+  /** The longest command that the cluster may take. */
+  readonly maxBytes: number;
   /** Aborts when the cluster takes no more calls. */
   readonly ended: AbortSignal;
 }
@@ -51,6 +53,8 @@ const MIN_COMMIT_MS = 1000;
 /** A single conflict is bad luck, and not worth the two log entries of a lock. */
 const STARVING_CONFLICTS = 2;
 const MAX_CONFLICTS = 32;
+/** A client does not know the limit of its members, but no request to them is longer. */
+const MAX_REMOTE_BYTES = 64 * 1024 * 1024;
 const DELAYS = { firstMs: 2, maxMs: 100 };
 const NOT_APPLIED = { outcome: 'not-applied', retryable: true } as const;
 const { ifRevision: _ifRevision, lease: _lease, ttlMs: _ttlMs, ...SHARED_RULES } = WRITE_OPTIONS;
@@ -59,7 +63,9 @@ const RULES = { by: TEXT, ...SHARED_RULES };
 export function transactionContext(backend: Backend, ended: AbortSignal): TransactionContext {
   const { clock, feed: grants, logger, proposer, committer = proposer } = backend;
   const locks = new Locks({ proposer, grants, clock, logger, ttlMs: LOCK_TTL_MS });
-  return { proposer, committer, clock, ended, queues: new Queues({ locks, clock, logger }) };
+  const queues = new Queues({ locks, clock, logger });
+  const maxBytes = backend.maxCommandBytes ?? MAX_REMOTE_BYTES;
+  return { proposer, committer, clock, ended, queues, maxBytes };
 }
 
 export async function runTransaction<T>(
@@ -117,7 +123,7 @@ class TransactionRun<T> {
 
   /** Runs the function. Resolves with undefined if it has to run again. */
   async #prepare(): Promise<Prepared<T> | undefined> {
-    const { proposer, queues } = this.#context;
+    const { maxBytes, proposer, queues } = this.#context;
     const { signal } = this.#stop;
     const reads = new SnapshotReads(proposer, () => this.#readWait());
     const claims = new Map<string, ReturnType<typeof readContested>>();
@@ -126,7 +132,7 @@ class TransactionRun<T> {
       const ownToken = queues.tokenOf(namespace);
       claims.set(namespace, readContested(proposer, namespace, ownToken, this.#readWait()));
     };
-    const attempt = new TransactionAttempt({ proposer, reads, reading });
+    const attempt = new TransactionAttempt({ proposer, reads, reading, maxBytes });
     const cancelLimit = this.#turn.limit();
     this.#reads = reads;
     try {
@@ -134,6 +140,7 @@ class TransactionRun<T> {
         const { value, writes } = await attempt.run(this.#work);
         if (reads.failure !== undefined) throw reads.failure.error;
         const contested = await findContested(writes, claims);
+        if (writes.length > 0) reads.requireSameCluster();
         return { value, writes, reads: reads.conditions, contested };
       });
     } catch (error) {
@@ -193,12 +200,7 @@ class TransactionRun<T> {
   #commandOf({ reads, writes }: Prepared<T>): Parameters<KvProposer['propose']>[0] {
     const { by, condition, labels, reason } = this.#options;
     const conditions = condition === undefined ? reads : [...reads, condition];
-    if (conditions.length > MAX_KEYS) {
-      throw invalidArgument(
-        `a transaction that writes can read or delete at most ${MAX_KEYS} keys, and its ` +
-          `condition counts as one; this one has ${conditions.length}`,
-      );
-    }
+    if (conditions.length > MAX_KEYS) throw tooManyReads(conditions.length);
     const command = {
       type: 'write',
       writes,

@@ -162,3 +162,24 @@ test('a restored folder that is opened without its name says which name it has',
     message: expect.stringMatching(/restored as the cluster "shop-2".*--name/),
   });
 });
+
+test('a transaction that reads across a restore runs again', async () => {
+  const world = await centre();
+  const put = (ann: number) =>
+    world.member.transaction((tx) => {
+      tx.set('accounts', 'ann', ann);
+      tx.set('accounts', 'bob', 100 - ann);
+    });
+  await put(100);
+  const file = await world.backup();
+  await put(30);
+  const worker = await world.worker();
+  let restoring: Promise<unknown> | undefined;
+  const read = async (tx) => {
+    const ann = await tx.get('accounts', 'ann');
+    restoring ??= world.restore(file, 'green');
+    await restoring;
+    return [ann, await tx.get('accounts', 'bob')];
+  };
+  expect(await worker.transaction(read, { timeoutMs: 30_000 })).toEqual([100, 0]);
+});

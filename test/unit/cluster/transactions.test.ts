@@ -329,3 +329,42 @@ test('a member from openCluster commits its transactions in a session', async ()
   await run((tx) => tx.set('n', 'a', 1));
   expect([before, cluster.node?.status().sessions]).toEqual([0, 1]);
 });
+
+test('a transaction that writes is refused at once for too many reads', async () => {
+  const { run, stored } = await setUp();
+  let calls = 0;
+  const work = async (tx: KeyTransaction) => {
+    tx.set('n', 'total', 0);
+    const reads: Promise<unknown>[] = [];
+    try {
+      while (++calls < 100_000) reads.push(tx.get('n', `${calls}`));
+    } catch {
+      await Promise.allSettled(reads);
+    }
+  };
+  await expect(run(work)).rejects.toMatchObject(invalid(/read or delete at most 1024 keys/));
+  expect(calls).toBe(1026);
+  expect(await stored()).toEqual({});
+});
+
+test('a transaction that only reads may have more reads than a member queues', async () => {
+  const { cluster, run } = await setUp({ 2999: 'last' });
+  cluster.node.configure({ limits: { maxQueuedReads: 1500 } });
+  const keys = Array.from({ length: 3000 }, (_, at) => `${at}`);
+  const values = await run((tx) => Promise.all(keys.map((key) => tx.get('n', key))));
+  expect(values.indexOf('last')).toBe(2999);
+});
+
+test('tx.set refuses at once what exceeds a command, and counts each key once', async () => {
+  const { run } = await setUp();
+  const value = 'x'.repeat(400_000);
+  let calls = 0;
+  const write = (keyOf: () => string) => (tx: KeyTransaction) => {
+    for (calls = 1; calls <= 10; calls++) tx.set('n', keyOf(), value);
+  };
+  await run(write(() => 'same'));
+  await expect(run(write(() => `${calls}`))).rejects.toMatchObject({
+    code: 'ERR_COMMAND_TOO_LARGE',
+  });
+  expect(calls).toBe(3);
+});
