@@ -73,3 +73,25 @@ test.skipIf(lacks('postgres'))(
     await expect(start()).resolves.toBeDefined();
   },
 );
+
+test.skipIf(lacks('mariadb'))('the advised key leaves inserts without names working', async () => {
+  const { from, statement } = await refuse('mariadb', 'create table @ (id int, part int)');
+  await from.run(statement);
+  const table = /alter table (\S+)/.exec(statement ?? '')?.[1];
+  await from.run(`insert into ${table} values (2, 2)`);
+  expect(await from.rows(`select * from ${table} where id = 2`)).toEqual([[2, 2]]);
+});
+
+test.skipIf(lacks('mariadb', 'postgres'))(
+  'columns that differ only in case are matched by the option that the error names',
+  async () => {
+    const { both, from, sync, table, to } = sides('mariadb', 'postgres');
+    await both(`create table ${table} (ID int primary key, UserName text, age int)`);
+    await from.run(`insert into ${table} values (1, 'anna', 7)`);
+    const { message } = await sync([table]).catch((error) => error);
+    expect(message).toContain('only in case (id for ID, username for UserName)');
+    const columns = JSON.parse(/\{.*\}/.exec(message)?.[0] ?? '');
+    await (await sync([{ from: table, columns }])).caughtUp();
+    expect(await to.rows(`select * from ${table}`)).toEqual([[1, 'anna', 7]]);
+  },
+);

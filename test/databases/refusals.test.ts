@@ -117,7 +117,10 @@ describe.skipIf(server === undefined)('syncTables refuses', () => {
     const wrong: readonly (readonly [object, string])[] = [
       [{ tables: [] }, 'tables'],
       [{ tables: [7] }, 'tables'],
-      [{ tables: ['solid', 'solid'] }, 'each table once'],
+      [
+        { tables: ['solid', 'solid'] },
+        'each table once; to fill two tables from one, call syncTables',
+      ],
       [{ tables: [{ from: 'solid', column: 'id' }] }, "'column'"],
       [{ from: pair.from, to: {} }, 'syncTables: to'],
       [{ deletes: 'drop' }, 'sweep, keep'],

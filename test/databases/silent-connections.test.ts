@@ -28,7 +28,7 @@ function holdTimers() {
 }
 
 /** Another pool for the same database, whose connections can be silenced. */
-async function openPool(dialect: string, side, max: number) {
+async function openPool(dialect: string, side, max: number, more = {}) {
   const line = await openLine(dialect === 'mariadb' ? mariadb : undefined);
   const address = { host: '127.0.0.1', port: line.port };
   const [[database]] = await side.rows(
@@ -37,7 +37,7 @@ async function openPool(dialect: string, side, max: number) {
   const pool =
     dialect === 'mariadb'
       ? mysql.createPool({ ...mariadb, ...address, database, connectionLimit: max })
-      : new pg.Pool({ ...side.pool.options, ...address, max });
+      : new pg.Pool({ ...side.pool.options, ...address, max, ...more });
   onTestFinished(() => pool.end().finally(() => line.close()));
   // MariaDB's connections are only idle once their settings have been restored.
   const settle = () => pool.query('select 1');
@@ -73,14 +73,20 @@ describe.each([
 });
 
 describe.skipIf(lacks('postgres'))('a statement that waits for a lock', () => {
-  const block = async (max: number) => {
+  const block = async (max: number, role?: string) => {
     const { both, from, sync, table, to } = sides('postgres', 'postgres');
     await both(`create table ${table} (id int primary key)`);
     const timers = holdTimers();
     const warnings: string[] = [];
     const warn = (_: object, message: string) => warnings.push(message);
     const logger = { debug() {}, info() {}, warn, error: warn };
-    const { database } = await openPool('postgres', to, max);
+    const more = role === undefined ? {} : { options: `-c role=${role}` };
+    if (role !== undefined) {
+      const [[name]] = await to.rows('select current_database()');
+      await to.run(`drop schema if exists coxswain cascade; grant all on ${table} to ${role};
+        grant create on database ${name} to ${role}`);
+    }
+    const { database } = await openPool('postgres', to, max, more);
     const stream = await sync([table], { to: database, clock: timers.clock, logger, pollMs: 1e6 });
     await stream.caughtUp();
     const locker = await to.pool.connect();
@@ -94,8 +100,11 @@ describe.skipIf(lacks('postgres'))('a statement that waits for a lock', () => {
     return { ...timers, stream, warnings, finish };
   };
 
-  test('is logged, and is not taken for a silent connection', async () => {
-    const { expire, finish, stream, warnings } = await block(2);
+  test.each([
+    ['as the login', undefined],
+    ['after set role', 'pg_read_all_settings'],
+  ])('is logged, and is not taken for a silent connection, %s', async (_, role) => {
+    const { expire, finish, stream, warnings } = await block(2, role);
     expire(15_000);
     await expect.poll(() => warnings, patiently).toHaveLength(1);
     await finish();

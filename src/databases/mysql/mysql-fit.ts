@@ -6,7 +6,7 @@ import type { ColumnValue } from '../../contracts/index.ts';
 import { decimalOf } from '../shared/decimal.ts';
 import { momentIn, numberIn } from '../shared/key-spellings.ts';
 import type { WriteFault } from '../sink/dialect.ts';
-import { plainNumbers, toSourceNumber } from '../sink/plain-numbers.ts';
+import { bitsAsBytes, bytesAsBits, plainNumbers, toSourceNumber } from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import { isBinary, isWholeNumber, sizesOf } from './mysql-catalog.ts';
 import { membersOf, spellMysqlKey } from './mysql-keys.ts';
@@ -52,8 +52,10 @@ function chooseFit(column: MysqlTargetColumn): Fit {
 }
 
 /** Like PostgreSQL, it takes any text but the hexadecimal form for its bytes in UTF-8. */
-function fitBytes({ maxBytes, type }: MysqlTargetColumn): Fit {
-  return (text) => {
+function fitBytes({ from, maxBytes, type }: MysqlTargetColumn): Fit {
+  const respell = bitsAsBytes(from);
+  return (given) => {
+    const text = respell?.(given) ?? given;
     const isHex =
       text.startsWith('\\x') && text.length % 2 === 0 && !/[^\da-f]/i.test(text.slice(2));
     const bytes = isHex ? text : `\\x${Buffer.from(text).toString('hex')}`;
@@ -179,6 +181,6 @@ export function spellForSource({ from, type }: MysqlTargetColumn, value: ColumnV
   if (value === null) return null;
   const sourceType = baseTypeOf(from);
   if (isBinary(type) && sourceType !== 'bytea')
-    return Buffer.from(value.slice(2), 'hex').toString();
+    return bytesAsBits(from, value) ?? Buffer.from(value.slice(2), 'hex').toString();
   return isWholeNumber(type) ? toSourceNumber(from, value) : value;
 }

@@ -38,6 +38,7 @@ export async function adviseMysqlKey(
   const numbered = (await connection.query(NUMBERED, [table])).rows[0]?.[0];
   const first = numbered ?? unusedName('row_id', columns);
   const names = list([...new Set([first, ...parts.map(({ name }) => name)])], quoteMysqlName);
-  const column = numbered ? '' : `add column ${first} bigint not null auto_increment, `;
+  // A visible column would break each `insert` that names no columns.
+  const column = numbered ? '' : `add column ${first} bigint not null auto_increment invisible, `;
   return `: alter table ${quoteMysqlName(table)} ${column}add primary key (${names})`;
 }

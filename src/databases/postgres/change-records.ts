@@ -10,6 +10,7 @@ import { MAX_PACKED_COLUMNS, packChanges, readPacked } from './packed-reader.ts'
 import { readAround } from './row-reader.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import type { CursorPage } from './trigger-cursor.ts';
+import { fromRecorded } from './usual-text.ts';
 
 /** How many recorded keys one batch has at most, and how many bytes it has before it ends. */
 const MAX_KEYS = 10_000;
@@ -207,7 +208,10 @@ export class ChangeRecords {
     keys: readonly KeyTuple[],
   ): Promise<NonNullable<ReadRows>> {
     const unreadable = this.#unreadable;
-    const changes = await readAround({ connection, table, unreadable, isRecorded: true }, keys);
+    const usual = keys.map((values) =>
+      values.map((value, at) => value && fromRecorded(table.key[at]?.type ?? '', value)),
+    );
+    const changes = await readAround({ connection, table, unreadable, isRecorded: true }, usual);
     return packChanges(table, unreadable.settle(changes));
   }
 }

@@ -8,6 +8,7 @@ import { parseLine } from './copied-rows.ts';
 import { keyOrder, keyRange } from './key-range.ts';
 import { columnValue } from './row-reader.ts';
 import type { PostgresSourceTable } from './source-table.ts';
+import { usualText } from './usual-text.ts';
 
 /**
  * The number of rows that the server aggregates into one list. With more, a query needs so much
@@ -16,7 +17,7 @@ import type { PostgresSourceTable } from './source-table.ts';
 const LISTED = 50;
 /** Longer lists are not sent, and rows of a page after that are dropped: they are read again. */
 const MAX_BYTES = 16 * 1024 * 1024;
-/** `copy` writes all other types in another way than a cast to text, such as t for true. */
+/** `copy` may write other types in another way than `usualText`, such as t for true. */
 const SAME_AS_TEXT =
   /^(smallint|integer|bigint|numeric|text|character varying|uuid|date|timestamp.*|jsonb?|bytea)$/;
 
@@ -89,8 +90,8 @@ function packedText({ columns, key, rows }: PostgresSourceTable): string {
     from (select ${typed}, x.n from ${unnest(key.length)}) k group by ${names} order by part`;
   const isSame = list(key, ({ name }, at) => `t.${quoteName(name)} = x.c${at}`, ' and ');
   const texts = [
-    ...key.map((_, at) => `x.c${at}::text as k${at}`),
-    ...columns.map((column, at) => `${columnValue(column)}::text as r${at}`),
+    ...key.map(({ type }, at) => `${usualText(type, `x.c${at}`)} as k${at}`),
+    ...columns.map((column, at) => `${usualText(column.type, columnValue(column))} as r${at}`),
   ];
   const isGone = `t.${quoteName(key[0]?.name ?? '')} is null`;
   const found = `select x.part, ${isGone} as gone, ${texts.join(', ')}
@@ -126,7 +127,8 @@ export async function readCopiedPage(
     await connection.query(`select ${set}`, range.values);
   }
   const values = list(columns, (column) => {
-    return `${columnValue(column)}${SAME_AS_TEXT.test(column.type) ? '' : '::text'}`;
+    const value = columnValue(column);
+    return SAME_AS_TEXT.test(column.type) ? value : usualText(column.type, value);
   });
   const text = `copy (select ${values} from ${rows} t where ${range.text}
     ${keyOrder(key)} limit ${limit}) to stdout`;

@@ -3,9 +3,16 @@
 // PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
 // a string that is too long, and drops the time of day from a date, all without an error.
 import type { ColumnValue, Row } from '../../contracts/index.ts';
-import { plainNumbers, toBits, toSourceNumber } from '../sink/plain-numbers.ts';
+import {
+  bitsAsBytes,
+  bytesAsBits,
+  plainNumbers,
+  toBits,
+  toSourceNumber,
+} from '../sink/plain-numbers.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
+import { usualText } from './usual-text.ts';
 
 export type PostgresTargetColumn = TargetColumn<PostgresColumn>;
 
@@ -64,13 +71,13 @@ export function holds(column: PostgresTargetColumn, stored: string, text: string
   if (!mayChange(column) && EXACT.test(type)) {
     return `${stored} is not distinct from ${text}::${type}`;
   }
-  const isSpelledAlike = `${stored}::text collate "C" is not distinct from ${text}`;
+  const isSpelledAlike = `${usualText(type, stored)} collate "C" is not distinct from ${text}`;
   const isEqual = mayChange(column) ? keeps(column, stored, text) : sameText(type, stored, text);
   return `(${isSpelledAlike} or coalesce(${isEqual}, false))`;
 }
 
 function sameText(type: string, stored: string, text: string): string {
-  return `${stored}::text collate "C" = ${text}::${type}::text`;
+  return `${usualText(type, stored)} collate "C" = ${usualText(type, `${text}::${type}`)}`;
 }
 
 /** Compares both in a type that is wide enough to show what the column has lost. */
@@ -127,6 +134,7 @@ function bitsFor({ from, native, type }: PostgresTargetColumn): number | undefin
 /** Returns the function that respells the values of the source, if the column needs one. */
 export function respeller(column: PostgresTargetColumn): ((text: string) => string) | undefined {
   if (NUMBER.test(column.type)) return plainNumbers(column.from);
+  if (column.type === 'bytea') return bitsAsBytes(column.from);
   const length = bitsFor(column);
   return length === undefined ? undefined : (text) => toBits(text, length);
 }
@@ -144,6 +152,7 @@ export function columnValues(
 /** The opposite of `respeller`, for keys. */
 export function spellForSource(column: PostgresTargetColumn, value: ColumnValue): ColumnValue {
   if (value === null) return null;
+  if (column.type === 'bytea') return bytesAsBits(column.from, value) ?? value;
   if (bitsFor(column) !== undefined) return String(BigInt(`0b0${value}`));
   return NUMBER.test(column.type) ? toSourceNumber(column.from, value) : value;
 }

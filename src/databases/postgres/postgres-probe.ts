@@ -14,6 +14,7 @@ import { inTransaction } from '../shared/transaction.ts';
 import { type CatalogColumn, type CatalogTable, readTable } from './catalog.ts';
 import { advanceSequences, readSequences } from './postgres-sequences.ts';
 import { postgresCondition } from './source-table.ts';
+import { usualText } from './usual-text.ts';
 
 const COLLATIONS = `
   select case c.collname when 'default' then d.datcollate::text else c.collname::text end
@@ -96,7 +97,10 @@ function queriesOf(
   key: readonly CatalogColumn[],
 ): Omit<KeyRanges, 'signature'> {
   const names = list(key, ({ name }) => quoteName(name));
-  const texts = list(key, ({ name }, at) => `${quoteName(name)}::text as "key ${at}"`);
+  const texts = list(
+    key,
+    ({ name, type }, at) => `${usualText(type, quoteName(name))} as "key ${at}"`,
+  );
   const row = `row(${list(columns, ({ name }) => quoteName(name))})::text collate "C"`;
   const select = (range: KeyRange, signal: AbortSignal, text: (from: string) => string) => {
     const bounds = [['>', range.after] as const, ['<=', range.last] as const].filter(

@@ -10,6 +10,7 @@ import { divide } from '../sink/attempts.ts';
 import type { KeyPage, RefusedRow, RowWriter, TableLink, TableStep } from '../sink/dialect.ts';
 import { Savepoints } from '../sink/savepoint.ts';
 import type { TargetTable } from '../sink/schema.ts';
+import { baseTypeOf } from '../sink/schema.ts';
 import type { SinkWork } from '../sink/work.ts';
 import { keyOrder, keyRange, type RangeCondition } from './key-range.ts';
 import { tryQuery } from './postgres-attempt.ts';
@@ -24,6 +25,7 @@ import {
   spellForSource,
 } from './postgres-fit.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
+import { usualText } from './usual-text.ts';
 
 type PostgresTargetTable = TargetTable<PostgresColumn>;
 type PostgresStep = TableStep<PostgresColumn>;
@@ -273,7 +275,12 @@ function explainUnfit(
 }
 
 function selectKey({ key }: PostgresTargetTable, alias: string): string {
-  return list(key, ({ name }) => `${alias}.${quoteName(name)}::text`);
+  return list(key, ({ from, name, type }) => {
+    const value = `${alias}.${quoteName(name)}`;
+    // The source would take the mask that a `cidr` always has for another spelling of its key.
+    const isAddress = type === 'cidr' && baseTypeOf(from) === 'inet';
+    return isAddress ? usualText('inet', `${value}::inet`) : usualText(type, value);
+  });
 }
 
 function columnsOf({ table, type }: Omit<PostgresStep, 'rows'>): readonly PostgresTargetColumn[] {
@@ -345,6 +352,9 @@ function statementOf({ table, type }: Omit<PostgresStep, 'rows'>, from: string):
 }
 
 function isChanged({ name, type }: PostgresTargetColumn): string {
-  const form = EXACT.test(type) ? '' : '::text collate "C"';
-  return `(t.${quoteName(name)}${form} is distinct from excluded.${quoteName(name)}${form})`;
+  const of = (row: string) => {
+    const value = `${row}.${quoteName(name)}`;
+    return EXACT.test(type) ? value : `${usualText(type, value)} collate "C"`;
+  };
+  return `(${of('t')} is distinct from ${of('excluded')})`;
 }

@@ -19,6 +19,7 @@ import {
 import type { CatalogColumn } from './catalog.ts';
 import { keyOrder, keyRange } from './key-range.ts';
 import type { PostgresSourceTable } from './source-table.ts';
+import { usualText } from './usual-text.ts';
 
 const TOO_LONG = /"(a value of \d+ bytes is too long for a string)"/;
 
@@ -36,7 +37,7 @@ export function columnValue({ fullType, name, type }: CatalogColumn): string {
 }
 
 function select(columns: readonly CatalogColumn[]): string {
-  return list(columns, (column) => `${columnValue(column)}::text`);
+  return list(columns, (column) => usualText(column.type, columnValue(column)));
 }
 
 /** The rows after a key, in the order of their keys. */
@@ -152,9 +153,12 @@ async function readByKeys(
   const names = key.map(({ name }) => `t.${quoteName(name)}`);
   const same = list(key, ({ type }, at) => `${names[at]} = x.c${at}::${type}`, ' and ');
   // A lookup of 'a', which no longer exists, also finds the row 'A'.
-  const other = key.flatMap(({ isLoose }, at) =>
-    isLoose ? [` or ${names[at]}::text collate "C" <> x.c${at}`] : [],
-  );
+  const other = key.flatMap(({ isLoose, type }, at) => {
+    const text = usualText(type, names[at] ?? '');
+    // Earlier releases wrote a host's address with its mask, and targets may still have that key.
+    if (type === 'inet') return [` or ${names[at]}::text = x.c${at} and ${text} <> x.c${at}`];
+    return isLoose ? [` or ${text} collate "C" <> x.c${at}`] : [];
+  });
   const isGone = `${names[0]} is null${other.join('')}`;
   // With `offset`, a condition that may fail is only tested on the requested rows.
   const join =

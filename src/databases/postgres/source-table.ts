@@ -81,15 +81,19 @@ export async function readSourceTable(
   const only = JSON.stringify(`tableoid = ${quoteText(sql)}::regclass`);
   const inherited = `has children by inheritance, whose changes run none of its triggers; list them
     as tables of their own, and give this one the option where: ${only}`.replace(/\n +/, ' ');
+  const keyColumns = key.flatMap((each) => columns.filter((column) => column.name === each));
+  // Earlier releases spelled such keys with a mask, so their rows are replaced by a copy.
+  const spelling = keyColumns.some(({ type }) => type === 'inet') ? '+inet' : '';
+  // A condition may depend on any column.
+  const layout = where ? layoutOf(catalog.columns) + conditionSuffix(condition) : layoutOf(columns);
   return {
     shape: shapeOf(name, catalog, columns),
     mapping,
     catalog,
     columns,
-    key: key.flatMap((each) => columns.filter((column) => column.name === each)),
+    key: keyColumns,
     rows,
-    // A condition may depend on any column.
-    layout: where ? layoutOf(catalog.columns) + conditionSuffix(condition) : layoutOf(columns),
+    layout: spelling + layout,
     definition,
     role,
     canReadAll: canReadAll === 't',

@@ -27,6 +27,7 @@ import { type Bounds, CommitBounds } from './commit-bounds.ts';
 import { readAround } from './row-reader.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
+import { usualText } from './usual-text.ts';
 import { READ_STATE, readState } from './wal-position.ts';
 
 export interface TimestampSourceOptions {
@@ -289,7 +290,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
       : `md5(row(${list(table.columns, (column) => `t.${quoteName(column.name)}`)})::text)`;
     const text = `select t.${time}, t.${time} >= $1::text::${type}, least(t.${time},
         $1::text::${type}), ${version},
-        ${list(table.key, (column) => `t.${quoteName(column.name)}::text`)}
+        ${list(table.key, (column) => usualText(column.type, `t.${quoteName(column.name)}`))}
       from ${table.catalog.sql} t where ${start} order by t.${time}, ${key} limit ${limit}`;
     const { rows } = await connection.query(text, [bound, ...(last ?? [position.at])]);
     const known = this.#known.get(name);

@@ -25,14 +25,16 @@ const CALM_MS = 600_000;
 const INSTANT = /^(begin|start transaction|set transaction)(?!.*commit$)/s;
 
 /**
- * A role always sees its own sessions. The server only keeps the start of a long statement. A
- * session that waits for its client is what the other end of a silent connection looks like.
+ * A login sees its own sessions, but not after `set role`. So the query first undoes that, for its
+ * own transaction; `lateral` and `offset` fix the order. The server only keeps the start of a long
+ * statement. A session that waits for its client is the other end of a silent connection.
  */
 const RUNNING_IN_POSTGRES = `
-  select from pg_stat_activity
-  where usename = session_user and datname = current_database() and pid <> pg_backend_pid()
-    and wait_event_type is distinct from 'Client'
-    and (state = 'disabled' or state = 'active' and starts_with($1, query))`;
+  select from set_config('role', 'none', true) as own (role), lateral (
+    select from pg_stat_activity
+    where own.role is not null and usename = session_user and datname = current_database()
+      and pid <> pg_backend_pid() and wait_event_type is distinct from 'Client'
+      and (state = 'disabled' or state = 'active' and starts_with($1, query)) offset 0) running`;
 /** While a trigger runs, the list has the trigger's statement, so only the duration is compared. */
 const RUNNING_IN_MYSQL = `
   select 1 from information_schema.processlist

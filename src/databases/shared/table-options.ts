@@ -102,8 +102,9 @@ export function readTableOptions(tables: unknown): readonly TableMapping[] {
   const mappings = tables.map(mappingOf);
   const names = mappings.map(({ name }) => name);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
-  if (twice !== undefined) throw invalidOption('syncTables: tables', twice, 'each table once');
-  return mappings;
+  if (twice === undefined) return mappings;
+  const way = 'to fill two tables from one, call syncTables for each, as a stream of its own';
+  throw invalidOption('syncTables: tables', twice, `each table once; ${way}`);
 }
 
 function mappingOf(table: unknown): TableMapping {

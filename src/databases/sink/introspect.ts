@@ -7,6 +7,7 @@ import { hashText } from '../shared/sql-text.ts';
 import type { SinkDialect, SinkSession, StreamStore, TableLink } from './dialect.ts';
 import {
   explainMissingKey,
+  explainOtherCase,
   explainSameTables,
   hasIndexOn,
   matchTable,
@@ -107,6 +108,8 @@ function* match<Column extends StoredColumn>(
 ): SinkWork<TargetTable<Column>> {
   const { missing, paired } = pairColumns(dialect, from, stored);
   if (missing.length > 0) {
+    const otherCase = explainOtherCase(from, stored, { missing, paired });
+    if (otherCase !== undefined) throw schemaError(dialect.label, from, otherCase);
     const statements = yield* wait(catalog.proposeColumns(stored, missing));
     const problem = missing.length === 1 ? 'lacks a column' : 'lacks columns';
     throw schemaError(dialect.label, from, `${problem}: ${statements.join('; ')}`);

@@ -110,6 +110,28 @@ export function pairColumns<Column extends StoredColumn>(
   return { paired, missing };
 }
 
+/** Returns the problem and its remedy if missing columns exist with names in another case. */
+export function explainOtherCase(
+  { columns }: SourceTable,
+  stored: StoredTable<StoredColumn>,
+  { missing, paired }: ReturnType<typeof pairColumns>,
+): string | undefined {
+  const unpaired = stored.columns.filter(({ name }) => !paired.some((each) => each.name === name));
+  const found = new Map<SourceColumn, string>();
+  for (const column of missing) {
+    const own = unpaired.find(({ name }) => name.toLowerCase() === column.target.toLowerCase());
+    if (own !== undefined) found.set(column, own.name);
+  }
+  if (found.size === 0) return undefined;
+  const pairs = [...found].map(([{ target }, name]) => `${name} for ${target}`).join(', ');
+  // The option also chooses the columns, so it has to name all of them.
+  const names = Object.fromEntries(
+    columns.map((each) => [each.name, found.get(each) ?? each.target]),
+  );
+  const remedy = `rename them, or give the table the option columns: ${JSON.stringify(names)}`;
+  return `has columns that differ from those of the source only in case (${pairs}); ${remedy}`;
+}
+
 /** The columns of the target that get the key of the source, in its order. */
 export function pairKey<Column extends StoredColumn>(
   from: SourceTable,

@@ -19,3 +19,24 @@ export function toSourceNumber(column: SourceColumn, text: string): string {
   const length = column.dialect === 'postgres' && /^bit\((\d+)\)$/.exec(baseTypeOf(column))?.[1];
   return length ? toBits(text, Number(length)) : text;
 }
+
+/** The number of bytes in a `bit` of MariaDB or MySQL, which travels as a decimal number. */
+function bitBytesOf({ dialect, isTyped, native }: SourceColumn): number | undefined {
+  const bits = dialect === 'mysql' && isTyped && /^bit\((\d+)\)/.exec(native?.type ?? '')?.[1];
+  return bits ? Math.ceil(Number(bits) / 8) : undefined;
+}
+
+/** Returns a function that turns such a number into its bytes, if the column is a `bit`. */
+export function bitsAsBytes(column: SourceColumn): ((text: string) => string) | undefined {
+  const bytes = bitBytesOf(column);
+  if (bytes === undefined) return undefined;
+  const hexOf = (text: string) => BigInt(text).toString(16);
+  return (text) => (/^\d+$/.test(text) ? `\\x${hexOf(text).padStart(2 * bytes, '0')}` : text);
+}
+
+/** The opposite, for keys. Bytes of another length are no value of the column, and stay. */
+export function bytesAsBits(column: SourceColumn, text: string): string | undefined {
+  const bytes = bitBytesOf(column);
+  if (bytes === undefined) return undefined;
+  return text.length === 2 + 2 * bytes ? String(BigInt(`0x${text.slice(2)}`)) : text;
+}
