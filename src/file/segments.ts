@@ -88,6 +88,11 @@ export class Segments {
     return this.#known[segment - (this.#known[0]?.number ?? 0)]?.seed;
   }
 
+  /** What was compacted can be removed only with its whole segment, so the next one begins soon. */
+  finish(): void {
+    if ((this.#current?.end ?? 0) > MIN_BYTES) this.#isDone = true;
+  }
+
   /** True if `begin` has to be called before the next record. */
   needsNew(bytes: number): boolean {
     if (this.#current === undefined) return true;
@@ -191,8 +196,7 @@ export class Segments {
    */
   release(oldest: number | undefined): void {
     const current = this.#open();
-    // What was compacted can be removed only with its whole segment, so the next one begins soon.
-    if (current.end > MIN_BYTES) this.#isDone = true;
+    this.finish();
     const until = Math.min(oldest ?? current.number, current.number);
     const old = this.#known.filter(({ number }) => number < until);
     if (old.length === 0) return;

@@ -129,9 +129,11 @@ export interface TakeSnapshot {
   readonly isWhole?: boolean;
 }
 
-/** The disk is low: remove the entries that are only kept because of `keepBytes`. */
+/** The disk is short of space: remove the entries that are only kept for lagging followers. */
 export interface TrimLog {
   readonly type: 'trim-log';
+  /** True if it is below `minFreeBytes`: keep none for a follower that is catching up either. */
+  readonly isLow?: boolean;
 }
 
 /** The answer to the effect `take-snapshot`. */

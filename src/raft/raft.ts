@@ -161,7 +161,7 @@ function handleSnapshot(state: RaftState, event: RaftSnapshotEvent): void {
     case 'take-snapshot':
       return wantSnapshot(state, event);
     case 'trim-log':
-      return trimLog(state);
+      return trimLog(state, event);
     case 'snapshot-taken':
       return snapshotTaken(state, event);
     case 'snapshot-progress':

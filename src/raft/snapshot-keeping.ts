@@ -5,7 +5,7 @@
 // is taken for it. So members need not agree on `maxParts`, older releases can join at any time,
 // and nothing is sent that a later part replaces.
 import { membersOf, NO_CONFIGURATION, otherMembers } from './configuration.ts';
-import type { SnapshotTaken, TakeSnapshot } from './events.ts';
+import type { SnapshotTaken, TakeSnapshot, TrimLog } from './events.ts';
 import { bytesOf, compactLog, fitBytesBefore, termAt } from './log.ts';
 import { send } from './outbox.ts';
 import { AWAY_TIMEOUTS, baseOf, type SnapshotHead } from './snapshots.ts';
@@ -15,6 +15,8 @@ import type { RaftState } from './state.ts';
 const STAGGERED_BYTES = 1024 * 1024;
 /** The log of the last member grows by less than this share more than that of the first. */
 const MAX_STAGGER = 1 / 4;
+/** A cluster of one has no follower, but a short log still serves the first member that joins. */
+const KEPT_ALONE_BYTES = 1024 * 1024;
 
 /** The host asks for a snapshot of what is applied by now. */
 export function wantSnapshot(state: RaftState, event: TakeSnapshot): void {
@@ -55,12 +57,17 @@ export function keepSnapshot(state: RaftState, head: SnapshotHead): void {
   const isInPlace = head.index === latest?.index && isBetter;
   if (isNewer || isInPlace) snapshots.latest = head;
   if (snapshots.wanted <= (snapshots.latest?.index ?? 0)) snapshots.wanted = 0;
-  compact(state, catchUpBytes(state));
+  compact(state, catchUpBase);
   pruneSnapshots(state);
 }
 
-export function trimLog(state: RaftState): void {
-  compact(state, 0);
+/** The disk is short of space, so no entries are kept for followers that are a little behind. */
+export function trimLog(state: RaftState, { isLow }: TrimLog): void {
+  const { latest } = state.snapshots;
+  if (latest === undefined) return;
+  // Commands are refused by now. A follower that is catching up can take the snapshot instead.
+  if (isLow) removeUpTo(state, latest.index);
+  else compact(state, () => latest.index);
 }
 
 /**
@@ -151,6 +158,20 @@ function catchUpBytes({ config, id, options, snapshots }: RaftState): number {
   return Math.min(options.snapshot.keepBytes ?? 0, baseOf(snapshots.latest)?.bytes ?? 0);
 }
 
+/** Where the entries begin that are kept for followers which are a little behind. */
+function catchUpBase(state: RaftState, { index }: SnapshotHead): number {
+  const { config, id, log, options } = state;
+  const { keepEntries, maxKeptBytes } = options.snapshot;
+  let base = index - keepEntries;
+  if (maxKeptBytes !== undefined) {
+    const isAlone = otherMembers(config, id).length === 0;
+    const bytes = isAlone ? Math.min(maxKeptBytes, KEPT_ALONE_BYTES) : maxKeptBytes;
+    // The log may still end before a snapshot that was received.
+    if (index <= log.last) base = Math.max(base, fitBytesBefore(log, index, bytes));
+  }
+  return Math.min(base, fitBytesBefore(log, index, catchUpBytes(state)));
+}
+
 /**
  * Removes the part of the log that the latest snapshot covers, except what is still needed: by
  * followers that are a little behind, by those that have just been sent an older snapshot, and by a
@@ -159,16 +180,20 @@ function catchUpBytes({ config, id, options, snapshots }: RaftState): number {
  * Without the second exception, a follower under load would need the next snapshot as soon as it
  * has this one, for ever. `maxHeldBytes` limits it.
  */
-function compact(state: RaftState, keepBytes: number): void {
+function compact(state: RaftState, baseFor: typeof catchUpBase): void {
   const { log, options, snapshots } = state;
   const { latest } = snapshots;
   if (latest === undefined) return;
-  const { keepEntries, maxHeldBytes } = options.snapshot;
-  const { applied } = state;
-  let to = Math.min(latest.index - keepEntries, snapshots.machineDurable, log.durable, applied);
-  to = Math.min(to, fitBytesBefore(log, latest.index, keepBytes));
+  const to = baseFor(state, latest);
   const held = heldFrom(state);
-  if (held < to && bytesOf(log, held + 1, latest.index + 1) <= maxHeldBytes) to = held;
+  const isHeld =
+    held < to && bytesOf(log, held + 1, latest.index + 1) <= options.snapshot.maxHeldBytes;
+  removeUpTo(state, isHeld ? held : to);
+}
+
+function removeUpTo(state: RaftState, index: number): void {
+  const { applied, log, snapshots } = state;
+  const to = Math.min(index, snapshots.machineDurable, log.durable, applied);
   const term = termAt(log, to);
   if (to <= log.base.index || term === undefined) return;
   compactLog(log, { index: to, term });

@@ -64,6 +64,8 @@ export interface SnapshotOptions {
    * behind.
    */
   readonly keepEntries: number;
+  /** The most bytes that those entries may take. Default: no limit. */
+  readonly maxKeptBytes?: number;
   /**
    * More entries are kept while they are shorter than the snapshot, up to this many bytes.
    * Default 0.

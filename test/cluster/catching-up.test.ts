@@ -75,5 +75,5 @@ test('the log for followers is removed when the disk has no room for a snapshot'
   expect(kept()).toBe(9);
   freeBytes = MIN_FREE_BYTES + STATE_BYTES / 2;
   await fleet.world.clock.advance(200);
-  expect(kept()).toBe(2);
+  expect(kept()).toBe(0);
 });

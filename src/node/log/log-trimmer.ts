@@ -1,20 +1,31 @@
-// Frees the entries that are only kept for lagging followers (`snapshot.keepBytes`) when the disk
-// is low. This cannot wait for the next snapshot: there may be no room for it, and a leader with a
-// low disk refuses the commands that would make it due.
-import { baseOf, type RaftState } from '../../raft/index.ts';
+// Frees the log when the disk runs short of space.
+//
+// The problem: a leader with a low disk refuses the commands that would make the next snapshot due.
+// If its own log has filled the disk, nothing would ever remove that log.
+//
+// The rule: the room on a disk is its free space beyond `minFreeBytes` and the next snapshot, which
+// is written before the last one is removed. Entries before the latest snapshot are removed once
+// they take more than that room. Once those after it do, a snapshot is taken.
+import { baseOf, bytesOf, type RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import { type DiskOptions, diskOf } from './disk.ts';
 
 export interface LogTrimmerParts {
-  readonly state: Pick<RaftState, 'log' | 'options' | 'snapshots'>;
+  readonly state: Pick<RaftState, 'applied' | 'log' | 'snapshots'>;
   readonly options: DiskOptions;
   readonly queue: Pick<EventQueue, 'push'>;
 }
 
+/** A shorter log is not worth a snapshot. */
+const MIN_FREED_BYTES = 1024 * 1024;
+/** A snapshot has to free this share of its own length, or less while commands are refused. */
+const FREED_SHARE = 1 / 4;
+const FREED_SHARE_IF_LOW = 1 / 16;
+
 export class LogTrimmer {
   readonly #parts: LogTrimmerParts;
-  /** The snapshot before which the log was trimmed last. What is left of that log is needed. */
-  #trimmedFor: string | undefined;
+  /** The last trim. The same one again would remove nothing. */
+  #trimmed: { readonly snapshot: string; readonly isLow: boolean } | undefined;
 
   constructor(parts: LogTrimmerParts) {
     this.#parts = parts;
@@ -22,14 +33,27 @@ export class LogTrimmer {
 
   endTurn(): void {
     const { options, queue, state } = this.#parts;
-    const { keepBytes = 0, keepEntries } = state.options.snapshot;
-    const { latest } = state.snapshots;
-    if (keepBytes === 0 || latest === undefined || latest.id === this.#trimmedFor) return;
-    if (state.log.base.index >= latest.index - keepEntries) return;
-    const { freeBytes = Number.POSITIVE_INFINITY } = diskOf(options);
-    // The next snapshot is written before this one is removed.
-    if (freeBytes >= options.minFreeBytes + (baseOf(latest)?.bytes ?? 0)) return;
-    this.#trimmedFor = latest.id;
-    queue.push({ type: 'trim-log' });
+    const { applied, log, snapshots } = state;
+    const { latest } = snapshots;
+    const covered = latest?.index ?? 0;
+    // Nothing can be removed before the snapshot is restored, as after a start.
+    if (Math.min(applied, log.durable) < covered) return;
+    const keptBytes = bytesOf(log, 1, covered + 1);
+    const newBytes = bytesOf(log, covered + 1, applied + 1);
+    if (keptBytes === 0 && newBytes < MIN_FREED_BYTES) return;
+    const { freeBytes = Number.POSITIVE_INFINITY, isLow } = diskOf(options);
+    const snapshotBytes = baseOf(latest)?.bytes ?? 0;
+    const roomBytes = freeBytes - options.minFreeBytes - snapshotBytes;
+    if (latest !== undefined && keptBytes > Math.max(0, roomBytes)) this.#trim(latest.id, isLow);
+    if (snapshots.taking || snapshots.wanted > covered) return;
+    const worthBytes = snapshotBytes * (isLow ? FREED_SHARE_IF_LOW : FREED_SHARE);
+    if (newBytes < Math.max(roomBytes, worthBytes, MIN_FREED_BYTES)) return;
+    queue.push({ type: 'take-snapshot', index: applied, isWhole: false });
+  }
+
+  #trim(snapshot: string, isLow: boolean): void {
+    if (this.#trimmed?.snapshot === snapshot && (this.#trimmed.isLow || !isLow)) return;
+    this.#trimmed = { snapshot, isLow };
+    this.#parts.queue.push({ type: 'trim-log', isLow });
   }
 }

@@ -27,10 +27,15 @@ export interface SnapshotSettings {
    */
   readonly maxParts: number;
   /**
-   * This many entries before the latest snapshot stay in the log, for members that lag a little. A
-   * count from 0. Default 10 000.
+   * This many entries before the latest snapshot stay in the log, for members that lag a little, if
+   * they fit into `maxKeptBytes`. None stay while the disk is low. A count from 0. Default 10 000.
    */
   readonly keepEntries: number;
+  /**
+   * Limits the length of those entries. A cluster of one lowers a limit to 1 MiB. Bytes from 0.
+   * Default 32 MiB, or no limit if `keepEntries` is above its default.
+   */
+  readonly maxKeptBytes?: number | undefined;
   /**
    * Older entries stay too, up to this many bytes, as long as they are cheaper to send than the
    * snapshot. None stay while the disk is low, or in a cluster of one. Bytes from 0. Default
@@ -61,12 +66,15 @@ export const defaultSnapshotSettings: SnapshotSettings = {
   expansionFactor: 4,
   maxParts: 1,
   keepEntries: 10_000,
+  maxKeptBytes: undefined,
   keepBytes: 256 * 1024 * 1024,
   maxHeldBytes: 1024 * 1024 * 1024,
   chunkBytes: 256 * 1024,
   maxInflightChunks: 4,
   maxBytesPerSec: undefined,
 };
+
+const MAX_KEPT_BYTES = 32 * 1024 * 1024;
 
 /** A chunk starts with a header, which lists the members among other things. */
 const HEADER_ROOM_BYTES = 128 * 1024;
@@ -79,6 +87,7 @@ const MAY_BE_NONE: ReadonlySet<string> = new Set([
   'keepBytes',
   'keepEntries',
   'maxHeldBytes',
+  'maxKeptBytes',
 ]);
 
 /** Throws ERR_INVALID_OPTION. */
@@ -118,6 +127,10 @@ export function checkMaxParts(
 }
 
 /** The same settings as the core expects them. */
-export function snapshotOptions({ maxBytesPerSec, ...rest }: SnapshotSettings): SnapshotOptions {
-  return { ...rest, maxBytesPerSec: maxBytesPerSec ?? Number.MAX_SAFE_INTEGER };
+export function snapshotOptions(settings: SnapshotSettings): SnapshotOptions {
+  const { maxBytesPerSec = Number.MAX_SAFE_INTEGER, maxKeptBytes, ...rest } = settings;
+  // A host that has raised `keepEntries` wants a long log.
+  const isRaised = rest.keepEntries > defaultSnapshotSettings.keepEntries;
+  if (isRaised && maxKeptBytes === undefined) return { ...rest, maxBytesPerSec };
+  return { ...rest, maxBytesPerSec, maxKeptBytes: maxKeptBytes ?? MAX_KEPT_BYTES };
 }
