@@ -118,6 +118,12 @@ export class CallBatcher {
         call.giveUp();
         continue;
       }
+      // A command may have been made before any member had told its limit.
+      const refusal = call.attempts === 0 && this.#link.refusalOf(call.kind, call.body.length);
+      if (refusal) {
+        call.failWith(refusal);
+        continue;
+      }
       bytes += call.body.length;
       if (bytes > this.#congestion.maxBytes && batch.length > 0) break;
       if (session !== undefined && call.session !== session) {

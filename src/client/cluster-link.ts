@@ -6,11 +6,14 @@
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { isSameName } from '../formats/index.ts';
 import { systemClock } from '../host/index.ts';
+import { tooLarge } from '../http/common/index.ts';
 import {
   type CallsRequest,
   type CallsResponse,
+  COMMAND,
   decodeResponse,
   encodeValue,
+  MAX_REQUEST_BYTES,
 } from '../http/protocol/index.ts';
 import type { RetryDelays } from '../lib/retry-delay.ts';
 import { MemberEndpoint } from './endpoint.ts';
@@ -19,6 +22,8 @@ import { type ClientSettings, callsUrlOf } from './options.ts';
 /** A member that is silent for this much longer than it was asked to wait counts as failed. */
 const GRACE_MS = 1000;
 const PROBE_EVERY_MS = 1000;
+/** Room for the rest of a request with one call. */
+const ENVELOPE_BYTES = 1024;
 /** An attempt costs next to nothing, and a pause would lengthen each takeover. */
 const AT_A_SOCKET: RetryDelays = { firstMs: 10, maxMs: 50 };
 const NO_CALLS: LinkRequest = { waitMs: 1000, session: 0, floor: 0, calls: [] };
@@ -65,6 +70,8 @@ export class ClusterLink {
   revision = 0;
   /** The limit for a batch of writes, or 0 if the member that has answered last takes none. */
   maxBatchBytes = 0;
+  /** The longest request that the members read. Undefined until one has answered. */
+  #maxRequestBytes: number | undefined;
   /** When a member last answered. */
   contactMs: number = Number.NEGATIVE_INFINITY;
   readonly #settings: ClientSettings;
@@ -127,6 +134,21 @@ export class ClusterLink {
     });
   }
 
+  /**
+   * The error for a call that is too long. A command gets none before a member has told its limit,
+   * which happens when its session is opened.
+   */
+  refusalOf(kind: number, bytes: number): CoxswainError | undefined {
+    const limit = kind === COMMAND ? this.#maxRequestBytes : MAX_REQUEST_BYTES;
+    if (limit === undefined || bytes <= limit - ENVELOPE_BYTES) return undefined;
+    const { code, message } = tooLarge('call', limit - ENVELOPE_BYTES);
+    if (kind !== COMMAND) return new CoxswainError(code, message, { outcome: 'not-applied' });
+    // The members may have been restarted with a higher limit, which the next call should know.
+    if (!this.#isClosed) this.send(NO_CALLS).replies.catch(() => undefined);
+    const advice = `It takes ${bytes} bytes; raise limits.maxCommandBytes on the members`;
+    return new CoxswainError(code, `${message}. ${advice}`, { outcome: 'not-applied' });
+  }
+
   /** Notes an index that a follower has reported before it has applied the entry itself. */
   saw(index: number): void {
     this.#index = Math.max(this.#index, index);
@@ -165,6 +187,7 @@ export class ClusterLink {
     this.revision = Math.max(this.revision, revision);
     this.contactMs = systemClock.now();
     this.maxBatchBytes = Number(response.maxBatchBytes) || 0;
+    this.#maxRequestBytes = Number(response.maxRequestBytes) || MAX_REQUEST_BYTES;
     if (response.canUpgrade === true) endpoint.upgraded.offered();
     if (urls !== undefined && urls.length > 0) this.#learn(urls);
     if (isLeader && urls !== undefined) this.#moveTo(endpoint);

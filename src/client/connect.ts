@@ -2,12 +2,10 @@
 import type { Proposed, Proposer, ReadOptions, WaitOptions } from '../contracts/index.ts';
 import { CoxswainError } from '../errors.ts';
 import { pause, systemClock, withDeadline, withWaitOptions } from '../host/index.ts';
-import { tooLarge } from '../http/common/index.ts';
 import {
   CLOSE,
   COMMAND,
   encodeValue,
-  MAX_REQUEST_BYTES,
   OPEN,
   type OpenedSession,
   QUERY,
@@ -68,8 +66,6 @@ export interface ClusterClient<C = KvCommand, R = KvResult, Q = KvQuery, A = KvA
 
 const READ: Rules = { ...WAIT, consistency: ANYTHING };
 const NO_BODY = new Uint8Array(0);
-/** Leaves room for the rest of the request. */
-const MAX_CALL_BYTES = MAX_REQUEST_BYTES - 1024;
 const CLOSING_MS = 1000;
 
 /**
@@ -250,9 +246,9 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A> {
       const message = `the call cannot be encoded: ${(cause as Error).message}`;
       throw new CoxswainError('ERR_COMMAND_ENCODING', message, { outcome, cause });
     }
-    if (body.length <= MAX_CALL_BYTES) return new RemoteCall(kind, body, timeoutMs, signal);
-    const { code, message } = tooLarge('call', MAX_CALL_BYTES);
-    throw new CoxswainError(code, message, { outcome });
+    const refusal = this.#link.refusalOf(kind, body.length);
+    if (refusal !== undefined) throw refusal;
+    return new RemoteCall(kind, body, timeoutMs, signal);
   }
 }
 

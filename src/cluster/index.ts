@@ -30,6 +30,7 @@ export type {
   ClusterBackups,
   ClusterNodeOptions,
   ClusterOptions,
+  ClusterTransportOptions,
   OwnMachines,
   ServerCertificate,
 } from './options/options.ts';

@@ -175,7 +175,7 @@ class ApiRouter {
 
   constructor(parts: ApiParts) {
     const calls = new CallServer(parts);
-    this.#parts = { ...parts, calls, budget: new RequestBudget() };
+    this.#parts = { ...parts, calls, budget: new RequestBudget(calls.maxRequestBytes) };
     this.#paths = new Map<(typeof RESOURCES)[number], Readonly<Record<string, PathMethod>>>([
       ['calls', { POST: (exchange) => calls.answer(exchange) }],
       ['keys', { GET: getKeys, PUT: putKey, DELETE: deleteKey }],

@@ -40,6 +40,7 @@ import { Admission } from './requests/admission.ts';
 import { Delegates } from './requests/delegates.ts';
 import { Forwarding } from './requests/forwarding.ts';
 import { Leaderships } from './requests/leaderships.ts';
+import { LocalResults } from './requests/local-results.ts';
 import { NextProposals } from './requests/next-proposals.ts';
 import { Operations } from './requests/operations.ts';
 import { Proposals } from './requests/proposals.ts';
@@ -81,17 +82,17 @@ export class Engine<C, R, Q, A> {
     const basics = createBasics(options, startup, emit, (cause) => this.#fail(cause));
     const { announcer, logger, meter, outcomes, reach, state } = basics;
     const { codec, stateMachine, storage, trace } = options;
-    const store = storage.log;
     const point = new AppliedPoint(BEGINNING);
     const { command, result } = codec;
     const sessions = new SessionApplier({ machine: stateMachine, command, result, outcomes });
     const upkeep = new MachineUpkeep({ ...basics, applied: point, sessions });
-    const machine = new MachineHost({ ...basics, point, sessions, upkeep });
+    const localResults = new LocalResults({ ...basics, results: result, sessions });
+    const machine = new MachineHost({ ...basics, point, sessions, upkeep, localResults });
     const { applier, snapshotter } = machine;
 
     // Callers' side: everyone who waits for an answer.
     const asking = { ...basics, meter: meter.requests, results: result };
-    const forwarding = new Forwarding(asking);
+    const forwarding = new Forwarding({ ...asking, localResults });
     const delegates = new Delegates({ ...asking, sessions: options.sessions });
     const requests = new Requests({ ...asking, forwarding });
     const reads = new Reads({ ...asking, applier, requests, upkeep, replayTo: startup.replayTo });
@@ -104,14 +105,14 @@ export class Engine<C, R, Q, A> {
     this.leaderships = new Leaderships(state);
 
     // The core's side: events come in, effects go out.
-    const warnings = new ClockWarnings(state, logger);
-    const writer = new Writer({ ...basics, store, stored: startup.init.hardState });
+    const writer = new Writer({ ...basics, store: storage.log, stored: startup.init.hardState });
     const chunks = new ChunkSender({ ...basics, store: storage.snapshots, snapshotter });
-    const sender = new Sender({ ...basics, store, chunks });
+    const sender = new Sender({ ...basics, store: storage.log, chunks });
     const acting = { ...basics, forwarding, delegates, reads, upkeep };
     const runner = new EffectRunner({ ...acting, writer, sender, applier, snapshotter });
     const tracer = trace === undefined ? [] : [new Tracer(state, trace, logger)];
-    this.#inbox = new Inbox({ ...acting, warnings });
+    const stalls = new Stalls({ ...basics, limits: options.stall, writer, applier });
+    this.#inbox = new Inbox({ ...acting, warnings: new ClockWarnings(state, logger), stalls });
     this.#turns = new Turns([
       // First those that measure and record: the others change what they look at.
       meter,
@@ -119,13 +120,14 @@ export class Engine<C, R, Q, A> {
       // A call whose time has run out ends so, whatever the parts below would make of it.
       requests,
       forwarding,
+      localResults,
       delegates,
       reads,
       this.sessions,
       this.operations,
       this.leaderships,
       upkeep,
-      new Stalls({ ...basics, limits: options.stall, writer, applier }),
+      stalls,
       new LostLeader(basics),
       new LogTrimmer(basics),
       reach,

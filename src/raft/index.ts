@@ -143,6 +143,7 @@ export {
   fenceSequence,
   judgeCommand,
   type Kept,
+  keptResult,
   type LoggedAt,
   type Opening,
   openSession,

@@ -175,6 +175,19 @@ export function recordResult(
 }
 
 /**
+ * The result of a command that was applied, if the table still has it. It changes nothing.
+ *
+ * @internal
+ */
+export function keptResult(
+  sessions: Sessions,
+  { sequence, session }: Pick<SequenceName, 'session' | 'sequence'>,
+): { readonly index: number; readonly term: number; readonly result: Uint8Array } | undefined {
+  const kept = sessions.open.get(session)?.kept.get(sequence);
+  return kept?.result && { index: kept.index, term: kept.term, result: kept.result };
+}
+
+/**
  * Decides a sequence: if its command has not been applied by now, it never will be.
  *
  * @internal

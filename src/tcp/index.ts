@@ -15,4 +15,6 @@ export type { CertificateSource, Certificates, MemberCheck } from './certificate
 export { type CompressionOptions, compressed } from './compressed.ts';
 export type { PeerStatus } from './link.ts';
 export type { TcpTransportOptions } from './options.ts';
+/** @internal */
+export { checkTcpOptions } from './options.ts';
 export { TcpTransport } from './tcp-transport.ts';

@@ -24,6 +24,7 @@ import {
 } from '../../machines/defined/index.ts';
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
+import { CallWatch } from './call-watch.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';
 
 type Untyped = StateMachine<unknown, unknown, unknown, unknown>;
@@ -49,6 +50,8 @@ export class HandWrittenMachine {
   queries = 0;
   /** The length of the last whole snapshot that was written or restored. */
   bytes = 0;
+  /** The calls that keep entries and snapshots waiting. */
+  readonly watch: CallWatch = new CallWatch();
   readonly #host: HostMachine<unknown, unknown, unknown, unknown>;
   readonly #envelopes: Envelopes;
   /** The version at its last snapshot. Changes may only follow a snapshot of the same version. */
@@ -108,7 +111,8 @@ export class HandWrittenMachine {
     if (this.machine.query === undefined)
       return [REFUSED, 'malformed', 'the machine has no query()'];
     this.queries++;
-    return andThen(this.#host.query?.(call[2]), (answer) => [RETURNED, answer] as const);
+    const asked = this.watch.track('query', this.#host.query?.(call[2]));
+    return andThen(asked, (answer) => [RETURNED, answer] as const);
   }
 
   nextDeadlineMs(): number | undefined {
@@ -186,7 +190,7 @@ export class HandWrittenMachine {
   }
 
   closing(): Eventually<void> {
-    return this.#run('memberClosing', () => this.machine.memberClosing?.());
+    return this.#runUnwatched('memberClosing', () => this.machine.memberClosing?.());
   }
 
   ended(fault: Error | undefined): void {
@@ -194,22 +198,32 @@ export class HandWrittenMachine {
   }
 
   async *#read(source: SnapshotSource, isChanges: boolean): AsyncIterable<Uint8Array> {
+    const method = isChanges ? 'changesSince' : 'snapshot';
     let bytes = 0;
+    let end = this.watch.begin(method);
     try {
       const isWhole = source instanceof Uint8Array || !isObject(source);
       for await (const chunk of isWhole ? [source] : source) {
         if (!(chunk instanceof Uint8Array))
           throw new TypeError(`it gave ${typeof chunk}, not bytes`);
         bytes += chunk.length;
+        end();
         yield chunk;
+        end = this.watch.begin(method);
       }
     } catch (cause) {
-      throw this.#fault(isChanges ? 'changesSince' : 'snapshot', cause);
+      throw this.#fault(method, cause);
+    } finally {
+      end();
     }
     if (!isChanges) this.bytes = bytes;
   }
 
   #run<T>(method: string, call: () => Eventually<T>): Eventually<T> {
+    return this.watch.track(method, this.#runUnwatched(method, call));
+  }
+
+  #runUnwatched<T>(method: string, call: () => Eventually<T>): Eventually<T> {
     const result = this.#runSync(method, call);
     if (!isThenable(result)) return result;
     return Promise.resolve(result).catch((cause: unknown) => {

@@ -239,7 +239,8 @@ export class MemberBackend implements Backend {
       pollMs: POLL_MS,
       storage: folder === undefined ? new MemoryStorage() : await FileStorage.open(folder),
       createTransport: () => {
-        if (folder === undefined) return new MemoryNetwork({ clock }).transport(self.id);
+        const network = { clock, maxFrameBytes: tcp.maxFrameBytes };
+        if (folder === undefined) return new MemoryNetwork(network).transport(self.id);
         const transport = new TcpTransport(tcp);
         return this.#settings.compression ? compressed(transport, { clock }) : transport;
       },

@@ -38,10 +38,12 @@ const ANY_MACHINE = {
 export function checkNode(
   given: ClusterNodeOptions,
   snapshotParts: number | undefined,
+  maxFrameBytes: number,
 ): ClusterNodeOptions {
   checkObject('node', given);
   checkKnown('node.', given, NAMES);
-  const parts = { storage: new MemoryStorage(), transport: new MemoryNetwork().transport('a') };
+  const transport = new MemoryNetwork({ maxFrameBytes }).transport('a');
+  const parts = { storage: new MemoryStorage(), transport };
   try {
     checkNodeOptions({
       ...given,

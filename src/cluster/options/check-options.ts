@@ -37,6 +37,7 @@ import { type BackupSettings, checkBackups } from './check-backups.ts';
 import { checkMachines, type MachineSettings } from './check-machines.ts';
 import { checkNode } from './check-node.ts';
 import { checkShared } from './check-shared.ts';
+import { checkTransport, type TransportSettings } from './check-transport.ts';
 import { parseMembers, parseNamespaces, parsePeers } from './lists.ts';
 import type { ClusterNodeOptions, ClusterOptions, ServerCertificate } from './options.ts';
 import { stderrLogger } from './stderr-logger.ts';
@@ -49,7 +50,9 @@ export interface ClusterSettings extends MachineSettings {
   readonly name: string;
   readonly self: Member;
   readonly listed: readonly Member[];
-  readonly tcp: TcpTransportOptions;
+  readonly tcp: TcpTransportOptions & TransportSettings;
+  /** The part of `tcp` that the option `transport` has given. */
+  readonly transport: ClusterOptions['transport'];
   readonly compression: boolean;
   readonly http: { readonly host: string; readonly port: number } | undefined;
   readonly api: Pick<ApiHandlerOptions, 'insecure' | 'token' | 'tokens' | 'urls'>;
@@ -91,7 +94,15 @@ type NameOf = (option: keyof ClusterOptions) => string;
 const MEMORY = ':memory:';
 const PAUSE_STEP_MS = 300;
 const DEFAULT_ADDRESS = '127.0.0.1:7400';
-const NOT_IN_MEMORY = ['members', 'listen', 'http', 'secret', 'tls', 'compression'] as const;
+const NOT_IN_MEMORY = [
+  'members',
+  'listen',
+  'http',
+  'secret',
+  'tls',
+  'compression',
+  'transport',
+] as const;
 const OF_WORKERS = [
   'urls',
   'token',
@@ -109,6 +120,7 @@ const RULES: Rules = {
   https: ANYTHING,
   backups: ANYTHING,
   node: ANYTHING,
+  transport: ANYTHING,
   resolver: ANYTHING,
   machines: { accepted: 'an object such as { bank: Bank }', accepts: isPlainObject },
   settings: {
@@ -142,7 +154,8 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   checkText(nameOf('name'), name, 255);
   checkInteger(nameOf('replaceAfterMs'), replaceAfterMs, 1000, MAX_TIMER_MS);
   checkInteger(nameOf('snapshotParts'), snapshotParts ?? 1, 1, MAX_PARTS);
-  const node = checkNode(options.node ?? {}, snapshotParts);
+  const transport = checkTransport(options);
+  const node = checkNode(options.node ?? {}, snapshotParts, transport.maxFrameBytes);
   checkBoolean('insecure', insecure);
   checkBoolean('compression', compression);
   checkBoolean('showValues', showValues);
@@ -152,6 +165,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
   if (listen !== undefined) parseAddress(nameOf('listen'), listen);
   const logger = guardLogger(options.logger ?? stderrLogger);
   const tcp = {
+    ...transport,
     ...(listen !== undefined && { listen }),
     ...(secret !== undefined && { secret: checkSecrets(nameOf('secret'), secret) }),
     ...(tls !== undefined && { tls }),
@@ -165,6 +179,7 @@ export function checkClusterOptions(given: ClusterOptions, env: Environment): Cl
     isShared: checkShared(options, nameOf('shared'), process.platform),
     name,
     tcp,
+    transport: options.transport,
     compression,
     http: http === undefined ? undefined : parseAddress(nameOf('http'), http),
     api: apiOf(options, nameOf),

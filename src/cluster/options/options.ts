@@ -7,7 +7,7 @@ import type { KvSettings } from '../../kv/index.ts';
 import type { AnyDefinedMachine } from '../../machines/defined/index.ts';
 import type { RaftNodeOptions } from '../../node/index.ts';
 import type { SyncPeer } from '../../sync/index.ts';
-import type { CertificateSource, Certificates } from '../../tcp/index.ts';
+import type { CertificateSource, Certificates, TcpTransportOptions } from '../../tcp/index.ts';
 import type { MachineFactory } from '../hand-written/machine-factory.ts';
 
 /** Machines from `defineMachine`, and factories for machines that are written by hand, by name. */
@@ -30,6 +30,12 @@ export type ClusterNodeOptions = Omit<
   | 'verifyContinuously'
 >;
 
+/** The options of `TcpTransport` that `openCluster` leaves to the host. */
+export type ClusterTransportOptions = Omit<
+  TcpTransportOptions,
+  'clock' | 'insecure' | 'listen' | 'logger' | 'secret' | 'tls'
+>;
+
 /** The certificate of an HTTPS server and its private key, in PEM format. */
 export type ServerCertificate = Pick<Certificates, 'cert' | 'key'>;
 
@@ -48,10 +54,10 @@ export interface ClusterBackups {
 }
 
 /**
- * The options of `openCluster`. All but `machines`, `settings`, `node`, `resolver`, `tls`, `https`,
- * `logger` and `clock` can also be set by an environment variable, such as `COXSWAIN_PEER_SECRET`
- * for `peerSecret`. An option in code wins. Secrets and `ca` can also come from a file, whose path
- * is in a variable that ends in `_FILE`.
+ * The options of `openCluster`. All but `machines`, `settings`, `node`, `transport`, `resolver`,
+ * `tls`, `https`, `logger` and `clock` can also be set by an environment variable, such as
+ * `COXSWAIN_PEER_SECRET` for `peerSecret`. An option in code wins. Secrets and `ca` can also come
+ * from a file, whose path is in a variable that ends in `_FILE`.
  */
 export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
   /**
@@ -156,6 +162,11 @@ export interface ClusterOptions<M extends OwnMachines = OwnMachines> {
    * `snapshot` and others. Default: those of the node.
    */
   readonly node?: ClusterNodeOptions | undefined;
+  /**
+   * Options of the connections between members, as for `TcpTransport`: its timeouts, its limits and
+   * `isMember`. Default: those of the transport, with frames long enough for `node.limits`.
+   */
+  readonly transport?: ClusterTransportOptions | undefined;
   /** The name of this site. Default `main`. */
   readonly site?: string | undefined;
   /**

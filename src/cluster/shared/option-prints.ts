@@ -39,6 +39,7 @@ export function printOptions(settings: ClusterSettings): OptionPrints {
     memoryBytes: settings.memoryBytes,
     backups: backups && [backups.everyMs, backups.keep, backups.timeoutMs],
     node: settings.node,
+    transport: settings.transport,
     site: sites.site,
     peers: sites.peers,
     peerSecret: sites.secrets,

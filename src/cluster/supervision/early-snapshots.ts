@@ -7,6 +7,7 @@
 // commands, so that even a crash leaves little to replay. If a replay gives another state all the
 // same, the member keeps a copy of its store before a snapshot replaces the log.
 import { CoxswainError } from '../../errors.ts';
+import { pause } from '../../host/index.ts';
 import { sizeOf } from '../machines/machine-quota.ts';
 import { NEVER, PAUSE_FACTOR, type SupervisionParts } from './parts.ts';
 
@@ -17,6 +18,9 @@ const MAX_EARLY_BYTES = 32 * MIB;
 /** Early snapshots write at most this much of the state in a millisecond, on average. */
 const BYTES_PER_MS = 512;
 const CLOSING_MS = 60_000;
+/** A close waits this long for a machine that makes no progress. */
+const STUCK_MS = 5000;
+const STUCK_POLL_MS = 500;
 
 export class EarlySnapshots {
   /** Is set while the store has to be kept as it is. */
@@ -80,18 +84,40 @@ export class EarlySnapshots {
   async close(): Promise<void> {
     const { archive, logger, machine } = this.#parts;
     if (archive === undefined) return;
+    const closing = new AbortController();
+    void this.#abortIfStuck(closing);
     try {
       // Other members go on writing, so a second attempt has to do.
       for (let left = 2; left > 0 && this.#isUnsaved(); left--) {
         const obstacle = machine.snapshotObstacle();
         if (obstacle !== undefined) throw obstacle;
-        await this.#take(undefined);
+        await this.#take(closing.signal);
       }
-    } catch (err) {
+    } catch (error) {
       logger.warn(
-        { err },
+        { err: closing.signal.reason ?? error },
         'no snapshot was taken at the close, so the next start replays commands',
       );
+    } finally {
+      closing.abort();
+    }
+  }
+
+  /** A snapshot waits for every call of a machine that is written by hand, even a stuck one. */
+  async #abortIfStuck(closing: AbortController): Promise<void> {
+    const { clock, machine } = this.#parts;
+    const { all } = machine.handWritten;
+    let last = { ended: -1, atMs: 0 };
+    while (all.length > 0 && !closing.signal.aborted) {
+      const ended = all.reduce((sum, { watch }) => sum + watch.ended, 0);
+      const busy = all.find(({ watch }) => watch.pending !== undefined);
+      if (busy === undefined || ended !== last.ended) last = { ended, atMs: clock.now() };
+      else if (clock.now() - last.atMs >= STUCK_MS) {
+        const call = `${busy.watch.pending} of the machine '${busy.name}'`;
+        const message = `${call} has made no progress for ${STUCK_MS} ms`;
+        closing.abort(new CoxswainError('ERR_TIMEOUT', message));
+      }
+      await pause(clock, STUCK_POLL_MS, closing.signal);
     }
   }
 
@@ -100,7 +126,7 @@ export class EarlySnapshots {
     return running && this.#commanded > (snapshot?.index ?? 0);
   }
 
-  async #take(signal: AbortSignal | undefined): Promise<void> {
+  async #take(signal: AbortSignal): Promise<void> {
     if (this.#isUnsaved()) await this.#parts.node.takeSnapshot({ signal, timeoutMs: CLOSING_MS });
   }
 

@@ -35,6 +35,7 @@ import {
   POLL,
   QUERY,
   RETURNED,
+  requestLimit,
   WATCH,
   type WireCall,
 } from '../protocol/index.ts';
@@ -66,6 +67,7 @@ interface CallBatch {
 }
 
 export class CallServer {
+  readonly maxRequestBytes: number;
   readonly #parts: ApiParts;
   readonly #intake: CallIntake;
   readonly #polls: LongPolls;
@@ -74,6 +76,7 @@ export class CallServer {
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
+    this.maxRequestBytes = requestLimit(parts.gateway.node.relay.maxCommandBytes);
     this.#intake = new CallIntake(parts.clock);
     const unsent = new UnsentAnswers(parts);
     this.#polls = new LongPolls(parts, unsent);
@@ -87,7 +90,7 @@ export class CallServer {
       const message = `this path is for coxswain/client, and takes ${CALLS_TYPE}`;
       throw new HttpError(415, 'ERR_INVALID_OPTION', message);
     }
-    const body = await readBody(exchange, MAX_REQUEST_BYTES);
+    const body = await readBody(exchange, this.maxRequestBytes);
     const canUpgrade = request instanceof UpgradableRequest && request.isDirect;
     return { status: 200, headers: HEADERS, body: await this.respond(exchange, body, canUpgrade) };
   }
@@ -136,6 +139,7 @@ export class CallServer {
       isLeader: status.role === 'leader',
       urls: request.calls.length === 0 ? urls : undefined,
       maxBatchBytes: relay.maxBatchBytes(),
+      ...(this.maxRequestBytes > MAX_REQUEST_BYTES && { maxRequestBytes: this.maxRequestBytes }),
       replies,
       ...(ancestors !== undefined && request.cluster !== cluster && { ancestors }),
     };

@@ -13,7 +13,6 @@ import { KeyReader } from '../key-reader.ts';
 import {
   CALLS_PROTOCOL,
   encodeValue,
-  MAX_REQUEST_BYTES,
   REFUSAL,
   REQUEST,
   RESPONSE,
@@ -50,7 +49,7 @@ export class ServedConnection {
   readonly #parts: UpgradeParts;
   readonly #request: IncomingMessage;
   readonly #socket: Socket;
-  readonly #reader = new MessageReader(MAX_REQUEST_BYTES);
+  readonly #reader: MessageReader;
   #current: CurrentRequest | undefined;
   #isOver = false;
 
@@ -60,6 +59,7 @@ export class ServedConnection {
     this.#parts = parts;
     this.#request = request;
     this.#socket = socket;
+    this.#reader = new MessageReader(parts.calls.maxRequestBytes);
     const destroy = () => void socket.destroy();
     socket.on('error', destroy).on('end', destroy).setTimeout(SILENT_MS, destroy);
     socket.on('close', () => this.#end());

@@ -37,7 +37,13 @@ export interface Reservation {
 
 export class RequestBudget {
   readonly #accounts = new Map<string, Account>();
+  readonly #scale: number;
   #bytes = 0;
+
+  /** The limits grow with `longestBytes`, the length of the longest request, from 8 MiB on. */
+  constructor(longestBytes = 0) {
+    this.#scale = Math.max(1, longestBytes / (8 * MIB));
+  }
 
   /** Throws a retryable ERR_QUEUE_FULL if there is no room for another request of this name. */
   open(name: string): Reservation {
@@ -52,7 +58,9 @@ export class RequestBudget {
     };
     const hasRoom = (bytes = 0) =>
       account.bytes + bytes <=
-      (this.#bytes + bytes > MAX_BYTES ? RESERVED_BYTES : MAX_BYTES_OF_NAME);
+      (this.#bytes + bytes > this.#scale * MAX_BYTES
+        ? RESERVED_BYTES
+        : this.#scale * MAX_BYTES_OF_NAME);
     const add = (bytes: number) => {
       if (!hasRoom(bytes)) throw full(name);
       hold(bytes);

@@ -24,6 +24,7 @@ export {
   type PollQuestion,
   QUERY,
   RETURNED,
+  requestLimit,
   WATCH,
   type WatchAnswer,
   type WatchQuestion,

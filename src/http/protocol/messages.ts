@@ -69,6 +69,8 @@ export interface CallsResponse {
   readonly canUpgrade?: true;
   /** The limit for a command of the type `batch`. Undefined or 0 if the member takes none. */
   readonly maxBatchBytes?: number;
+  /** The limit for a request, if it is above `MAX_REQUEST_BYTES`. */
+  readonly maxRequestBytes?: number;
   /** Undefined if this cluster lacks the history that the client has seen. No call was made. */
   readonly replies: readonly Uint8Array[] | undefined;
 }
@@ -108,6 +110,11 @@ const MAX_REQUEST_ITEMS = 2 ** 20;
 const writer = new MsgpackWriter();
 const limitedReader = new MsgpackReader(MAX_ITEMS);
 const reader = new MsgpackReader();
+
+/** The longest request that a member reads. It has room for the longest command. */
+export function requestLimit(maxCommandBytes: number): number {
+  return Math.max(MAX_REQUEST_BYTES, maxCommandBytes + MAX_REQUEST_BYTES / 8);
+}
 
 /** Throws a TypeError or a RangeError for a value that is not plain data. */
 export function encodeValue(value: unknown): Uint8Array {

@@ -32,6 +32,7 @@ import type { RaftState } from '../../raft/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Meter } from '../metrics/meter.ts';
 import type { Limits } from '../options/options.ts';
+import type { LocalResults } from '../requests/local-results.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
 import type { AppliedAt, AppliedPoint } from './applied-point.ts';
@@ -55,6 +56,7 @@ export interface ApplierParts<C, R, Q, A> extends EntryFeedParts<C, R> {
   readonly state: Pick<RaftState, 'role'>;
   /** Whoever waits for an entry gets its result from here. */
   readonly proposals: Pick<Proposals, 'apply'>;
+  readonly localResults?: Pick<LocalResults, 'applied'> | undefined;
   readonly upkeep: Pick<MachineUpkeep, 'advanced' | 'due' | 'verify'>;
   readonly outcomes?: Pick<OutcomeLog, 'add'> | undefined;
   readonly meter: Pick<Meter, 'applied'>;
@@ -290,6 +292,7 @@ export class Applier<C, R, Q, A> {
     const { outcomes } = this.#parts;
     if (outcomes && entry.kind === 'command' && entry.index > this.kept)
       outcomes.add(entry, result);
+    this.#parts.localResults?.applied(entry, result);
     this.#parts.proposals.apply(entry.index, entry.term, result);
   };
 

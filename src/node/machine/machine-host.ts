@@ -8,6 +8,7 @@ import type { LogWindow } from '../log/log-window.ts';
 import type { Meter } from '../metrics/meter.ts';
 import type { CheckedOptions } from '../options/options.ts';
 import type { Roster } from '../peers/roster.ts';
+import type { LocalResults } from '../requests/local-results.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { Startup } from '../startup/startup.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
@@ -30,6 +31,7 @@ export interface MachineHostParts<C, R, Q, A> {
   readonly sessions: SessionApplier<C, R>;
   readonly outcomes: OutcomeLog | undefined;
   readonly proposals: Proposals;
+  readonly localResults: LocalResults;
   readonly upkeep: MachineUpkeep;
   readonly roster: Roster;
   readonly meter: Meter;
@@ -59,6 +61,7 @@ export class MachineHost<C, R, Q, A> {
       point: parts.point,
       state: parts.state,
       proposals: parts.proposals,
+      localResults: parts.localResults,
       upkeep: parts.upkeep,
       meter: parts.meter,
       queue: parts.queue,

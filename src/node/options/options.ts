@@ -150,16 +150,19 @@ export interface LeaseOptions {
 /**
  * A leader that stalls for longer than one of these limits hands over its leadership, if another
  * member can take it; any other member that does so does not campaign for a while. Each limit is in
- * ms, at least 1. Default: the minimum of `electionTimeoutMs`.
+ * ms, at least 1.
  *
  * @category Options
  */
 export interface StallLimits {
-  /** How long one write to the log store may take. */
+  /** How long one write to the log store may take. Default: `electionTimeoutMs[0]`, so 1000. */
   readonly storeMs: number;
-  /** How long the state machine may take until it has applied the next entry, queries included. */
+  /**
+   * How long the state machine may take until it has applied the next entry, queries included.
+   * Default: `electionTimeoutMs[0]`, so 1000.
+   */
   readonly applyMs: number;
-  /** How late a turn of the event loop may begin. */
+  /** How late a turn of the event loop may begin. Default: `electionTimeoutMs[0]`, so 1000. */
   readonly loopMs: number;
 }
 

@@ -12,6 +12,7 @@ import type { Delegates } from '../requests/delegates.ts';
 import type { Forwarding } from '../requests/forwarding.ts';
 import type { BootstrapGate } from '../startup/bootstrap-gate.ts';
 import type { MachineUpkeep } from '../upkeep/machine-upkeep.ts';
+import type { Stalls } from '../upkeep/stalls.ts';
 
 export interface InboxParts {
   readonly codec: FrameCodec;
@@ -21,6 +22,7 @@ export interface InboxParts {
   readonly gate: Pick<BootstrapGate, 'receive'>;
   readonly delegates: Pick<Delegates, 'receive'>;
   readonly forwarding: Pick<Forwarding, 'receive'>;
+  readonly stalls: Pick<Stalls, 'isSlow'>;
   readonly upkeep: Pick<MachineUpkeep, 'receive'>;
 }
 
@@ -67,6 +69,7 @@ export class Inbox {
       case 'message': {
         const { entries, message } = frame;
         warnings.look(from, message);
+        if (message.type === 'timeout-now' && this.#parts.stalls.isSlow) return;
         return gate.receive({ type: 'receive', from, incarnation, message, entries });
       }
       case 'forward':

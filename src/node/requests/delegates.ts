@@ -24,6 +24,7 @@ import { isMember, type RaftState } from '../../raft/index.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Limits, SessionLimits } from '../options/options.ts';
+import { ALWAYS_SENT_BYTES } from './local-results.ts';
 import type { Proposals } from './proposals.ts';
 import { RepeatWindow } from './repeat-window.ts';
 import { commandTooLarge, type Ticket, type TicketPlace } from './ticket.ts';
@@ -142,7 +143,9 @@ export class Delegates {
     const { index, origin, request, term } = ticket;
     try {
       const bytes = this.#encode(ticket.kind, result);
-      origin.applied.push({ request, index, term, result: bytes });
+      const applied = { request, index, term, result: bytes };
+      if (bytes.length <= this.#maxBytes) origin.applied.push(applied);
+      else origin.failed.push(unsent(applied, false));
       this.#dirty.add(origin);
     } catch (cause) {
       const message = 'applied, but its result cannot be encoded';
@@ -168,7 +171,6 @@ export class Delegates {
         bytes = encodeAnswer({ ...answer, result: undefined });
       }
     }
-    if (bytes.length > most) throw new RangeError('larger than a frame');
     return bytes;
   }
 
@@ -199,7 +201,12 @@ export class Delegates {
       // Failures have a frame of their own, so that the two kinds need not share its room.
       const failed = applied.length > 0 ? [] : this.#takeSome(origin.failed, failureBytes);
       const reply = { type: 'forward-reply', incarnation, boot, applied, failed } as const;
-      transport.send(id, [codec.encodeForwardReply(reply)], 'entries');
+      if (transport.send(id, [codec.encodeForwardReply(reply)], 'entries')) continue;
+      // Long results may have filled the transport's queue, or the peer may take shorter frames.
+      const long = applied.filter(({ result }) => result.length > 2 * ALWAYS_SENT_BYTES);
+      if (long.length === 0) continue;
+      const short = { ...reply, applied: [], failed: long.map((each) => unsent(each, true)) };
+      transport.send(id, [codec.encodeForwardReply(short)], 'control');
     }
   }
 
@@ -237,6 +244,17 @@ export class Delegates {
     }
     return origin;
   }
+}
+
+/** The member that has forwarded the command then takes its own result; see local-results.ts. */
+function unsent(
+  { index, request, result }: ForwardedApplied,
+  retryable: boolean,
+): ForwardedFailure {
+  const message =
+    `applied at index ${index}, but its result of ${result.length} bytes is too long to be sent ` +
+    'from the leader';
+  return { request, code: 'ERR_COMMAND_ENCODING', message, outcome: 'unknown', retryable, index };
 }
 
 function steppedDown(): CoxswainError {

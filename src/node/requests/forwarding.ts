@@ -4,10 +4,12 @@ import type { Clock, Codec, MemberId, Transport } from '../../contracts/index.ts
 import { CoxswainError } from '../../errors.ts';
 import {
   decodeAnswer,
+  type ForwardedFailure,
   type ForwardedRequest,
   type ForwardReply,
   type FrameCodec,
   REQUEST_BYTES,
+  type SessionAnswer,
   type StoreIdentity,
 } from '../../formats/index.ts';
 import { assert } from '../../lib/assert.ts';
@@ -15,6 +17,7 @@ import { ShortLivedMap } from '../../lib/short-lived.ts';
 import type { RaftState } from '../../raft/index.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
 import type { Limits } from '../options/options.ts';
+import type { LocalResult, LocalResults } from './local-results.ts';
 import type { Proposals } from './proposals.ts';
 import { type Ticket, ticketError } from './ticket.ts';
 
@@ -27,6 +30,7 @@ export interface ForwardingParts {
   readonly proposals: Proposals;
   /** Reads the results of commands. */
   readonly results: Pick<Codec<unknown>, 'decode'>;
+  readonly localResults: LocalResults;
   readonly meter: RequestMeter;
   /** A frame holds `maxAppendBytes` of bodies; a single larger one travels alone. */
   readonly limits: Pick<Limits, 'maxAppendBytes'>;
@@ -105,17 +109,38 @@ export class Forwarding {
     if (reply.boot !== identity.boot || reply.incarnation !== identity.incarnation) return;
     for (const { request, index, term, result } of reply.applied) {
       const ticket = this.#take(request);
-      if (ticket === undefined) continue;
-      try {
-        ticket.applied(this.#decode(ticket, result), index, term);
-      } catch (cause) {
-        ticket.fail(undecodable(index, cause));
+      if (ticket !== undefined) this.#applied(ticket, { index, term, result });
+    }
+    for (const failure of reply.failed) {
+      const ticket = this.#take(failure.request);
+      if (ticket !== undefined) this.#failed(ticket, failure);
+    }
+  }
+
+  #applied(ticket: Ticket, { index, result, term }: LocalResult): void {
+    try {
+      const value = this.#decode(ticket, result);
+      if (ticket.kind !== 'fence' || !lacksResult(value as SessionAnswer)) {
+        return ticket.applied(value, index, term);
       }
+      this.#parts.localResults.claim(ticket, index, (found) => {
+        ticket.applied({ ...(value as SessionAnswer), ...found }, index, term);
+      });
+    } catch (cause) {
+      ticket.fail(undecodable(index, cause));
     }
-    for (const { request, code, message, outcome, retryable, index } of reply.failed) {
-      const details = { outcome, retryable, ...(index > 0 ? { index } : {}) };
-      this.#take(request)?.fail(new CoxswainError(code, message, details));
-    }
+  }
+
+  #failed(ticket: Ticket, { code, index, message, outcome, retryable }: ForwardedFailure): void {
+    const details = { outcome, retryable, ...(index > 0 ? { index } : {}) };
+    const error = new CoxswainError(code, message, details);
+    // Leaders of all releases answer so if the command was applied, but its result was not sent.
+    if (code !== 'ERR_COMMAND_ENCODING' || index === 0) return ticket.fail(error);
+    this.#parts.localResults.claim(ticket, index, (found) => {
+      if (found === undefined) ticket.fail(error);
+      else if (ticket.kind === 'command') this.#applied(ticket, found);
+      else ticket.applied({ applied: true, ...found }, index, found.term);
+    });
   }
 
   #decode({ kind }: Ticket, result: Uint8Array): unknown {
@@ -125,13 +150,22 @@ export class Forwarding {
 
   failTickets(errorOf: (ticket: Ticket) => CoxswainError): void {
     const orphans = [...this.#orphans.values()].map(({ ticket }) => ticket);
-    const tickets = [...orphans, ...this.#outstanding.clear().values()];
+    const tickets = [
+      ...this.#parts.localResults.waiting,
+      ...orphans,
+      ...this.#outstanding.clear().values(),
+    ];
     this.#orphans.clear();
     for (const ticket of tickets) ticket.fail(errorOf(ticket));
   }
 
   /** The caller no longer waits, so an answer can be ignored. */
   forget(ticket: Ticket): void {
+    this.#remove(ticket);
+    this.#parts.localResults.forget(ticket);
+  }
+
+  #remove(ticket: Ticket): void {
     this.#outstanding.delete(ticket.request);
     if (this.#orphans.size > 0) this.#orphans.delete(ticket.request);
   }
@@ -155,6 +189,7 @@ export class Forwarding {
       if (ticket === undefined) continue;
       ticket.request = request;
       this.#outstanding.set(request, ticket);
+      this.#parts.localResults.expect(ticket);
     }
     this.#nextRequest += requests.length;
     proposals.forward(requests.length);
@@ -164,9 +199,13 @@ export class Forwarding {
 
   #take(request: number): Ticket | undefined {
     const ticket = this.#outstanding.get(request) ?? this.#orphans.get(request)?.ticket;
-    if (ticket !== undefined) this.forget(ticket);
+    if (ticket !== undefined) this.#remove(ticket);
     return ticket;
   }
+}
+
+function lacksResult({ applied, result }: SessionAnswer): boolean {
+  return applied && result === undefined;
 }
 
 function undecodable(index: number, cause: unknown): CoxswainError {

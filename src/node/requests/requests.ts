@@ -162,6 +162,10 @@ export class Requests<C, R> implements TicketOwner {
     throw this.#refused(commandTooLarge(body.length, maxCommandBytes));
   }
 
+  get maxCommandBytes(): number {
+    return this.#parts.options.limits.maxCommandBytes;
+  }
+
   /** The limit for a batch of writes, or 0 if the machine or a host's codec would not know one. */
   maxBatchBytes(): number {
     const { codec, limits, stateMachine } = this.#parts.options;

@@ -34,6 +34,8 @@ export interface SessionRelay<C, R> {
   checkLength(command: C): void;
   /** The limit for a batch of writes, or 0 if this member takes none. */
   maxBatchBytes(): number;
+  /** The value of `limits.maxCommandBytes`. */
+  readonly maxCommandBytes: number;
   /** The fields of the status that go into each response. A whole status is too costly for that. */
   standing(): Pick<NodeStatus, 'applied' | 'cluster' | 'role' | 'running'>;
 }
@@ -80,6 +82,7 @@ export class SessionRequests<C, R> {
         this.call({ ...this.#opening(), isRelayed: true }, checkWait('open', options)),
       standing,
       maxBatchBytes: () => requests.maxBatchBytes(),
+      maxCommandBytes: requests.maxCommandBytes,
       checkLength: (command) => void requests.encode(command),
       propose: (name, command, options) => {
         const wait = checkWait('propose', options);

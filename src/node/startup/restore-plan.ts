@@ -19,6 +19,11 @@ export interface RestorePlan {
   readonly keptUpTo: number;
 }
 
+const REMEDY =
+  "The machine's own data, which lastApplied() reports, belongs to another folder. If this " +
+  'folder is new or recovered, move that data away and start with an empty machine, which is ' +
+  'then filled from the cluster or the snapshot. Otherwise open the folder that belongs to it';
+
 /** Throws ERR_STORE_CORRUPT when snapshot, log and state machine contradict each other. */
 export function planRestore({ lastApplied, log, snapshot }: FoundAtStartup): RestorePlan {
   const { base } = log;
@@ -62,11 +67,12 @@ function checkKept(
   const known = kept.index === snapshot?.index ? snapshot.term : termAt(log, kept.index);
   if (known === kept.term) return;
   const says = `the state machine has applied entry ${kept.index} of term ${kept.term}`;
-  if (known !== undefined) throw corrupt(`${says}; the log has one of term ${known} there`);
+  if (known !== undefined)
+    throw corrupt(`${says}; the log has one of term ${known} there. ${REMEDY}`);
   // The log no longer reaches back so far, and the snapshot is newer: it will be restored.
   if (kept.index < Math.max(log.base.index, snapshot?.index ?? 0)) return;
   const end = Math.max(log.last.index, snapshot?.index ?? 0);
-  throw corrupt(`${says}; the store ends at entry ${end}`);
+  throw corrupt(`${says}; the store ends at entry ${end}. ${REMEDY}`);
 }
 
 function termAt({ base, last, runs }: FoundAtStartup['log'], index: number): number | undefined {

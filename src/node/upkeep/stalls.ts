@@ -12,10 +12,14 @@
 // loop has no such moment: it is noticed afterwards, as the next turn comes late. The host is told
 // at once, and the core, which then offers its leadership to b and c (see raft/stalls.ts).
 //
+// A handover is useless if an entry is slow on every member. A follower begins it a little later
+// than the leader, so it is not stalled yet when the offer comes. It therefore declines from half
+// of its limit on.
+//
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
 // So a late turn is no reason to hand over while entries come faster than they can be applied. And
 // a write whose end the event loop is too late to see is not the fault of the disk.
-import type { Logger } from '../../contracts/index.ts';
+import type { Clock, Logger } from '../../contracts/index.ts';
 import type { EventQueue } from '../event-queue.ts';
 import type { Writer } from '../log/writer.ts';
 import type { Applier } from '../machine/applier.ts';
@@ -25,6 +29,7 @@ import type { StallLimits } from '../options/options.ts';
 
 export interface StallsParts {
   readonly limits: StallLimits;
+  readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
   readonly writer: Pick<Writer, 'busySinceMs'>;
   readonly applier: Pick<Applier<never, unknown, never, unknown>, 'lateSinceMs' | 'slice'>;
@@ -80,6 +85,14 @@ export class Stalls {
         excused: undefined,
       },
     ];
+  }
+
+  /** True while a write or an entry has taken half of its limit. */
+  get isSlow(): boolean {
+    const { clock, limits } = this.#parts;
+    return this.#watches.some(
+      (watch) => clock.now() >= this.#dueMs(watch) - limits[watch.limit] / 2,
+    );
   }
 
   /** The lateness is judged in `expire`: whatever has arrived meanwhile is handled first. */

@@ -345,8 +345,6 @@ test('the option is refused where no folder can be shared', async () => {
   expect(await errorOf(openCluster({ urls, shared: true }))).toMatch(/remove shared/);
   const data = tempFolder();
   expect(await errorOf(openCluster({ data, shared: 'yes' }))).toMatch(/shared/);
-  const node = { limits: { maxCommandBytes: 2 ** 23 } };
-  expect(await errorOf(openCluster({ data, shared: true, node }))).toMatch(/maxCommandBytes/);
   expect(readdirSync(data)).toEqual([]);
 });
 

@@ -7,8 +7,10 @@ import type { FrameSource } from '../../../../src/formats/frame-codec.ts';
 import { encodeSessionClose } from '../../../../src/formats/session-entries.ts';
 import { systemClock } from '../../../../src/host/system-clock.ts';
 import { Forwarding } from '../../../../src/node/requests/forwarding.ts';
+import { LocalResults } from '../../../../src/node/requests/local-results.ts';
 import { Proposals } from '../../../../src/node/requests/proposals.ts';
 import { LocalTicket } from '../../../../src/node/requests/ticket.ts';
+import { createSessions } from '../../../../src/raft/index.ts';
 import { codecOf } from '../../../support/formats/frames.ts';
 import { requestMeter } from '../../../support/node/request-meter.ts';
 import { TestMember } from '../../../support/raft/member.ts';
@@ -58,6 +60,12 @@ class Bench {
       identity,
       clock: this.clock,
       meter: requestMeter(),
+      localResults: new LocalResults({
+        state: this.member.state,
+        results: { encode: never },
+        queue: { wake: never },
+        sessions: { table: createSessions() },
+      }),
       results: {
         decode: (bytes) => {
           if (bytes.length === 0) throw new Error('no result');

@@ -59,6 +59,13 @@ describe('what a node begins with', () => {
   });
 });
 
+it.each([
+  ['a new folder', logOf(at(0, 0), 0), at(3, 2)],
+  ['a folder with another history', whole, at(12, 9)],
+])("the refusal of %s says that the machine's own data must go too", (_, log, lastApplied) => {
+  expect(() => planRestore({ snapshot: none, log, lastApplied })).toThrow(/move that data away/);
+});
+
 describe('what a machine says it has applied', () => {
   it('is nothing, or a position, now or later', async () => {
     expect(await readLastApplied({})).toBeUndefined();
