@@ -1,18 +1,23 @@
-// Chooses among the documents of one file and merges them, as Spring Boot does: a later document
-// overrides an earlier one key by key, and one that names a profile counts only for that profile.
+// Chooses among the documents of one file, as Spring Boot does: one that names a profile counts
+// only for that profile.
 //
 // Spring also takes the active profiles from the file. An import never does, because the file's
 // default is usually the developer's profile, and not the one that the cluster is meant for.
-import { entriesOf, type FileEntry } from './entries.ts';
-import type { HeapGuard } from './heap-guard.ts';
+import { MAX_KEY_BYTES } from '../kv/index.ts';
 import { matches, profilesIn } from './profile-expression.ts';
+import type { Steps } from './slices.ts';
 import { type FileDocument, LineError, quoted, type Tree } from './tree.ts';
 
 /** `spring.profiles` is the name from before Spring Boot 2.4. */
 export const ON_PROFILE: RegExp =
   /^spring\.(config\.activate\.on[-_]?profile|profiles)(\[\d+\])?$/i;
 const ON_PLATFORM = /^spring\.config\.activate\.on[-_]?cloud[-_]?platform$/i;
-const INCLUDE_OR_GROUP = /^spring\.profiles\.(?:include|group\.(.+?))(?:\[\d+\])?$/;
+const INCLUDE = /^spring\.profiles\.include(\[\d*\])?$/;
+const DEFAULTS = /^spring\.profiles\.default(\[\d*\])?$/;
+const GROUP = /^spring\.profiles\.group\.(.+?)(?:\[\d*\])?$/;
+const SETTINGS = [ON_PROFILE, ON_PLATFORM, INCLUDE, DEFAULTS, GROUP];
+/** Aliases could repeat a few lines into millions of names. */
+const MAX_SETTINGS_LENGTH = 1024 * 1024;
 const OPTION = 'the option document';
 /** Spring's name for having no profile. */
 const DEFAULT = 'default';
@@ -24,54 +29,49 @@ interface Setting {
   readonly items: readonly string[];
 }
 
-interface SpringDocument extends FileDocument {
+export interface SpringDocument extends FileDocument {
   readonly settings: readonly Setting[];
   /** The settings that say when this document counts. */
   readonly conditions: readonly Setting[];
 }
 
 /** Throws a `LineError`. */
-export function mergedEntries(
+export function* chooseDocuments(
   documents: readonly FileDocument[],
   choice: number | string | undefined,
-  prefix: string,
-  heap: HeapGuard,
-): ReadonlyMap<string, FileEntry> {
-  const [only] = documents;
-  if (choice === undefined && only !== undefined && documents.length === 1) {
-    return entriesOf(only.tree, prefix, heap);
+): Steps<readonly SpringDocument[]> {
+  const all: SpringDocument[] = [];
+  const size = { length: 0 };
+  for (const document of documents) {
+    const settings: Setting[] = [];
+    yield* findSettings(document.tree, '', { settings, size });
+    const conditions = settings.filter(
+      ({ items, key }) => items.length > 0 && (ON_PROFILE.test(key) || ON_PLATFORM.test(key)),
+    );
+    all.push({ ...document, settings, conditions });
   }
-  const merged = new Map<string, FileEntry>();
-  for (const { conditions, line, tree } of chosen(documents.map(withSettings), choice)) {
-    const entries = entriesOf(tree, prefix, heap, line);
-    for (const { key } of conditions) entries.delete(prefix + key);
-    if (conditions.length > 0) dropReplacedLists(merged, entries);
-    for (const [key, entry] of entries) {
-      heap.step();
-      merged.set(key, entry);
-    }
-  }
-  return merged;
+  return yield* chosen(all, choice);
 }
 
-function withSettings(document: FileDocument): SpringDocument {
-  const settings = [...settingsIn(document.tree, '')];
-  const conditions = settings.filter(
-    ({ items, key }) => items.length > 0 && (ON_PROFILE.test(key) || ON_PLATFORM.test(key)),
-  );
-  return { ...document, settings, conditions };
-}
-
-function* settingsIn(tree: Tree, path: string): Generator<Setting> {
-  if (tree.kind !== 'map') return;
+function* findSettings(
+  tree: Tree,
+  path: string,
+  found: { readonly settings: Setting[]; readonly size: { length: number } },
+): Steps {
+  if (tree.kind !== 'map' || path.length > MAX_KEY_BYTES) return;
   for (const [name, { line, tree: inner }] of tree.fields) {
     const key = path + name;
     if (!/^spring($|\.(config|profiles)\b)/.test(key)) continue;
-    if (inner.kind === 'map') yield* settingsIn(inner, `${key}.`);
-    else {
+    yield;
+    if (inner.kind === 'map') yield* findSettings(inner, `${key}.`, found);
+    else if (SETTINGS.some((pattern) => pattern.test(key))) {
       const leaves = inner.kind === 'list' ? inner.items : [inner];
       const texts = leaves.map((leaf) => (leaf.kind === 'leaf' ? String(leaf.value ?? '') : ''));
-      yield { key, line, items: namesIn(texts.join()) };
+      found.size.length += texts.reduce((sum, { length }) => sum + length + 1, key.length);
+      if (found.size.length > MAX_SETTINGS_LENGTH) {
+        throw new LineError(line, 'the settings for profiles take over 1 MiB');
+      }
+      found.settings.push({ key, line, items: namesIn(texts.join()) });
     }
   }
 }
@@ -81,10 +81,10 @@ function namesIn(list: string): readonly string[] {
   return names.filter(Boolean);
 }
 
-function chosen(
+function* chosen(
   all: readonly SpringDocument[],
   choice: number | string | undefined,
-): readonly SpringDocument[] {
+): Steps<readonly SpringDocument[]> {
   if (choice === undefined) {
     const first = all.find(({ conditions }) => conditions.length > 0);
     if (first === undefined) return all;
@@ -93,12 +93,14 @@ function chosen(
   }
   const names = namesIn(String(choice));
   if (names.every((name) => /^\d+$/.test(name))) {
-    return names.map((name) => all[Number(name) - 1] ?? refuse(`document ${name}`, all));
+    const named = names.map((name) => all[Number(name) - 1] ?? refuse(`document ${name}`, all));
+    // A document that is named again overrides all that its first mention has set.
+    return [...new Set(named.reverse())].reverse();
   }
   const known = knownProfiles(all);
   const unknown = names.find((name) => !known.has(name));
   if (unknown !== undefined) refuse(`profile ${quoted(unknown)}`, all);
-  const active = activeProfiles(names, all);
+  const active = yield* activeProfiles(names, all);
   return all.filter((document) => applies(document, active));
 }
 
@@ -116,27 +118,69 @@ function accepted(all: readonly SpringDocument[]): string {
 function knownProfiles(all: readonly SpringDocument[]): ReadonlySet<string> {
   const named = all.flatMap(({ settings }) =>
     settings.flatMap(({ items, key }) =>
-      ON_PROFILE.test(key) ? items.flatMap(profilesIn) : (INCLUDE_OR_GROUP.exec(key)?.[1] ?? []),
+      ON_PROFILE.test(key) ? items.flatMap(profilesIn) : (GROUP.exec(key)?.[1] ?? []),
     ),
   );
   return new Set([DEFAULT, ...named]);
 }
 
 /** Adds the profiles from `spring.profiles.include`, and the members of each active group. */
-function activeProfiles(
+function* activeProfiles(
   names: readonly string[],
   all: readonly SpringDocument[],
-): ReadonlySet<string> {
-  const common = all.flatMap(({ conditions, settings }) => (conditions.length > 0 ? [] : settings));
-  const groups = new Map<string | undefined, readonly string[]>();
-  for (const { items, key } of common) {
-    const match = INCLUDE_OR_GROUP.exec(key);
-    if (match !== null) groups.set(match[1], [...(groups.get(match[1]) ?? []), ...items]);
+): Steps<ReadonlySet<string>> {
+  const common = all.filter(({ conditions }) => conditions.length === 0);
+  const groups = listsIn(common, (key) => GROUP.exec(key)?.[1]);
+  const included = common.flatMap(includedBy);
+  // The default profiles count only while no other one is active.
+  const isNone = names.every((name) => name === DEFAULT);
+  const defaults = listsIn(common, (key) => (DEFAULTS.test(key) ? DEFAULT : undefined));
+  const own = !isNone ? names : included.length > 0 ? [] : (defaults.get(DEFAULT) ?? [DEFAULT]);
+  const active = new Set<string>();
+  const activate = (profiles: readonly string[]) => {
+    const added = new Set(profiles);
+    // The loop also visits the names that it adds.
+    for (const name of added) {
+      if (!active.has(name)) for (const member of groups.get(name) ?? []) added.add(member);
+      active.add(name);
+    }
+  };
+  activate([...own, ...included]);
+  // Before Spring Boot 2.4, a profile's own document could include further profiles.
+  const waiting = new Set(all.filter((one) => one.conditions.length > 0 && includedBy(one).length));
+  for (let size = -1; size !== active.size; ) {
+    size = active.size;
+    for (const document of waiting) {
+      yield;
+      if (!applies(document, active)) continue;
+      waiting.delete(document);
+      activate(includedBy(document));
+    }
   }
-  const active = new Set([...names, ...(groups.get(undefined) ?? [])]);
-  // The loop also visits the names that it adds.
-  for (const name of active) for (const member of groups.get(name) ?? []) active.add(member);
   return active;
+}
+
+function includedBy({ settings }: SpringDocument): readonly string[] {
+  return settings.flatMap(({ items, key }) => (INCLUDE.test(key) ? items : []));
+}
+
+/** Collects the items of the settings that have a name. A later document replaces a list. */
+function listsIn(
+  documents: readonly SpringDocument[],
+  nameOf: (key: string) => string | undefined,
+): ReadonlyMap<string, readonly string[]> {
+  const lists = new Map<string, string[]>();
+  for (const { settings } of documents) {
+    const begun = new Set<string>();
+    for (const { items, key } of settings) {
+      const name = nameOf(key);
+      if (name === undefined) continue;
+      if (!begun.has(name)) lists.set(name, []);
+      begun.add(name);
+      for (const item of items) lists.get(name)?.push(item);
+    }
+  }
+  return lists;
 }
 
 function applies({ conditions }: SpringDocument, active: ReadonlySet<string>): boolean {
@@ -148,14 +192,4 @@ function applies({ conditions }: SpringDocument, active: ReadonlySet<string>): b
   if (platform === undefined) return true;
   const advice = `give ${OPTION} the numbers of the documents, such as 1,3`;
   throw new LineError(platform.line, `this document depends on a cloud platform; ${advice}`);
-}
-
-/** A profile replaces a list as a whole, also one that is written as `hosts[0]`, `hosts[1]`. */
-function dropReplacedLists(
-  merged: Map<string, FileEntry>,
-  later: ReadonlyMap<string, FileEntry>,
-): void {
-  const listOf = (key: string) => key.replace(/\[\d+\].*/s, '');
-  const replaced = new Set([...later.keys()].map(listOf));
-  for (const key of merged.keys()) if (replaced.has(listOf(key))) merged.delete(key);
 }

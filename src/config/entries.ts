@@ -4,9 +4,11 @@
 // express what that rule cannot: `{ $value }` is one JSON value, and `{ $text, $type }` and
 // `{ $base64, $type }` are contents of any type, byte for byte.
 import { isUtf8 } from 'node:buffer';
+import { MAX_KEY_BYTES } from '../kv/index.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
 import type { JsonValue } from '../versions/index.ts';
 import type { HeapGuard } from './heap-guard.ts';
+import type { Steps } from './slices.ts';
 import {
   LineError,
   MAX_DEPTH,
@@ -32,36 +34,43 @@ export interface FileEntry {
 export const JSON_TYPE = 'application/json';
 export const MARKERS: readonly string[] = ['$value', '$text', '$base64'];
 
-export function entriesOf(
+export function* entriesOf(
   root: Tree,
   prefix: string,
   heap: HeapGuard,
   firstLine = 1,
-): Map<string, FileEntry> {
+): Steps<Map<string, FileEntry>> {
   if (root.kind !== 'map') {
     const found = root.kind === 'list' ? 'a list' : 'a single value';
     throw new LineError(firstLine, `the file must have names with values, but it has ${found}`);
   }
   const entries = new Map<string, FileEntry>();
   let length = 0;
-  const add = (key: string, field: TreeField): void => {
-    const { line, tree } = field;
-    if (tree.kind === 'map' && tree.fields.size > 0 && markerOf(tree) === undefined) {
-      for (const [name, inner] of tree.fields) add(`${key}.${name}`, inner);
-      return;
+  function* addAll(start: string, { fields }: TreeMap): Steps {
+    for (const [name, field] of fields) {
+      const { line, tree } = field;
+      const key = start + name;
+      if (heap.step()) yield;
+      if (tree.kind === 'map' && tree.fields.size > 0 && markerOf(tree) === undefined) {
+        yield* addAll(`${key}.`, tree);
+        continue;
+      }
+      // A long name is repeated in every key below it, and a Map is slow with very long ones.
+      if (key.length > MAX_KEY_BYTES) {
+        const rule = `a key is a text of 1 to ${MAX_KEY_BYTES} bytes`;
+        throw new LineError(line, `the key ${quoted(key)} is too long: ${rule}`);
+      }
+      length += key.length;
+      if (length > MAX_FILE_BYTES) throw new LineError(line, 'the keys take over 64 MiB');
+      const first = entries.get(key);
+      if (first !== undefined) {
+        const message = `line ${first.line} also results in the key ${quoted(key)}`;
+        throw new LineError(line, `${message}; remove one of the two`);
+      }
+      entries.set(key, yield* entryOf(field, heap));
     }
-    // A long name is repeated in every key below it.
-    length += key.length;
-    if (length > MAX_FILE_BYTES) throw new LineError(line, 'the keys take over 64 MiB');
-    const first = entries.get(key);
-    if (first !== undefined) {
-      const message = `line ${first.line} also results in the key ${quoted(key)}`;
-      throw new LineError(line, `${message}; remove one of the two`);
-    }
-    heap.step();
-    entries.set(key, entryOf(field, heap));
-  };
-  for (const [name, field] of root.fields) add(prefix + name, field);
+  }
+  yield* addAll(prefix, root);
   return entries;
 }
 
@@ -69,13 +78,13 @@ function markerOf({ fields }: TreeMap): string | undefined {
   return MARKERS.find((name) => fields.has(name));
 }
 
-function entryOf({ line, tree }: TreeField, heap: HeapGuard): FileEntry {
-  const json = (value: Tree): FileEntry => {
-    const content = encodeUtf8(jsonText(value, heap));
+function* entryOf({ line, tree }: TreeField, heap: HeapGuard): Steps<FileEntry> {
+  const json = (text: string): FileEntry => {
+    const content = encodeUtf8(text);
     return { line, stored: { content, contentType: JSON_TYPE }, isVerbatim: false };
   };
   const marker = tree.kind === 'map' ? markerOf(tree) : undefined;
-  if (tree.kind !== 'map' || marker === undefined) return json(tree);
+  if (tree.kind !== 'map' || marker === undefined) return json(yield* jsonText(tree, heap));
   const isExtra = (name: string) => name !== marker && (marker === '$value' || name !== '$type');
   const extra = [...tree.fields.keys()].find(isExtra);
   if (extra !== undefined) {
@@ -83,7 +92,7 @@ function entryOf({ line, tree }: TreeField, heap: HeapGuard): FileEntry {
   }
   const value = tree.fields.get(marker)?.tree as Tree;
   const type = tree.fields.get('$type')?.tree;
-  if (marker === '$value') return json(value);
+  if (marker === '$value') return json(yield* jsonText(value, heap));
   const textOf = (part: Tree): string => {
     if (part.kind === 'leaf' && typeof part.value === 'string') return part.value;
     throw new LineError(line, `${marker} and $type must be strings`);
@@ -94,8 +103,8 @@ function entryOf({ line, tree }: TreeField, heap: HeapGuard): FileEntry {
 }
 
 /** Fields keep the order of the file, which an object would not do for names such as `404`. */
-function jsonText(tree: Tree, heap: HeapGuard): string {
-  heap.step();
+function* jsonText(tree: Tree, heap: HeapGuard): Steps<string> {
+  if (heap.step()) yield;
   if (tree.kind === 'leaf') return JSON.stringify(tree.value);
   const parts: string[] = [];
   let length = 0;
@@ -103,10 +112,10 @@ function jsonText(tree: Tree, heap: HeapGuard): string {
     parts.push(part);
     length += part.length;
   };
-  if (tree.kind === 'list') for (const item of tree.items) add(jsonText(item, heap));
+  if (tree.kind === 'list') for (const item of tree.items) add(yield* jsonText(item, heap));
   else
     for (const [name, field] of tree.fields)
-      add(`${JSON.stringify(name)}:${jsonText(field.tree, heap)}`);
+      add(`${JSON.stringify(name)}:${yield* jsonText(field.tree, heap)}`);
   heap.reserve(2 * length);
   return tree.kind === 'list' ? `[${parts.join()}]` : `{${parts.join()}}`;
 }

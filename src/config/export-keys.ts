@@ -10,6 +10,7 @@ import type { ConfigFormat, FileSyntax, Warn } from './formats/format.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { printNested } from './nested.ts';
 import { type ConfigKeys, checkConfigOptions, listStored } from './options.ts';
+import { Slices } from './slices.ts';
 import { MAX_FILE_BYTES } from './tree.ts';
 import { Warnings } from './warnings.ts';
 
@@ -89,6 +90,7 @@ async function* textsOf(
 async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<string, JsonValue>> {
   let values = new Map<string, JsonValue>();
   let bytes = 0;
+  const slices = new Slices(options.signal);
   const { namespace, proposer, revision: wanted } = options;
   const revision =
     wanted === undefined ? undefined : await storedRevision(proposer, namespace, wanted, options);
@@ -99,6 +101,7 @@ async function* groupsOf(options: ExportOptions): AsyncGenerator<ReadonlyMap<str
     bytes += key.length + content.length;
     if (bytes < GROUP_BYTES) continue;
     yield values;
+    if (slices.isDue) await slices.next();
     values = new Map();
     bytes = 0;
   }

@@ -12,6 +12,7 @@ import { invalidArgument } from '../lib/error-helpers.ts';
 const COLLECT_ABOVE = 0.85;
 const REFUSE_ABOVE = 0.78;
 const STEPS_PER_LOOK = 4096;
+const STEPS_PER_YIELD = 64;
 /** A smaller allocation is not the one that fills the heap. */
 const MIN_RESERVED_BYTES = 1024 * 1024;
 
@@ -26,9 +27,13 @@ export class HeapGuard {
     this.#advice = advice;
   }
 
-  /** Call it for each small thing that is kept. Throws ERR_INVALID_OPTION. */
-  step(): void {
+  /**
+   * Call it for each small thing that is kept. Now and then it returns true: work that runs in
+   * slices then yields. Throws ERR_INVALID_OPTION.
+   */
+  step(): boolean {
     if (++this.#steps % STEPS_PER_LOOK === 0) this.reserve(MIN_RESERVED_BYTES);
+    return this.#steps % STEPS_PER_YIELD === 0;
   }
 
   /** Call it before work that takes this much and cannot be stopped. Throws ERR_INVALID_OPTION. */

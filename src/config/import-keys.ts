@@ -23,6 +23,7 @@ import {
   readWrites,
 } from './read-writes.ts';
 import { isSameJson } from './same-json.ts';
+import { Slices, type Steps } from './slices.ts';
 
 /** The options of `importKeys`. */
 export interface ImportOptions extends ConfigKeys, ConfigSource {
@@ -79,7 +80,13 @@ interface ImportBatch {
   bytes: number;
 }
 
+type NeededRoom = Parameters<typeof requireRoom>[2];
 type KeyLists = Pick<ImportResult, 'added' | 'changed' | 'deleted' | 'kept' | 'unchanged'>;
+
+interface ImportPlan {
+  readonly planned: readonly ImportWrite[];
+  readonly keys: KeyLists;
+}
 
 const RULES: Rules = {
   content: {
@@ -113,21 +120,15 @@ const RULES: Rules = {
  */
 export async function importKeys(options: ImportOptions): Promise<ImportResult> {
   checkConfigOptions('importKeys', options, RULES);
-  const { deleteMissing = false, file: name = 'the content', force = false, proposer } = options;
+  const { deleteMissing = false, force = false, proposer } = options;
   if (force && !deleteMissing) throw invalidArgument('importKeys: force needs deleteMissing');
-  const heap = new HeapGuard(name, 'split it');
-  const file = await readWrites(options, heap);
-  const { keys, planned } = await plan(file, options, heap);
-  if (file.writes.length === 0 && planned.length > 0 && !force) {
-    const all = `all ${planned.length} keys`;
-    throw invalidArgument(
-      `${name} has no keys, so nothing was deleted. To delete ${all}, add force`,
-    );
-  }
-  const batches = batchesOf(planned, options.namespace, heap);
+  const slices = new Slices(options.signal);
+  const { batches, keys, planned, room } = await prepare(options, slices).finally(() =>
+    slices.release(),
+  );
   const atomic = batches.length <= 1;
   // A single transaction is refused as a whole.
-  if (!atomic) await requireRoom('the import', proposer, roomFor(batches), options);
+  if (!atomic) await requireRoom('the import', proposer, room, options);
   const size = { writes: planned.length, isAtomic: atomic, oldBytes: 0, newBytes: 0 };
   for (const { replacedBytes, write } of planned) {
     size.oldBytes += replacedBytes;
@@ -141,9 +142,28 @@ export async function importKeys(options: ImportOptions): Promise<ImportResult> 
   return undoRevision === undefined ? result : { ...result, undoRevision };
 }
 
-function roomFor(batches: readonly ImportBatch[]): Parameters<typeof requireRoom>[2] {
+async function prepare(
+  options: ImportOptions,
+  slices: Slices,
+): Promise<ImportPlan & { readonly batches: readonly ImportBatch[]; readonly room: NeededRoom }> {
+  const { file: name = 'the content', force = false } = options;
+  const heap = new HeapGuard(name, 'split it');
+  const file = await readWrites(options, heap, slices);
+  const { keys, planned } = await plan(file, options, heap, slices);
+  if (file.writes.length === 0 && planned.length > 0 && !force) {
+    const all = `all ${planned.length} keys`;
+    throw invalidArgument(
+      `${name} has no keys, so nothing was deleted. To delete ${all}, add force`,
+    );
+  }
+  const batches = await slices.run(batchesOf(planned, options.namespace, heap));
+  return { keys, planned, batches, room: await slices.run(roomFor(batches)) };
+}
+
+function* roomFor(batches: readonly ImportBatch[]): Steps<NeededRoom> {
   const room = { addedKeys: 0, addedBytes: 0, writtenBytes: 0 };
   for (const { writes } of batches) {
+    yield;
     let growthBytes = 0;
     for (const { replacedBytes, revision, write } of writes) {
       if (write === undefined) continue;
@@ -163,16 +183,15 @@ async function plan(
   { verbatim, writes }: FileWrites,
   options: ImportOptions,
   heap: HeapGuard,
-): Promise<{ planned: readonly ImportWrite[]; keys: KeyLists }> {
+  slices: Slices,
+): Promise<ImportPlan> {
   const absent = new Map<string, ContentWrite>();
-  for (const write of writes) {
-    heap.step();
-    absent.set(write.key, write);
-  }
+  await slices.run(forEach(writes, heap, (write) => absent.set(write.key, write)));
   const planned: ImportWrite[] = [];
   const deletions: ImportWrite[] = [];
   const keys = { changed: [] as string[], kept: [] as string[], unchanged: [] as string[] };
   for await (const { content, contentType, key, revision } of listStored(options)) {
+    if (slices.isDue) await slices.next();
     const write = absent.get(key);
     if (content === undefined || (write === undefined && !options.deleteMissing)) continue;
     absent.delete(key);
@@ -188,15 +207,21 @@ async function plan(
       planned.push(replacement);
     }
   }
-  for (const write of absent.values()) {
-    heap.step();
+  const add = (write: ContentWrite) =>
     planned.push({ key: write.key, write, revision: 0, replacedBytes: 0 });
-  }
+  await slices.run(forEach(absent.values(), heap, add));
   const deleted = deletions.map(({ key }) => key);
   return {
     planned: planned.concat(deletions),
     keys: { added: [...absent.keys()], ...keys, deleted },
   };
+}
+
+function* forEach<T>(items: Iterable<T>, heap: HeapGuard, visit: (item: T) => unknown): Steps {
+  for (const item of items) {
+    if (heap.step()) yield;
+    visit(item);
+  }
 }
 
 function isSame(stored: Uint8Array, given: Uint8Array, isValue: boolean): boolean {
@@ -207,14 +232,14 @@ function isSame(stored: Uint8Array, given: Uint8Array, isValue: boolean): boolea
  * Among those without deletions, the largest comes first: if the members accept no command of its
  * size, nothing is written.
  */
-function batchesOf(
+function* batchesOf(
   planned: readonly ImportWrite[],
   namespace: string,
   heap: HeapGuard,
-): readonly ImportBatch[] {
+): Steps<readonly ImportBatch[]> {
   const batches: ImportBatch[] = [];
   for (const each of planned) {
-    heap.step();
+    if (heap.step()) yield;
     const { content = [], contentType = '' } = each.write ?? {};
     const bytes =
       bytesOfWrite(namespace, each.key) + content.length + Buffer.byteLength(contentType);

@@ -4,11 +4,13 @@ import { checkCommand, type Write } from '../kv/index.ts';
 import { BOOLEAN, FUNCTION, type Rules, wholeNumber } from '../lib/check-arguments.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 import { decodeLatin1, decodeText } from './decode-text.ts';
-import { mergedEntries } from './documents.ts';
+import type { FileEntry } from './entries.ts';
 import { formatOf, loadSyntax } from './formats/choose-format.ts';
 import type { ConfigFormat } from './formats/format.ts';
 import type { HeapGuard } from './heap-guard.ts';
+import { mergedEntries } from './merge-documents.ts';
 import type { ConfigKeys } from './options.ts';
+import type { Slices, Steps } from './slices.ts';
 import { LineError, MAX_FILE_BYTES, quoted } from './tree.ts';
 import { Warnings } from './warnings.ts';
 
@@ -57,6 +59,7 @@ export interface FileWrites {
 export async function readWrites(
   options: ConfigSource & ConfigKeys,
   heap: HeapGuard,
+  slices: Slices,
 ): Promise<FileWrites> {
   const { content, document, file, keepVariables = false, namespace, prefix = '' } = options;
   if (file === undefined && (content === undefined || options.format === undefined)) {
@@ -72,26 +75,34 @@ export async function readWrites(
   if (latin1 !== undefined) warnings.add(`${name} is not UTF-8, so it was read as ISO 8859-1`);
   const parsing = { keepVariables, warn: warnings.add };
   try {
-    const entries = mergedEntries(
-      syntax.parse(decodeText(latin1 ?? whole, heap), heap, parsing),
-      document,
-      prefix,
-      heap,
-    );
-    const writes: ContentWrite[] = [];
-    const verbatim = new Set<string>();
-    for (const [key, { isVerbatim, line, stored }] of entries) {
-      heap.step();
-      writes.push(checked({ namespace, key, ...stored }, line));
-      if (isVerbatim) verbatim.add(key);
-    }
+    await slices.next();
+    const parsed = syntax.parse(decodeText(latin1 ?? whole, heap), heap, parsing);
+    const documents = Array.isArray(parsed) ? parsed : await slices.run(parsed);
+    const merging = { choice: document, prefix, heap, warn: warnings.add };
+    const entries = await slices.run(mergedEntries(documents, merging));
+    const writes = await slices.run(writesOf(entries, namespace, heap));
     warnings.report(options.onWarning);
-    return { writes, verbatim };
+    return writes;
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     const place = error.line === undefined ? name : `${name}, line ${error.line}`;
     throw invalidArgument(`${place}: ${error.message}`);
   }
+}
+
+function* writesOf(
+  entries: ReadonlyMap<string, FileEntry>,
+  namespace: string,
+  heap: HeapGuard,
+): Steps<FileWrites> {
+  const writes: ContentWrite[] = [];
+  const verbatim = new Set<string>();
+  for (const [key, { isVerbatim, line, stored }] of entries) {
+    if (heap.step()) yield;
+    writes.push(checked({ namespace, key, ...stored }, line));
+    if (isVerbatim) verbatim.add(key);
+  }
+  return { writes, verbatim };
 }
 
 function checkFormatHas(format: ConfigFormat, { document, keepVariables }: ConfigSource): void {

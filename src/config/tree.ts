@@ -1,5 +1,6 @@
 // The contents of a file in any format, with the line of each name, and the rules that all formats
 // share.
+import { clip } from '../lib/clip.ts';
 
 export type Tree = TreeLeaf | TreeList | TreeMap;
 
@@ -45,7 +46,7 @@ export class LineError extends Error {
 
 /** Quotes a name for a message, and shortens a long one. */
 export function quoted(name: string): string {
-  return `'${name.length > 80 ? `${name.slice(0, 80)}…` : name}'`;
+  return `'${clip(name, 80)}'`;
 }
 
 export function emptyMap(): TreeMap {

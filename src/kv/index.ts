@@ -75,7 +75,7 @@ export {
 export type { KvEvent, WatchedMachine } from './client/watch.ts';
 /** @internal */
 export { WriteBatcher } from './client/write-batcher.ts';
-export { checkCommand } from './commands/check-command.ts';
+export { checkCommand, MAX_KEY_BYTES } from './commands/check-command.ts';
 export type {
   ComposedContent,
   Condition,

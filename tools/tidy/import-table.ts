@@ -270,7 +270,7 @@ export const IMPORT_TABLE: ImportTable = {
     packages: ['croner', 'node:*'],
   },
   config: {
-    imports: ['kv', 'versions', ...LEAVES],
+    imports: ['host', 'kv', 'versions', ...LEAVES],
     types: ['contracts'],
     packages: ['node:buffer', 'node:fs', 'node:path', 'node:v8', 'node:vm'],
     filePackages: {

@@ -1,6 +1,7 @@
 // What each file format provides.
 import type { JsonValue } from '../../versions/index.ts';
 import type { HeapGuard } from '../heap-guard.ts';
+import type { Steps } from '../slices.ts';
 import type { FileDocument } from '../tree.ts';
 
 /** The format of a configuration file. JSON may have comments and trailing commas. */
@@ -16,7 +17,11 @@ export interface ParseOptions {
 
 export interface FileSyntax {
   /** Takes text with LF line ends. Leaves out empty documents. Throws a `LineError`. */
-  parse(text: string, heap: HeapGuard, options: ParseOptions): readonly FileDocument[];
+  parse(
+    text: string,
+    heap: HeapGuard,
+    options: ParseOptions,
+  ): FileDocument[] | Steps<FileDocument[]>;
   /**
    * Returns the text of some keys, without its line end. `warn` is told of a key that a reader
    * may misread. Throws ERR_INVALID_OPTION for a key or a value that the format cannot hold.

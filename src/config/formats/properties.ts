@@ -1,6 +1,6 @@
 // The `.properties` format, as `java.util.Properties.load` reads it. Java takes `#---` for a
 // comment, while Spring begins another document there. The two agree unless a document names a
-// profile, because a later document overrides an earlier one just as a later line does.
+// profile or shortens a list, because a later document overrides just as a later line does.
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { JsonValue } from '../../versions/index.ts';
 import { ON_PROFILE } from '../documents.ts';
@@ -20,6 +20,8 @@ const DOCUMENT_MARK = /^[#!]---[ \t\f]*$/;
 const BANNER =
   'Spring begins no document here, because a comment is next to this line, but a profile ' +
   'follows; put an empty line between this line and the comment';
+const LIST_SHORTHAND =
+  'Spring splits the value of a name that ends in [] at its commas, but it is imported as one key';
 const CONTROLS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 const LETTERS = new Map(Object.entries(CONTROLS).map(([letter, control]) => [control, letter]));
 
@@ -46,6 +48,7 @@ export function parse(text: string, heap: HeapGuard, { warn }: ParseOptions): Fi
     if (source.slice(0, end).includes('\u00a0') || rest.startsWith('\u00a0')) {
       warn('a no-break space is part of the name, or begins the value', name);
     }
+    if (name.endsWith('[]')) warn(LIST_SHORTHAND, name);
     if (bannerLine !== undefined && ON_PROFILE.test(name)) throw new LineError(bannerLine, BANNER);
     bannerLine = undefined;
     const earlier = map.fields.get(name)?.tree;

@@ -19,6 +19,7 @@ import {
 } from 'yaml';
 import type { JsonValue } from '../../versions/index.ts';
 import { countOf, type HeapGuard } from '../heap-guard.ts';
+import type { Steps } from '../slices.ts';
 import {
   addField,
   checkDepth,
@@ -29,6 +30,7 @@ import {
   MAX_FILE_BYTES,
   quoted,
   type Tree,
+  type TreeField,
   type TreeLeaf,
   type TreeMap,
 } from '../tree.ts';
@@ -49,11 +51,13 @@ const NODE_BYTES = 16;
 /** What the composer takes for a token, and for a character in double quotes or a line of text. */
 const TOKEN_BYTES = 60;
 const PIECE_BYTES = 32;
+/** A value with more parts is printed as JSON, on one line. */
+const MAX_BLOCK_NODES = 16_384;
 
-export function parse(text: string, heap: HeapGuard): FileDocument[] {
+export function* parse(text: string, heap: HeapGuard): Steps<FileDocument[]> {
   const lineCounter = new LineCounter();
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
-  const { documents, error } = compose(tokensOf(text, lineCounter, heap));
+  const { documents, error } = compose(yield* tokensOf(text, lineCounter, heap));
   if (error !== undefined) {
     const line = lineAt(error.offset);
     const [start, end] = lineCounter.lineStarts.slice(line - 1, line + 1);
@@ -61,17 +65,20 @@ export function parse(text: string, heap: HeapGuard): FileDocument[] {
     throw new LineError(line, `invalid YAML: ${error.message}${hint}`);
   }
   const reader = new YamlReader(lineAt, heap);
-  return documents.flatMap((document) => (isEmpty(document) ? [] : reader.readDocument(document)));
+  yield;
+  const read = documents.flatMap((one) => (isEmpty(one) ? [] : reader.readDocument(one)));
+  for (const { into, line, tree } of reader.merges) yield* merge(into, tree, line, heap);
+  return read;
 }
 
 /** Runs the parser one token at a time, and makes sure that there is room for the composer. */
-function tokensOf(text: string, lineCounter: LineCounter, heap: HeapGuard): readonly CST.Token[] {
+function* tokensOf(text: string, lineCounter: LineCounter, heap: HeapGuard): Steps<CST.Token[]> {
   const parser = new Parser(lineCounter.addNewLine);
   const tokens: CST.Token[] = [];
   let bytes = 0;
   lineCounter.addNewLine(0);
   for (const source of new Lexer().lex(text)) {
-    heap.step();
+    if (heap.step()) yield;
     const pieces = source.startsWith('"') ? source.length : 3 * countOf('\n', source.slice(1));
     bytes += TOKEN_BYTES + pieces * PIECE_BYTES;
     heap.reserve(pieces * PIECE_BYTES);
@@ -115,7 +122,26 @@ function isEmpty({ contents }: Document.Parsed): boolean {
   return contents === null || (isScalar(contents) && contents.value === null);
 }
 
+/** JSON is YAML too, and `JSON.stringify` is far faster than the printer of YAML. */
 export function print(values: ReadonlyMap<string, JsonValue>): string {
+  if (![...values.values()].some(isLarge)) return printBlocks(values);
+  const lines = [...values].map(([name, value]) => {
+    if (!isLarge(value)) return printBlocks(new Map([[name, value]]));
+    return printBlocks(new Map([[name, 0]])).slice(0, -1) + JSON.stringify(value);
+  });
+  return lines.join('\n');
+}
+
+function isLarge(value: JsonValue): boolean {
+  const found = [value];
+  for (const one of found) {
+    if (typeof one !== 'object' || one === null) continue;
+    for (const inner of Object.values(one)) if (found.push(inner) > MAX_BLOCK_NODES) return true;
+  }
+  return false;
+}
+
+function printBlocks(values: ReadonlyMap<string, JsonValue>): string {
   // Quoted strings mean the same in every version of YAML.
   return stringify(values, {
     defaultStringType: 'QUOTE_DOUBLE',
@@ -144,6 +170,8 @@ interface Anchored {
 }
 
 class YamlReader {
+  /** The merge keys, each after those of its sources. They can stand for millions of fields. */
+  readonly merges: (TreeField & { readonly into: TreeMap })[] = [];
   readonly #lineAt: (offset: number) => number;
   readonly #heap: HeapGuard;
   readonly #anchors = new Map<string, Anchored>();
@@ -224,7 +252,7 @@ class YamlReader {
       const isMerge = name === '<<' && key.type === 'PLAIN';
       addField(isMerge ? merges : map, name, { line, tree: this.read(value, depth + 1) });
     }
-    for (const { line, tree } of merges.fields.values()) merge(map, tree, line, this.#heap);
+    for (const field of merges.fields.values()) this.merges.push({ ...field, into: map });
     return map;
   }
 
@@ -266,11 +294,11 @@ class YamlReader {
 }
 
 /** A map's own names win over merged ones, and earlier merged maps over later ones. */
-function merge({ fields }: TreeMap, merged: Tree, line: number, heap: HeapGuard): void {
+function* merge({ fields }: TreeMap, merged: Tree, line: number, heap: HeapGuard): Steps {
   for (const source of merged.kind === 'list' ? merged.items : [merged]) {
     if (source.kind !== 'map') throw new LineError(line, '<< takes a map, or a list of maps');
     for (const [name, field] of source.fields) {
-      heap.step();
+      if (heap.step()) yield;
       if (!fields.has(name)) fields.set(name, field);
     }
   }

@@ -17,7 +17,8 @@ import { KV_SINCE, NEWEST_KV_VERSION } from './machine-versions.ts';
 import { faultOfSettings } from './settings.ts';
 
 /** 1 KiB, plus room for a site name: a conflict record is stored under a key and a site. */
-const MAX_KEY_BYTES = 1400;
+/** @internal */
+export const MAX_KEY_BYTES = 1400;
 const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 /** The record of a conflict holds both sides. From machine version 7 on. */
 const MAX_RECORD_BYTES = 3 * MAX_CONTENT_BYTES;

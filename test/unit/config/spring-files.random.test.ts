@@ -41,7 +41,6 @@ describe('a .properties file', () => {
     ['a\\ b\\=\\:=\\ \\t\\n\\q\\u00e9\\u00\\\n  E9', { 'a b=:': ' \t\nqéé' }],
     ['a=\\ud83d\\ude00\\\\u0041\nb=\u2028\u00a0', { a: '😀\\u0041', b: '\u2028\u00a0' }],
     ['a=1\na.b=2\n$value=3\nl[0]=4', { a: '1', 'a.b': '2', $value: '3', 'l[0]': '4' }],
-    ['l[0]=1\nl[1]=2\n#---\nl[0]=3', { 'l[0]': '3', 'l[1]': '2' }],
   ])('is read as Java reads it: %j', async (content, keys) => {
     expect(await imported(content, { format })).toEqual(
       expect.objectContaining({ keys, warnings: [] }),
@@ -121,6 +120,56 @@ db: { ports: [3] }
 spring.profiles: [test, "prod & eu"]
 db.host: other
 `;
+
+  const on = (profile: string, more: string) => `---\nspring.profiles: ${profile}\n${more}\n`;
+
+  it.each([
+    [
+      'a chain of includes',
+      'a',
+      on('c', 'is: right') +
+        on('b', 'spring.profiles.include: c') +
+        on('a', 'spring.profiles.include: [b]'),
+    ],
+    [
+      'no include of another profile',
+      'a',
+      `is: right\n${on('a', 'x: 1')}${on('b', 'spring.profiles.include: c')}${on('c', 'is: c')}`,
+    ],
+    [
+      'a default with another name',
+      'default',
+      `spring.profiles.default: a\n${on('a', 'is: right')}${on('default', 'is: default')}`,
+    ],
+    [
+      'no default beside a choice',
+      'b',
+      `spring.profiles.default: a\n${on('b', 'is: right')}${on('a', 'is: a')}`,
+    ],
+    [
+      'no default beside an include',
+      'default',
+      `spring.profiles.include: a\n${on('a', 'is: right')}${on('default', 'is: default')}`,
+    ],
+    [
+      'the later of two groups',
+      'g',
+      `spring.profiles.group.g: a\n---\nspring.profiles.group.g: b\n` +
+        `${on('b', 'is: right')}${on('a', 'is: a')}`,
+    ],
+  ])('activates profiles as Spring does: %s', async (_, document, content) => {
+    expect((await imported(content, { format, document })).keys.is).toBe('right');
+  });
+
+  it.each<[string, object, RegExp]>([
+    ['l[0]=1\nl[1]=2\n#---\nl[0]=3', { 'l[0]': '3' }, /replaces a list.*'l\[1\]'$/],
+    ['l[0]=1\n#---\nl[]=2,3', { 'l[]': '2,3' }, /^Spring splits.*'l\[\]'$/],
+    ['max-size=1\n#---\nmaxSize=2', { 'max-size': '1', maxSize: '2' }, /spell.*'maxSize'$/],
+  ])('warns where Spring and Java differ: %j', async (content, keys, warning) => {
+    const result = await imported(content, { format: 'properties' });
+    expect(result.keys).toEqual(keys);
+    expect(result.warnings[0]).toMatch(warning);
+  });
 
   it('is merged key by key if no document names a profile', async () => {
     const { keys } = await imported('a: { b: 1, c: [1, 2] }\n---\na.c: [3]\nd: 4', { format });
