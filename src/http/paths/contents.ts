@@ -1,6 +1,7 @@
 // Contents in requests and responses. JSON is checked, but never parsed and written again, so a
 // number that JavaScript would round keeps its digits.
 import { isUtf8 } from 'node:buffer';
+import type { Write } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
 import { badRequest } from '../common/index.ts';
 import { mediaTypeOf } from '../exchange.ts';
@@ -15,13 +16,15 @@ const JSON_TYPE = 'application/json';
 const MEANS_JSON: readonly string[] = [JSON_TYPE, '', 'application/x-www-form-urlencoded'];
 /** `fetch` sends a string with exactly this type, whether it is JSON or other text. */
 const MAY_BE_JSON = 'text/plain;charset=UTF-8';
+/** Marks JSON that came with that type. Its writer may have meant a text, such as a postcode. */
+const SENT_AS = { 'sent-as': 'text/plain' } as const;
 
 export function contentOf(
   body: Uint8Array,
   type: string | undefined,
-): { readonly content: Uint8Array; readonly contentType: string } {
+): Pick<Write, 'content' | 'contentType' | 'labels'> {
   if (type === MAY_BE_JSON && jsonTextOf(body) !== undefined) {
-    return { content: body, contentType: JSON_TYPE };
+    return { content: body, contentType: JSON_TYPE, labels: SENT_AS };
   }
   if (!MEANS_JSON.includes(mediaTypeOf(type))) return { content: body, contentType: type ?? '' };
   const content = withoutByteOrderMark(body);
@@ -43,7 +46,8 @@ export function parseJson(body: Uint8Array): ParsedJson | undefined {
 }
 
 /**
- * A version as JSON on one line. Its content is in `value` (JSON), `text` or `base64`.
+ * A version as JSON on one line. Its content is in `value` (JSON), `text` or `base64`. JSON that
+ * was sent as text is in both `value` and `text`.
  *
  * @internal
  */
@@ -64,20 +68,22 @@ export function versionJson(version: Version, more: object = {}): string {
     ...more,
   };
   const json = JSON.stringify(fields);
-  return content === undefined
-    ? json
-    : `${json.slice(0, -1)},${contentField(content, contentType)}}`;
+  return content === undefined ? json : `${json.slice(0, -1)},${contentFields(content, version)}}`;
 }
 
 export function versionsJson(versions: readonly Version[]): string {
   return `[${versions.map((version) => versionJson(version)).join(',')}]`;
 }
 
-function contentField(content: Uint8Array, contentType: string | undefined): string {
+function contentFields(content: Uint8Array, { contentType, labels }: Version): string {
   const type = mediaTypeOf(contentType);
   const json = type === JSON_TYPE ? jsonTextOf(content) : undefined;
-  // In valid JSON, a line break can only be white space.
-  if (json !== undefined) return `"value":${json.trim().replace(/[\r\n]/g, ' ')}`;
+  if (json !== undefined) {
+    const text =
+      labels?.['sent-as'] === SENT_AS['sent-as'] ? `"text":${JSON.stringify(json)},` : '';
+    // In valid JSON, a line break can only be white space.
+    return `${text}"value":${json.trim().replace(/[\r\n]/g, ' ')}`;
+  }
   const bytes = bufferOf(content);
   if (type.startsWith('text/') && isUtf8(bytes))
     return `"text":${JSON.stringify(bytes.toString())}`;

@@ -2,6 +2,7 @@
 // and `JSON.parse` rounds long numbers. Both say nothing, so the functions here refuse instead.
 import { pathStep } from '../../host/index.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
+import { clip } from '../../lib/clip.ts';
 
 /** Its message names the path of the value, and what is wrong with it. */
 export class NotJson extends Error {}
@@ -12,10 +13,8 @@ const MAX_LENGTH = 64 * 1024 * 1024;
 const MAX_SHOWN = 200;
 /** Every number with at most 15 digits and a short exponent keeps its value. */
 const MAY_BE_INEXACT = /\d{16}|\d[eE][+-]?\d{3}/;
-const QUOTE = 0x22;
-const BRACKET = 0x5b;
-const BACKSLASH = 0x5c;
-const BRACE = 0x7b;
+/** The shortest inexact number is `1e309`. */
+const SHORT_NUMBER = 4;
 const NUMBER = /-?\d[\d.eE+-]*/y;
 
 /** Leaves out undefined properties, since a missing one reads the same. Throws `NotJson`. */
@@ -33,23 +32,11 @@ export function findInexactNumber(json: string): string | undefined {
       NUMBER.lastIndex = at;
       const [number] = NUMBER.exec(json) ?? [];
       if (number === undefined) continue;
-      if (!isExact(number)) return clip(number);
+      if (number.length > SHORT_NUMBER && !isExact(number)) return clip(number, MAX_SHOWN);
       at += number.length - 1;
     }
   }
   return undefined;
-}
-
-/** Counts the objects and arrays in JSON. Parsing and encoding them takes most of the time. */
-export function countObjects(json: Uint8Array): number {
-  let count = 0;
-  for (let at = 0, isInText = false; at < json.length; at++) {
-    const byte = json[at];
-    if (byte === QUOTE) isInText = !isInText;
-    else if (byte === BACKSLASH) at++;
-    else if (!isInText && (byte === BRACE || byte === BRACKET)) count++;
-  }
-  return count;
 }
 
 function isExact(text: string): boolean {
@@ -89,7 +76,8 @@ class ExactWriter {
   #list(list: readonly unknown[]): string {
     const items: string[] = [];
     for (let at = 0; at < list.length; at++) items.push(this.#child(at, list[at]));
-    if (Object.keys(list).length > list.length) throw this.#refusal('is an array with properties');
+    if (Object.values(list).length > list.length)
+      throw this.#refusal('is an array with properties');
     return `${this.#counted('[')}${items.join(',')}]`;
   }
 
@@ -115,7 +103,7 @@ class ExactWriter {
 
   #refusal(what: string): NotJson {
     const steps = this.#path.map(pathStep);
-    return new NotJson(`${clip(this.#root + steps.join(''))} ${what}`);
+    return new NotJson(`${clip(this.#root + steps.join(''), MAX_SHOWN)} ${what}`);
   }
 }
 
@@ -123,8 +111,4 @@ function kindOf(value: unknown): string {
   if (value === undefined || typeof value === 'number') return String(value);
   if (typeof value !== 'object') return `a ${typeof value}`;
   return `an instance of ${value?.constructor?.name || 'a class'}`;
-}
-
-function clip(text: string): string {
-  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text;
 }

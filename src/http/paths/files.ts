@@ -9,6 +9,7 @@ import { type ApiExchange, readBody } from '../exchange.ts';
 import { proposerOf } from '../request-proposer.ts';
 import { jsonResponse } from '../responses.ts';
 import { keyOrNamespaceOf, QueryParameters } from './request-parts.ts';
+import { checkLineBreaks, refuseForm } from './uploads.ts';
 
 const MAX_FILE_BYTES = 128 * 1024;
 /** Parsing YAML takes ten times as long. */
@@ -24,16 +25,22 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
   const switches = Object.fromEntries(SWITCHES.map((name) => [name, parameters.isOn(name)]));
   if (!switches['dryRun']) requireRight(exchange.principal, 'write');
   const keys = keysOf(exchange, parameters);
+  const { headers } = exchange.request;
+  refuseForm(headers);
   const content = await readBody(
     exchange,
     keys.format === 'yaml' ? MAX_YAML_BYTES : MAX_FILE_BYTES,
   );
   const { importKeys } = await import('../../config/index.ts');
-  const warnings: string[] = [];
+  const deletes = switches['deleteMissing'] === true;
+  const warnings = checkLineBreaks(headers, content, { format: keys.format, deletes });
+  const hungUp = new AbortController();
+  void exchange.ended.then(() => hungUp.abort());
   const result = await importKeys({
     ...keys,
     ...switches,
     content,
+    signal: hungUp.signal,
     document: parameters.text('document'),
     reason: parameters.text('reason'),
     onWarning: (message) => void warnings.push(message),

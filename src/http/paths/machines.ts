@@ -2,6 +2,8 @@
 // methods, which check its input, wait for its version, and apply it exactly once.
 import type { Consistency, Proposed } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { systemClock } from '../../host/index.ts';
+import { clip } from '../../lib/clip.ts';
 import { replyToError } from '../../machines/defined/index.ts';
 import { requireNamespace, requireRight } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
@@ -10,12 +12,17 @@ import { type ApiExchange, readBody } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
 import { isJsonType, parseJson } from './contents.ts';
-import { countObjects, exactJson, findInexactNumber, NotJson } from './exact-json.ts';
+import { exactJson, findInexactNumber, NotJson } from './exact-json.ts';
+import { sizeOfJson } from './json-size.ts';
 import { nameIn, QueryParameters } from './request-parts.ts';
 
 const MAX_INPUT_BYTES = 4 * 1024 * 1024;
 /** A million empty objects fit into a body, and would block the member for seconds. */
 const MAX_OBJECTS = 2 ** 18;
+/** So would the 400,000 entries of one dictionary. */
+const MAX_ENTRIES = 2 ** 16;
+/** A longer input is parsed in one turn of the event loop, and used in another. */
+const QUICK_BYTES = 64 * 1024;
 const CONSISTENCIES: readonly string[] = ['linearizable', 'lease', 'local'];
 /** Neither is a 5xx, because proxies and HTTP libraries would send the command again. */
 const THREW_STATUS = 422;
@@ -115,10 +122,26 @@ async function readInput(exchange: ApiExchange): Promise<unknown> {
     const message = "the input of a call is JSON; send it with 'content-type: application/json'";
     throw new HttpError(415, 'ERR_INVALID_OPTION', message);
   }
-  if (countObjects(body) > MAX_OBJECTS) {
-    const message = `the input has more than ${MAX_OBJECTS} objects and arrays`;
-    throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', message);
-  }
+  if (body.length <= QUICK_BYTES) return parseInput(body);
+  return exchange.reservation.inTurn(async () => {
+    requireSmall(body);
+    const input = parseInput(body);
+    await new Promise<void>((resolve) => systemClock.soon(resolve));
+    return input;
+  });
+}
+
+function requireSmall(body: Uint8Array): void {
+  const { entries, objects } = sizeOfJson(body);
+  if (objects <= MAX_OBJECTS && entries <= MAX_ENTRIES) return;
+  const what =
+    objects > MAX_OBJECTS
+      ? `${MAX_OBJECTS} objects and arrays`
+      : `${MAX_ENTRIES} entries of dictionaries; send a list of pairs, or split the call`;
+  throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', `the input has more than ${what}`);
+}
+
+function parseInput(body: Uint8Array): unknown {
   const json = parseJson(body);
   if (json === undefined) {
     throw badRequest('the body is not JSON in UTF-8; put a string in double quotes');
@@ -153,5 +176,5 @@ function notFound(what: string, which: string, names: readonly string[]): HttpEr
 }
 
 function quoted(name: string): string {
-  return `'${name.length > MAX_SHOWN ? `${name.slice(0, MAX_SHOWN)}…` : name}'`;
+  return `'${clip(name, MAX_SHOWN)}'`;
 }

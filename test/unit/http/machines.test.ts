@@ -66,6 +66,7 @@ test('a refused call over HTTP names its cause, and changes nothing', async () =
     [post('/shop/order', '1', { origin: 'https://example.org' }), 403, /web pages/],
     [post('/shop/order', `"${'x'.repeat(3_000_000)}"`), 413, /bytes/],
     [post('/shop/order', `[${'{},'.repeat(300_000)}0]`), 413, /objects and arrays/],
+    [post('/shop/order', JSON.stringify({ ...Array(70_000).fill(0) })), 413, /dictionaries/],
     [post('/shop/order?consistency=local'), 400, /accepted: none/],
     [post('/shop/counted', '{"count":"1"}'), 400, /shop.counted: input.count/],
     [post('/total/propose', '"1"'), 400, /total.propose: command/],

@@ -78,14 +78,16 @@ test('a member without tokens refuses a target with a foreign host', async () =>
   expect((await ask(url, 'GET http://site.invalid/v1/status', { headers })).status).toBe(403);
 });
 
-test('a string from fetch is stored as JSON if it is JSON, and otherwise as text', async () => {
+test('a string from fetch has its text, and its value too if it is JSON', async () => {
   const { url } = await served();
   const stored = async (body, headers = {}) => {
     await fetch(`${url}/v1/keys/app/k`, { method: 'PUT', body, headers });
     const { text, value } = (await ask(url, 'GET /v1/keys/app/k?meta')).json();
     return { text, value };
   };
-  expect(await stored('false')).toEqual({ value: false });
+  expect(await stored('false')).toEqual({ text: 'false', value: false });
+  expect(await stored(' 1.10\n')).toEqual({ text: ' 1.10\n', value: 1.1 });
+  expect(await stored('1', { 'content-type': 'application/json' })).toEqual({ value: 1 });
   expect(await stored('Hello')).toEqual({ text: 'Hello' });
   expect(await stored('false', { 'content-type': 'text/plain' })).toEqual({ text: 'false' });
 });
