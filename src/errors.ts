@@ -402,7 +402,7 @@ export class CoxswainError extends Error {
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     const options = details.cause === undefined ? undefined : { cause: details.cause };
-    super(typeof message === 'string' ? printable(message) : message, options);
+    super(typeof message === 'string' ? escapeAll(message, IN_MESSAGES) : message, options);
     this.code = code;
     this.retryable = details.retryable ?? false;
     this.outcome = details.outcome;
@@ -427,8 +427,10 @@ export class CoxswainError extends Error {
   }
 }
 
-/** C0 and C1 controls, the line and paragraph separators, and the overrides of text direction. */
-const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+/** C0 and C1 controls, the line and paragraph separators, and all controls of text direction. */
+const CONTROLS = /[\p{Cc}\u2028\u2029\p{Bidi_Control}]/gu;
+/** The same without the marks of direction. Members of all releases compare some messages. */
+const IN_MESSAGES = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 const SHORT_FORMS: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /**
@@ -437,8 +439,12 @@ const SHORT_FORMS: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r'
  * an escape sequence would steer the terminal.
  */
 export function printable(text: string): string {
+  return escapeAll(text, CONTROLS);
+}
+
+function escapeAll(text: string, characters: RegExp): string {
   return text.replace(
-    CONTROLS,
+    characters,
     (found) => SHORT_FORMS[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 }

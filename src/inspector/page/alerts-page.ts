@@ -1,5 +1,5 @@
 // The alerts tab: firing alerts, every rule with its readings, and resolved alerts.
-import { html, type TemplateResult } from 'lit-html';
+
 import type {
   AlertSample,
   AlertsSample,
@@ -10,6 +10,7 @@ import type {
 import { banner } from './banner.ts';
 import { feed } from './feed.ts';
 import { clock, count, duration, span, zone } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import type { PageVerdict } from './judge.ts';
 import { rest, table } from './table.ts';
 

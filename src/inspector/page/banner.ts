@@ -1,5 +1,5 @@
 // Renders a verdict as a banner. The cluster's verdict is the first thing on the page.
-import { html, type TemplateResult } from 'lit-html';
+import { html, type TemplateResult } from './html.ts';
 import type { PageVerdict } from './judge.ts';
 
 const ICONS: Readonly<Record<PageVerdict['level'], string>> = {

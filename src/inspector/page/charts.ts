@@ -1,7 +1,8 @@
 // Three small charts over the same time range, with a marker for each leader change.
-import { html, svg, type TemplateResult } from 'lit-html';
+
 import type { Happened, HistoryPoint } from '../messages.ts';
 import { amount, count, duration, span } from './format.ts';
+import { html, svg, type TemplateResult } from './html.ts';
 import {
   commitRate,
   elections,

@@ -1,6 +1,7 @@
 // The detail panel: the selected member's own status, and its actions.
-import { html, type TemplateResult } from 'lit-html';
+
 import { count, list, span } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { reasonText } from './reasons.ts';
 import { stateText } from './state-text.ts';
 import type { MemberView } from './view.ts';

@@ -1,6 +1,7 @@
 // The event feed, latest first.
-import { html, type TemplateResult } from 'lit-html';
+
 import { clock, zone } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import type { Story } from './stories.ts';
 
 /** Simulated times have no zone. */

@@ -1,9 +1,10 @@
 // The tab for recurring jobs.
-import { html, type TemplateResult } from 'lit-html';
+
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../errors.ts';
 import type { JobSample, JobsView } from '../messages.ts';
 import { count, dateAndTime, duration } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { fragment, linkTo } from './settings.ts';
 import { table } from './table.ts';
 import type { Tab } from './tabs.ts';

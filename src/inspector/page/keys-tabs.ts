@@ -1,5 +1,5 @@
 // The tabs for keys and locks. The URL's fragment holds what they show, so a link restores it.
-import { html, type TemplateResult } from 'lit-html';
+
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../errors.ts';
 import type {
@@ -10,6 +10,7 @@ import type {
   VersionSample,
 } from '../messages.ts';
 import { count, dateAndTime } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { keyPage, preview } from './key-page.ts';
 import { fragment, linkTo } from './settings.ts';
 import { rest, table } from './table.ts';

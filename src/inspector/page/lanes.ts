@@ -1,7 +1,8 @@
 // A row for each member: its roles over the last minutes, and the tail of its log.
-import { html, svg, type TemplateResult } from 'lit-html';
+
 import type { HistoryPoint } from '../messages.ts';
 import { clock, count, hue, span } from './format.ts';
+import { html, svg, type TemplateResult } from './html.ts';
 import type { Chosen } from './ring.ts';
 import { stateText } from './state-text.ts';
 import { piecesOf } from './timeline.ts';

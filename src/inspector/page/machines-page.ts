@@ -1,9 +1,10 @@
 // The machines tab: each of the custom machines, with its figures and its calls.
-import { html, type TemplateResult } from 'lit-html';
+
 import type { CallSample, MachineSample } from '../messages.ts';
 import { banner } from './banner.ts';
 import { facts } from './detail.ts';
 import { count, size, span } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { rest, table } from './table.ts';
 
 const UNKNOWN = '–';

@@ -1,5 +1,6 @@
 // The page's entry point: reads the event streams, and renders one template.
-import { html, render, type TemplateResult } from 'lit-html';
+import { render } from 'lit-html';
+import { printable } from '../../errors.ts';
 import type { InspectorHello, JobsView } from '../messages.ts';
 import { banner } from './banner.ts';
 import { charts } from './charts.ts';
@@ -8,6 +9,7 @@ import { detail } from './detail.ts';
 import { Editor } from './edit/editor.ts';
 import { feed } from './feed.ts';
 import { zone } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { jobsTab } from './jobs-tab.ts';
 import { judge } from './judge.ts';
 import { keysTabs } from './keys-tabs.ts';
@@ -170,7 +172,7 @@ class InspectorPage {
     const isWrong = token !== '' && token === this.#wrongToken && !isChecking && !owner;
     this.#tokenForm.classList.toggle('wrong', isWrong);
     // `/v1/` also refuses a good token that has come without TLS, and says so.
-    const cause = editor?.account.problem ?? '';
+    const cause = printable(editor?.account.problem ?? '');
     if (this.#cause.textContent !== cause) this.#cause.textContent = cause;
     this.#drawCluster();
   }
@@ -190,7 +192,7 @@ class InspectorPage {
     const cluster = samples[0]?.cluster ?? '';
     const isStarting = samples.length === 0 && view.isConnecting;
     const mark = verdict.level === 'good' || isStarting ? '' : '⚠';
-    document.title = `${mark} ${cluster} – ${verdict.title}`;
+    document.title = printable(`${mark} ${cluster} – ${verdict.title}`);
     const happened = this.#model.happened();
     const stories = storiesOf(happened, MAX_STORIES);
     const spanMs = isLong ? LONGEST_MS : SHORT_MS;

@@ -1,6 +1,7 @@
 // Draws the members around a circle, with a link to each one that the leader hears from.
-import { html, svg, type TemplateResult } from 'lit-html';
+
 import { hue } from './format.ts';
+import { html, svg, type TemplateResult } from './html.ts';
 import { stateText } from './state-text.ts';
 import { isGone, type MemberView, type PageClusterView } from './view.ts';
 

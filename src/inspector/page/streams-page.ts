@@ -1,10 +1,11 @@
 // The tabs for sites and databases: a card for each stream, check and task, and the open conflicts.
-import { html, type TemplateResult } from 'lit-html';
+
 import type { CardSample, ConflictSample, StreamSample, TruncatedList } from '../messages.ts';
 import { banner } from './banner.ts';
 import { facts } from './detail.ts';
 import { feed } from './feed.ts';
 import { count, span, zone } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { judgeStream } from './stream-verdict.ts';
 import { rest, table } from './table.ts';
 

@@ -1,7 +1,8 @@
 // A table. On a phone, each row is a block, and each cell has a label.
-import { html, type TemplateResult } from 'lit-html';
+
 import type { TruncatedList } from '../messages.ts';
 import { count } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 
 export function table(
   head: readonly string[],

@@ -1,9 +1,10 @@
 // The tabs beside the cluster tab. A tab that would be empty is not shown.
-import { html, type TemplateResult } from 'lit-html';
+
 import type { TruncatedList } from '../messages.ts';
 import { alertsPage } from './alerts-page.ts';
 import { banner } from './banner.ts';
 import { span } from './format.ts';
+import { html, type TemplateResult } from './html.ts';
 import { machineCard } from './machines-page.ts';
 import { OLD_MS, type ReceivedReport, streamsOf, witnesses } from './reports.ts';
 import { card, conflictTable, datedCard, streamCard } from './streams-page.ts';

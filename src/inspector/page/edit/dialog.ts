@@ -2,9 +2,10 @@
 //
 // It is drawn only when the edit changes, and apart from the page. So nothing that happens there,
 // such as a refused token or the browser's back button, can remove it.
-import { html, render, type TemplateResult } from 'lit-html';
+import { render } from 'lit-html';
 import { live } from 'lit-html/directives/live.js';
 import { printable } from '../../../errors.ts';
+import { html, type TemplateResult } from '../html.ts';
 import type { DialogForm } from './dialog-form.ts';
 import type { EditorAccount } from './editor-account.ts';
 import { KeyEdit } from './key-edit.ts';

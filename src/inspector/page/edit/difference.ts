@@ -1,9 +1,10 @@
 // Shows what a write would change in one key.
-import { html, type TemplateResult } from 'lit-html';
+
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
 import { diffLines, jsonLines } from '../diff.ts';
 import { amount } from '../format.ts';
+import { html, type TemplateResult } from '../html.ts';
 import { diffLine } from '../key-page.ts';
 import { base64Lines, formatOf, type KeyContent } from './content.ts';
 import { hunksOf } from './hunks.ts';

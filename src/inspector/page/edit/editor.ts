@@ -1,7 +1,8 @@
 // The keys tab of a page that may edit: the buttons in its views, and the dialog that they open.
-import { html, type TemplateResult } from 'lit-html';
+
 import { printable } from '../../../errors.ts';
 import type { KeysView, LocksView, VersionSample } from '../../messages.ts';
+import { html, type TemplateResult } from '../html.ts';
 import { browser } from '../keys-tabs.ts';
 import { fragment, type Settings } from '../settings.ts';
 import type { Tab } from '../tabs.ts';

@@ -1,8 +1,9 @@
 // What the dialog shows for the edit of one key.
-import { html, type TemplateResult } from 'lit-html';
+
 import { guard } from 'lit-html/directives/guard.js';
 import { printable } from '../../../errors.ts';
 import { dateAndTime } from '../format.ts';
+import { html, type TemplateResult } from '../html.ts';
 import { formatOf } from './content.ts';
 import type { DialogForm } from './dialog-form.ts';
 import { difference } from './difference.ts';
@@ -66,7 +67,10 @@ function warnings({ base, name, wanted }: KeyEdit): readonly TemplateResult[] {
   if (wanted === undefined) return [];
   const { doubt } = formatOf(wanted) === 'json' ? checkJson(wanted.text ?? '') : {};
   const hasSpace = [name.namespace, name.key].some((part) => part !== part.trim());
-  const labels = Object.keys(base?.labels ?? {}).join(', ');
+  // A member sets `sent-as` by itself, for the type of a request.
+  const labels = Object.keys(base?.labels ?? {})
+    .filter((label) => label !== 'sent-as')
+    .join(', ');
   return [
     base?.expires && EXPIRES,
     labels && `The new version will not have the labels of the current one: ${labels}.`,

@@ -1,6 +1,7 @@
 // The form for the editor's token.
-import { html, type TemplateResult } from 'lit-html';
+
 import { printable } from '../../../errors.ts';
+import { html, type TemplateResult } from '../html.ts';
 import type { EditorAccount } from './editor-account.ts';
 
 export function signInForm(

@@ -1,6 +1,7 @@
 // A labelled field for a name or a number, which a phone must not correct.
-import { html, type TemplateResult } from 'lit-html';
+
 import { live } from 'lit-html/directives/live.js';
+import { html, type TemplateResult } from '../html.ts';
 import { typedIn } from './value-field.ts';
 
 export function textField(

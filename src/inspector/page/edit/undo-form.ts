@@ -1,7 +1,8 @@
 // What the dialog shows for the undo of a namespace.
-import { html, type TemplateResult } from 'lit-html';
+
 import { printable } from '../../../errors.ts';
 import { amount, count, list } from '../format.ts';
+import { html, type TemplateResult } from '../html.ts';
 import type { DialogForm } from './dialog-form.ts';
 import { difference } from './difference.ts';
 import type { RollbackPlan } from './keys-api.ts';

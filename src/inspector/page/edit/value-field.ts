@@ -1,6 +1,7 @@
 // The text area for a value. It has line numbers, and marks the line of a syntax error.
-import { html, type TemplateResult } from 'lit-html';
+
 import { live } from 'lit-html/directives/live.js';
+import { html, type TemplateResult } from '../html.ts';
 import { type DraftFormat, faultOf, type ValueDraft } from './content.ts';
 import { type JsonFault, lineAt } from './json-syntax.ts';
 
