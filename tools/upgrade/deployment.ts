@@ -11,6 +11,8 @@ import type { MemberSettings, MemberStatus, ProcessSettings, Request } from './m
 export const MEMBERS = ['a', 'b', 'c', 'u'] as const;
 export type MemberId = (typeof MEMBERS)[number];
 
+export type Stop = 'stop' | 'kill';
+
 export type UpgradedProcess = ServiceProcess<ProcessSettings, Request>;
 
 const WAIT_MS = 60_000;
@@ -57,8 +59,9 @@ export class Deployment {
     await member.ask({ type: 'start-load' });
   }
 
-  async stop(id: MemberId): Promise<void> {
-    await this.members.get(id)?.stop();
+  /** `kill` is `kill -9`: the member neither hands over nor takes a last snapshot. */
+  async stop(id: MemberId, how: Stop = 'stop'): Promise<void> {
+    await this.members.get(id)?.[how]();
     this.members.delete(id);
   }
 

@@ -1,8 +1,9 @@
 // The course of an upgrade: two members forward, both back, all forward, and a step back that comes
-// too late. After each step, every process makes every kind of call that its build has.
+// too late. After each step, every process makes every kind of call that its build has. Some
+// members are killed, so that each build also continues a log that the other has left unfinished.
 import { setTimeout } from 'node:timers/promises';
 import type { Build } from './builds.ts';
-import { type Deployment, MEMBERS, type MemberId, siteOf } from './deployment.ts';
+import { type Deployment, MEMBERS, type MemberId, type Stop, siteOf } from './deployment.ts';
 import { appendToJournal, type MemberState, readJournals, type Site } from './journal.ts';
 import { judgeStates } from './judge.ts';
 
@@ -36,27 +37,28 @@ export class RollingUpgrade {
     await this.#replace('a', current);
     await this.#stage('a is new, and an old member leads', 'c');
     await this.#stage('a is new, and leads', 'a');
-    await this.#replace('b', current);
+    await this.#replace('b', current, 'kill');
     await this.#stage('a and b are new', 'a');
-    await this.#replace('b', old);
+    await this.#replace('b', old, 'kill');
     await this.#stage('b has stepped back', 'a');
     await this.#replace('a', old);
     await this.#stage('a has stepped back too', 'a');
     await this.#replace('b', current);
     await this.#replace('c', current);
     await this.#stage('only the leader is old', 'a');
-    await this.#replace('a', current);
+    await this.#replace('a', current, 'kill');
     await this.#stage('eu is new, and us is old', 'b');
     await this.#stepBackTooLate('c');
-    await this.#replace('u', current);
+    await this.#replace('u', current, 'kill');
     if (old.hasCluster) await deployment.startWorker(old);
     await this.#stage('both sites are new', 'c');
     return this.#finish();
   }
 
   /** The others take snapshots meanwhile, so that their logs may no longer reach the member. */
-  async #replace(id: MemberId, build: Build): Promise<void> {
-    await this.#deployment.stop(id);
+  async #replace(id: MemberId, build: Build, how: Stop = 'stop'): Promise<void> {
+    await this.#deployment.stop(id, how);
+    if (how === 'kill') this.#report(`${id} was killed`);
     await setTimeout(DWELL_MS);
     const others = [...this.#deployment.members.values()];
     await Promise.all(others.map((other) => other.ask({ type: 'snapshot' })));
