@@ -4,6 +4,7 @@
 import { CoxswainError, type ErrorCode } from '../errors.ts';
 import { HttpError, type OutgoingResponse } from '../http/common/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
+import { clip } from '../lib/clip.ts';
 
 /** A site's errors are short. A proxy's error page may be long, and is of no use. */
 export const MAX_ERROR_BYTES: number = 64 * 1024;
@@ -69,7 +70,7 @@ export function readError(
 }
 
 function clipped(message: string): string {
-  return message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
+  return clip(message, MAX_MESSAGE);
 }
 
 function parse(body: Uint8Array): unknown {

@@ -3,6 +3,7 @@
 
 import { CoxswainError, type ErrorDetails } from '../errors.ts';
 import { readRetryAfter, tooLarge } from '../http/common/index.ts';
+import { textStart } from '../lib/clip.ts';
 import { compress, decompressResponse, MAX_MESSAGE_BYTES } from './compression.ts';
 import { MAX_ERROR_BYTES, readError } from './http-error.ts';
 import type { HttpClient, IncomingResponse } from './messages.ts';
@@ -109,7 +110,7 @@ function transportError(text: string, details: ErrorDetails = {}): CoxswainError
 
 /** Quotes untrusted text, and escapes its control characters. */
 function quoted(text: string): string {
-  return JSON.stringify(text.slice(0, MAX_SHOWN));
+  return JSON.stringify(textStart(text, MAX_SHOWN));
 }
 
 /** `fetch` hides the reason in `cause`. An `AggregateError` for several IPs has only a code. */

@@ -1,9 +1,11 @@
 // Versions as text and as JSON. Control characters in stored text are escaped, so that
 // a value cannot send commands to a terminal.
+
 import { isUtf8 } from 'node:buffer';
 import { jsonLine } from '../command-line/index.ts';
 import { printable } from '../errors.ts';
 import { versionJson } from '../http/index.ts';
+import { textStart } from '../lib/clip.ts';
 import type { Version } from '../versions/index.ts';
 
 export const JSON_TYPE = 'application/json';
@@ -33,7 +35,7 @@ export function preview(version: Version): string {
   if (version.content === undefined) return '(deleted)';
   const text = jsonOf(version) ?? textOf(version) ?? `(${version.content.length} bytes)`;
   // A slice of a string would keep all of it in memory.
-  return text.length > MAX_SHOWN ? `${Buffer.from(text.slice(0, MAX_SHOWN))}…` : text;
+  return text.length > MAX_SHOWN ? `${Buffer.from(textStart(text, MAX_SHOWN))}…` : text;
 }
 
 /** One line of JSON, as the paths under /v1 have it. */

@@ -1,5 +1,6 @@
 // Checks for nested options, whose errors show a refused list or object with its contents. That
 // needs `node:util`, which `lib/check-arguments.ts` may not import. The wording is the same.
+
 import { inspect } from 'node:util';
 import type { Member } from '../contracts/index.ts';
 import type { CoxswainError } from '../errors.ts';
@@ -9,6 +10,7 @@ import {
   withMethods,
   withoutCredentials,
 } from '../lib/check-arguments.ts';
+import { clip } from '../lib/clip.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** An error shows at most this many characters of the refused value. */
@@ -25,7 +27,7 @@ export function invalidOption(name: string, value: unknown, accepted: string): C
     maxArrayLength: 5,
     maxStringLength: 80,
   });
-  const clipped = shown.length > MAX_SHOWN ? `${shown.slice(0, MAX_SHOWN)}…` : shown;
+  const clipped = clip(shown, MAX_SHOWN);
   return invalidArgument(`${name} is ${clipped}; accepted: ${accepted}`);
 }
 

@@ -1,4 +1,5 @@
 // Truncates lists and strings, so that messages stay short.
+import { textStart } from '../lib/clip.ts';
 import type { TruncatedList } from './messages.ts';
 
 const MAX_NAME = 80;
@@ -17,7 +18,7 @@ export function partOf<T, S>(
 /** Truncates a string, and replaces control characters and lone surrogates with spaces. */
 export function short(text: string, most: number = MAX_TEXT): string {
   const isCut = text.length > most;
-  return `${text.slice(0, most).replace(UNSEEN, ' ').trimEnd()}${isCut ? '…' : ''}`;
+  return `${textStart(text, most).replace(UNSEEN, ' ').trimEnd()}${isCut ? '…' : ''}`;
 }
 
 /** A name may be as long as a database or a host allows. */

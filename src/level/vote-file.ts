@@ -4,10 +4,12 @@
 //
 // It also remembers if LevelDB has dropped damaged records, which LevelDB reports only once or
 // twice.
+
 import type { HardState } from '../contracts/index.ts';
 import { type Files, SlotFile, type SlotFormat } from '../disk/index.ts';
 import { ByteWriter } from '../lib/bytes.ts';
 import type { Checksum } from '../lib/checksum.ts';
+import { textStart } from '../lib/clip.ts';
 import { readText, textBytes, writeText } from '../lib/text.ts';
 
 /** The last block of the log that is known to be durable. Sequence 0: there is none. */
@@ -37,7 +39,7 @@ const FORMAT: SlotFormat<LevelVoteRecord> = {
     damage: '',
   },
   encode: ({ damage, mark, vote }) => {
-    const text = damage.slice(0, MAX_DAMAGE);
+    const text = textStart(damage, MAX_DAMAGE);
     const votedFor = vote.votedFor ?? '';
     const bytes = new Uint8Array(8 + textBytes(votedFor) + 2 * 8 + textBytes(text));
     const writer = new ByteWriter(bytes);

@@ -1,6 +1,8 @@
 // Checks the arguments that callers pass. An unknown option is refused, because a misspelt one
 // would otherwise be ignored silently.
+
 import type { CoxswainError } from '../errors.ts';
+import { textStart } from './clip.ts';
 import { invalidArgument } from './error-helpers.ts';
 
 export interface Rule {
@@ -141,7 +143,7 @@ export function isObject(value: unknown): value is object {
 }
 
 function textOf(value: unknown): string {
-  if (typeof value === 'string') return JSON.stringify(withoutCredentials(value).slice(0, 80));
+  if (typeof value === 'string') return JSON.stringify(textStart(withoutCredentials(value), 80));
   if (typeof value === 'function') {
     const kind = String(Reflect.get(value, Symbol.toStringTag));
     if (kind.endsWith('GeneratorFunction')) return 'a generator function';

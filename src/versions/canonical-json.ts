@@ -1,7 +1,9 @@
 // Canonical JSON (RFC 8785). Equal values give equal text and bytes, whatever the order of their
 // keys, so checksums of them can be compared.
+
 import type { CoxswainError } from '../errors.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
+import { clip } from '../lib/clip.ts';
 import { encodeUtf8 } from '../lib/encodings.ts';
 import { invalidArgument } from '../lib/error-helpers.ts';
 
@@ -86,7 +88,7 @@ function placeOf(path: readonly (string | number)[]): string {
     return /^[\w$]+$/.test(step) ? `.${step}` : `[${JSON.stringify(step)}]`;
   });
   const place = `value${steps.join('')}`;
-  return place.length > PLACE_MAX ? `${place.slice(0, PLACE_MAX)}…` : place;
+  return clip(place, PLACE_MAX);
 }
 
 function kindOf(value: unknown): string {

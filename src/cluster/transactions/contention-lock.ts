@@ -10,9 +10,11 @@
 //
 // The lock is advisory. Only the conditions of a commit make a transaction correct, so a lock that
 // is lost, late or refused costs nothing but fairness.
+
 import type { Cancel, Clock, Logger, WaitOptions } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
+import { textStart } from '../../lib/clip.ts';
 import type { HeldLock, Locks } from '../../services/index.ts';
 
 export interface ContentionParts {
@@ -204,7 +206,7 @@ function lockOf(namespace: string): string {
 }
 
 function quoted(key: string): string {
-  return JSON.stringify(key.slice(0, MAX_SHOWN_KEY));
+  return JSON.stringify(textStart(key, MAX_SHOWN_KEY));
 }
 
 /** Names as many of the keys as fit, in their order. */

@@ -1,4 +1,5 @@
 // Maps the rows of a table to keys with JSON values, and back.
+
 import type { ColumnValue, Row } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption } from '../../host/index.ts';
@@ -9,6 +10,7 @@ import {
   type Rules,
   TEXT,
 } from '../../lib/check-arguments.ts';
+import { textStart } from '../../lib/clip.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
 import { canonicalJson, type JsonValue } from '../../versions/index.ts';
 import { hashText } from '../shared/sql-text.ts';
@@ -144,7 +146,7 @@ export class TableMap {
   }
 
   #refuse(reason: string, value: unknown): CoxswainError {
-    const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 80)) : String(value);
+    const shown = typeof value === 'string' ? JSON.stringify(textStart(value, 80)) : String(value);
     return new CoxswainError('ERR_SCHEMA', `${this.table}: ${reason}: ${shown}`);
   }
 }

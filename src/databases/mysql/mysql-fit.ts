@@ -2,7 +2,9 @@
 //
 // Even in strict mode, these servers round numbers and times, cut spaces off a string, pad bytes,
 // take 'A' for the 'a' of an enum, and fill in a number for null. Such values are refused here.
+
 import type { ColumnValue } from '../../contracts/index.ts';
+import { textStart } from '../../lib/clip.ts';
 import { decimalOf } from '../shared/decimal.ts';
 import { momentIn, numberIn } from '../shared/key-spellings.ts';
 import type { WriteFault } from '../sink/dialect.ts';
@@ -34,7 +36,7 @@ export function fitterFor(
     if (fitted !== undefined) return fitted;
     const problem = `column ${name} of the type ${fullType} cannot keep the value`;
     const code = Number.isFinite(maxBytes) ? '22001' : '22000';
-    return { kind: 'value', code, message: `${problem} ${value.slice(0, 80)}; widen the type` };
+    return { kind: 'value', code, message: `${problem} ${textStart(value, 80)}; widen the type` };
   };
 }
 

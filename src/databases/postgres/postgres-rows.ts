@@ -1,6 +1,8 @@
 // The statements that write and compare rows in PostgreSQL: one for each table and kind of change.
 // The rows are parameters, as a table `x` with one column of texts for each column of the target.
+
 import type { ColumnValue, Row } from '../../contracts/index.ts';
+import { textStart } from '../../lib/clip.ts';
 import type { PackedRows } from '../shared/packed-rows.ts';
 
 import type { SqlConnection, SqlParameter } from '../shared/sql-database.ts';
@@ -271,7 +273,7 @@ function explainUnfit(
     return faultOf('22001', `value too long for type ${native.type} in column ${name}`);
   }
   const problem = `column ${name} of the type ${native.type} would change the value`;
-  return faultOf('22000', `${problem} ${value.slice(0, 80)}; widen the type`);
+  return faultOf('22000', `${problem} ${textStart(value, 80)}; widen the type`);
 }
 
 function selectKey({ key }: PostgresTargetTable, alias: string): string {

@@ -1,8 +1,10 @@
 // `sync.cutOver`: makes sure that an application can move from the source to the target.
+
 import type { RowKey, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { FUNCTION, MAX_TIMER_MS, type Rules, wholeNumber } from '../../lib/check-arguments.ts';
+import { textStart } from '../../lib/clip.ts';
 import type { ChangeObserver } from '../pipeline/stream-session.ts';
 import { SYNC_WAIT, type SyncWaitOptions } from '../pipeline/sync-requests.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
@@ -90,7 +92,7 @@ export async function cutOver(
 }
 
 function textOf({ key, table }: RowKey): string {
-  return `${table} ${JSON.stringify(key).slice(0, 200)}`;
+  return `${table} ${textStart(JSON.stringify(key), 200)}`;
 }
 
 function refusal(message: string, isRetryable: boolean, cause?: unknown): CoxswainError {

@@ -1,7 +1,9 @@
 // Errors as they travel to a client, in JSON or MessagePack. They keep `code`, `outcome` and
 // `retryable`, by which a caller decides whether it may send a command again.
+
 import { CoxswainError, type ErrorCode, type Outcome } from '../../errors.ts';
 import { isPlainObject } from '../../lib/check-arguments.ts';
+import { textStart } from '../../lib/clip.ts';
 
 export interface WireError {
   readonly code: ErrorCode;
@@ -24,7 +26,7 @@ export function encodeError(error: unknown): WireError {
       ? error
       : new CoxswainError('ERR_INVARIANT', HIDDEN, { outcome: 'unknown' });
   // Clipping may leave half a surrogate pair, which MessagePack cannot hold.
-  const clipped = message.slice(0, MAX_MESSAGE).replace(/\p{Surrogate}/gu, '\ufffd');
+  const clipped = textStart(message, MAX_MESSAGE).replace(/\p{Surrogate}/gu, '\ufffd');
   return {
     code,
     message: INTERNAL.test(code) && !isMachineRefusal(error) ? HIDDEN : clipped,

@@ -1,4 +1,5 @@
 // Fetches the view of keys, locks or jobs that the page shows, and refreshes it while it is shown.
+import { textStart } from '../../lib/clip.ts';
 import type { KeysView, LocksView } from '../messages.ts';
 
 const REFRESH_MS = 2000;
@@ -73,7 +74,7 @@ export function inspectorViews<V = KeysView | LocksView>(token: () => string): L
         signal: AbortSignal.timeout(TIMEOUT_MS),
       });
       if (response.ok) return { view: await response.json() };
-      return { error: (await response.text()).slice(0, 200) || 'The request was refused.' };
+      return { error: textStart(await response.text(), 200) || 'The request was refused.' };
     } catch {
       return { error: 'The member does not answer.', isPassing: true };
     }

@@ -1,4 +1,5 @@
 // Replication metrics: the lag of each peer, errors, and stalled tasks.
+
 import type { Cancel, Clock } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
 import { systemClock } from '../../host/index.ts';
@@ -14,6 +15,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { textStart } from '../../lib/clip.ts';
 import type { Reading, Readings } from '../alerts/alert-rule.ts';
 import { momentOf } from '../clock-pair.ts';
 import { type MonitoredNode, memberLabels } from '../member-labels.ts';
@@ -366,5 +368,5 @@ function textOf(error: unknown): Pick<SyncError, 'code' | 'message'> {
   const { code = 'unknown', message = String(error) } = isObject
     ? (error as Partial<SyncError>)
     : {};
-  return { code: String(code), message: printable(String(message).slice(0, MAX_TEXT)) };
+  return { code: String(code), message: printable(textStart(String(message), MAX_TEXT)) };
 }

@@ -1,5 +1,6 @@
 // The leader's side of forwarding: accepts each request from another member once, and answers when
 // its fate is known. A request names a term, and only the leader of that term answers it.
+
 import type { Codec, MemberId, Transport } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import {
@@ -20,6 +21,7 @@ import {
   SESSION_COMMAND_BYTES,
   type SessionAnswer,
 } from '../../formats/index.ts';
+import { textStart } from '../../lib/clip.ts';
 import { isMember, type RaftState } from '../../raft/index.ts';
 import { Refusal } from '../machine/refusal.ts';
 import type { RequestMeter } from '../metrics/request-meter.ts';
@@ -181,7 +183,7 @@ export class Delegates {
     origin.failed.push({
       request,
       code: error.code,
-      message: error.message.slice(0, MESSAGE_CHARACTERS),
+      message: textStart(error.message, MESSAGE_CHARACTERS),
       outcome: error.outcome ?? 'unknown',
       retryable: error.retryable,
       index: error.index ?? 0,

@@ -4,6 +4,7 @@
 // it was decided for (`seen`), so it is refused, and decided again, if the key has been written
 // since. The conflict record is part of the same transaction, so a crash cannot leave one without
 // the other.
+
 import { ConflictDetector, type Decision } from '../../conflicts/index.ts';
 import type { WaitOptions } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
@@ -21,6 +22,7 @@ import {
   type Write,
 } from '../../kv/index.ts';
 import { BOOLEAN, checkOptions } from '../../lib/check-arguments.ts';
+import { textStart } from '../../lib/clip.ts';
 import { BaseFinder } from './base-finder.ts';
 import { byReference } from './by-reference.ts';
 import { checkClass, checkKey, checkResolve } from './check-calls.ts';
@@ -337,7 +339,7 @@ function isAbout(id: string, key: string): boolean {
 
 /** Truncates a string, and replaces a trailing lone surrogate, which no command may contain. */
 function shortened(text: string): string {
-  return Buffer.from(text.slice(0, MAX_TEXT)).toString();
+  return Buffer.from(textStart(text, MAX_TEXT)).toString();
 }
 
 function changed(id: string, cause?: unknown): CoxswainError {

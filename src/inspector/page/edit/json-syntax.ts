@@ -1,5 +1,6 @@
 // Checks the syntax of JSON. `JSON.parse` cannot do this job: it rounds long numbers, and browsers
 // do not agree on whether its errors have a position.
+import { clip } from '../../../lib/clip.ts';
 
 export interface JsonFault {
   /** The index of the character at which the text stops being JSON. */
@@ -147,7 +148,7 @@ class Scanner {
   }
 
   #warn(at: number, part: string, what: string): void {
-    const shown = part.length > MAX_QUOTED ? `${part.slice(0, MAX_QUOTED)}…` : part;
+    const shown = clip(part, MAX_QUOTED);
     this.#doubt ??= { at, message: `${shown} ${what}.` };
   }
 }

@@ -1,7 +1,9 @@
 // Handles a batch that this site cannot write as one transaction. A batch with several transactions
 // is requested again in smaller batches. A single transaction is bisected here, until each part
 // fits or is a single version, which then becomes a dead letter.
+
 import { CoxswainError, type ErrorCode } from '../../../errors.ts';
+import { textStart } from '../../../lib/clip.ts';
 import type { Version } from '../../../versions/index.ts';
 import { isSameCheckpoint, MAX_BATCH_VERSIONS, type VersionBatch } from '../../stream/index.ts';
 import type { PeerSession } from './peer-session.ts';
@@ -81,7 +83,7 @@ export function refusalOf(
   error: CoxswainError,
   nowMs: number,
 ): VersionFault {
-  const message = `${namespace}/${key} cannot be written: ${error.message.slice(0, MAX_MESSAGE)}`;
+  const message = `${namespace}/${key} cannot be written: ${textStart(error.message, MAX_MESSAGE)}`;
   const due = SIZE_ERRORS.includes(error.code) ? {} : { dueMs: Math.floor(nowMs) };
   return { reason: 'refused', message, ...due };
 }
