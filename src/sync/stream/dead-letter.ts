@@ -1,6 +1,8 @@
 // A dead letter is a received version that this site cannot apply, for now or for good. It is
 // stored together with the checkpoint that passes it, so it is never lost.
+
 import { isPlainObject } from '../../lib/check-arguments.ts';
+import { textStart } from '../../lib/clip.ts';
 import { decodeUtf8, encodeUtf8 } from '../../lib/encodings.ts';
 import {
   isSiteId,
@@ -74,7 +76,7 @@ export function keyOfDeadLetter(
 ): string {
   const { revision, site } = stamp?.dot ?? {};
   const name = digest(`${textOf(namespace) ?? ''}/${textOf(key) ?? ''}`);
-  return `${DEAD_LETTER}${name} ${textOf(site)?.slice(0, MAX_SITE) ?? 'unknown'}:${revision}`;
+  return `${DEAD_LETTER}${name} ${textStart(textOf(site) ?? 'unknown', MAX_SITE)}:${revision}`;
 }
 
 export function keyOfPart(id: string, at: number): string {

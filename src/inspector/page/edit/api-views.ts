@@ -1,4 +1,5 @@
 // Builds the views of the keys tab from `/v1/`, so that they show what the token may read.
+import { textStart } from '../../../lib/clip.ts';
 import type { KeyHistoryView, KeysView, NamespacesView, VersionSample } from '../../messages.ts';
 import type { KeyAddress, KeysApi, KeyVersion } from './keys-api.ts';
 
@@ -78,7 +79,7 @@ function sampleOf(one: KeyVersion, maxLength: number): VersionSample {
     reason,
     type: content?.type ?? '',
     bytes: content?.bytes.length,
-    text: content?.text?.slice(0, maxLength),
+    text: content?.text && textStart(content.text, maxLength),
     isTruncated: (content?.text?.length ?? 0) > maxLength,
   };
 }

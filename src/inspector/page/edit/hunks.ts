@@ -1,5 +1,6 @@
 // Shortens a difference to its changes and their context, so that one changed character in a long
 // value is in view.
+import { textStart } from '../../../lib/clip.ts';
 import type { DiffLine } from '../diff.ts';
 import { amount } from '../format.ts';
 
@@ -66,5 +67,6 @@ function differingPart(text: string, other: string): string {
 }
 
 function clipped(text: string, from: number, to: number): string {
-  return `${from > 0 ? '…' : ''}${text.slice(Math.max(0, from), to)}${to < text.length ? '…' : ''}`;
+  const part = textStart(text, to).slice(textStart(text, Math.max(0, from)).length);
+  return `${from > 0 ? '…' : ''}${part}${to < text.length ? '…' : ''}`;
 }
