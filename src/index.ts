@@ -115,6 +115,7 @@ export {
   type CommandHandlers,
   type DefinedMachine,
   defineMachine,
+  type GivenContext,
   type InferredDefinition,
   LargeMap,
   type MachineCall,

@@ -209,3 +209,18 @@ describe('createMemoryCluster', () => {
     expectTypeOf(plainNamed.node('a').read()).resolves.toBeNumber();
   });
 });
+
+test('a function of a machine always has wallMs, and a context for a test may lack it', () => {
+  const stamp = (times: number[], _: undefined, context: CommandContext) =>
+    times.push(context.timeMs);
+  defineMachine({
+    state: (): number[] => [],
+    version: 2,
+    migrate: (times, _, { wallMs }) => void times.push(wallMs),
+    commands: { stamp, visit: (times, _, context) => times.push(context.wallMs) },
+    timers: { ring: (times, _, { wallMs }) => times.push(wallMs) },
+  });
+  const entry = { index: 1, term: 1, timeMs: 0, machineVersion: 1, random: () => 0 };
+  stamp([], undefined, { ...entry, after: () => 1, cancel: () => false });
+  Bank.create().apply(Bank.call('clear'), entry);
+});

@@ -26,7 +26,7 @@ export type Versioned<F> =
  * @category Defined machines
  */
 export type CommandHandlers<S> = Readonly<
-  Record<string, CommandHandler<(state: S, input: never, context: CommandContext) => unknown>>
+  Record<string, CommandHandler<(state: S, input: never, context: GivenContext) => unknown>>
 >;
 
 /**
@@ -35,7 +35,7 @@ export type CommandHandlers<S> = Readonly<
  * @category Defined machines
  */
 export type TimerHandlers<S> = Readonly<
-  Record<string, (state: S, input: never, context: CommandContext) => unknown>
+  Record<string, (state: S, input: never, context: GivenContext) => unknown>
 >;
 
 /**
@@ -55,6 +55,17 @@ export interface CommandContext<A = SetTimer> extends ApplyContext {
   readonly after: A;
   /** Cancels a timer. Returns false if it has fired or was cancelled, and for undefined. */
   readonly cancel: (timer: number | undefined) => boolean;
+}
+
+/**
+ * The context that a machine gives to its functions, which always has `wallMs`. Use it for a
+ * function that is declared apart from `defineMachine`, and reads the time of day. In a
+ * `CommandContext` that field is optional, so that a test can leave it out.
+ *
+ * @category Defined machines
+ */
+export interface GivenContext<A = SetTimer> extends CommandContext<A> {
+  readonly wallMs: number;
 }
 
 /**
@@ -130,7 +141,7 @@ export interface MachineDefinition<S, C, Q> {
    * `RaftNode`, the member stops.
    */
   readonly migrate?:
-    | ((state: NoInfer<S>, from: number, context: CommandContext) => Migrated<S>)
+    | ((state: NoInfer<S>, from: number, context: GivenContext) => Migrated<S>)
     | undefined;
 }
 

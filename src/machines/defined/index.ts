@@ -7,6 +7,7 @@ export type {
   CommandHandler,
   CommandHandlers,
   DefinedMachine,
+  GivenContext,
   MachineDefinition,
   MachineInstance,
   QueryCalls,

@@ -16,8 +16,8 @@
 import type { StandardSchema } from '../../host/index.ts';
 import type {
   ArgumentOf,
-  CommandContext,
   CommandHandler,
+  GivenContext,
   MachineDefinition,
   Migrated,
   QueryContext,
@@ -72,7 +72,7 @@ type CommandRun<S, In, TNames extends string, T, None extends [], R = unknown> =
 >(
   state: S,
   input: In,
-  context: CommandContext<A>,
+  context: GivenContext<A>,
   ...none: None
 ) => R;
 
