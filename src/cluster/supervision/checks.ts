@@ -96,8 +96,8 @@ export class MachineChecks {
 
   /** The check at this entry is applied. Returns this member's reports. */
   apply({ digests }: CheckMachines, index: number): readonly OwnReport[] {
-    const { clock, historyUpTo, machine } = this.#parts;
-    const isHistory = index <= historyUpTo;
+    const { clock, machine } = this.#parts;
+    const isHistory = this.#parts.isHistory(index);
     this.#latest = index;
     this.#hasCommands = false;
     if (!isHistory) this.#checkedMs = clock.now();

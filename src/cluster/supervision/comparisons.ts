@@ -108,16 +108,16 @@ export class Comparisons {
   }
 
   reported({ check, machines, member }: ReportMachines): void {
-    const { historyUpTo, machine, self } = this.#parts;
+    const { isHistory, machine, self } = this.#parts;
     const round = this.#rounds.get(check);
     if (round === undefined) return;
-    if (member === self && check <= historyUpTo) void this.#compareWithPast(round, machines);
+    if (member === self && isHistory(check)) void this.#compareWithPast(round, machines);
     for (const report of machines) {
       const own = machine.find(report.name);
       if (own === undefined || check <= (this.#outdated.get(own.name) ?? 0)) continue;
       const reports = round.reports.get(own.name) ?? new Map<string, MachineReport>();
       round.reports.set(own.name, reports.set(member, report));
-      if (check > historyUpTo) this.#compareOutcomes(round, check, member, report);
+      if (!isHistory(check)) this.#compareOutcomes(round, check, member, report);
       this.#compareStates(own, check, round);
     }
   }
@@ -160,7 +160,7 @@ export class Comparisons {
   }
 
   #compareStates(own: CustomMachine, index: number, round: OpenRound): void {
-    const { historyUpTo, self, wake } = this.#parts;
+    const { isHistory, self, wake } = this.#parts;
     const { name } = own;
     const reports = round.reports.get(name) ?? new Map<string, MachineReport>();
     const hasDigests = round.check.digests.includes(name);
@@ -174,7 +174,7 @@ export class Comparisons {
     this.#findings.set(name, { index, atMs: this.#parts.clock.now(), verdict, sound });
     if (winners.includes(self)) own.isOutvoted = false;
     else if (isMajority && source !== undefined && losers.includes(self)) own.isOutvoted = true;
-    if (index <= historyUpTo) return;
+    if (isHistory(index)) return;
     if (isUnequal) {
       this.#announce(name, index, verdict, reports);
       if (source === self && losers.length > 0) this.#events.repair(name, losers);

@@ -25,8 +25,8 @@ export interface SupervisionParts {
   readonly machine: ClusterMachine;
   /** Undefined for a member without a folder. */
   readonly archive: MachineArchive | undefined;
-  /** The entries up to here were in the log when this process started. */
-  readonly historyUpTo: number;
+  /** True for an entry that an earlier process on this store may have applied. */
+  readonly isHistory: (index: number) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly notices: Notices;

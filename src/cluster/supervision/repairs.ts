@@ -23,6 +23,8 @@ interface StateTransfer {
   readonly source: string;
   /** Undefined unless this member is a target. */
   readonly received: ReceivedState | undefined;
+  /** The unfinished repairs right before this one: a count. */
+  readonly restarts: number;
   parts: number;
   readonly begunMs: number;
   heardMs: number;
@@ -70,8 +72,9 @@ export class Repairs {
       const dueMs = this.#notBeforeMs.get(name) ?? nowMs;
       if (dueMs > nowMs) nextMs = Math.min(nextMs, dueMs);
       else this.#wanted.delete(name);
-      const isFree = !this.#sending.has(name) && machine.find(name)?.isTrusted === true;
-      if (dueMs > nowMs || !isFree) continue;
+      // Each comparison may name another source, whose repair would end the one that is under way.
+      const isBusy = this.#sending.has(name) || this.isUnderWay(name);
+      if (dueMs > nowMs || isBusy || machine.find(name)?.isTrusted !== true) continue;
       this.#notBeforeMs.set(name, nowMs + REPAIR_MS);
       // If this fails, the next comparison asks for it again.
       node
@@ -81,19 +84,23 @@ export class Repairs {
     return nextMs;
   }
 
-  /** True while chunks of this machine keep arriving. */
+  /**
+   * True while chunks of this machine keep arriving. Each repair that is begun again gets twice as
+   * long for a chunk, so that a slow source finishes in the end.
+   */
   isUnderWay(machine: string): boolean {
     const transfer = this.#transfers.get(machine);
     const own = this.#parts.machine.find(machine);
-    if (transfer === undefined || transfer.index <= this.#parts.historyUpTo) return false;
-    const patienceMs = REPAIR_MS + 2 * (own?.measured?.tookMs ?? 0);
-    return this.#parts.clock.now() < transfer.heardMs + patienceMs;
+    if (transfer === undefined || this.#parts.isHistory(transfer.index)) return false;
+    const firstMs = 2 * (REPAIR_MS + (own?.measured?.tookMs ?? 0));
+    return this.#parts.clock.now() < transfer.heardMs + firstMs * 2 ** transfer.restarts;
   }
 
   begin({ machine: name, source, targets }: RepairMachine, { index }: ApplyContext): void {
-    const { clock, historyUpTo, machine, self, wake } = this.#parts;
+    const { clock, isHistory, machine, self, wake } = this.#parts;
     const own = machine.find(name);
     if (own === undefined) return;
+    const restarts = (this.#transfers.get(name)?.restarts ?? -1) + 1;
     this.#abandon(name);
     const received = targets.includes(self) ? new ReceivedState(own.machine, clock) : undefined;
     const nowMs = clock.now();
@@ -101,17 +108,18 @@ export class Repairs {
       index,
       source,
       received,
+      restarts,
       parts: 0,
       begunMs: nowMs,
       heardMs: nowMs,
     });
     if (received !== undefined) own.expectState();
-    if (source === self && index > historyUpTo) void this.#send(name, index, own.capture('copy'));
+    if (source === self && !isHistory(index)) void this.#send(name, index, own.capture('copy'));
     wake();
   }
 
   chunk({ bytes, isLast, machine: name, part, repair }: MachineChunk, context: ApplyContext): void {
-    const { clock, ended, historyUpTo, machine, self } = this.#parts;
+    const { clock, ended, isHistory, machine, self } = this.#parts;
     const transfer = this.#transfers.get(name);
     const own = machine.find(name);
     if (own === undefined || transfer?.index !== repair || transfer.parts !== part) return;
@@ -122,7 +130,7 @@ export class Repairs {
     this.#transfers.delete(name);
     this.#wanted.delete(name);
     const pauseMs = Math.max(REPAIR_MS, PAUSE_FACTOR * (transfer.heardMs - transfer.begunMs));
-    if (repair > historyUpTo) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
+    if (!isHistory(repair)) this.#notBeforeMs.set(name, transfer.heardMs + pauseMs);
     if (transfer.received) void this.#replace(own, transfer.received, transfer.source, context);
     ended(name, context.index, transfer.source === self);
   }
@@ -171,9 +179,9 @@ export class Repairs {
     source: string,
     context: ApplyContext,
   ): Promise<void> {
-    const { historyUpTo, archive, notices, wake } = this.#parts;
+    const { archive, notices, wake } = this.#parts;
     const { name: machine } = own;
-    const isHistory = context.index <= historyUpTo;
+    const isHistory = this.#parts.isHistory(context.index);
     let kept: Promise<string> | undefined;
     const keep = ({ chunks }: CapturedState) => {
       if (!isHistory) kept = archive?.keepLostState(machine, chunks);

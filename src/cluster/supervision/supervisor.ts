@@ -95,6 +95,7 @@ export class Supervisor implements ClusterObserver {
   readonly #withheld = new Map<string, number>();
   /** By machine: its latest measurement. */
   readonly #measured = new WeakMap<CustomMachine, CustomMachine['measured']>();
+  #historyUpTo: number;
   #lookMs = NEVER;
   #handoverMs = 0;
 
@@ -104,7 +105,9 @@ export class Supervisor implements ClusterObserver {
     this.#options = options;
     this.#wakeup = new Wakeup(clock);
     const notices = new Notices(logger, clock);
-    const parts = { ...options, historyUpTo: node.status().last, notices, wake: this.#wakeup.wake };
+    this.#historyUpTo = node.status().last;
+    const isHistory = (index: number) => index <= this.#historyUpTo;
+    const parts = { ...options, isHistory, notices, wake: this.#wakeup.wake };
     this.#parts = parts;
     this.#checks = new MachineChecks(parts);
     this.#peers = new PeerCode(parts, transport);
@@ -150,6 +153,8 @@ export class Supervisor implements ClusterObserver {
     let isCaughtUp = false;
     void caughtUp.then(() => {
       isCaughtUp = true;
+      // Later entries were not committed at the start, and a leader may have replaced them since.
+      this.#historyUpTo = Math.min(this.#historyUpTo, node.status().applied);
       // The leader must know this code before the first call from this member.
       this.#peers.announce();
       for (const { name } of machine.inForce) this.#checks.hurry(name);
@@ -200,7 +205,7 @@ export class Supervisor implements ClusterObserver {
     }
     this.#checks.commanded(own.name);
     this.#snapshots.commanded(index);
-    if (index > this.#parts.historyUpTo) return;
+    if (index > this.#historyUpTo) return;
     const label = callLabel(kind, name);
     if (this.#options.edited.get(own.name)?.includes(label) !== true) return;
     this.#snapshots.replayed(own.name, `has run the edited ${label} at entry ${index}`);

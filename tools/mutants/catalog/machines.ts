@@ -26,7 +26,7 @@ const ROWS: readonly Row[] = [
     'replay-is-not-compared',
     'a replay to another state passes in silence',
     'src/cluster/supervision/comparisons.ts',
-    'member === self && check <= historyUpTo',
+    'member === self && isHistory(check)',
     'false',
   ],
   [
