@@ -9,11 +9,15 @@ export interface Prng {
   d: number;
 }
 
-/** Creates a generator. `seed` may be any number; its lower 64 bits count. */
-export function createPrng(seed: number): Prng {
+/**
+ * Creates a generator. `seed` may be any number; its lower 64 bits count. Generators with the same
+ * seed are independent if their `stream` differs, a number of 32 bits.
+ */
+export function createPrng(seed: number, stream: number = 0): Prng {
   const low = seed >>> 0;
   const high = Math.floor(seed / 0x1_0000_0000) >>> 0;
-  const prng = { a: scramble(low), b: scramble(high ^ 0x9e3779b9), c: scramble(low ^ high), d: 1 };
+  const b = scramble(high ^ stream ^ 0x9e3779b9);
+  const prng = { a: scramble(low), b, c: scramble(low ^ high), d: 1 };
   for (let round = 0; round < 12; round++) nextUint32(prng);
   return prng;
 }

@@ -14,7 +14,7 @@ import { CoxswainError } from '../../errors.ts';
 import { andThen, checkBySchema, isThenable } from '../../host/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import { type AnyMachine, contextOf } from '../../machines/combined/index.ts';
+import type { AnyMachine } from '../../machines/combined/index.ts';
 import {
   type MachineCall,
   type MachineDescription,
@@ -25,6 +25,7 @@ import {
 import { type HostMachine, hostMachine } from '../../node/index.ts';
 import type { MachinePart } from '../machines/cluster-snapshot.ts';
 import { CallWatch } from './call-watch.ts';
+import { MachineContext } from '../machines/machine-context.ts';
 import { Envelopes, PROPOSE, READ } from './envelopes.ts';
 
 type Untyped = StateMachine<unknown, unknown, unknown, unknown>;
@@ -81,7 +82,7 @@ export class HandWrittenMachine {
   apply(call: MachineCall, context: ApplyContext): Eventually<MachineReply> {
     if (!isProposal(call)) return MISMATCH;
     this.commands++;
-    const apply = () => this.#host.apply(call[2], contextOf(context, this.version));
+    const apply = () => this.#host.apply(call[2], new MachineContext(context, this));
     return andThen(this.#run('apply', apply), (result) => this.#envelopes.reply(result));
   }
 
@@ -89,7 +90,7 @@ export class HandWrittenMachine {
   applyBatch(calls: readonly Committed<MachineCall>[]): Eventually<readonly MachineReply[]> {
     this.commands += calls.length;
     const entries = calls.map(({ command, context }) => {
-      return { command: command[2], context: contextOf(context, this.version) };
+      return { command: command[2], context: new MachineContext(context, this) };
     });
     const replies = (results: unknown) => {
       if (Array.isArray(results) && results.length === calls.length) {
@@ -125,7 +126,7 @@ export class HandWrittenMachine {
   }
 
   tick(context: ApplyContext): Eventually<void> {
-    return this.#run('tick', () => this.#host.tick?.(contextOf(context, this.version)));
+    return this.#run('tick', () => this.#host.tick?.(new MachineContext(context, this)));
   }
 
   ownCommand(members: number): MachineCall | undefined {

@@ -32,7 +32,6 @@ import {
   systemClock,
 } from '../../host/index.ts';
 import { KV_SINCE, type KvCommand, type KvMachine } from '../../kv/index.ts';
-import { contextOf } from '../../machines/combined/index.ts';
 import type { AnyDefinedMachine, MachineCall } from '../../machines/defined/index.ts';
 import { CLUSTER_NAMESPACE } from '../cluster-namespace.ts';
 import { HandWrittenMachines } from '../hand-written/hand-written-machines.ts';
@@ -50,6 +49,7 @@ import {
 } from './commands.ts';
 import { CustomMachine, type CustomMachineParts, type MachineObserver } from './custom-machine.ts';
 import { MachineChanges } from './machine-changes.ts';
+import { MachineContext } from './machine-context.ts';
 import { MachineQuota, type MemoryGauge } from './machine-quota.ts';
 import { processGauge } from './process-gauge.ts';
 import { lacksVersion, requireMachines } from './require-machine.ts';
@@ -154,7 +154,7 @@ export class ClusterMachine
     this.#logVersion = context.machineVersion;
     if (command?.type === 'machine') {
       const own = this.find(command.machine);
-      if (own) return own.apply(command.call, contextOf(context, own.version));
+      if (own) return own.apply(command.call, new MachineContext(context, own));
       const handWritten = this.handWritten.find(command.machine);
       if (handWritten) {
         this.handWritten.onChange(context.index);
@@ -196,7 +196,7 @@ export class ClusterMachine
 
   tick(context: ApplyContext): void | PromiseLike<void> {
     this.#keys.tick(context);
-    for (const own of this.#inForce) own.tick(contextOf(context, own.version));
+    for (const own of this.#inForce) own.tick(new MachineContext(context, own));
     return this.handWritten.tick(context);
   }
 
@@ -388,7 +388,7 @@ export class ClusterMachine
       const migration = own.machine.ownCommand?.({ machineVersion: version, members: 1 });
       if (migration) own.machine.apply(migration as MachineCall, its);
     };
-    own.change(migrate, contextOf(context, version));
+    own.change(migrate, new MachineContext(context, own));
   }
 
   #create(name: string, version: number, from: number): CustomMachine {

@@ -11,7 +11,6 @@ import type { ApplyContext, Clock } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { isThenable } from '../../host/index.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
-import { createPrng, nextFloat } from '../../lib/prng.ts';
 import {
   type CapturePurpose,
   type MachineCall,
@@ -25,6 +24,7 @@ import {
 } from '../../machines/defined/index.ts';
 import type { CallCounts } from './call-counts.ts';
 import { type CapturedState, captureState, captureWhole, type Instance } from './capture-state.ts';
+import type { MachineContext } from './machine-context.ts';
 import { type CallKind, Outcomes } from './outcomes.ts';
 import type { ReceivedState } from './received-state.ts';
 import { Turnstile } from './turnstile.ts';
@@ -67,7 +67,7 @@ export interface Measurement extends Omit<CapturedState, 'chunks'> {
 
 /** A change of the state. It is repeated on a state that was received from an earlier entry. */
 type Step = (context: ApplyContext) => MachineReply | undefined;
-type LoggedStep = readonly [step: Step, context: ApplyContext];
+type LoggedStep = readonly [step: Step, context: MachineContext];
 
 const MAX_ITEMS_CHECKED_EACH = 2000;
 const STEPS_PER_TURN = 1000;
@@ -128,21 +128,20 @@ export class CustomMachine {
     return this.suspension === undefined && !this.isOutvoted;
   }
 
-  /** `context` has the version of this machine. */
-  apply(call: MachineCall, context: ApplyContext): MachineReply | Promise<MachineReply> {
+  apply(call: MachineCall, context: MachineContext): MachineReply | Promise<MachineReply> {
     this.#parts.changed(this.name);
     if (!this.#turns.isBusy) return this.#apply(call, context);
     return this.#turns.run(() => this.#apply(call, context));
   }
 
   /** Takes a step without a result, such as a migration. */
-  change(step: (context: ApplyContext) => unknown, context: ApplyContext): void {
+  change(step: (context: ApplyContext) => unknown, context: MachineContext): void {
     this.#parts.changed(this.name);
     void this.#turns.run(() => this.#take((own) => void step(own), context));
   }
 
   /** A tick for a lease or another machine is no change, unless the state is being replaced. */
-  tick(context: ApplyContext): void {
+  tick(context: MachineContext): void {
     if (this.machine.tick === undefined) return;
     // The entry counts as applied before its turn comes, so no earlier result may be used again.
     if (this.#turns.isBusy) this.#parts.changed(this.name);
@@ -236,7 +235,7 @@ export class CustomMachine {
       }
       for (const [at, [step, logged]] of missed.entries()) {
         this.#isRepeating = true;
-        this.#take(step, withFreshRandom(logged));
+        this.#take(step, logged.rewound());
         this.#isRepeating = false;
         if (at % STEPS_PER_TURN === STEPS_PER_TURN - 1) await this.#turn();
       }
@@ -247,7 +246,7 @@ export class CustomMachine {
     return this.#turns.run(task) as Promise<void>;
   }
 
-  #apply(call: MachineCall, context: ApplyContext): MachineReply {
+  #apply(call: MachineCall, context: MachineContext): MachineReply {
     const name = call?.[0];
     this.#parts.observer()?.called(this, 'command', name, context.index);
     const reply = this.#take((own) => this.machine.apply(call, own, true), context);
@@ -277,7 +276,7 @@ export class CustomMachine {
   }
 
   /** Returns undefined if the machine is suspended, before the step or by it. */
-  #take(step: Step, context: ApplyContext): MachineReply | undefined {
+  #take(step: Step, context: MachineContext): MachineReply | undefined {
     this.#missed?.push([step, context]);
     this.commands++;
     try {
@@ -327,11 +326,4 @@ export class CustomMachine {
     this.#parts.progressed();
     return new Promise((resolve) => this.#parts.clock.soon(resolve));
   }
-}
-
-/** The context of an entry has already given out its first random numbers. */
-function withFreshRandom(context: ApplyContext): ApplyContext {
-  const { index, machineVersion, session, term, timeMs, wallMs = timeMs } = context;
-  const prng = createPrng(index);
-  return { index, term, timeMs, wallMs, session, machineVersion, random: () => nextFloat(prng) };
 }

@@ -213,3 +213,37 @@ test('every optional method of a StateMachine reaches keys and custom machines',
   }
   expect(fields.map((name) => machine[name])).toEqual([keys.version, true]);
 });
+
+const drawing = (items: number) =>
+  defineMachine({
+    state: () => ({ drawn: [], ballast: Array.from({ length: items }, (_, at) => at) }),
+    commands: { start: (_, __, { after }) => after(1, 'draw') },
+    timers: { draw: ({ drawn }, _, { random }) => drawn.push(random()) },
+  });
+
+/** Fires one timer in each of two machines, at one tick. */
+async function drawAtOneTick(machineVersion: number, isEncoding: boolean) {
+  const machine = await create({ large: drawing(50_000), small: drawing(0) });
+  const log = { machineVersion, wallMsOf: () => 0 };
+  const at = (index: number, timeMs: number) => new EntryContext({ index, term: 1, timeMs }, log);
+  const names = ['large', 'small'];
+  machine.apply({ type: 'raise-machines', versions: names.map((name) => [name, 1]) }, at(1, 0));
+  for (const name of names) {
+    machine.apply({ type: 'machine', machine: name, call: ['start', 1, undefined] }, at(2, 0));
+  }
+  if (isEncoding) void machine.find('large').capture('digest');
+  await machine.tick(at(3, 5));
+  await machine.find('large').capture('digest');
+  return names.flatMap((name) => machine.find(name).machine.state.drawn);
+}
+
+test('a timer draws the same number whether or not another machine is being encoded', async () => {
+  const drawn = await drawAtOneTick(11, false);
+  expect(new Set(drawn).size).toBe(2);
+  expect(await drawAtOneTick(11, true)).toEqual(drawn);
+});
+
+test('a tick from before version 11 is replayed with its shared generator', async () => {
+  const entry = new EntryContext({ index: 3, term: 1, timeMs: 5 }, { wallMsOf: () => 0 });
+  expect(await drawAtOneTick(10, false)).toEqual([entry.random(), entry.random()]);
+});
